@@ -98,6 +98,22 @@ test("the pages of a job and a run show their streams", async (t) => {
   t.regex((await user.follow("Show the stream")).text, /Stream Asking the bank/);
 });
 
+test("a schedule shows its last run, and can be run now", async (t) => {
+  const { cluster, tasks, user } = await started(t);
+  const times = [];
+  await tasks.work("digest", ({ scheduledAt }) => void times.push(scheduledAt));
+  tasks.every("digest", "* * * * *", undefined, { id: "ann", catchUp: "latest" });
+  t.regex((await user.open("Schedules")).text, /none yet/);
+  await cluster.advance(60_000);
+  t.notRegex((await user.open("Schedules")).text, /none yet/);
+  await (await user.press("Run now digest: ann")).press("Run now");
+  await cluster.advance(100);
+  t.deepEqual(
+    times.map((at) => at instanceof Date),
+    [true, true],
+  );
+});
+
 test("a stored schedule is found and removed", async (t) => {
   const { cluster, tasks, user } = await started(t);
   for (const id of ["ann", "bob"]) tasks.every("digest", "0 8 * * *", id, { id, stored: true });

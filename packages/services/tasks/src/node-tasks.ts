@@ -4,7 +4,7 @@ import { Assigner } from "./assigner.ts";
 import { checkParts, type TasksOptions, tasksTable } from "./options.ts";
 import { QueuedTasks } from "./queued-tasks.ts";
 import { ReplyQueue } from "./replies.ts";
-import type { Scheduler } from "./schedules/scheduler.ts";
+import { ownProcess, type Scheduler } from "./schedules/scheduler.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
 
 /** Creates tasks on the queues of this host. Tasks with the same name share a queue with that name. Throws `OptionError`. */
@@ -24,6 +24,6 @@ export function nodeTasks(
   return new QueuedTasks(host, queues, {
     replies: new ReplyQueue(host, queues),
     assigner: assign && new Assigner(host, queues, assign),
-    storing: scheduler && { store: scheduler.storeFor(), isDefault: false },
+    storing: scheduler && { store: scheduler.storeFor(ownProcess(host)), isDefault: false, scheduler },
   });
 }

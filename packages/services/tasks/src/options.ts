@@ -85,7 +85,7 @@ export interface ScheduleOptions {
   readonly id?: string | undefined;
   /** What to do if the previous run has not finished: start anyway, `wait` for it, or `skip` this run. Default: `allow`. */
   readonly overlap?: "allow" | "wait" | "skip" | undefined;
-  /** Which missed runs to add later, even if all processes were down. `all` adds up to 1,000. Default: `none`. */
+  /** Which missed runs to add later, even if all processes were down. `all` adds up to 1,000. Default: those of the last five minutes, or else the latest. */
   readonly catchUp?: "none" | "latest" | "all" | undefined;
   /** The key of each job. Jobs with the same key run one at a time. Default: none. */
   readonly key?: string | undefined;

@@ -139,7 +139,7 @@ test("closing waits for running tasks, which may still add others, and leaves no
       order.push("closed");
       await t.throwsAsync(tasks.add("job", 1), { name: "StoppedError" });
       const names = (await queues.names()).filter((name) => !name.includes("replies"));
-      t.deepEqual(names.sort(), ["coterie.schedules", "idle", "job", "tick"]);
+      t.deepEqual(names.sort(), ["coterie.schedules", "coterie.stored-schedules", "idle", "job", "tick"]);
     });
   });
   await world.runFor(300);

@@ -38,7 +38,8 @@ export async function start({
       if (!nodes.includes(host.id)) return { host, ...connect(host, gateways, { cutEveryMs }) };
       const queues = await createQueues(host, { log: createRaft, voters: nodes });
       if (earlier.includes(host.id)) return { host, queues, tasks: createTasks(host, queues) };
-      return { host, queues, tasks: nodeTasks(host, queues, { assign }, serve(host, queues, accessOf)) };
+      const scheduler = serve(host, queues, accessOf);
+      return { host, queues, scheduler, tasks: nodeTasks(host, queues, { assign }, scheduler) };
     },
   });
   const started = () => world.until(() => world.ids.every((id) => world.node(id) !== undefined), 10_000);

@@ -2,4 +2,5 @@
 import "./clients.simulation.cases.ts";
 import "./many-schedules.simulation.cases.ts";
 import "./outcomes.simulation.cases.ts";
+import "./schedule-releases.simulation.cases.ts";
 import "./stored-schedules.simulation.cases.ts";

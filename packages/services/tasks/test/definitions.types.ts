@@ -103,3 +103,10 @@ export async function refused(tasks: TasksHandle): Promise<void> {
   // @ts-expect-error Nor by name.
   await tasks.add("call", { done() {} });
 }
+
+export function schedulesWithoutInput(handle: TasksHandle): void {
+  handle.every(defineTask<void>("sweep"), "* * * * *");
+  handle.every("sweep", "* * * * *");
+  // @ts-expect-error This job needs an input.
+  handle.every(defineTask<{ to: string }>("mail"), "* * * * *");
+}

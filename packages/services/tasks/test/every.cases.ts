@@ -109,6 +109,7 @@ test("runs that fall due without a majority are added afterwards, in order", asy
 test("runs that are later than half of rememberMs are skipped with one warning", async (t) => {
   const { world, ask, inputs, every, warnings } = await startIdle();
   await every("n1", "* * * * *", 1, utc);
+  await world.runFor(200);
   world.jump("n1", 30.5 * minute);
   await world.run(minute + 5_000);
   t.is((await inputs()).length, 5);
@@ -183,7 +184,8 @@ for (const [title, starts, expected] of [
   ["adds no run from before its declaration in another zone", "0 3, 4 3, 6 3 Etc/GMT+5", ["01T03"]],
   ["adds no run if the schedule has never run", "0 12, 10 8", []],
   ["makes up a run that the old pattern missed", "0 3, 4 3, 24 8", ["01T03", "01T08"]],
-  ["makes up its own first run", "0 3, 4 3, 1 8, 1 3, 4 8", ["01T03", "01T08"]],
+  ["makes up its own first run", "0 3, 4 3, 1 8, 5 8", ["01T03", "01T08"]],
+  ["adds no run from the time for which it was rolled back", "0 3, 4 3, 1 8, 1 3, 4 8", ["01T03"]],
 ])
   test(`with an id and catchUp, a changed pattern ${title}`, async (t) => {
     const { world, messages, every, restartAfter, warnings } = await startIdle();
@@ -212,13 +214,14 @@ test("catchUp continues from a record that has no pattern, or a time zone that t
 });
 
 for (const [title, ids, expected] of [
-  ["once if they have the same id", ["a", "a"], [4, 6, 8, 12]],
-  ["twice if they have no id", [], [4, 6, 8, 12, 12]],
-  ["twice if only one has an id", [undefined, "a"], [4, 6, 8, 12, 12]],
+  ["only the new one fires if they have the same id", ["a", "a"], [6, 12]],
+  ["only the new one fires if they have no id", [], [6, 12]],
+  ["both fire if only one has an id", [undefined, "a"], [4, 6, 8, 12, 12]],
 ])
-  test(`the old and the new pattern both fire during a deployment, and a common time runs ${title}`, async (t) => {
+  test(`of two patterns in two processes, ${title}`, async (t) => {
     const { world, messages, every } = await startIdle(2);
     await every("n1", "4,8,12 * * * * *", 1, { id: ids[0], catchUp: "latest" });
+    await world.runFor(500);
     await every("n2", "6,12 * * * * *", 1, { id: ids[1], catchUp: "latest" });
     await world.run(13_000);
     t.deepEqual(

@@ -153,6 +153,8 @@ test.serial("without catchUp, each run is added once while one of its processes 
     prepare: async () => ({ world: await open(2, declaring(declarations)), at: "n1" }),
     call: ({ host }) => until(host, 15.5),
     async check(_, { world }) {
+      // Disposing of the schedules is a write, which may still be slow.
+      await world.runFor(2 * slowMs);
       const { report } = await world.call("n1", ({ queues }) => contents(queues));
       const runsOf = (input) =>
         report

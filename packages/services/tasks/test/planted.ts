@@ -17,11 +17,11 @@ export const planted = [
     test: "test/nodes.simulation.test.ts",
   },
   {
-    name: "checkpoint-ignored",
+    name: "progress-ignored",
     what: "a new leader repeats the runs of stored schedules",
-    file: "src/schedules/scheduler.ts",
-    find: "checkpoint && id <= checkpoint.upTo ?",
-    replace: "checkpoint && id < 0 ?",
+    file: "src/schedules/stored-schedules.ts",
+    find: "const { id, at } = firstOf(stored);",
+    replace: "const { id, at } = firstOf(stored); if (id > 0) return at;",
     test: "test/clients.simulation.test.ts",
   },
   {

@@ -125,7 +125,9 @@ test("a replaced schedule outlasts days while a process declares it, and is dele
     await world.runFor(70_000);
   };
   const records = async () =>
-    (await messages("coterie.stored-schedules")).filter(({ body }) => body.kind !== "checkpoint");
+    (await messages("coterie.stored-schedules")).filter(
+      ({ body }) => !["checkpoint", "question", "answer"].includes(body.kind),
+    );
   await every("n2", "0 0 1 6 *", "old");
   await every("n3", "0 0 1 6 *", "new");
   await skipHours(0);

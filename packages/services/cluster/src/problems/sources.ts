@@ -5,6 +5,7 @@ import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { NodeInspector } from "../node/node-inspector.ts";
 import type { OpenServices } from "../node/open-services.ts";
+import { schedulerOf } from "../services/queues.ts";
 import { jobProblems } from "./job-problems.ts";
 import type { ProblemSource } from "./problem-list.ts";
 import { typeProblems } from "./run-problems.ts";
@@ -25,6 +26,14 @@ export function problemSources({ clock, services, meter, inspector }: SourcePart
       // The source of runs has these too, with their errors.
       .filter(({ kind }) => kind !== "blocked" && kind !== "stranded")
       .map((problem) => ({ ...listedWork(problem), target: meter.placeOf(problem.kind, problem.name) }));
+  const ofSchedules = (): ListedProblem[] => {
+    const queues = services.get<Queues>("queues");
+    return queues
+      ? schedulerOf(queues)
+          .problems()
+          .map((problem) => ({ ...problem, about: "queue" }))
+      : [];
+  };
   return [
     { name: "waits", read: async () => stuck(), latest: stuck },
     {
@@ -34,6 +43,7 @@ export function problemSources({ clock, services, meter, inspector }: SourcePart
         return queues ? jobProblems(queues, () => meter.history({}), deadline) : [];
       },
     },
+    { name: "schedules", read: async () => ofSchedules(), latest: ofSchedules },
     {
       name: "runs",
       read: async (deadline) => ofTypes(await inspector.health(deadline.rest())),

@@ -1,3 +1,4 @@
+import type { ClusterHandle } from "@coterie/cluster";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { counted } from "../format.ts";
 import type { Panel, Row } from "../panel.ts";
@@ -5,70 +6,80 @@ import { namesIn } from "./job-text.ts";
 import { detailsOf, previewOf, timeOf } from "./messages.ts";
 import { checkOpen, pageFrom } from "./services.ts";
 
-type Schedule = ReturnType<Awaited<ReturnType<ConsoleCluster["tasks"]>>["schedules"]>[number] & {
-  /** Undefined for a schedule that ends with this process. */
-  readonly storedAs?: string;
-};
+type Tasks = Awaited<ReturnType<ClusterHandle["tasks"]>>;
+type Schedule = Awaited<ReturnType<Tasks["storedSchedules"]>>[number];
 
-async function schedulesOf(cluster: ConsoleCluster, signal: AbortSignal): Promise<Schedule[]> {
-  const tasks = await cluster.tasks({ signal });
-  const stored = (await tasks.storedSchedules?.({ signal })) ?? [];
-  // The process also lists the stored schedules that it declares.
-  const keyOf = ({ name, pattern, input }: Schedule): string => `${name} ${pattern} ${detailsOf(input)}`;
-  const own = Map.groupBy(tasks.schedules(), keyOf);
-  if (own.size > 0) for (const schedule of stored) own.get(keyOf(schedule))?.pop();
-  return [...[...own.values()].flat(), ...stored.map((schedule) => ({ ...schedule, storedAs: schedule.id }))];
+const keyOf = ({ name, id }: Schedule): string => JSON.stringify([name, id]);
+
+function stateOf({ undeclaredSince, skippedSince, isStored = true }: Schedule): string {
+  if (undeclaredSince) return "no process declares it";
+  if (skippedSince) return "skips runs: a job is unfinished";
+  return isStored ? "stored" : "ends with its processes";
 }
 
-function rowOf([i, { name, pattern, timeZone, nextRun, input, storedAs }]: [number, Schedule]): Row {
+function rowOf(schedule: Schedule): Row {
+  const { name, id, pattern, timeZone, lastRun, nextRun, input, isStored, undeclaredSince } = schedule;
   return {
-    id: JSON.stringify([name, storedAs ?? i]),
+    id: keyOf(schedule),
     cells: [
       { text: name, link: { panel: "Waiting jobs", within: name } },
+      id,
       { text: pattern, as: "code" },
-      timeZone ?? "that of the process",
-      nextRun === undefined ? "never" : timeOf(nextRun),
-      previewOf(input),
-      storedAs === undefined ? "this process" : `the cluster, as ${storedAs}`,
+      timeZone,
+      lastRun ? timeOf(lastRun.at) : "none yet",
+      nextRun === undefined || (undeclaredSince && !isStored) ? "never" : timeOf(nextRun),
+      input === undefined ? "" : previewOf(input),
+      stateOf(schedule),
     ],
     details: detailsOf(input),
-    ...(storedAs === undefined && { actions: [] }),
   };
 }
 
 export function schedulesPanel(cluster: ConsoleCluster): Panel {
+  const tasksOf = async (signal: AbortSignal): Promise<Tasks> =>
+    (await checkOpen(cluster, "queues").tasks({ signal })) as Tasks;
+  const list = async (signal: AbortSignal): Promise<readonly Schedule[]> =>
+    (await tasksOf(signal)).storedSchedules({ all: true, signal });
+  const change = async (
+    call: "runSchedule" | "removeSchedule",
+    ids: readonly string[],
+    signal: AbortSignal,
+  ): Promise<number> => {
+    const tasks = await tasksOf(signal);
+    let count = 0;
+    for (const schedule of await list(signal))
+      if (ids.includes(keyOf(schedule)) && (await tasks[call]?.(schedule.name, schedule.id, { signal })))
+        count++;
+    if (count === 0) throw new Error("Nothing was changed: the cluster has no such schedule.");
+    return count;
+  };
   return {
     title: "Schedules",
     section: "Jobs",
-    columns: ["job", "pattern", "time zone", "next run", "input", "kept by"],
+    columns: ["job", "id", "pattern", "time zone", "last run", "next run", "input", "state"],
     search: "Name of a job, or id of a schedule",
     rows: ({ signal, pageOf }) =>
       pageFrom(cluster, "queues", async () => ({
-        ...pageOf(
-          (await schedulesOf(cluster, signal)).entries(),
-          ([i, { name, storedAs }]) => JSON.stringify([name, storedAs ?? i]),
-          rowOf,
-        ),
-        summary: `These are the stored schedules, and those that end with the process of ${cluster.host.id}.`,
-        empty: "No schedule is stored, and this process has none.",
+        ...pageOf(await list(signal), keyOf, rowOf),
+        empty: "No process has declared a schedule.",
       })),
     nameOf: (id) => namesIn(id).join(": "),
     actions: [
       {
+        label: "Run now",
+        asksFirst: true,
+        explanation: "This adds one job with the schedule's input. The scheduled runs stay as they are.",
+        run: async (ids, signal) =>
+          `${counted(await change("runSchedule", ids, signal), "job was", "jobs were")} added.`,
+      },
+      {
         label: "Remove the schedule",
         button: "Remove",
         asksFirst: true,
-        explanation: "The schedule adds no more jobs, until a program declares it again.",
+        explanation:
+          "The schedule adds no more jobs, until a program declares it again. One that ends with its processes returns at once if they still run.",
         async run(ids, signal) {
-          const tasks = await checkOpen(cluster, "queues").tasks({ signal });
-          let removed = 0;
-          for (const { name, id } of (await tasks.storedSchedules?.({ signal })) ?? [])
-            if (
-              ids.includes(JSON.stringify([name, id])) &&
-              (await tasks.removeSchedule?.(name, id, { signal }))
-            )
-              removed++;
-          if (removed === 0) throw new Error("Nothing was changed: the cluster stores no such schedule.");
+          const removed = await change("removeSchedule", ids, signal);
           return `${counted(removed, "schedule was", "schedules were")} removed.`;
         },
       },

@@ -1,4 +1,4 @@
-import { keepPolling, type Link } from "@coterie/client-protocol/internal";
+import { keepPolling, type Link, UnsupportedError } from "@coterie/client-protocol/internal";
 import { chooseOptions, type Host, OptionError } from "@coterie/host";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
@@ -46,13 +46,18 @@ function remoteSchedules(link: Link): ScheduleStore {
       });
       return () => end.abort();
     },
-    change: (action, declarations, wait) =>
-      link.call(
-        "tasks.change",
-        { action, declarations },
-        { ...wait, errors, isChange: true, isBackground: true },
-      ),
-    list: (name, after, wait) => link.call("tasks.schedules", { name, after }, wait),
+    async change(action, declarations, wait) {
+      const options = { ...wait, errors, isChange: true, isBackground: true };
+      try {
+        return await link.call("tasks.change", { action, declarations }, options);
+      } catch (error) {
+        if (!(error instanceof UnsupportedError)) throw error;
+        // A node of release 0.3.0 applies its own defaults.
+        const known = declarations.map(({ addsLate: _late, needsCode: _code, ...rest }) => rest);
+        return link.call("tasks.change", { action, declarations: known }, options);
+      }
+    },
+    list: (query, wait) => link.call("tasks.schedules", query, wait),
     remove: (name, id, wait) => link.call("tasks.remove", { name, id }, { ...wait, isChange: true }),
     keepAlive: () => link.hold(),
   };

@@ -25,9 +25,14 @@ import {
 import { CronTimes } from "../schedule.ts";
 import { type Declaration, zoneOf } from "../schedules/declaration.ts";
 import { fingerprintOf } from "../schedules/identity.ts";
-import { changesMax, declaredMax, type ScheduleStore } from "../schedules/schedule-store.ts";
+import {
+  type Action,
+  changesMax,
+  declaredMax,
+  type ListQuery,
+  type ScheduleStore,
+} from "../schedules/schedule-store.ts";
 import type { Scheduler } from "../schedules/scheduler.ts";
-import type { Action } from "../schedules/stored-schedules.ts";
 
 /** The schedules that one client may declare. */
 const declaredPerClientMax = 200_000;
@@ -48,17 +53,19 @@ const declarationFields = {
   pattern: text(1_000),
   input: any,
   localZone: optional(name),
+  addsLate: optional(flag),
+  needsCode: optional(flag),
   ...{ timeZone: any, id: any, overlap: any, catchUp: any, key: any, priority: any, ttlMs: any, tags: any },
 };
 
 const declaration: Check<Declaration> = (what, value) => {
-  const { name, pattern, input, localZone, ...options } = fieldsOf<Declaration>(
+  const { name, pattern, input, localZone, addsLate, needsCode, ...options } = fieldsOf<Declaration>(
     what,
     value,
     declarationFields,
   );
   const { stored: _, ...chosen } = chooseScheduleOptions(options);
-  const valid = { ...chosen, name, pattern, input, localZone };
+  const valid = { ...chosen, name, pattern, input, localZone, addsLate, needsCode };
   if (zoneOf(valid) === undefined) throw new OptionError("A stored schedule needs a time zone.");
   new CronTimes(pattern, zoneOf(valid));
   return valid;
@@ -162,13 +169,14 @@ export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Schedu
     },
     schedules: {
       run(argument, { caller, timeoutMs }) {
-        const sent = fieldsOf<{ name?: string; after: string }>("The call", argument, {
+        const sent = fieldsOf<ListQuery>("The call", argument, {
           name: optional(name),
           after: text(4_000),
+          all: optional(flag),
         });
         if (sent.name !== undefined) caller.access.demand("queues", "read", scopeOf(sent.name));
         caller.charge(1_000);
-        return clientOf(caller).store.list(sent.name, sent.after, { timeoutMs });
+        return clientOf(caller).store.list(sent, { timeoutMs });
       },
     },
     remove: {

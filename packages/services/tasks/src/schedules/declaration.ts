@@ -6,7 +6,11 @@ export interface Declaration extends Omit<ChosenSchedule, "stored"> {
   readonly name: string;
   readonly pattern: string;
   readonly input: unknown;
-  /** For a stored schedule without `timeZone`: the time zone of the process that has declared it. */
+  /** The program has not set `catchUp`, so a run that falls into a restart is added afterwards. Undefined up to release 0.3.0. */
+  readonly addsLate?: boolean | undefined;
+  /** The program has not set `stored: true`, so a process should declare the schedule. Undefined up to release 0.3.0. */
+  readonly needsCode?: boolean | undefined;
+  /** Without `timeZone`: the time zone of the process that has declared it. */
   readonly localZone?: string | undefined;
 }
 
@@ -39,6 +43,8 @@ export function compact(declaration: Declaration): Declaration {
     key,
     priority,
     ttlMs,
+    addsLate: declaration.addsLate,
+    needsCode: declaration.needsCode,
     ...(declaration.tags && { tags: declaration.tags }),
   };
 }
@@ -66,6 +72,11 @@ export function versionOf(declaration: Declaration): string {
     ttlMs,
     ...tags,
   ]);
+}
+
+/** Equal for versions that add their runs at the same times. */
+export function timesOf(declaration: Declaration): string {
+  return [declaration.pattern, zoneOf(declaration), declaration.catchUp].join();
 }
 
 /** Undefined: the time zone of this process. */

@@ -55,6 +55,11 @@ export class RecordQueue<Body> {
     return this.#entries.get(key) ?? [];
   }
 
+  /** The records of each key. */
+  get all(): Iterable<readonly Entry<Body>[]> {
+    return this.#entries.values();
+  }
+
   /** The records that are not the latest of their keys. */
   get replaced(): ReadonlySet<number> {
     return this.#replaced;

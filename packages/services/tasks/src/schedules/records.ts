@@ -80,6 +80,11 @@ export class ScheduleRecords {
     return latest;
   }
 
+  /** Whether `lastRunOf` has seen any record of a schedule, even one from the future. */
+  knows(schedule: string): boolean {
+    return this.#lastRuns.entriesOf(schedule).length > 0;
+  }
+
   /** Records when a new schedule was declared. If several processes do so on the same day, the first counts. */
   recordStart(start: LastRun): Promise<void> {
     return this.#record(start, `start ${Math.floor(start.at / dayMs)}`);

@@ -3,8 +3,7 @@ import { reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-blocks/internal";
 import { isPassing } from "../passing.ts";
 import { type Declaration, titleOf } from "./declaration.ts";
-import { changesMax, declaredMax, type ScheduleStore } from "./schedule-store.ts";
-import type { Action } from "./stored-schedules.ts";
+import { type Action, changesMax, declaredMax, type ScheduleStore } from "./schedule-store.ts";
 
 /** Changes that are sent together. They have one name, so that a name that the token does not allow fails alone. */
 interface Batch {
@@ -62,7 +61,7 @@ export class ScheduleChanges {
       batch = { action, declarations: [], bytes: 0, done: Promise.withResolvers() };
       batch.done.promise.catch(() => {});
       this.#open.set(declaration.name, batch);
-      if (action !== "replace") this.#unreported.add(batch);
+      this.#unreported.add(batch);
       if (!this.#endPatience) this.#renewPatience();
       this.#batcher.add(batch);
     }
@@ -115,7 +114,7 @@ export class ScheduleChanges {
         const replaced = await this.#store.change(action, declarations, { signal });
         if (replaced.length > 0)
           this.#warn(
-            `The ${titleOf(declaration)} replaces the stored ${replaced.join(" and the ")}, which now fires only while a process that declares it runs. If both are meant to stay, give each an id.`,
+            `The ${titleOf(declaration)} replaces the stored ${replaced.join(" and the ")}. If both are meant to stay, give each an id.`,
           );
         this.#unreported.delete(batch);
         batch.done.resolve();

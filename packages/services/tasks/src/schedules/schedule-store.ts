@@ -1,11 +1,24 @@
 import type { Cancel, Wait } from "@coterie/host";
 import type { Declaration } from "./declaration.ts";
-import type { Action } from "./stored-schedules.ts";
+import type { Progress } from "./record-kinds.ts";
 
-export interface ListedSchedule {
+/** `store`: stores the schedule. `release`: retires it. `replace`, from release 0.3.0: only retires what storing would replace. */
+export type Action = "store" | "replace" | "release";
+
+export interface ListQuery {
+  readonly name?: string | undefined;
+  /** Empty, or `next` of the previous page. */
+  readonly after: string;
+  /** Includes the schedules that end with their processes. */
+  readonly all?: boolean | undefined;
+}
+
+export interface ListedSchedule extends Pick<Progress, "lastRun" | "skippedSince"> {
   readonly identity: string;
   readonly declaration: Declaration;
   readonly at: number;
+  readonly isHeld?: boolean;
+  readonly undeclaredSince?: number | undefined;
 }
 
 export interface ListedPage {
@@ -24,8 +37,8 @@ export interface ScheduleStore {
   declare(identities: readonly string[]): Cancel;
   /** Returns descriptions of the first schedules without an `id` that were replaced. Safe to repeat. */
   change(action: Action, declarations: readonly Declaration[], wait: Wait): Promise<readonly string[]>;
-  /** Lists by name and id. `after` is empty, or `next` of the previous page. */
-  list(name: string | undefined, after: string, wait: Wait): Promise<ListedPage>;
+  /** Lists by name and id. */
+  list(query: ListQuery, wait: Wait): Promise<ListedPage>;
   remove(name: string, id: string, wait: Wait): Promise<boolean>;
   /** Keeps the process running until the returned function is called. `change` does not do so. */
   keepAlive?(): Cancel;

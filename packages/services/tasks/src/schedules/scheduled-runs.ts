@@ -1,17 +1,20 @@
 import { BusyError, type Clock, type Host, type Random, StoppedError, TimeoutError } from "@coterie/host";
-import { type Queue, type Queues, reasonOf } from "@coterie/queue";
-import { drawKey } from "@coterie/service-blocks/internal";
+import { type MessageInfo, type Queue, type Queues, reasonOf } from "@coterie/queue";
+import { stale } from "../queue-tail.ts";
 import { CronTimes } from "../schedule.ts";
-import type { TaskMessage } from "../stored-tasks.ts";
-import { endSend, startSend, withTrace } from "../task-spans.ts";
 import { Turns } from "../turns.ts";
 import { type Declaration, titleOf, zoneOf } from "./declaration.ts";
 import { type Due, DueRuns } from "./due-runs.ts";
 import { fingerprintOf } from "./identity.ts";
+import { dayMs } from "./plain-pattern.ts";
+import type { Previous } from "./record-kinds.ts";
 import { type LastRun, ScheduleRecords, skewMsMax } from "./records.ts";
+import type { ScheduleStates } from "./schedule-states.ts";
+import { addJob, keyOfJobs } from "./scheduled-job.ts";
+import type { StoredSchedules } from "./stored-schedules.ts";
 import { type Timed, Timetable } from "./timetable.ts";
 
-/** What the schedules of a process, or those of a scheduler, share. */
+/** What the schedules of a scheduler share. */
 export interface ScheduleParts {
   readonly clock: Clock;
   readonly random: Random;
@@ -21,14 +24,10 @@ export interface ScheduleParts {
   readonly timetable: Timetable;
   readonly due: DueRuns;
   readonly warn: (text: () => string) => void;
-  /** The first schedule of this process with the same name and pattern, and without an `id`. */
-  readonly firstLike: (declaration: Declaration) => ScheduledRuns | undefined;
-  /** For stored schedules. If this node stops firing one, another node continues. */
-  readonly stored?: {
-    /** Resolves once the schedules that were changed or removed before the call have stopped. */
-    readonly confirm: () => Promise<void>;
-    readonly onAdvance: () => void;
-  };
+  readonly stored: StoredSchedules;
+  readonly states: ScheduleStates;
+  /** Resolves once the schedules that were changed or removed before the call have stopped. */
+  readonly confirm: () => Promise<void>;
 }
 
 /** How many schedules start, or begin to add a run, in one turn of the event loop. */
@@ -39,7 +38,7 @@ export function scheduleParts(
   { clock, random }: Host,
   queues: Queues,
   warn: (text: string) => void,
-  own: Pick<ScheduleParts, "firstLike" | "stored">,
+  own: Pick<ScheduleParts, "stored" | "states" | "confirm">,
 ): ScheduleParts {
   return {
     clock,
@@ -58,9 +57,15 @@ export function scheduleParts(
 const runIdMs = 600_000;
 /** A run that is at most this late is added, whatever the queue's `rememberMs`. */
 const lateMsMin = 60_000;
+/** By default, finished jobs are kept for this long. */
+const lateMsMax = 7 * dayMs;
 /** A run that is later than this follows a gap: the processes were down, or a clock has jumped. */
 const gapMs = 5_000;
+/** How long the jobs of a schedule that no process declares may wait for a worker before it adds no more. */
+const unservedMs = 3_600_000;
 const retryMs = 1_000;
+/** How long a process may take to declare its schedules. */
+const declaringMs = 2_000;
 const catchUpMax = { latest: 1, all: 1_000 } as const;
 /** The queue's limit for an id, less the other parts of a shared id. */
 const patternLengthMax = 224;
@@ -77,6 +82,7 @@ export class ScheduledRuns implements Timed, Due {
   isStopped = false;
   readonly #parts: ScheduleParts;
   readonly #declaredAt: number;
+  #startedAt: number;
   /** The earliest run that has not been added. With `catchUp`: the time from which the records must be checked. */
   #due: number | undefined;
   /** The latest time of the pattern that was due. */
@@ -85,20 +91,34 @@ export class ScheduledRuns implements Timed, Due {
   #reached: number;
   /** What `ownerOf` has answered for this schedule. */
   #isOwner: boolean | undefined;
-  #firstDeclaredAt: number | undefined;
+  readonly #previous: Previous | undefined;
+  /** The runs that the previous version has missed, until they are added. */
+  readonly #missed: number[] | undefined;
+  #hasWaited = false;
+  #isReplaced = false;
   #hasWarnedOfWait = false;
   #hasWarnedOfError = false;
   #endPause: (() => void) | undefined;
 
   /** Adds the runs after the time `since`. Throws `OptionError`. */
-  constructor(parts: ScheduleParts, declaration: Declaration, identity: string, since?: number) {
+  constructor(
+    parts: ScheduleParts,
+    declaration: Declaration,
+    identity: string,
+    since: number,
+    previous?: Previous,
+  ) {
     const wall = parts.clock.wall();
     this.#parts = parts;
     this.declaration = declaration;
     this.times = new CronTimes(declaration.pattern, zoneOf(declaration));
     this.identity = identity;
-    this.#declaredAt = this.#reached = Math.min(since ?? wall, wall);
+    this.#declaredAt = this.#reached = Math.min(since, wall);
     this.#due = declaration.catchUp === "none" ? this.times.after(this.#reached) : this.#reached;
+    this.#startedAt = wall;
+    this.#previous = previous;
+    this.#missed = previous?.missed.filter((at) => at > (parts.states.progressOf(identity)?.at ?? 0));
+    this.#due = this.#missed?.[0] ?? this.#due;
     if (this.#due !== undefined && this.#due <= wall) parts.due.add(this);
     else this.#waitFrom(wall);
   }
@@ -127,18 +147,19 @@ export class ScheduledRuns implements Timed, Due {
       this.#warn(
         `had reached ${iso(this.#reached)} when the clock was set back to ${iso(at)}. It continues, but may skip runs that it has already added.`,
       );
-    this.#reached = at - 1;
+    this.#reached = this.#startedAt = at - 1;
   }
 
   async attempt(): Promise<boolean> {
-    const { turns, stored } = this.#parts;
+    const { turns, confirm } = this.#parts;
     const { catchUp } = this.declaration;
     try {
       await turns.take();
+      await this.#awaitDeclarations();
       // After an election, many schedules get their confirmation together.
-      if (stored && !this.isStopped) await stored.confirm().then(() => turns.take());
-      if (stored && this.isStopped) return false;
-      const reached = await (catchUp === "none" ? this.#addIfRecent(this.#due!) : this.#catchUp(catchUp));
+      if (!this.#isReplaced) await confirm().then(() => turns.take());
+      if (this.#isReplaced) return false;
+      const reached = await (catchUp === "none" ? this.#addNext() : this.#catchUp(catchUp));
       // Many puts are confirmed together.
       await turns.take();
       this.#advance(reached);
@@ -149,37 +170,57 @@ export class ScheduledRuns implements Timed, Due {
     return this.#due !== undefined && !this.isStopped;
   }
 
+  /** A starting process may be about to declare a replaced schedule again. That decides which runs are missing. */
+  async #awaitDeclarations(): Promise<void> {
+    if (this.#hasWaited || this.#due! > this.#startedAt) return;
+    this.#hasWaited = true;
+    if (
+      !this.#parts.stored.current((this.#previous ?? this).identity) ||
+      !this.#parts.stored.current(this.identity)
+    )
+      await this.#pause(declaringMs);
+  }
+
+  /** False if an earlier version has turned out to be a schedule of its own. */
+  #replaces({ identity }: Previous): boolean {
+    return identity === this.identity || !this.#parts.stored.current(identity);
+  }
+
   #advance(reached: number): void {
     this.#reached = reached;
     this.#hasWarnedOfError = false;
-    if (this.declaration.catchUp === "none") this.#parts.stored?.onAdvance();
-    const next = this.times.after(reached);
+    const next = this.#missed?.[0] ?? this.times.after(reached);
     const wall = this.#wall();
     if (next !== undefined && next <= wall) this.#due = this.#last = next;
     else this.#waitFrom(wall);
   }
 
   async #pauseAfter(error: unknown): Promise<void> {
-    const { clock } = this.#parts;
-    if (error instanceof StoppedError) this.stop();
+    if (error instanceof StoppedError) this.stop(false);
     else if (!(this.#hasWarnedOfError || error instanceof TimeoutError || error instanceof BusyError)) {
       this.#hasWarnedOfError = true;
       this.#warn(`cannot add its job, and keeps trying: ${reasonOf(error)}`);
     }
+    await this.#pause(retryMs);
+  }
+
+  async #pause(ms: number): Promise<void> {
+    const { clock } = this.#parts;
     if (this.isStopped) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#endPause = resolve;
-    await promise.then(clock.wake(clock.now() + retryMs, resolve));
+    await promise.then(clock.wake(clock.now() + ms, resolve));
     this.#endPause = undefined;
   }
 
   /** Reports the run that a stopped schedule has not added. */
   giveUp(): void {
     const due = this.#due;
-    if (due === undefined || this.declaration.catchUp !== "none" || this.#parts.stored) return;
+    const isHeld = this.#parts.stored.all.get(this.identity)?.body.kind === "held";
+    if (due === undefined || this.declaration.catchUp !== "none" || this.#isReplaced || !isHeld) return;
     this.#parts.warn(
       () =>
-        `The ${titleOf(this.declaration)} was stopped before its run of ${iso(due)} was stored. ${lostAdvice}`,
+        `The ${titleOf(this.declaration)} was stopped before its run of ${iso(due)} was stored. ${this.declaration.addsLate ? "Another process, or the next start, adds it." : lostAdvice}`,
     );
   }
 
@@ -189,29 +230,50 @@ export class ScheduledRuns implements Timed, Due {
     return this.#parts.clock.wall();
   }
 
-  /** Skips runs whose ids the queue may have forgotten: other processes may have added them. Returns the time reached. */
+  /** Returns the time reached. */
+  async #addNext(): Promise<number> {
+    const missed = this.#missed;
+    if (!missed?.length) return this.#addIfRecent(this.#due!);
+    const reached = this.#replaces(this.#previous!) ? await this.#addIfRecent(missed[0]!) : Infinity;
+    while (missed.length > 0 && missed[0]! <= reached) missed.shift();
+    return this.#reached;
+  }
+
+  /**
+   * Skips runs whose ids the queue may have forgotten: other processes may have added them. For the latest run, the kept jobs
+   * show whether one has. Returns the time reached.
+   */
   async #addIfRecent(at: number): Promise<number> {
-    const { queues } = this.#parts;
-    const queue = await queues.open<TaskMessage<unknown>>(this.declaration.name);
+    const { queues, states } = this.#parts;
+    const { name, addsLate } = this.declaration;
+    const queue = await queues.open(name);
     const id = await this.#idOf(at);
     if (this.#wall() - at > lateMsMin) {
-      const { rememberMs } = await queue.options({ consistency: "stale" });
-      const oldest = this.#wall() - Math.max(lateMsMin, (rememberMs || runIdMs) / 2);
+      const { rememberMs } = await queue.options(stale);
+      const wall = this.#wall();
+      const oldest = wall - Math.max(lateMsMin, (rememberMs || runIdMs) / 2);
       if (at < oldest) {
-        this.#warn(
-          `has skipped its runs from ${iso(at)} to ${iso(oldest)} in this process. The process had no majority, was suspended, or its clock was set forward. ${lostAdvice}`,
-        );
-        return oldest;
+        const done = states.progressOf(this.identity)?.at ?? -Infinity;
+        if (at <= done && done <= wall) return done;
+        const latest = this.#missed?.at(-1) ?? this.times.between(at, wall, 1)[0] ?? at;
+        const until = addsLate && wall - latest < lateMsMax ? Math.min(oldest, latest - 1) : oldest;
+        if (at <= until) {
+          this.#warn(
+            `has skipped its runs from ${iso(at)} to ${iso(until)} in this process. The process was down, had no majority, or its clock was set forward. ${lostAdvice}`,
+          );
+          return until;
+        }
+        if (await queues.history?.find?.(name, id)) return at;
       }
     }
-    await this.#add(queue, id, {});
+    await this.#add(queue, id, at);
     return at;
   }
 
   /** Adds the runs since the last recorded run of any process. Returns the time reached. */
   async #catchUp(catchUp: keyof typeof catchUpMax): Promise<number> {
     const { queues, records, turns } = this.#parts;
-    const queue = await queues.open<TaskMessage<unknown>>(this.declaration.name);
+    const queue = await queues.open<unknown>(this.declaration.name);
     const record = await records.lastRunOf(this.identity);
     let last = await this.#catchUpFrom(record);
     // Thousands of schedules may have shared the read.
@@ -225,7 +287,7 @@ export class ScheduledRuns implements Timed, Due {
     for (const at of runs) {
       if (this.isStopped) break;
       if (at <= last) continue;
-      await this.#add(queue, await this.#idOf(at), { scheduledAt: new Date(at) });
+      await this.#add(queue, await this.#idOf(at), at);
       await records.recordRun(this.#recordOf(at, steadySince));
       // Other processes may be further by now.
       last = (await records.lastRunOf(this.identity))?.at ?? at;
@@ -239,22 +301,21 @@ export class ScheduledRuns implements Timed, Due {
   }
 
   /**
-   * The time of the last recorded run. A changed pattern starts when it was first declared instead, unless the previous pattern
+   * The time of the last recorded run. A changed pattern starts at its declaration instead, unless the previous pattern
    * had missed a run by then.
    */
-  async #catchUpFrom(last: LastRun | undefined): Promise<number> {
-    const { records } = this.#parts;
-    const { id, pattern, timeZone } = this.declaration;
-    const reached = this.#reached;
+  async #catchUpFrom(own: LastRun | undefined): Promise<number> {
+    const { records, stored } = this.#parts;
+    // If all records are from the future, it is unknown which runs were added.
+    const reached =
+      !own && records.knows(this.identity) ? Math.max(this.#reached, this.#startedAt) : this.#reached;
+    const other = this.#previous && (await records.lastRunOf(this.#previous.identity));
+    const isTakenOver = other && (own ? other.at > own.at : !stored.current(other.schedule));
+    const last = isTakenOver ? other : own;
     if (last === undefined) await records.recordStart(this.#recordOf(reached, reached));
-    if (id === undefined) return last?.at ?? reached;
-    this.#firstDeclaredAt ??= Number(
-      (await records.ownerOf(fingerprintOf([this.identity, pattern, timeZone]), String(this.#declaredAt))) ??
-        0,
-    );
     if (last === undefined) return reached;
     // The clock may have been ahead at the declaration.
-    const since = Math.min(this.#firstDeclaredAt, this.#declaredAt, reached);
+    const since = Math.min(this.#declaredAt, reached);
     return since <= last.at || mayHaveMissedRun(last, since) ? last.at : since;
   }
 
@@ -264,14 +325,27 @@ export class ScheduledRuns implements Timed, Due {
     return { schedule: this.identity, at, pattern, timeZone, steadySince };
   }
 
-  async #add(queue: Queue<TaskMessage<unknown>>, id: string, about: { scheduledAt?: Date }): Promise<void> {
-    const { input, overlap, priority, ttlMs, tags, key: given } = this.declaration;
-    const key = given ?? (overlap === "allow" ? undefined : `every ${this.identity}`);
-    if (overlap === "skip" && (await queue.list({ key, limit: 1 })).messages.length > 0) return;
-    const rememberMs = Math.max(runIdMs, (await queue.options({ consistency: "stale" })).rememberMs);
-    const span = startSend(queue.name, null);
-    const body = withTrace({ input, idempotencyKey: drawKey(this.#parts.random), ...about }, span?.context);
-    await endSend(span, queue.put(body, { id, key, priority, ttlMs, tags, rememberMs, keep: true }));
+  async #add(queue: Queue<unknown>, id: string, at: number): Promise<void> {
+    const { random, states } = this.#parts;
+    const blocking = await this.#blockingJob(queue);
+    // Another process may have added this very run.
+    if (blocking) return states.onRun(this.identity, at, blocking.customId === id ? blocking.id : undefined);
+    const rememberMs = Math.max(runIdMs, (await queue.options(stale)).rememberMs);
+    states.onRun(this.identity, at, await addJob(queue, random, this, { at, id, rememberMs }));
+  }
+
+  /** The unfinished job because of which a run is skipped. Without its code and its workers, a schedule piles up no jobs. */
+  async #blockingJob(queue: Queue<unknown>): Promise<MessageInfo | undefined> {
+    const { queues, stored, states } = this.#parts;
+    const { overlap, catchUp, needsCode } = this.declaration;
+    if (overlap === "skip") return (await queue.list({ key: keyOfJobs(this), limit: 1 })).messages[0];
+    const [record, last] = [stored.all.get(this.identity), states.progressOf(this.identity)?.lastRun];
+    if (record?.body.kind !== "schedule" || catchUp === "all" || !last) return undefined;
+    if (needsCode && states.undeclaredSince(record) === undefined) return undefined;
+    const { consumers, held, isPaused, oldestAgeMs = 0 } = await queue.counts(stale);
+    if (consumers + held > 0 || isPaused || oldestAgeMs < (needsCode ? unservedMs : dayMs)) return undefined;
+    const job = await queues.inspect(last.job, stale);
+    return job?.queue === queue.name ? job : undefined;
   }
 
   /**
@@ -279,23 +353,37 @@ export class ScheduledRuns implements Timed, Due {
    * that its jobs are added once while processes of both releases run.
    */
   async #idOf(at: number): Promise<string> {
-    const { records, firstLike } = this.#parts;
-    const { name, pattern, id } = this.declaration;
-    if (this.#isOwner === undefined && id === undefined && pattern.length <= patternLengthMax) {
-      const proposed = (firstLike(this.declaration) ?? this).identity;
-      this.#isOwner = (await records.ownerOf(fingerprintOf([name, pattern]), proposed)) === this.identity;
-    }
-    return `every ${this.#isOwner ? pattern : this.identity} ${iso(at)}`;
+    let previous: Previous | undefined;
+    for (
+      let older = this.#previous;
+      older && this.#replaces(older) && at <= older.until;
+      older = older.before
+    )
+      previous = older;
+    const { pattern, id } = previous ?? this.declaration;
+    const { identity } = previous ?? this;
+    let isOwner = previous ? undefined : this.#isOwner;
+    isOwner ??=
+      id === undefined &&
+      pattern.length <= patternLengthMax &&
+      (await this.#parts.records.ownerOf(fingerprintOf([this.declaration.name, pattern]), identity)) ===
+        identity;
+    if (!previous) this.#isOwner = isOwner;
+    return `every ${isOwner ? pattern : identity} ${iso(at)}`;
   }
 
   #warn(what: string): void {
     this.#parts.warn(() => `The ${titleOf(this.declaration)} ${what}`);
   }
 
-  /** A job that is being added may still be stored. */
-  stop(): void {
+  /** A job that is being added may still be stored. Unless the schedule `isReplaced`, a run that is due gets one more attempt. */
+  stop(isReplaced = true): void {
+    if (!this.isStopped) this.#isReplaced = isReplaced;
     this.isStopped = true;
-    this.#parts.timetable.delete(this);
+    const { clock, timetable } = this.#parts;
+    const isDue = !isReplaced && this.place >= 0 && this.nextAt <= clock.wall() && !timetable.isInDoubt();
+    timetable.delete(this);
+    if (isDue) this.onDue(this.nextAt);
     this.#endPause?.();
   }
 }

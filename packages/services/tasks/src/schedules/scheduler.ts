@@ -1,20 +1,31 @@
-import { type Cancel, Deadline, type Host, type Wait, withoutContext } from "@coterie/host";
+import { type Cancel, Deadline, type Host, StoppedError, type Wait, withoutContext } from "@coterie/host";
 import { type Queues, reasonOf } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
-import { Turns } from "../turns.ts";
+import { shared, Turns } from "../turns.ts";
 import { titleOf } from "./declaration.ts";
+import { type Held, HeldSchedules } from "./held-schedules.ts";
 import { MultiMap } from "./multi-map.ts";
+import { type Checkpoint, firstOf, type Stored } from "./record-kinds.ts";
 import { cursorOf } from "./schedule-index.ts";
-import type { ListedPage, ListedSchedule, ScheduleStore } from "./schedule-store.ts";
+import { type ScheduleProblem, ScheduleStates } from "./schedule-states.ts";
+import type { ListedPage, ListedSchedule, ListQuery, ScheduleStore } from "./schedule-store.ts";
 import { runsPerTurn, ScheduledRuns, type ScheduleParts, scheduleParts } from "./scheduled-runs.ts";
-import { firstOf, type Search, type Stored, StoredSchedules } from "./stored-schedules.ts";
+import { type Search, StoredSchedules } from "./stored-schedules.ts";
 
 /** A process that uses the stored schedules. */
 export interface Declarer {
   readonly id: string;
+  readonly isNode?: boolean;
   readonly mayRead: (name: string) => boolean;
   readonly mayAdd: (name: string) => boolean;
 }
+
+export const ownProcess = ({ id }: Host): Declarer => ({
+  id,
+  isNode: true,
+  mayRead: () => true,
+  mayAdd: () => true,
+});
 
 interface Declared {
   readonly by: Declarer;
@@ -27,6 +38,8 @@ const afterChangeMs = 100;
 const lookMs = 500;
 /** The time between two checkpoints, and between two deletions of outdated records. */
 const tidyMs = 5_000;
+/** The leader may have no scheduler, so the other schedulers also delete outdated records, at this interval. */
+const cleanMs = 60_000;
 /** How long the leader may take to write its first checkpoint. */
 const patienceMs = 5_000;
 /** A client may need this long to move to another node. */
@@ -35,11 +48,16 @@ const timeoutMs = 10_000;
 const page = { countMax: 500, bytesMax: 1_048_576 };
 const inputs = values<unknown>();
 
-/** Fires the stored schedules while this node leads the queues. Every node runs one scheduler. */
+/**
+ * Fires all schedules: the stored ones while this node leads the queues, and the others while this process holds them. Every
+ * node of a cluster runs one scheduler. Any other process runs one while it holds a schedule.
+ */
 export class Scheduler implements Disposable {
   readonly #host: Host;
   readonly #queues: Queues;
   readonly #stored: StoredSchedules;
+  readonly #held: HeldSchedules;
+  readonly #states: ScheduleStates;
   readonly #parts: ScheduleParts;
   readonly #starts: Turns;
   /** The schedules that this node fires, by identity. */
@@ -49,52 +67,93 @@ export class Scheduler implements Disposable {
   readonly #endings: Turns;
   /** The identities that may have to start or stop. */
   readonly #changed: Set<string> = new Set();
-  readonly #unwatch: Cancel;
+  /** Undefined unless this is the scheduler of a node. */
+  readonly #unwatch: Cancel | undefined;
   #isInCharge = false;
-  #hasAdvanced = false;
+  #cleanedAt: number;
   #silentLeader: { readonly id: string; readonly since: number } | undefined;
   #tidiedAt: number = Number.NEGATIVE_INFINITY;
   #isTidying = false;
   #nextLook: { readonly at: number; readonly cancel: Cancel } | undefined;
   #isLooking = false;
   #isClosed = false;
+  readonly #send: () => Promise<void> = shared(() => this.#held.send(() => this.#timeOf()));
 
-  /** No run is added before `whenReady` has resolved. */
-  constructor(host: Host, queues: Queues, whenReady: () => Promise<void> = async () => {}) {
+  /** No run is added before `whenReady` has resolved. With `heldOnly`, stored schedules are left to the nodes. */
+  constructor(
+    host: Host,
+    queues: Queues,
+    whenReady: () => Promise<void> = async () => {},
+    heldOnly?: { readonly warn: (text: string) => void },
+  ) {
     const { clock } = host;
     this.#host = host;
     this.#queues = queues;
     this.#starts = new Turns(clock, runsPerTurn);
     this.#stored = new StoredSchedules(clock, queues, (identity) => this.#onChange(identity));
     this.#endings = new Turns(clock, 10);
-    this.#parts = scheduleParts(host, queues, (text) => host.warn?.(text), {
-      firstLike: () => undefined,
-      stored: {
-        confirm: () => whenReady().then(() => this.#stored.records.catchUp()),
-        onAdvance: () => {
-          this.#hasAdvanced = true;
-        },
-      },
+    this.#held = new HeldSchedules(clock, this.#stored, (identity) => this.#onChange(identity));
+    this.#states = new ScheduleStates(clock, this.#stored);
+    this.#cleanedAt = clock.now();
+    this.#parts = scheduleParts(host, queues, (text) => (heldOnly ?? host).warn?.(text), {
+      stored: this.#stored,
+      states: this.#states,
+      confirm: () => whenReady().then(() => this.#stored.records.catchUp()),
     });
-    this.#unwatch = queues.onChange(() => this.#lookIn(afterChangeMs));
+    this.#unwatch = heldOnly ? undefined : queues.onChange(() => this.#lookIn(afterChangeMs));
     this.#lookIn(afterChangeMs);
+  }
+
+  #timeOf(wait: Wait = {}): Deadline {
+    return new Deadline(this.#host.clock, wait, timeoutMs);
+  }
+
+  /** Fires a schedule until `release`. */
+  hold(held: Held): void {
+    this.#held.add(held);
+    this.#lookIn(0);
+  }
+
+  release(held: Held, isDisposed: boolean): void {
+    // A run may be due before the schedule has had its turn to start.
+    if (!isDisposed) this.#restart(held.identity);
+    const runs = this.#firing.get(held.identity)?.runs;
+    if (runs?.declaration === held.declaration) runs.stop(false);
+    this.#held.delete(held, isDisposed);
+    this.#restart(held.identity);
+    this.#changed.delete(held.identity);
+  }
+
+  /** Resolves after an attempt to write the held schedules so far. */
+  sent(): Promise<void> {
+    return this.#send();
+  }
+
+  /** Also waits for the runs that are due, and writes how far the schedules have come. Never rejects. */
+  async flush(): Promise<void> {
+    await Promise.all([this.#send(), this.#parts.due.idle]);
+    await this.#stored.put(this.#states.unsaved(), this.#timeOf()).catch(() => {});
+  }
+
+  problems(): ScheduleProblem[] {
+    return this.#states.problems();
   }
 
   /** Stops a schedule at once, so that it adds no run after it was changed or removed. */
   #onChange(identity: string): void {
-    const firing = this.#firing.get(identity);
-    if (firing && firing.stored !== this.#toFire(identity)) firing.runs.stop();
-    if (!(firing || this.#toFire(identity))) return this.#lookIn(0);
-    this.#changed.add(identity);
+    this.#held.doubt(identity);
+    const [firing, toFire] = [this.#firing.get(identity), this.#toFire(identity)];
+    if (firing && firing.stored !== toFire) firing.runs.stop();
+    if (firing || toFire) this.#changed.add(identity);
     this.#lookIn(0);
   }
 
   #toFire(identity: string): Stored | undefined {
     const stored = this.#stored.all.get(identity);
-    if (stored === undefined || this.#isClosed) return undefined;
-    return (this.#stored.isRetired(stored) ? this.#isDeclared(stored) : this.#isInCharge)
-      ? stored
-      : undefined;
+    const ended = stored && this.#stored.retirementOf(stored);
+    if (stored === undefined || this.#isClosed || ended?.body.successor) return undefined;
+    const isServed = stored.body.kind === "schedule" && (ended ? this.#isDeclared(stored) : this.#isInCharge);
+    return isServed || this.#held.of(stored) ? stored : undefined;
   }
 
   #isDeclared({ body }: Stored, except?: Declarer): boolean {
@@ -106,6 +165,11 @@ export class Scheduler implements Disposable {
   #lookIn(ms: number): void {
     const { clock } = this.#host;
     const at = clock.now() + ms;
+    if (!this.#unwatch && this.#held.isEmpty) {
+      this.#nextLook?.cancel();
+      this.#nextLook = undefined;
+      return;
+    }
     if (this.#isClosed || (this.#nextLook && this.#nextLook.at <= at)) return;
     this.#nextLook?.cancel();
     this.#nextLook = { at, cancel: withoutContext(() => clock.wake(at, () => void this.#look())) };
@@ -115,25 +179,25 @@ export class Scheduler implements Disposable {
     this.#nextLook = undefined;
     if (this.#isLooking) return this.#lookIn(afterChangeMs);
     this.#isLooking = true;
+    void this.#send();
     try {
       await this.#stored.records.update();
-      if (this.#followLeader())
-        for (const identity of this.#stored.all.keys()) {
-          await this.#starts.take();
-          this.#restart(identity);
-        }
+      if (this.#followLeader()) for (const identity of this.#stored.all.keys()) this.#changed.add(identity);
       for (const identity of this.#changed) {
         await this.#starts.take();
         this.#changed.delete(identity);
         this.#restart(identity);
       }
       void this.#tidy();
-    } catch {
+    } catch (error) {
       // The queues are stopping, or are being repaired.
+      if (error instanceof StoppedError && !this.#unwatch) this.#isClosed = true;
     }
     this.#isLooking = false;
     // A change of the leader changes no queue.
-    if (this.#stored.all.size > 0) this.#lookIn(lookMs);
+    if (this.#unwatch && this.#stored.storedCount > 0) this.#lookIn(lookMs);
+    else if (this.#stored.all.size > 0 || this.#stored.hasOrphans || !this.#held.isEmpty)
+      this.#lookIn(tidyMs);
   }
 
   /**
@@ -142,9 +206,9 @@ export class Scheduler implements Disposable {
    */
   #followLeader(): boolean {
     const { id, clock } = this.#host;
-    const { leader } = this.#queues.log.status();
+    const leader = this.#unwatch ? this.#queues.log.status().leader : null;
     if (leader === null) return false;
-    if (this.#stored.all.size === 0 || this.#stored.checkpoint?.node === leader)
+    if (this.#stored.storedCount === 0 || this.#stored.checkpoint?.node === leader)
       this.#silentLeader = undefined;
     else if (this.#silentLeader?.id !== leader) this.#silentLeader = { id: leader, since: clock.now() };
     const isInCharge = leader === id || clock.now() - (this.#silentLeader?.since ?? Infinity) > patienceMs;
@@ -161,30 +225,32 @@ export class Scheduler implements Disposable {
     before?.runs.stop();
     this.#firing.delete(identity);
     if (stored === undefined) return;
-    const { declaration } = stored.body;
+    const held = this.#held.of(stored);
+    const { declaration } = held ?? stored.body;
     const isContinued = before && firstOf(before.stored).id === firstOf(stored).id;
     const { clock } = this.#host;
     const since =
       isContinued && declaration.catchUp === "none"
         ? before.runs.doneUntil(clock.wall())
-        : this.#startOf(stored);
+        : this.#startOf(stored, held);
     if (this.#firing.size === 0) this.#parts.timetable.trustClock();
     try {
-      const runs = new ScheduledRuns(this.#parts, declaration, stored.body.identity, since);
+      const runs = new ScheduledRuns(this.#parts, declaration, identity, since, stored.body.previous);
       this.#firing.set(identity, { stored, runs });
     } catch (error) {
       // Another version of Node.js may know other time zones.
-      this.#parts.warn(() => `This node cannot fire the stored ${titleOf(declaration)}: ${reasonOf(error)}`);
+      this.#parts.warn(() => `This process cannot fire the ${titleOf(declaration)}: ${reasonOf(error)}`);
     }
   }
 
   /** The queues drop the runs that another node has added since this time, because they have the same ids. */
-  #startOf(stored: Stored): number {
-    const { id, at } = firstOf(stored);
-    const { checkpoint } = this.#stored;
-    if (stored.body.declaration.catchUp !== "none") return at;
+  #startOf(stored: Stored, held: Held | undefined): number {
+    const { at } = firstOf(stored);
+    const { catchUp, addsLate } = (held ?? stored.body).declaration;
+    if (catchUp !== "none") return at;
     if (this.#stored.isRetired(stored)) return Math.max(at, this.#host.clock.wall() - reconnectMs);
-    return checkpoint && id <= checkpoint.upTo ? Math.max(at, checkpoint.at) : at;
+    const done = this.#stored.doneUntil(stored);
+    return stored.body.kind === "held" && !addsLate ? Math.max(done, held!.since) : done;
   }
 
   async #tidy(): Promise<void> {
@@ -192,10 +258,23 @@ export class Scheduler implements Disposable {
     if (this.#isTidying || this.#isClosed || clock.now() < this.#tidiedAt + tidyMs) return;
     this.#isTidying = true;
     this.#tidiedAt = clock.now();
-    const time = new Deadline(clock, { timeoutMs });
+    const time = this.#timeOf();
+    const isDeclared = (stored: Stored): boolean =>
+      this.#held.of(stored)?.version === stored.body.version ||
+      (stored.body.kind === "schedule" && this.#isDeclared(stored));
     try {
-      if (this.#isInCharge)
-        await Promise.all([this.#writeCheckpoint(time), this.#stored.deleteOutdated(time)]);
+      const calls = await this.#states.rollCall(isDeclared, this.#isInCharge);
+      const progress = this.#states.unsaved();
+      const questions = this.#held.review();
+      void this.#send();
+      await this.#stored.put(
+        [...questions, ...calls, ...progress, ...this.#checkpoint(progress.length > 0)],
+        time,
+      );
+      if (this.#isInCharge || clock.now() > this.#cleanedAt + cleanMs) {
+        this.#cleanedAt = clock.now();
+        await this.#stored.deleteOutdated(time);
+      }
       await this.#stored.renewRetired((stored) => this.#isDeclared(stored), time);
     } catch {
       // There is no majority, or a member runs an earlier release. The next look tries again.
@@ -203,29 +282,24 @@ export class Scheduler implements Disposable {
     this.#isTidying = false;
   }
 
-  async #writeCheckpoint(time: Deadline): Promise<void> {
+  #checkpoint(hasAdvanced: boolean): Checkpoint[] {
     const { id: node, clock } = this.#host;
     const isUnannounced = this.#silentLeader?.id === node;
-    if (!(this.#hasAdvanced || isUnannounced)) return;
-    this.#hasAdvanced = false;
-    const [wall, upTo] = [Math.floor(clock.wall()), this.#stored.lastId];
+    // A schedule that has yet to start may have runs to add.
+    if (!this.#isInCharge || this.#stored.storedCount === 0 || this.#changed.size > 0) return [];
+    if (!(hasAdvanced || isUnannounced)) return [];
+    const wall = Math.floor(clock.wall());
     let at = wall;
     for (const { runs } of this.#firing.values())
       if (runs.declaration.catchUp === "none") at = Math.min(at, runs.doneUntil(wall));
-    try {
-      await this.#stored.put([{ kind: "checkpoint", at, upTo, node }], time);
-    } catch (error) {
-      this.#hasAdvanced = true;
-      throw error;
-    }
+    return [{ kind: "checkpoint", at, upTo: this.#stored.lastId, node }];
   }
 
-  /** The caller must check that the process may add the names that it changes or removes. Default: this node's process. */
-  storeFor(by: Declarer = { id: this.#host.id, mayRead: () => true, mayAdd: () => true }): ScheduleStore {
+  /** The caller must check that the process may add the names that it changes or removes. */
+  storeFor(by: Declarer = ownProcess(this.#host)): ScheduleStore {
     const searches = new Map<string, Search>();
     const changes = new Set<Promise<unknown>>();
     let changeCount = 0;
-    const timeOf = (wait: Wait): Deadline => new Deadline(this.#host.clock, wait, timeoutMs);
     return {
       declare: (identities) => {
         const declared: Declared = { by, identities };
@@ -244,13 +318,18 @@ export class Scheduler implements Disposable {
           action === "release"
             ? this.#isDeclared(this.#stored.all.get(identity)!, by)
             : this.#declares(by, identity, number);
-        const change = this.#stored.change(action, declarations, { isNeeded, searches }, timeOf(wait));
+        const change = this.#stored.change(
+          action,
+          declarations,
+          { isNeeded, searches, node: by.isNode ? by.id : undefined },
+          this.#timeOf(wait),
+        );
         changes.add(change);
-        return (await change.finally(() => changes.delete(change))).slice(0, 3).map(titleOf);
+        return (await change.finally(() => changes.delete(change))).map(titleOf);
       },
-      list: (name, after, wait) => this.#list(name, after, by, timeOf(wait)),
+      list: (query, wait) => this.#list(query, by, this.#timeOf(wait)),
       remove: (name, id, wait) => {
-        const time = timeOf(wait);
+        const time = this.#timeOf(wait);
         return this.#stored.remove(name, id, (identity) => this.#parts.records.forget(identity, time), time);
       },
     };
@@ -279,16 +358,24 @@ export class Scheduler implements Disposable {
     }
   }
 
-  async #list(name: string | undefined, after: string, by: Declarer, time: Deadline): Promise<ListedPage> {
+  async #list({ name, after, all }: ListQuery, by: Declarer, time: Deadline): Promise<ListedPage> {
     const { index, records } = this.#stored;
     await time.race(records.catchUp(), "The stored schedules could not be read in time.");
     const schedules: ListedSchedule[] = [];
     let bytes = 0;
     for (const stored of index.list(name, after, by.mayRead)) {
-      const { identity, declaration, at } = stored.body;
+      const { identity, declaration, at, kind } = stored.body;
+      if (kind === "held" && !all) continue;
+      const { lastRun, skippedSince } = this.#states.progressOf(identity) ?? {};
+      const state = {
+        isHeld: kind === "held",
+        lastRun,
+        skippedSince,
+        undeclaredSince: this.#states.undeclaredSince(stored),
+      };
       const copy = inputs.encode(declaration.input);
       bytes += copy.length;
-      schedules.push({ identity, at, declaration: { ...declaration, input: inputs.decode(copy) } });
+      schedules.push({ identity, at, ...state, declaration: { ...declaration, input: inputs.decode(copy) } });
       if (bytes > page.bytesMax || schedules.length === page.countMax)
         return { schedules, next: cursorOf(stored) };
     }
@@ -297,7 +384,7 @@ export class Scheduler implements Disposable {
 
   [Symbol.dispose](): void {
     this.#isClosed = true;
-    this.#unwatch();
+    this.#unwatch?.();
     this.#nextLook?.cancel();
     for (const { runs } of this.#firing.values()) runs.stop();
     for (const known of [this.#firing, this.#declared, this.#parts.due]) known.clear();

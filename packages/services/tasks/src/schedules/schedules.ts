@@ -3,6 +3,7 @@ import type { Queues } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { chooseScheduleOptions, looksLikeScheduleOptions, type ScheduleOptions } from "../options.ts";
 import { CronTimes } from "../schedule.ts";
+import { Turns } from "../turns.ts";
 import {
   compact,
   type Declaration,
@@ -12,10 +13,13 @@ import {
   versionOf,
   zoneOf,
 } from "./declaration.ts";
+import type { Held, Holder } from "./held-schedules.ts";
 import { MultiMap } from "./multi-map.ts";
 import { ScheduleChanges } from "./schedule-changes.ts";
-import type { ScheduleStore } from "./schedule-store.ts";
-import { ScheduledRuns, type ScheduleParts, scheduleParts } from "./scheduled-runs.ts";
+import type { ListedSchedule, ListQuery, ScheduleStore } from "./schedule-store.ts";
+import { addJob } from "./scheduled-job.ts";
+import { runsPerTurn } from "./scheduled-runs.ts";
+import { Scheduler } from "./scheduler.ts";
 
 /** A schedule that this process has declared with `every`. */
 export interface ScheduleInfo {
@@ -27,7 +31,7 @@ export interface ScheduleInfo {
   readonly nextRun: Date | undefined;
 }
 
-/** A schedule that the cluster fires, whether or not a process declares it. */
+/** A schedule as the cluster knows it. */
 export interface StoredScheduleInfo
   extends ScheduleInfo,
     Pick<Declaration, "overlap" | "catchUp" | "key" | "priority" | "ttlMs" | "tags"> {
@@ -35,6 +39,14 @@ export interface StoredScheduleInfo
   readonly id: string;
   /** When this version of the schedule was stored. */
   readonly storedAt: Date;
+  /** False if the schedule fires only while a process declares it. */
+  readonly isStored?: boolean;
+  /** The time of the latest run that was added, and the number of its job. */
+  readonly lastRun?: { readonly at: Date; readonly job: number };
+  /** Since when runs are skipped, because an earlier job has not finished. */
+  readonly skippedSince?: Date;
+  /** Since when no process declares the schedule. Never set with `stored: true`. */
+  readonly undeclaredSince?: Date;
 }
 
 /** The result of `every`. Disposing of it stops the schedule, unless another running process has declared it too. */
@@ -47,15 +59,14 @@ export interface Schedule extends Disposable {
 export interface Storing {
   readonly store: ScheduleStore;
   readonly isDefault: boolean;
+  /** Undefined in a client. */
+  readonly scheduler?: Scheduler;
 }
 
-interface Declared {
-  readonly declaration: Declaration;
-  readonly identity: string;
+interface Declared extends Held {
   readonly bytes: number;
   readonly times: CronTimes;
-  /** Undefined for a stored schedule. */
-  readonly runs: ScheduledRuns | undefined;
+  readonly isStored: boolean;
 }
 
 /** How long `stop` waits for a schedule that is adding a job. */
@@ -67,26 +78,30 @@ const inputs = values<unknown>();
 
 /** The schedules of this process. */
 export class Schedules {
-  readonly #parts: ScheduleParts;
+  readonly #host: Host;
+  readonly #queues: Queues;
+  readonly #holder: Holder;
+  #scheduler: Scheduler | undefined;
   readonly #storing: Storing | undefined;
   readonly #changes: ScheduleChanges | undefined;
   readonly #warn: (text: string) => void;
   readonly #all: Set<Declared> = new Set();
   readonly #byIdentity: MultiMap<Declared> = new MultiMap();
-  /** The schedules without an `id` that this process fires, by name and pattern. */
-  readonly #alike: Map<string, MultiMap<ScheduledRuns>> = new Map();
   readonly #warnedNames: Set<string> = new Set();
-  /** How many schedules this process fires itself. A client keeps running while there are any, as a node does. */
-  #firingCount = 0;
+  /** How many schedules end with this process. A client keeps running while there are any, as a node does. */
+  #heldCount = 0;
   #endKeepAlive: Cancel | undefined;
 
   constructor(host: Host, queues: Queues, warn: (text: string) => void, storing?: Storing) {
-    this.#parts = scheduleParts(host, queues, warn, {
-      firstLike: ({ name, pattern }) => {
-        const [first] = this.#alike.get(name)?.get(pattern) ?? [];
-        return first;
-      },
-    });
+    this.#host = host;
+    this.#queues = queues;
+    this.#holder = {
+      node: storing && !storing.scheduler ? undefined : host.id,
+      process: `${host.id} ${host.epoch}`,
+      isNeeded: (identity) => this.#byIdentity.has(identity),
+      searches: new Map(),
+      warn,
+    };
     this.#warn = warn;
     this.#storing = storing;
     this.#changes = storing && new ScheduleChanges(host.clock, storing.store, warn);
@@ -99,19 +114,26 @@ export class Schedules {
 
   /** Throws `OptionError` and `NotKeptError` now, because there is no caller at the scheduled time. */
   declare(name: string, pattern: string, input: unknown, options: ScheduleOptions | undefined): Schedule {
-    const { queues, clock, timetable } = this.#parts;
+    const { clock } = this.#host;
     const warn = this.#warn;
-    queues.existing(name);
+    this.#queues.existing(name);
     const encoded = inputs.encode(input);
-    const { stored: isStored = this.#storing?.isDefault, ...chosen } = chooseScheduleOptions(options ?? {});
-    let declaration = compact({ name, pattern, input, ...chosen });
-    if (isStored && this.#store)
-      declaration = compact({ ...withLocalZone(declaration), input: inputs.decode(encoded) });
-    if (this.#firingCount === 0) timetable.trustClock();
-    const identity = identityOf(declaration);
-    const runs = isStored ? undefined : new ScheduledRuns(this.#parts, declaration, identity);
-    const times = runs?.times ?? new CronTimes(pattern, zoneOf(declaration));
-    const declared = { declaration, identity, bytes: encoded.length, times, runs };
+    const { stored: isStored = this.#storing?.isDefault ?? false, ...chosen } = chooseScheduleOptions(
+      options ?? {},
+    );
+    const declaration = compact({
+      ...chosen,
+      name,
+      pattern,
+      input: isStored && this.#store ? inputs.decode(encoded) : input,
+      localZone: chosen.timeZone === undefined ? localZone() : undefined,
+      addsLate: options?.catchUp === undefined,
+      needsCode: options?.stored !== true,
+    });
+    const [identity, version] = [identityOf(declaration), versionOf(declaration)];
+    const times = new CronTimes(pattern, zoneOf(declaration));
+    const [by, since, bytes] = [this.#holder, clock.wall(), encoded.length];
+    const declared = { by, identity, version, declaration, since, bytes, times, isStored };
     if (times.after(clock.wall()) === undefined)
       warn(`The ${titleOf(declaration)} has no further run: its last year is over.`);
     if (options === undefined && looksLikeScheduleOptions(input) && !this.#warnedNames.has(name)) {
@@ -121,60 +143,51 @@ export class Schedules {
       );
     }
     this.#enter(declared);
-    const stored = this.#changes?.add(
-      isStored ? "store" : "replace",
-      withLocalZone(declaration),
-      declared.bytes,
-    );
+    const stored = isStored && this.#changes!.add("store", declaration, bytes);
     // An object from a literal with a spread would take more memory.
     const dispose = (): void => this.#release(declared);
-    return isStored && stored ? { stored, [Symbol.dispose]: dispose } : { [Symbol.dispose]: dispose };
+    return stored ? { stored, [Symbol.dispose]: dispose } : { [Symbol.dispose]: dispose };
   }
 
   #enter(declared: Declared): void {
-    const { identity, declaration, runs } = declared;
+    const { identity, version, isStored } = declared;
     const [earlier] = this.#byIdentity.get(identity);
     // The cluster keeps only the latest version of a stored schedule.
-    if (!runs && earlier && versionOf(earlier.declaration) !== versionOf(declaration))
-      for (const other of this.#byIdentity.get(identity)) if (!other.runs) this.#leave(other);
+    if (isStored && earlier && earlier.version !== version)
+      for (const other of this.#byIdentity.get(identity)) if (other.isStored) this.#leave(other);
     this.#all.add(declared);
     this.#byIdentity.add(identity, declared);
     this.#changes?.setDeclared(identity, true);
-    if (runs === undefined) return;
-    if (this.#firingCount++ === 0) this.#endKeepAlive = this.#storing?.store.keepAlive?.();
-    const { name, pattern, id } = declaration;
-    if (id !== undefined) return;
-    if (!this.#alike.has(name)) this.#alike.set(name, new MultiMap());
-    this.#alike.get(name)!.add(pattern, runs);
+    if (isStored) return;
+    if (this.#heldCount++ === 0) this.#endKeepAlive = this.#storing?.store.keepAlive?.();
+    this.#scheduler ??=
+      this.#storing?.scheduler ?? new Scheduler(this.#host, this.#queues, undefined, this.#holder);
+    this.#scheduler.hold(declared);
   }
 
   #leave(declared: Declared): void {
-    const { identity, declaration, runs } = declared;
+    const { identity, isStored } = declared;
     if (!this.#all.delete(declared)) return;
     this.#byIdentity.delete(identity, declared);
     this.#changes?.setDeclared(identity, this.#byIdentity.has(identity));
-    if (runs === undefined) return;
-    runs.stop();
-    if (--this.#firingCount === 0) this.#endKeepAlive?.();
-    const alike = this.#alike.get(declaration.name);
-    alike?.delete(declaration.pattern, runs);
-    if (alike?.size === 0) this.#alike.delete(declaration.name);
+    if (isStored) return;
+    this.#scheduler!.release(declared, true);
+    if (--this.#heldCount === 0) this.#endKeepAlive?.();
   }
 
   #release(declared: Declared): void {
     if (!this.#all.has(declared)) return;
     this.#leave(declared);
-    if (!declared.runs && !this.#byIdentity.has(declared.identity))
+    if (declared.isStored && !this.#byIdentity.has(declared.identity))
       void this.#changes?.add("release", declared.declaration, declared.bytes);
   }
 
   list(): ScheduleInfo[] {
-    const wall = this.#parts.clock.wall();
-    const local = localZone();
+    const wall = this.#host.clock.wall();
     let calculated = 0;
     return Array.from(this.#all, ({ declaration, times }) => {
       const { name, pattern, input } = declaration;
-      const timeZone = zoneOf(declaration) ?? local;
+      const timeZone = zoneOf(declaration)!;
       return times.knows(wall) || ++calculated <= calculatedMax
         ? { name, pattern, timeZone, input, nextRun: dateOf(times.after(wall)) }
         : new LazyInfo(declaration, timeZone, times, wall);
@@ -183,65 +196,57 @@ export class Schedules {
 
   /** The cluster must get the earlier calls of `every` first. */
   async #afterChanges(wait: Wait): Promise<Deadline> {
-    const time = new Deadline(this.#parts.clock, wait, timeoutMs);
+    const time = new Deadline(this.#host.clock, wait, timeoutMs);
     const release = this.#store.keepAlive?.();
     const late = "The cluster has not answered the earlier calls of every in time.";
-    await time.race(this.#changes!.sent(), late).finally(release);
+    await time.race(Promise.all([this.#changes!.sent(), this.#scheduler?.sent()]), late).finally(release);
     return time;
   }
 
-  async listStored(name: string | undefined, wait: Wait): Promise<StoredScheduleInfo[]> {
-    if (name !== undefined) this.#parts.queues.existing(name);
+  async listStored(query: Omit<ListQuery, "after">, wait: Wait): Promise<StoredScheduleInfo[]> {
+    const { clock } = this.#host;
+    const turns = new Turns(clock, runsPerTurn);
+    const all: StoredScheduleInfo[] = [];
+    for await (const listed of this.#listed(query, wait)) {
+      await turns.take();
+      all.push(infoOf(listed, clock.wall()));
+    }
+    return all;
+  }
+
+  async *#listed({ name, all }: Omit<ListQuery, "after">, wait: Wait): AsyncIterable<ListedSchedule> {
+    if (name !== undefined) this.#queues.existing(name);
     const time = await this.#afterChanges(wait);
     const release = this.#store.keepAlive?.();
-    const all: StoredScheduleInfo[] = [];
     try {
       for (let after: string | undefined = ""; after !== undefined; ) {
         // The default time limit applies to each page.
         const left = wait.timeoutMs === undefined && after !== "" ? { ...wait, timeoutMs } : time.left;
-        const page = await this.#store.list(name, after, left);
-        for (const { identity, declaration, at } of page.schedules) {
-          await this.#parts.turns.take();
-          const {
-            id = identity,
-            name,
-            pattern,
-            input,
-            overlap,
-            catchUp,
-            key,
-            priority,
-            ttlMs,
-          } = compact(declaration);
-          const timeZone = zoneOf(declaration) ?? localZone();
-          const nextRun = dateOf(new CronTimes(pattern, timeZone).after(this.#parts.clock.wall()));
-          const storedAt = new Date(at);
-          all.push({
-            name,
-            pattern,
-            timeZone,
-            input,
-            nextRun,
-            id,
-            overlap,
-            catchUp,
-            key,
-            priority,
-            ttlMs,
-            ...(declaration.tags && { tags: declaration.tags }),
-            storedAt,
-          });
-        }
+        const page = await this.#store.list({ name, after, all: all || undefined }, left);
+        yield* page.schedules;
         after = page.next;
       }
     } finally {
       release?.();
     }
-    return all;
+  }
+
+  async run(name: string, id: string, wait: Wait): Promise<number> {
+    const { clock, random } = this.#host;
+    const time = new Deadline(clock, wait, timeoutMs);
+    const queue = this.#queues.existing(name);
+    for await (const listed of this.#listed({ name, all: true }, time.left))
+      if ((listed.declaration.id ?? listed.identity) === id) {
+        await this.#queues.open(name, time.left);
+        return addJob(queue, random, listed, { at: clock.wall(), ...time.left });
+      }
+    throw new OptionError(
+      `${name} has no schedule with the id ${String(id)}. storedSchedules({ all: true }) lists the ids.`,
+    );
   }
 
   async remove(name: string, id: string, wait: Wait): Promise<boolean> {
-    this.#parts.queues.existing(name);
+    this.#queues.existing(name);
     if (typeof id !== "string" || id === "" || id.length > 255)
       throw new OptionError(
         "removeSchedule needs the name and the id of a schedule. storedSchedules lists both.",
@@ -252,23 +257,30 @@ export class Schedules {
     const time = await this.#afterChanges(wait);
     const wasStored = await this.#store.remove(name, id, time.left);
     for (const declared of own) this.#leave(declared);
-    return wasStored || own.some(({ runs }) => runs);
+    return wasStored || own.some(({ isStored }) => !isStored);
   }
 
   /** Stops the schedules that this process fires, and waits for the jobs and schedules that it is storing. */
   async stop(time: Deadline): Promise<void> {
-    const { clock, due } = this.#parts;
-    for (const { runs } of this.#all) runs?.stop();
-    for (const known of [this.#all, this.#byIdentity, this.#alike]) known.clear();
-    if (this.#firingCount > 0) this.#endKeepAlive?.();
-    this.#firingCount = 0;
+    const { clock } = this.#host;
     const within = (step: Promise<unknown>, msMax: number): Promise<boolean> =>
       endsWithin(clock, step, { ...time.left, timeoutMs: Math.min(msMax, time.timeoutMs) });
+    // Disposing of a schedule has no effect from now on.
+    const held = [...this.#all].filter(({ isStored }) => !isStored);
+    this.#all.clear();
+    const scheduler = this.#scheduler;
+    this.#scheduler = undefined;
+    if (scheduler) await within(scheduler.sent(), addingMsMax);
+    for (const declared of held) scheduler!.release(declared, false);
+    if (this.#heldCount > 0) this.#endKeepAlive?.();
+    this.#heldCount = 0;
     await Promise.all([
-      within(due.idle, addingMsMax).finally(() => due.clear()),
+      scheduler && within(scheduler.flush(), addingMsMax),
       this.#changes && within(this.#changes.settled(), timeoutMs),
     ]);
+    this.#byIdentity.clear();
     this.#changes?.stop();
+    if (!this.#storing?.scheduler) scheduler?.[Symbol.dispose]();
   }
 }
 
@@ -299,6 +311,23 @@ class LazyInfo implements ScheduleInfo {
   }
 }
 
+function infoOf(listed: ListedSchedule, wall: number): StoredScheduleInfo {
+  const { identity, declaration, at, isHeld, lastRun, skippedSince, undeclaredSince } = listed;
+  const { id = identity, localZone: _, addsLate: _late, needsCode: _code, ...options } = compact(declaration);
+  const timeZone = zoneOf(declaration) ?? localZone();
+  return {
+    ...options,
+    id,
+    timeZone,
+    nextRun: dateOf(new CronTimes(options.pattern, timeZone).after(wall)),
+    storedAt: new Date(at),
+    isStored: !isHeld,
+    ...(lastRun && { lastRun: { at: new Date(lastRun.at), job: lastRun.job } }),
+    ...(skippedSince !== undefined && { skippedSince: new Date(skippedSince) }),
+    ...(undeclaredSince !== undefined && { undeclaredSince: new Date(undeclaredSince) }),
+  };
+}
+
 function dateOf(time: number | undefined): Date | undefined {
   return time === undefined ? undefined : new Date(time);
 }
@@ -314,8 +343,4 @@ function localZone(): string {
     local = { setting, zone: zone === undefined || zone === "Etc/Unknown" ? "UTC" : zone };
   }
   return local.zone;
-}
-
-function withLocalZone(declaration: Declaration): Declaration {
-  return zoneOf(declaration) === undefined ? { ...declaration, localZone: localZone() } : declaration;
 }

@@ -1,46 +1,28 @@
 import { asRunningWork, type Clock, type Deadline, OptionError } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { Turns } from "../turns.ts";
-import { compact, type Declaration, identityOf, identityOfId, versionOf, zoneOf } from "./declaration.ts";
+import { type Declaration, identityOf, identityOfId, timesOf, versionOf } from "./declaration.ts";
+import { addSameJob, overlapMsMax, previousOf } from "./edits.ts";
+import {
+  type Body,
+  type Checkpoint,
+  compactRecord,
+  firstOf,
+  isRetirement,
+  isSchedule,
+  keyOf,
+  type Progress,
+  type Question,
+  type Retirement,
+  type ScheduleRecord,
+  type Stored,
+} from "./record-kinds.ts";
 import { type Entry, RecordQueue } from "./record-queue.ts";
 import { ScheduleIndex } from "./schedule-index.ts";
+import type { Action } from "./schedule-store.ts";
 
-/** A stored schedule. The latest record of each identity counts. */
-export interface ScheduleRecord {
-  readonly kind: "schedule";
-  readonly identity: string;
-  readonly version: string;
-  readonly declaration: Declaration;
-  /** When the record was stored. */
-  readonly at: number;
-  /** If the record continues the times of earlier records: the number and the time of the first. */
-  readonly first?: { readonly id: number; readonly at: number } | undefined;
-}
-
-/**
- * From now on, the schedule fires only while a process that has declared it is connected. The record names one message, so it
- * cannot affect a declaration that another node stores at the same time.
- */
-interface Retirement {
-  readonly kind: "retired";
-  readonly identity: string;
-  readonly record: number;
-  readonly at: number;
-}
-
-/** The schedules in the messages up to `upTo` have added their runs up to the time `at`. */
-export interface Checkpoint {
-  readonly kind: "checkpoint";
-  readonly at: number;
-  readonly upTo: number;
-  readonly node: string;
-}
-
-type Body = ScheduleRecord | Retirement | Checkpoint;
-export type Stored = Entry<ScheduleRecord>;
-
-/** `store`: stores the schedule. `replace`: only retires the schedules that storing would replace. `release`: retires it. */
-export type Action = "store" | "replace" | "release";
+/** For schedules that end with their processes, `hold` is like `store`, and `drop` like `release`. `resume` replaces nothing. */
+type Change = Action | "hold" | "resume" | "drop";
 
 /** How far the schedules of one name without an `id` were compared with those that a process declares. */
 export interface Search {
@@ -56,6 +38,12 @@ export interface Changer {
   readonly isNeeded: (identity: string) => boolean;
   /** By name. Lasts from one change to the next. */
   readonly searches: Map<string, Search>;
+  /** The id of the process, if it is a node, and so keeps its id from one release to the next. */
+  readonly node?: string | undefined;
+  /** Differs after a restart. */
+  readonly process?: string;
+  /** When each schedule was declared. Default: now. */
+  readonly times?: ReadonlyMap<Declaration, number>;
 }
 
 const schedulesMax = 100_000;
@@ -64,27 +52,22 @@ const putMax = 1_000;
 const returnMs = 60_000;
 /** A retired schedule is deleted after this time, unless a node has renewed its retirement. */
 const retiredMs = 86_400_000;
-const renewMs = 3_600_000;
+/** If a name has more schedules without an `id`, they come from data, and a new one is not an edit. */
+const siblingsMax = 20;
 
-function keyOf(body: Body): string | undefined {
-  if (body.kind === "schedule") return body.identity;
-  if (body.kind === "retired") return `retired ${body.record}`;
-  return body.kind === "checkpoint" ? body.kind : undefined;
-}
-
-function compactRecord(body: Body): Body {
-  if (body.kind !== "schedule") return body;
-  const { identity, version, at, first } = body;
-  return { kind: "schedule", identity, version, declaration: compact(body.declaration), at, first };
-}
-
-/** A node's copy of the stored schedules, and the rules for changing them. */
+/** A copy of the cluster's schedules, and the rules for changing them. */
 export class StoredSchedules {
   readonly records: RecordQueue<Body>;
   /** By identity. Includes retired schedules. */
   readonly all: Map<string, Stored> = new Map();
-  /** The highest number of a schedule's message. */
+  /** The highest number of a stored schedule's message. */
   lastId = 0;
+  /** How many of the schedules outlive their processes. */
+  storedCount = 0;
+  /** The identities with an open question or skipped runs. */
+  readonly flagged: Set<string> = new Set();
+  /** Whether records about a deleted schedule may be left. */
+  hasOrphans = false;
   readonly index: ScheduleIndex<Stored> = new ScheduleIndex();
   readonly #clock: Clock;
   readonly #turns: Turns;
@@ -101,6 +84,7 @@ export class StoredSchedules {
       compact: compactRecord,
       onChange: (body) => {
         if (body.kind === "checkpoint") return;
+        if (!(isSchedule(body) || isRetirement(body))) return this.#flag(body.identity);
         this.#index(body);
         onChange(body.identity);
       },
@@ -109,19 +93,53 @@ export class StoredSchedules {
 
   #index(body: ScheduleRecord | Retirement): void {
     const { identity } = body;
-    if (body.kind === "retired" && this.#retirementOf(body.record)) this.#retired.set(body.record, identity);
-    else if (body.kind === "retired") this.#retired.delete(body.record);
+    if (isRetirement(body) && this.#latest(`retired ${body.record}`))
+      this.#retired.set(body.record, identity);
+    else if (isRetirement(body)) this.#retired.delete(body.record);
     const stored = this.records.entriesOf(identity).at(-1) as Stored | undefined;
     const before = this.all.get(identity);
     if (before) this.index.delete(before);
     if (stored && !this.isRetired(stored)) this.index.add(stored);
     if (stored) this.all.set(identity, stored);
     else this.all.delete(identity);
-    this.lastId = Math.max(this.lastId, stored?.id ?? 0);
+    this.hasOrphans ||= !stored;
+    this.storedCount += Number(stored?.body.kind === "schedule") - Number(before?.body.kind === "schedule");
+    if (stored?.body.kind === "schedule") this.lastId = Math.max(this.lastId, stored.id);
   }
 
-  #retirementOf(record: number): Entry<Body> | undefined {
-    return this.records.entriesOf(`retired ${record}`).at(-1);
+  #flag(identity: string): void {
+    this.hasOrphans ||= !this.all.has(identity);
+    if (
+      this.#latest(`question ${identity}`)?.body.kind === "question" ||
+      this.progressOf(identity)?.skippedSince
+    )
+      this.flagged.add(identity);
+    else this.flagged.delete(identity);
+  }
+
+  #latest<Kind extends Body>(key: string): Entry<Kind> | undefined {
+    return this.records.entriesOf(key).at(-1) as Entry<Kind> | undefined;
+  }
+
+  retirementOf({ id }: Pick<Stored, "id">): Entry<Retirement> | undefined {
+    return this.#latest(`retired ${id}`);
+  }
+
+  progressOf(identity: string): Progress | undefined {
+    return this.#latest<Progress>(`progress ${identity}`)?.body;
+  }
+
+  questionOf({ id, body }: Stored): Entry<Question> | undefined {
+    const latest = this.#latest<Question>(`question ${body.identity}`);
+    return latest?.body.record === id ? latest : undefined;
+  }
+
+  /** The schedule has no run left to add up to this time. */
+  doneUntil(stored: Stored): number {
+    const { id, at } = firstOf(stored);
+    const { checkpoint } = this;
+    const isCovered = stored.body.kind === "schedule" && checkpoint && id <= checkpoint.upTo;
+    return Math.max(at, isCovered ? checkpoint.at : at, this.progressOf(stored.body.identity)?.at ?? at);
   }
 
   isRetired({ id }: Stored): boolean {
@@ -129,10 +147,10 @@ export class StoredSchedules {
   }
 
   get checkpoint(): Checkpoint | undefined {
-    return this.records.entriesOf("checkpoint").at(-1)?.body as Checkpoint | undefined;
+    return this.#latest<Checkpoint>("checkpoint")?.body;
   }
 
-  #current(identity: string): Stored | undefined {
+  current(identity: string): Stored | undefined {
     const stored = this.all.get(identity);
     return stored && !this.isRetired(stored) ? stored : undefined;
   }
@@ -149,50 +167,125 @@ export class StoredSchedules {
 
   /** Writes nothing if nothing changes. Returns the schedules without an `id` that the declarations have replaced. */
   change(
-    action: Action,
+    action: Change,
     declarations: readonly Declaration[],
     changer: Changer,
     time: Deadline,
   ): Promise<Declaration[]> {
     return this.#inTurn(time, async () => {
-      const { isNeeded, searches } = changer;
+      const { isNeeded, searches, node } = changer;
+      const kind = action === "store" ? "schedule" : "held";
+      const ends = action === "release" || action === "drop";
       const added: ScheduleRecord[] = [];
-      const retired = new Set<Stored>();
+      const origins: Body[] = [];
+      const retired = new Map<Stored, Pick<Retirement, "successor" | "process">>();
       const searched = new Map<string, Search>();
       const latest = new Map<string, Declaration>();
       for (const declaration of declarations) {
         await this.#turns.take();
-        if (action === "store" || this.all.size > 0) latest.set(identityOf(declaration), declaration);
+        latest.set(identityOf(declaration), declaration);
       }
       for (const [identity, declaration] of latest) {
         await this.#turns.take();
         const version = versionOf(declaration);
-        const current = this.#current(identity);
-        if (current?.body.version === version) {
-          if (action === "release" && !isNeeded(identity)) retired.add(current);
+        const current = this.current(identity);
+        const isSame = current?.body.version === version;
+        if (ends) {
+          const isOwn = isSame && (action === "drop") === (current.body.kind === "held");
+          if (isOwn && (action === "drop" || !isNeeded(identity)))
+            retired.set(current, declaration.catchUp === "none" ? { process: changer.process } : {});
           continue;
         }
-        if (action === "store") added.push(this.#recordOf(identity, version, declaration));
-        else if (action === "replace" && current) retired.add(current);
-        if (action === "release" || current) continue;
+        const siblings = this.#siblingsOf(declaration.name);
+        if (node && siblings && declaration.id === undefined && !this.#isFrom(node, identity))
+          origins.push({ kind: "origin", identity, node });
+        const others = (action === "resume" ? [] : (siblings ?? [])).filter(
+          (other) => !(retired.get(other)?.successor || latest.has(other.body.identity)),
+        );
+        const edited =
+          action === "replace" ? undefined : this.#editedBy(declaration, identity, others, changer);
+        const standIn = edited ?? this.#standInFor(identity, others, changer);
+        if (isSame && !standIn && covers(current.body, kind, declaration)) continue;
+        if (kind === "held" && current?.body.kind === "schedule") retired.set(current, {});
+        if (edited) retired.set(edited, { successor: identity });
+        if (action !== "replace") {
+          const at = Math.floor(changer.times?.get(declaration) ?? this.#clock.wall());
+          const record = { kind, identity, version, declaration, at } as const;
+          added.push({ ...record, ...this.#pastOf(record, standIn, standIn === edited, changer) });
+        }
+        if (current || action === "resume" || this.storedCount === 0) continue;
         for (const other of this.#predecessorsOf(declaration, searches, searched)) {
-          if (!isNeeded(other.body.identity)) retired.add(other);
+          if (other.body.kind === "schedule" && !retired.has(other) && !isNeeded(other.body.identity))
+            retired.set(other, {});
           await this.#turns.take();
         }
       }
-      if (this.all.size + added.filter(({ identity }) => !this.all.has(identity)).length > schedulesMax)
+      if (
+        action === "store" &&
+        this.storedCount + added.filter(({ identity }) => !this.all.has(identity)).length > schedulesMax
+      )
         throw new OptionError(`At most ${schedulesMax} schedules can be stored. Remove some of them.`);
       // The retirements come first: a caller that tries again after an error finds its schedule still new.
-      await this.#retire([...retired], time);
+      const retirements = Array.from(retired, ([stored, why]) => ({ ...this.#retire(stored), ...why }));
+      await this.put([...retirements, ...added, ...origins], time);
       for (const [name, { upTo, dropped }] of searched) {
         const search = searches.get(name) ?? { upTo, dropped: new Set() };
         searches.set(name, Object.assign(search, { upTo }));
         for (const identity of dropped) search.dropped.delete(identity);
       }
-      await this.put(added, time);
-      const replaced = action === "release" ? [] : [...retired];
-      return replaced.map(({ body }) => body.declaration).filter(({ id }) => id === undefined);
+      const replaced = ends ? [] : [...retired.keys()];
+      return replaced
+        .map(({ body }) => body.declaration)
+        .filter(({ id }) => id === undefined)
+        .slice(0, 3);
     });
+  }
+
+  /** The schedules of a name that have no `id`. Undefined if there are many. */
+  #siblingsOf(name: string): Stored[] | undefined {
+    const all: Stored[] = [];
+    for (let next = this.index.nextWithoutId(name, 0); next; next = this.index.nextWithoutId(name, next.id))
+      if (all.push(next) > siblingsMax) return undefined;
+    return all;
+  }
+
+  #isFrom(node: string | undefined, identity: string): boolean {
+    return node !== undefined && this.#latest(`origin ${identity} ${node}`) !== undefined;
+  }
+
+  /** Which of the schedules that a process does not declare is another version of its new schedule. */
+  #editedBy(
+    declaration: Declaration,
+    identity: string,
+    others: readonly Stored[],
+    { node, isNeeded }: Changer,
+  ): Stored | undefined {
+    if (this.current(identity)) return undefined;
+    const before = this.all.get(identity);
+    const successor = before && this.retirementOf(before)?.body.successor;
+    const alike = others.filter(({ body }) => addSameJob(body.declaration, declaration));
+    const hasSameTimes = ({ body }: Stored): boolean => timesOf(body.declaration) === timesOf(declaration);
+    const own = others.filter(({ body }) => this.#isFrom(node, body.identity));
+    const likeliestFirst =
+      declaration.id === undefined
+        ? [
+            ...others.filter(({ body }) => body.identity === successor),
+            ...alike,
+            ...own.filter(hasSameTimes),
+            ...own,
+          ]
+        : alike.filter(hasSameTimes);
+    return likeliestFirst.find(({ body }) => !isNeeded(body.identity));
+  }
+
+  /** After a rollback: the schedule that has appeared when this one stopped, and has added the runs since then. */
+  #standInFor(identity: string, others: readonly Stored[], { node, isNeeded }: Changer): Stored | undefined {
+    const before = this.all.get(identity);
+    if (!before || before.body.declaration.id !== undefined || this.#isFrom(node, identity)) return undefined;
+    const later = others.filter(({ id, body }) => id > before.id && !isNeeded(body.identity));
+    if (before.body.kind === "schedule") return this.isRetired(before) ? later[0] : undefined;
+    const done = this.doneUntil(before);
+    return later.find((other) => firstOf(other).at > done && this.doneUntil(other) > firstOf(other).at);
   }
 
   /**
@@ -207,13 +300,13 @@ export class StoredSchedules {
     const { name, id } = declaration;
     if (searched.has(name) || this.index.nextWithoutId(name, 0) === undefined) return;
     if (id !== undefined) {
-      const same = this.#current(identityOf({ ...declaration, id: undefined }));
+      const same = this.current(identityOf({ ...declaration, id: undefined }));
       if (same) yield same;
       return;
     }
     const search = { upTo: searches.get(name)?.upTo ?? 0, dropped: new Set(searches.get(name)?.dropped) };
     searched.set(name, search);
-    for (const identity of search.dropped) if (this.#current(identity)) yield this.#current(identity)!;
+    for (const identity of search.dropped) if (this.current(identity)) yield this.current(identity)!;
     for (
       let next = this.index.nextWithoutId(name, search.upTo);
       next;
@@ -224,22 +317,40 @@ export class StoredSchedules {
     }
   }
 
-  #recordOf(identity: string, version: string, declaration: Declaration): ScheduleRecord {
-    const at = Math.floor(this.#clock.wall());
-    const record = { kind: "schedule", identity, version, declaration, at } as const;
+  /** Where a new record continues: at an earlier record with the same times, or after the version that it replaces. */
+  #pastOf(
+    record: ScheduleRecord,
+    other: Stored | undefined,
+    isEdit: boolean,
+    { process }: Changer,
+  ): Pick<ScheduleRecord, "first" | "previous"> {
+    const { identity, declaration, at } = record;
+    const wall = this.#clock.wall();
+    // A version that was replaced at once may still owe the runs of the one before it.
+    const doneBy = (old: Stored): number => {
+      const added = this.progressOf(old.body.identity)?.at ?? 0;
+      const owed = old.body.previous?.missed.find((missed) => missed > added);
+      return owed === undefined ? this.doneUntil(old) : owed - 1;
+    };
+    if (other && isEdit) return { previous: previousOf(other.body, record, doneBy(other), wall) };
+    if (other) return { previous: { ...previousOf(other.body, record, at, wall), until: 0 } };
     const before = this.all.get(identity);
-    if (before === undefined || at - (this.#retirementOf(before.id)?.body.at ?? at) > returnMs) return record;
-    const timesOf = (one: Declaration): string => [one.pattern, zoneOf(one), one.catchUp].join();
-    const isContinued = timesOf(before.body.declaration) === timesOf(declaration);
-    return isContinued ? { ...record, first: firstOf(before) } : record;
+    const ended = before && this.retirementOf(before)?.body;
+    const catchesUp = declaration.catchUp !== "none" && !ended?.successor;
+    const isOver = ended && (at - ended.at > returnMs || (process && ended.process === process));
+    if (!before || (isOver && !catchesUp)) return {};
+    if (timesOf(before.body.declaration) === timesOf(declaration))
+      return { first: firstOf(before), previous: before.body.previous };
+    return { previous: previousOf(before.body, record, doneBy(before), wall) };
   }
 
-  #retire(all: readonly Stored[], time: Deadline): Promise<void> {
-    const at = Math.floor(this.#clock.wall());
-    return this.put(
-      all.map(({ id, body }) => ({ kind: "retired", identity: body.identity, record: id, at })),
-      time,
-    );
+  #retire({ id, body: { kind, identity } }: Stored): Retirement {
+    return {
+      kind: kind === "held" ? "ended" : "retired",
+      identity,
+      record: id,
+      at: Math.floor(this.#clock.wall()),
+    };
   }
 
   async put(bodies: readonly Body[], time: Deadline): Promise<void> {
@@ -273,25 +384,40 @@ export class StoredSchedules {
     });
   }
 
-  /** Keeps the retired schedules that are still declared from being deleted. */
+  /** Keeps the retired schedules that are still declared from being deleted, and lets the edited ones fire again. */
   async renewRetired(isDeclared: (stored: Stored) => boolean, time: Deadline): Promise<void> {
     const old: Stored[] = [];
     for (const [record, identity] of this.#retired) {
       const stored = this.all.get(identity);
-      const ageMs = Math.abs(this.#clock.wall() - this.#retirementOf(record)!.body.at);
-      if (stored?.id === record && ageMs > renewMs && isDeclared(stored)) old.push(stored);
+      const ageMs = Math.abs(this.#clock.wall() - this.retirementOf({ id: record })!.body.at);
+      if (
+        stored?.id === record &&
+        stored.body.kind === "schedule" &&
+        ageMs > overlapMsMax &&
+        isDeclared(stored)
+      )
+        old.push(stored);
       await this.#turns.take();
     }
-    await this.#retire(old, time);
+    await this.put(
+      old.map((stored) => this.#retire(stored)),
+      time,
+    );
   }
 
   /** Deletes the records that have no effect any more, oldest first. A retirement outlasts its schedule. */
   async deleteOutdated(time: Deadline): Promise<void> {
     const ids = new Set(this.records.replaced);
     for (const [record, identity] of this.#retired) {
-      const { id, readAt } = this.#retirementOf(record)!;
+      const { id, readAt, body } = this.retirementOf({ id: record })!;
       if (this.all.get(identity)?.id !== record) ids.add(id);
-      else if (this.#clock.now() - readAt > retiredMs) ids.add(record);
+      else if (this.#clock.now() - readAt > (body.process ? returnMs : retiredMs)) ids.add(record);
+      await this.#turns.take();
+    }
+    const unchecked = this.hasOrphans ? this.records.all : [];
+    this.hasOrphans = false;
+    for (const entries of unchecked) {
+      for (const { id, body } of entries) if ("identity" in body && !this.all.has(body.identity)) ids.add(id);
       await this.#turns.take();
     }
     return this.records.delete(
@@ -301,6 +427,10 @@ export class StoredSchedules {
   }
 }
 
-export function firstOf({ id, body }: Stored): { readonly id: number; readonly at: number } {
-  return body.first ?? { id, at: body.at };
+/** Whether a record of the same version makes a new one unnecessary. A stored schedule stays stored. */
+function covers(record: ScheduleRecord, kind: ScheduleRecord["kind"], declaration: Declaration): boolean {
+  if (record.kind !== kind) return kind === "held";
+  return (["addsLate", "needsCode"] as const).every(
+    (flag) => declaration[flag] === undefined || declaration[flag] === record.declaration[flag],
+  );
 }

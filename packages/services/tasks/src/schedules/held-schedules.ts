@@ -1,0 +1,152 @@
+import { type Clock, type Deadline, StoppedError } from "@coterie/host";
+import { reasonOf } from "@coterie/queue";
+import { isPassing } from "../passing.ts";
+import { CronTimes } from "../schedule.ts";
+import { type Declaration, timesOf, titleOf, zoneOf } from "./declaration.ts";
+import { overlapMsMax } from "./edits.ts";
+import { MultiMap } from "./multi-map.ts";
+import type { Question, Stored } from "./record-kinds.ts";
+import type { Changer, StoredSchedules } from "./stored-schedules.ts";
+
+/** A process with schedules that end with it. */
+export interface Holder extends Changer {
+  readonly warn: (text: string) => void;
+}
+
+/** One call of `every`. */
+export interface Held {
+  readonly by: Holder;
+  readonly identity: string;
+  readonly version: string;
+  readonly declaration: Declaration;
+  /** When the schedule was declared, or came back into force. */
+  since: number;
+}
+
+/** How often a replaced version asks whether its successor's code still runs, and how long it waits for the answer. */
+const askMs = 15_000;
+/** The same, for a version that has its successor's times, and so keeps firing. */
+const askRarelyMs = 600_000;
+const successorsMax = 10;
+
+/** Keeps the cluster's records in step with the schedules that end with this process. */
+export class HeldSchedules {
+  readonly #clock: Clock;
+  readonly #stored: StoredSchedules;
+  readonly #onChange: (identity: string) => void;
+  readonly #all: MultiMap<Held> = new MultiMap();
+  readonly #unsent = { drop: new Set<Held>(), hold: new Set<Held>(), resume: new Set<Held>() };
+  /** The identities whose record may not be this process's version. */
+  readonly #doubted: Set<string> = new Set();
+  readonly #failed: WeakSet<Held> = new WeakSet();
+
+  constructor(clock: Clock, stored: StoredSchedules, onChange: (identity: string) => void) {
+    this.#clock = clock;
+    this.#stored = stored;
+    this.#onChange = onChange;
+  }
+
+  get isEmpty(): boolean {
+    return this.#all.size + this.#unsent.drop.size === 0;
+  }
+
+  add(held: Held): void {
+    this.#all.add(held.identity, held);
+    this.#unsent.hold.add(held);
+  }
+
+  /** `isDisposed`: the program has ended the schedule, and does not just stop. */
+  delete(held: Held, isDisposed: boolean): void {
+    this.#all.delete(held.identity, held);
+    this.#unsent.resume.delete(held);
+    if (isDisposed) this.#unsent.hold.delete(held);
+    if (isDisposed && !this.#all.has(held.identity)) this.#unsent.drop.add(held);
+    this.#onChange(held.identity);
+  }
+
+  /** Call it when a record has changed. */
+  doubt(identity: string): void {
+    if (this.#all.has(identity)) this.#doubted.add(identity);
+    else this.#doubted.delete(identity);
+  }
+
+  /** The declaration that fires for a record. Versions with the same times share the ids of their runs. */
+  of({ body }: Stored): Held | undefined {
+    const all = [...this.#all.get(body.identity)].filter((held) => !this.#unsent.hold.has(held));
+    return (
+      all.find(({ version }) => version === body.version) ??
+      all.find(({ declaration }) => timesOf(declaration) === timesOf(body.declaration))
+    );
+  }
+
+  /** Writes the changes. Those that fail stay for the next call. */
+  async send(timeOf: () => Deadline): Promise<void> {
+    for (const action of ["drop", "hold", "resume"] as const)
+      for (const [by, own] of Map.groupBy(this.#unsent[action], ({ by }) => by))
+        while (own.length > 0) {
+          // A declaration that the cluster refuses must not hold back the others.
+          const some = own.splice(0, this.#failed.has(own[0]!) ? 1 : 1_000);
+          const times = new Map(some.map(({ declaration, since }) => [declaration, since]));
+          try {
+            for (const old of await this.#stored.change(
+              action,
+              [...times.keys()],
+              { ...by, times },
+              timeOf(),
+            ))
+              by.warn(
+                `A new schedule replaces the ${titleOf(old)}. If both are meant to stay, give each an id.`,
+              );
+          } catch (error) {
+            if (isPassing(error)) return;
+            const isFinal = action === "drop" || error instanceof StoppedError;
+            const what = isFinal ? "was stopped before its runs began" : "cannot start, and keeps trying";
+            if (action !== "drop" && !this.#failed.has(some[0]!))
+              by.warn(`The ${titleOf(some[0]!.declaration)} ${what}: ${reasonOf(error)}`);
+            for (const held of some) this.#failed.add(held);
+            if (!isFinal) continue;
+          }
+          for (const held of some) this.#unsent[action].delete(held);
+          for (const { identity } of some) this.#onChange(identity);
+        }
+  }
+
+  /** Brings back each schedule whose successor's code has stopped. Returns the questions that find this out. */
+  review(): Question[] {
+    const [stored, now, wall] = [this.#stored, this.#clock.now(), Math.floor(this.#clock.wall())];
+    const questions: Question[] = [];
+    for (const identity of this.#doubted) {
+      const held = [...this.#all.get(identity)].at(-1)!;
+      if (this.#unsent.hold.has(held)) continue;
+      const own = stored.all.get(identity);
+      const ended = own && stored.retirementOf(own);
+      const rival = this.#inForce(own);
+      const firing = own && !ended ? this.of(own) : undefined;
+      const asked = rival && stored.questionOf(rival);
+      if (firing && firing.version === own!.body.version) this.#doubted.delete(identity);
+      else if (rival === undefined || (ended && now - ended.readAt > overlapMsMax)) {
+        held.since = rival || ended?.body.successor ? wall : Math.max(held.since, ended?.body.at ?? wall);
+        this.#unsent.resume.add(held);
+      } else if (rival.body.kind !== "held") continue;
+      else if (asked?.body.kind === "question") {
+        if (now - asked.readAt < askMs) continue;
+        // The successor has stopped shortly before the question, and may not have recorded its last run.
+        const { declaration } = rival.body;
+        const from = asked.body.at - askMs;
+        held.since =
+          new CronTimes(declaration.pattern, zoneOf(declaration)).between(from, asked.body.at, 1)[0] ?? from;
+        this.#unsent.hold.add(held);
+      } else if (now - (asked ?? rival).readAt > (firing ? askRarelyMs : askMs))
+        questions.push({ kind: "question", identity: rival.body.identity, record: rival.id, at: wall });
+    }
+    return questions;
+  }
+
+  /** The record itself, or the edited version that fires in its place. */
+  #inForce(record: Stored | undefined, depth = 0): Stored | undefined {
+    const ended = record && this.#stored.retirementOf(record);
+    if (ended === undefined) return record;
+    if (ended.body.successor === undefined || depth === successorsMax) return undefined;
+    return this.#inForce(this.#stored.all.get(ended.body.successor), depth + 1);
+  }
+}
