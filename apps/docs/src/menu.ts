@@ -23,7 +23,10 @@ const contents: readonly Item[] = [
   ),
   group(
     "Guides",
-    within("guides", "cron-job background-jobs workflows clients queues locks configuration store"),
+    within(
+      "guides",
+      "cron-job background-jobs workflows deploying-changes clients queues locks configuration store",
+    ),
     within(
       "guides",
       "shared-list-in-react collaborative-editor durable-objects transactions state-machine compose testing",

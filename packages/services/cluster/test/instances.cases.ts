@@ -79,3 +79,26 @@ test("closing an instance lets short jobs end, and passes long ones on, also dur
   t.deepEqual(await outputs, ["old", "next"]);
   t.true(cluster.now < now + 2 * minute);
 });
+
+test("a test sees the problems of a bad release, and their end after the rollback [slow]", async (t) => {
+  await using cluster = await testCluster({ now, onWarning() {} });
+  const start = async (step: string): Promise<ClusterHandle> => {
+    const instance = cluster.instance();
+    const trial = defineWorkflow({ run: (run) => run.sleep(step, 14 * day) });
+    const [objects, tasks] = [await instance.objects({ trial }), await instance.tasks()];
+    await objects.get("trial", "1").start();
+    await tasks.work("report", () => {});
+    if (step === "wait") tasks.every("report", "0 8 * * *", null);
+    await cluster.advance(minute);
+    return instance;
+  };
+  const problemsWithout = async (instance: ClusterHandle): Promise<string[]> => {
+    await instance.close();
+    await cluster.advance(hour);
+    return (await cluster.inspector.problems()).map(({ kind }) => kind).sort();
+  };
+  const [good, bad] = [await start("wait"), await start("renamed")];
+  t.deepEqual(await problemsWithout(good), ["blocked", "undeclared-schedule"]);
+  await start("wait");
+  t.deepEqual(await problemsWithout(bad), []);
+});
