@@ -12,9 +12,9 @@ type Schedule = Awaited<ReturnType<Tasks["storedSchedules"]>>[number];
 const keyOf = ({ name, id }: Schedule): string => JSON.stringify([name, id]);
 
 function stateOf({ undeclaredSince, skippedSince, isStored = true }: Schedule): string {
-  if (undeclaredSince) return "no process declares it";
-  if (skippedSince) return "skips runs: a job is unfinished";
-  return isStored ? "stored" : "ends with its processes";
+  if (undeclaredSince) return "undeclared";
+  if (skippedSince) return "skipping";
+  return isStored ? "stored" : "declared";
 }
 
 function rowOf(schedule: Schedule): Row {
@@ -23,15 +23,15 @@ function rowOf(schedule: Schedule): Row {
     id: keyOf(schedule),
     cells: [
       { text: name, link: { panel: "Waiting jobs", within: name } },
-      id,
+      id.length > 16 ? `${id.slice(0, 6)}…${id.slice(-4)}` : id,
       { text: pattern, as: "code" },
       timeZone,
       lastRun ? timeOf(lastRun.at) : "none yet",
       nextRun === undefined || (undeclaredSince && !isStored) ? "never" : timeOf(nextRun),
-      input === undefined ? "" : previewOf(input),
       stateOf(schedule),
+      input === undefined ? "none" : previewOf(input),
     ],
-    details: detailsOf(input),
+    details: detailsOf({ id, input }),
   };
 }
 
@@ -56,7 +56,7 @@ export function schedulesPanel(cluster: ConsoleCluster): Panel {
   return {
     title: "Schedules",
     section: "Jobs",
-    columns: ["job", "id", "pattern", "time zone", "last run", "next run", "input", "state"],
+    columns: ["job", "id", "pattern", "time zone", "last run", "next run", "state", "input"],
     search: "Name of a job, or id of a schedule",
     rows: ({ signal, pageOf }) =>
       pageFrom(cluster, "queues", async () => ({

@@ -87,11 +87,14 @@ export class HeldSchedules {
           // A declaration that the cluster refuses must not hold back the others.
           const some = own.splice(0, this.#failed.has(own[0]!) ? 1 : 1_000);
           const times = new Map(some.map(({ declaration, since }) => [declaration, since]));
+          // A schedule that was disposed of in the meantime ends by itself, and was not edited.
+          const isNeeded = (identity: string): boolean =>
+            by.isNeeded(identity) || [...this.#unsent.drop].some((held) => held.identity === identity);
           try {
             for (const old of await this.#stored.change(
               action,
               [...times.keys()],
-              { ...by, times },
+              { ...by, times, isNeeded },
               timeOf(),
             ))
               by.warn(
