@@ -3,7 +3,7 @@ import { choices, isLeader, type Process } from "./jobs/application.ts";
 import { JobsScript } from "./jobs/script.ts";
 import { drawStory, type Story } from "./jobs/stories.ts";
 
-/** The options of jobs and workflows in combination. The last two machines are clients. jobs/README.md lists the rules. */
+/** The options of jobs and workflows in combination, and deployments of the application. The last two machines are clients. jobs/README.md lists the rules. */
 export const suite: Suite<Process, Story> = {
   name: "jobs",
   nodes: [3, 3, 5],
@@ -17,8 +17,11 @@ export const suite: Suite<Process, Story> = {
   exceptions: {
     "job-failed-unseen":
       "A run has cancelled a job that had just failed. A retry of the run adds a new job with the same idempotency key.",
+    "stored-schedule-of-a-canary":
+      "The latest declaration of a stored schedule counts, even after its process has stopped. It may be a script's edit.",
   },
   node: (host) => ({ host }),
+  nextRelease: (host) => ({ host }),
   isChief: isLeader,
   workload: { draw: drawStory, perform() {} },
   script: (plan) => new JobsScript(plan),

@@ -10,7 +10,7 @@ import {
   type WorkflowDefinition,
 } from "@coterie/objects/workflows";
 import { DeliveryCancelledError, type Queues } from "@coterie/queue";
-import { simulatedAddress } from "@coterie/simulation";
+import { type Release, simulatedAddress } from "@coterie/simulation";
 import {
   type ConcurrencyLimit,
   createConcurrencyLimit,
@@ -36,6 +36,8 @@ import {
   outputOf,
   postponeMs,
 } from "./history.ts";
+import type { ReleaseHistory } from "./release-history.ts";
+import { ReleasedCode } from "./released-code.ts";
 
 /** Each seed draws one value of each setting. A limit of 0 is not set. */
 export const choices = {
@@ -45,6 +47,7 @@ export const choices = {
   concurrencyMax: [0, 0, 3],
   sharedConcurrency: [0, 2, 3],
   jitter: [0, 0.9],
+  clientsStore: [true, true, false],
 } as const;
 
 export type JobsSettings = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
@@ -57,8 +60,13 @@ export interface Order {
 
 export interface Application {
   readonly host: Host;
+  readonly cluster: ClusterHandle;
+  readonly code: ReleasedCode;
   readonly tasks: TasksHandle;
-  readonly objects: Objects<{ order: WorkflowDefinition<Order, string[]> }>;
+  readonly objects: Objects<{
+    order: WorkflowDefinition<Order, string[]>;
+    onboarding: ReleasedCode["onboarding"];
+  }>;
   readonly limit: ConcurrencyLimit | undefined;
 }
 
@@ -74,6 +82,7 @@ export interface Environment {
   readonly settings: JobsSettings;
   readonly nodes: readonly NodeId[];
   readonly history: History;
+  readonly releases: ReleaseHistory;
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
   /** The machine that has executed each run last. */
@@ -116,16 +125,24 @@ function connect(host: Host, { nodes, cleanup }: Environment): Promise<ClusterHa
   return openClient(link, { queues: { leaseMs }, logger: { info: ignore, warn: ignore, error: ignore } });
 }
 
-export async function startProcess(process: Process, environment: Environment): Promise<void> {
+export async function startProcess(
+  process: Process,
+  release: Release,
+  environment: Environment,
+): Promise<void> {
   const { host } = process;
   const { workers, keyConcurrencyMax, concurrencyMax, sharedConcurrency, jitter } = environment.settings;
   const isNode = environment.nodes.includes(host.id);
   const isWorker = workers !== (isNode ? "clients" : "nodes");
   const cluster = await (isNode ? openNode : connect)(host, environment);
   if (isNode) process.queues = await cluster.queues();
+  const code = new ReleasedCode(release, environment.releases, environment.now);
   const [tasks, objects] = await Promise.all([
     cluster.tasks(),
-    cluster.objects({ order: defineOrder(host, environment) }, { runs: isWorker, leaseMs }),
+    cluster.objects(
+      { order: defineOrder(host, environment), onboarding: code.onboarding },
+      { runs: isWorker, leaseMs },
+    ),
   ]);
   const options = {
     ...{ attemptsMax, backoffMs, backoffMsMax: backoffMs, jitter },
@@ -136,9 +153,10 @@ export async function startProcess(process: Process, environment: Environment): 
     ...liveNames.map((name) => tasks.configure(name, options)),
     ...backlogNames.map((name) => tasks.configure(name, { keyConcurrencyMax: keyConcurrencyMax || 1 })),
     isWorker && connectTasks(objects, tasks),
+    isWorker && code.work(tasks, host.clock, environment.settings.clientsStore ? {} : { stored: false }),
   ]);
   const limit = isWorker && sharedConcurrency > 0 ? createConcurrencyLimit(sharedConcurrency) : undefined;
-  const application = { host, tasks, objects, limit };
+  const application = { host, cluster, code, tasks, objects, limit };
   setLimit(application, environment, sharedConcurrency);
   if (isWorker) await work(application, environment, liveNames);
   process.application = application;

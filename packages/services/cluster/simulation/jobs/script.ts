@@ -1,6 +1,6 @@
 import { type Host, type NodeId, OptionError } from "@coterie/host";
 import { runsOf } from "@coterie/objects/workflows";
-import type { Operation, Plan, Script, Stage, WorldOptions } from "@coterie/simulation";
+import type { Operation, Plan, Release, Script, Stage, WorldOptions } from "@coterie/simulation";
 import { createConcurrencyLimit } from "@coterie/tasks";
 import {
   type Application,
@@ -15,11 +15,13 @@ import { Caller } from "./caller.ts";
 import { checkIds } from "./check-ids.ts";
 import { checkOrder } from "./check-order.ts";
 import { checkOutcomes } from "./check-outcomes.ts";
+import { checkReleases } from "./check-releases.ts";
 import { checkRuns } from "./check-runs.ts";
 import { backlogNames, type Job, liveNames, never, type Verdict } from "./history.ts";
+import { Rollout } from "./rollout.ts";
 import { repeated, type Story } from "./stories.ts";
 
-/** Plays the plan's stories under faults, and again without faults. Then one worker takes the backlog, and the checks run. */
+/** Plays the plan's stories under faults, and again without faults. Then one worker takes the backlog, and the operator deploys. */
 export class JobsScript implements Script<Process, Story> {
   readonly machines: readonly NodeId[] = [];
   readonly history: Operation<Story>[] = [];
@@ -35,7 +37,8 @@ export class JobsScript implements Script<Process, Story> {
     const settings = plan.settings as JobsSettings;
     this.#plan = plan;
     this.world = {
-      start: (host) => this.#boot(host),
+      start: (host) => this.#boot(host, 1),
+      nextRelease: (host) => this.#boot(host, 2),
       machines: settings.state === "file" ? { stateFiles: {} } : {},
     };
     this.#environment = {
@@ -50,6 +53,7 @@ export class JobsScript implements Script<Process, Story> {
         runs: new Map(),
         calmFrom: never,
       },
+      releases: { works: new Map(), refused: new Set(), firings: new Map(), rests: [] },
       cleanup: new DisposableStack(),
       runners: new Map(),
       crashRun: (run, afterMs) => this.#crashRun(run, afterMs),
@@ -65,7 +69,8 @@ export class JobsScript implements Script<Process, Story> {
     const { steps, durationMs } = this.#plan;
     const calls = steps.filter((step) => step.do === "call");
     for (const { atMs, node, call } of calls) world.at(atMs, () => this.#begin(node, call));
-    await world.run(durationMs, stage.stop);
+    const rollout = new Rollout(stage, this.#environment.releases, this.#plan.seed);
+    await rollout.use(durationMs - world.now, 12);
     stage.heal(world.ids);
     // The sessions of crashed processes must end before the world counts as calm.
     await world.run(world.now + 5_000, stage.stop);
@@ -78,12 +83,20 @@ export class JobsScript implements Script<Process, Story> {
     if (!(await this.#settle(liveNames))) return;
 
     await this.#takeBacklog();
-    if (await this.#settle([...liveNames, ...backlogNames])) this.#judge();
+    if (!(await this.#settle([...liveNames, ...backlogNames]))) return;
+    this.#judge();
+    if (stage.stop()) return;
+
+    await rollout.run();
+    const findOpen = async (): Promise<string | undefined> =>
+      JSON.stringify(await world.call("n1", ({ application }) => rollout.findOpen(application!)));
+    const { releases, settings } = this.#environment;
+    if (await this.#awaitEnd(findOpen)) checkReleases(releases, this.#verdict(), settings);
   }
 
-  #boot(host: Host): Process {
+  #boot(host: Host, release: Release): Process {
     const process: Process = { host };
-    startProcess(process, this.#environment).catch((error: unknown) => {
+    startProcess(process, release, this.#environment).catch((error: unknown) => {
       this.#startError = error;
       if (error instanceof OptionError) this.#stage.violate("the application starts", error.message);
       if (this.#stage.world.host(host.id) === host) this.#crash(host.id, 1_000);
@@ -157,12 +170,16 @@ export class JobsScript implements Script<Process, Story> {
   }
 
   /** Waits until all callers, all runs and the jobs with these names have ended. Returns false after a violation. */
-  async #settle(names: readonly string[]): Promise<boolean> {
+  #settle(names: readonly string[]): Promise<boolean> {
+    return this.#awaitEnd(() => this.#findOpen(names));
+  }
+
+  async #awaitEnd(findOpen: () => Promise<string | undefined>): Promise<boolean> {
     const { world, stop, violate } = this.#stage;
     const deadline = world.now + this.#plan.livenessMs;
     // A retried job continues its run a moment later, so one quiet look is not enough.
     for (let quiet = 0; quiet < 2 && !stop(); ) {
-      const open = await this.#findOpen(names).catch(String);
+      const open = await findOpen().catch(String);
       quiet = open === undefined ? quiet + 1 : 0;
       if (open !== undefined && world.now > deadline) violate("all work ends", open);
       await world.run(world.now + (open === undefined ? 300 : 2_000), stop);
@@ -200,16 +217,20 @@ export class JobsScript implements Script<Process, Story> {
     }
   }
 
-  #judge(): void {
-    const { history, settings } = this.#environment;
+  #verdict(): Verdict {
     const { violate, count, except } = this.#stage;
-    const verdict: Verdict = {
+    return {
       reach: count,
       except,
       expect(holds, rule, ...evidence) {
         if (!holds) violate(rule, evidence.map((one) => JSON.stringify(one)).join("\n"));
       },
     };
+  }
+
+  #judge(): void {
+    const { history, settings } = this.#environment;
+    const verdict = this.#verdict();
     checkRuns(history, verdict);
     checkIds(history, verdict);
     checkOrder(history, verdict, settings);

@@ -1,0 +1,111 @@
+// The rules for deployments and rollbacks of the application.
+import type { Release } from "@coterie/simulation";
+import type { JobsSettings } from "./application.ts";
+import type { Verdict } from "./history.ts";
+import {
+  commonPeriodMs,
+  type Firing,
+  otherThan,
+  overrides,
+  type ReleaseHistory,
+  type Rest,
+  releases,
+  type Work,
+} from "./release-history.ts";
+
+export function checkReleases(
+  { works, refused, firings, rests }: ReleaseHistory,
+  verdict: Verdict,
+  { workers, clientsStore }: JobsSettings,
+): void {
+  for (const work of works.values()) checkWork(work, verdict);
+  if (refused.size > 0) verdict.reach("old worker refused a new input");
+  for (const same of Map.groupBy(firings.values(), (one) => `${one.name} ${one.scheduledAt}`).values())
+    verdict.expect(same.length === 1, "no schedule fires twice", ...same);
+  for (const name of Object.keys(releases[2].schedules)) {
+    const times = [...firings.values()].flatMap((one) => (one.name === name ? one.scheduledAt : []));
+    const first = Math.ceil(Math.min(...times) / commonPeriodMs) * commonPeriodMs;
+    for (let at = first; at < rests.at(-1)!.until; at += commonPeriodMs)
+      verdict.expect(
+        times.includes(at),
+        "a time that both releases schedule is not skipped",
+        name,
+        new Date(at),
+      );
+  }
+  for (const rest of rests) {
+    checkSettings(rest, verdict);
+    checkSchedules(rest, [...firings.values()], verdict, clientsStore && workers !== "nodes");
+  }
+}
+
+function checkWork(work: Work, { expect, reach }: Verdict): void {
+  const { kind, release, dueAt, isStored, effects, found } = work;
+  if (!isStored && !found && effects.length === 0) return;
+  expect(
+    effects.every(({ at }) => at >= dueAt - 1),
+    "no work is done early",
+    work,
+  );
+  expect(found?.status !== "failed", "a deployment fails no work", work);
+  expect(effects.length > 0, "a deployment loses no work", work);
+  expect(found?.status === "completed", "an id finds its work after a deployment", work);
+  expect(
+    new Set(effects.map((one) => one.idempotencyKey)).size === 1,
+    "work keeps its idempotency key",
+    work,
+  );
+  if (kind === "trial" && effects.some((one) => one.release !== release))
+    reach("job ran under its other name");
+  if (kind !== "run") return;
+  const version = ([1, 2] as const).find((one) => String(releases[one].steps) === String(found?.output));
+  expect(version !== undefined, "a run takes the steps of one version", work);
+  if (version === 1 && effects[0]?.release === 2) reach("old run ended in the new release");
+}
+
+function checkSettings({ release, settings }: Rest, { expect, reach }: Verdict): void {
+  for (const name of ["notify", "digest"] as const) {
+    const manual = name === "notify" ? overrides : {};
+    const [own, other] = [releases[release].settings[name], releases[otherThan(release)].settings[name]];
+    for (const option of Object.keys({ ...own, ...other, ...manual })) {
+      const [actual, wanted] = [
+        settings[name]![option],
+        manual[option] ?? own[option] ?? settings.defaults![option],
+      ];
+      expect(
+        actual === wanted,
+        option in manual ? "an operator's settings stay" : "the settings are those of the running code",
+        `In release ${release}, ${option} of ${name} is ${actual}, and not ${wanted}.`,
+      );
+    }
+  }
+  reach(release === 1 ? "rollback completed" : "deployment completed");
+}
+
+function checkSchedules(
+  { release, followsCanary, from, until }: Rest,
+  firings: readonly Firing[],
+  { expect, except }: Verdict,
+  areStored: boolean,
+): void {
+  for (const name of Object.keys(releases[release].schedules)) {
+    const own = firings.filter(
+      (one) => one.name === name && one.scheduledAt >= from && one.scheduledAt < until,
+    );
+    const follows = (code: Release): boolean => {
+      const periodMs = (releases[code].schedules[name] ?? 0) * 1_000;
+      return (
+        own.length === Math.round((until - from) / periodMs) &&
+        own.every((one) => (one.release ?? code) === code && one.scheduledAt % periodMs === 0)
+      );
+    };
+    if (followsCanary && areStored && follows(otherThan(release))) except("stored-schedule-of-a-canary");
+    else
+      expect(
+        follows(release),
+        "the schedules are those of the running code",
+        { name, release, from, until },
+        ...own,
+      );
+  }
+}
