@@ -38,7 +38,7 @@ export { type MemoryNetwork, type MemoryTransportOptions, memoryNetwork } from "
 export { objectCodec } from "./object-codec.ts";
 export type { OutboxOptions } from "./outbox.ts";
 export { createPusher, type Pusher, type PusherOptions } from "./pipeline/pusher.ts";
-export { createWorker, type WorkerOptions } from "./pipeline/worker.ts";
+export { createWorker, type PipelineWorker, type WorkerOptions } from "./pipeline/worker.ts";
 export { createTopics, type Publication, type Topics, type TopicsOptions } from "./publish/topics.ts";
 export { type RefusedListener, type RefusedPeer, warnOfRefusal } from "./refused-peers.ts";
 export { callGroup, type FirstGroupAnswers, type GroupAnswers, type GroupCallOptions } from "./rpc/group.ts";

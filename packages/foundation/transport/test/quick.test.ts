@@ -2,6 +2,7 @@
 import "./after-errors.cases.ts";
 import "./crossing.cases.ts";
 import "./decoder.fuzz.cases.ts";
+import "./deployments.cases.ts";
 import "./generated-service.cases.ts";
 import "./group.cases.ts";
 import "./interrupted.cases.ts";

@@ -207,6 +207,16 @@ export class Calls {
     }
   }
 
+  /** The server has closed during the call. A call with a check goes on, because its caller has a rule of its own for silence. */
+  abandoned(from: NodeId, { incarnation, id }: Envelope): void {
+    const call = incarnation === this.#incarnation ? this.#waiting.get(id) : undefined;
+    if (call?.to !== from || call.retry || call.silence) return;
+    this.#settle(call);
+    const error = new CallTimeoutError(from, call.called.name, call.waitMs);
+    error.message = `"${from}" closed before it answered ${call.called.name}, and may or may not have executed it`;
+    call.reject(error);
+  }
+
   close(): void {
     this.#closed = true;
     this.#cancelSweep?.();

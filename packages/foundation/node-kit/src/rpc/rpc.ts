@@ -69,6 +69,7 @@ export function createRpc({ transport, clock }: RpcDependencies, options: RpcOpt
   channel.receive((from, envelope) => {
     if (envelope.kind === kinds.request) server.request(from, envelope);
     else if (envelope.kind === kinds.cancel) server.cancel(from, envelope);
+    else if (envelope.kind === kinds.abandoned) calls.abandoned(from, envelope);
     else if (envelope.kind === kinds.response || envelope.kind === kinds.failure)
       calls.answer(from, envelope);
   });

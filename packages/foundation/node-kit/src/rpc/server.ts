@@ -158,7 +158,11 @@ export class Server {
 
   close(): void {
     this.#methods.clear();
-    for (const { calls } of this.#callers.values()) for (const serving of calls.values()) serving.abort();
+    for (const [from, { incarnation, calls }] of this.#callers)
+      for (const [id, serving] of calls) {
+        if (!serving.aborted) this.#channel.send(from, envelope(kinds.abandoned, incarnation, id));
+        serving.abort();
+      }
     this.#callers.clear();
   }
 

@@ -1,6 +1,6 @@
 import { withoutContext } from "@coterie/node-kit";
 import { failureOf } from "@coterie/node-kit/rpc";
-import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
+import type { Cancel, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";
 
@@ -13,7 +13,19 @@ export interface WorkerOptions {
   readonly leaseMs?: number;
 }
 
+/** Disposing of a worker reports its unfinished tasks as lost. */
+export interface PipelineWorker extends Disposable {
+  /**
+   * Stops new tasks, waits for the assigned ones, and disposes of the worker. The signal and the timeout, which is `leaseMs`
+   * by default, only end the wait.
+   */
+  drain(wait?: Wait): Promise<void>;
+}
+
 const empty = PipelineMessage.decode(new Uint8Array(0));
+
+/** How often a closing worker checks whether it is idle. Before the first check, tasks may still be on their way. */
+const closingCheckMs = 500;
 
 /** The unfinished tasks of one incarnation of a pusher. */
 interface Held {
@@ -31,15 +43,17 @@ export function createWorker<Task>(
   pushers: readonly NodeId[],
   handler: (task: Task, from: NodeId) => void | Promise<void>,
   options: WorkerOptions = {},
-): Disposable {
+): PipelineWorker {
   const { credit = 16, leaseMs = 15_000 } = options;
   for (const [name, value] of Object.entries({ credit, leaseMs }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
   const channel = transport.open(options.channel ?? "pipeline", PipelineMessage, { lane: "bulk" });
   const held = new Map<NodeId, Held>();
   let cancelReady: Cancel = () => {};
+  let isDraining = false;
+  let isClosed = false;
 
-  const incarnation = Math.floor(clock.wall()) >>> 0;
+  let incarnation = Math.floor(clock.wall()) >>> 0;
   const say = (taking: number): void => {
     for (const pusher of pushers) {
       const holding = [...(held.get(pusher)?.tasks ?? [])];
@@ -47,7 +61,7 @@ export function createWorker<Task>(
     }
   };
   const ready = (): void => {
-    say(credit);
+    say(isDraining ? 0 : credit);
     cancelReady = clock.wake(clock.now() + leaseMs / 3, ready);
   };
 
@@ -77,12 +91,34 @@ export function createWorker<Task>(
   channel.receive((from, message) => {
     if (message.kind === PipelineKind.TASK && pushers.includes(from)) void work(from, message);
   });
-  ready();
-  return {
-    [Symbol.dispose]() {
-      cancelReady();
-      say(0);
-      channel[Symbol.dispose]();
-    },
+
+  const close = (): void => {
+    if (isClosed) return;
+    isClosed = true;
+    cancelReady();
+    // A report of another incarnation tells the pushers that no further result will come.
+    incarnation = ~incarnation >>> 0;
+    say(0);
+    channel[Symbol.dispose]();
   };
+
+  const isBusyFor = (pusher: NodeId): boolean =>
+    Boolean(held.get(pusher)?.tasks.size || channel.isTransferring?.(pusher));
+
+  const drain = async ({ signal, timeoutMs = leaseMs }: Wait = {}): Promise<void> => {
+    if (!(timeoutMs >= 0))
+      throw new InvalidOptionError(`timeoutMs is ${timeoutMs}: use a number of at least 0`);
+    const deadline = clock.now() + timeoutMs;
+    isDraining = true;
+    if (!isClosed) say(0);
+    while (!isClosed && !signal?.aborted) {
+      const checkAt = Math.min(deadline, clock.now() + closingCheckMs);
+      await new Promise<void>((resolve) => clock.wake(checkAt, resolve));
+      if (checkAt === deadline || !pushers.some(isBusyFor)) break;
+    }
+    close();
+  };
+
+  ready();
+  return { drain, [Symbol.dispose]: close };
 }

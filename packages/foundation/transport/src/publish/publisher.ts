@@ -64,8 +64,8 @@ export class Publisher<Message> {
     return sent;
   }
 
-  /** Replaces a subscriber's prefixes, and sends it the retained messages that match the new prefixes. */
-  subscribe(from: NodeId, prefixes: readonly string[]): void {
+  /** Replaces a subscriber's prefixes, and sends it the retained messages that match a new prefix or subscription. */
+  subscribe(from: NodeId, { prefixes, subscription, topic: added }: PublishMessage): void {
     const { leaseMs, subscribersMax, prefixesMax } = this.#bounds;
     const known = this.#subscribers.get(from);
     if (prefixes.length === 0) {
@@ -82,17 +82,27 @@ export class Publisher<Message> {
     subscriber.leaseEnds = this.#clock.now() + leaseMs;
     this.#subscribers.set(from, subscriber);
     const fresh = prefixes.filter((prefix) => !had.includes(prefix));
-    if (fresh.length === 0) return;
-    for (const [topic, body] of this.#retained)
-      if (fresh.some((prefix) => topic.startsWith(prefix))) this.#send(from, subscriber, topic, body);
+    if (fresh.length === 0 && subscription === 0) return;
+    for (const [topic, body] of this.#retained) {
+      const matching = fresh.filter((prefix) => topic.startsWith(prefix));
+      if (matching.length > 0 || (subscription > 0 && topic.startsWith(added)))
+        this.#send(from, subscriber, topic, body, subscription, matching);
+    }
   }
 
-  #send(to: NodeId, subscriber: Subscriber, topic: string, body: Uint8Array): boolean {
+  #send(
+    to: NodeId,
+    subscriber: Subscriber,
+    topic: string,
+    body: Uint8Array,
+    subscription = 0,
+    prefixes: string[] = [],
+  ): boolean {
     // The sequence number grows even if the message is dropped, so that the subscriber notices the gap.
     subscriber.sequence = (subscriber.sequence + 1) >>> 0;
     const { incarnation, sequence } = subscriber;
     const kind = PublishKind.PUBLICATION;
-    return this.#channel.send(to, { kind, incarnation, sequence, topic, body, prefixes: [] });
+    return this.#channel.send(to, { kind, incarnation, sequence, topic, body, prefixes, subscription });
   }
 
   #retain(topic: string, body: Uint8Array): void {

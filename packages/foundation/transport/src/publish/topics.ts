@@ -42,6 +42,8 @@ export interface Topics<Message> extends Disposable {
 }
 
 interface Subscription<Message> {
+  /** Counts this node's subscriptions, from 1. */
+  readonly number: number;
   readonly prefix: string;
   readonly receiver: (message: Message, publication: Publication) => void;
 }
@@ -54,6 +56,12 @@ interface Heard<Message> {
 }
 
 const empty = PublishMessage.decode(new Uint8Array(0));
+
+/** A retained message is only for the subscriptions that were new to the publisher. */
+function isFor({ topic, subscription, prefixes }: PublishMessage, number: number, prefix: string): boolean {
+  if (subscription === 0 || subscription === number) return topic.startsWith(prefix);
+  return number < subscription && prefixes.includes(prefix);
+}
 
 /** Opens the channel for publications. A transport can open each channel name only once at a time. */
 export function createTopics<Message>(
@@ -70,11 +78,16 @@ export function createTopics<Message>(
   const publisher = new Publisher(channel, codec, clock, bounds);
   const wanted = new Map<NodeId, Heard<Message>>();
   let cancelRenewal: Cancel = () => {};
+  let lastNumber = 0;
   let closed = false;
 
-  const ask = (node: NodeId): void => {
+  const ask = (node: NodeId, subscription = 0, topic = ""): void => {
     const prefixes = [...new Set([...(wanted.get(node)?.subscriptions ?? [])].map(({ prefix }) => prefix))];
-    channel.send(node, { ...empty, kind: PublishKind.SUBSCRIBE, prefixes }, { urgent: true });
+    channel.send(
+      node,
+      { ...empty, kind: PublishKind.SUBSCRIBE, prefixes, subscription, topic },
+      { urgent: true },
+    );
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
   const renew = (): void => {
@@ -84,7 +97,7 @@ export function createTopics<Message>(
 
   channel.receive((from, message) => {
     if (message.kind === PublishKind.SUBSCRIBE) {
-      publisher.subscribe(from, message.prefixes);
+      publisher.subscribe(from, message);
       return;
     }
     const heard = wanted.get(from);
@@ -97,8 +110,8 @@ export function createTopics<Message>(
     heard.sequence = sequence;
     const content = codec.decode(message.body);
     const errors: unknown[] = [];
-    for (const { prefix, receiver } of [...heard.subscriptions]) {
-      if (!topic.startsWith(prefix)) continue;
+    for (const { number, prefix, receiver } of [...heard.subscriptions]) {
+      if (!isFor(message, number, prefix)) continue;
       try {
         withoutContext(() => receiver(content, { topic, from, missed }));
       } catch (error) {
@@ -115,9 +128,9 @@ export function createTopics<Message>(
     subscribe(node, prefix, receiver) {
       const heard = wanted.get(node) ?? { subscriptions: new Set(), incarnation: 0, sequence: 0 };
       wanted.set(node, heard);
-      const subscription = { prefix, receiver };
+      const subscription = { number: ++lastNumber, prefix, receiver };
       heard.subscriptions.add(subscription);
-      ask(node);
+      ask(node, subscription.number, prefix);
       return {
         [Symbol.dispose]() {
           if (!heard.subscriptions.delete(subscription)) return;
