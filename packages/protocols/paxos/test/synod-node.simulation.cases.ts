@@ -1,4 +1,5 @@
 // The node that runs an agreement: what it keeps on its disk, and how it ends.
+import { sleep, withHost } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
@@ -165,4 +166,43 @@ test("a start that the disk refuses can be repeated, and agreements with other n
   await restart("n1");
   const chosen = await ask("n1", async (synod, { begin }) => [synod.chosen, (await begin("size")).chosen]);
   t.deepEqual(chosen, ["blue", "large"]);
+});
+
+test("many agreements at once end although they queue for the disk [slow]", async (t) => {
+  const { world, ask } = agreement({ timeoutMs: 30_000 });
+  const calls = [];
+  for (const id of acceptors)
+    await ask(id, (_, { host: { disk, clock }, begin }) => {
+      const rename = disk.rename.bind(disk);
+      let last = Promise.resolve();
+      disk.rename = (...paths) => (last = last.then(() => sleep(clock, 100)).then(() => rename(...paths)));
+      for (let i = 0; i < 20; i++) calls.push(outcomeOf(begin(`order-${i}`).then((one) => one.propose(id))));
+    });
+  await world.runFor(25_000);
+  const values = calls.map(({ value }) => value);
+  t.is(values.filter((value, i) => value !== undefined && value === values[i % 20]).length, 60);
+});
+
+test("a node warns once of a peer with other acceptors, and at each start with changed ones", async (t) => {
+  const { world, ask } = agreement();
+  const warnings = [];
+  const open = (host, acceptors) =>
+    createSynod(withHost(host, { warn: (text) => warnings.push(text) }), { name: "size", acceptors });
+  await ask("n1", async (_, { host }) => {
+    for (const list of [["n1", "n9"], ["n1"], ["n1"], acceptors, acceptors]) {
+      await using synod = await open(host, list);
+      if (list.length === 1) await synod.propose("large");
+    }
+    await open(host, ["n1"]);
+  });
+  t.deepEqual(
+    warnings.splice(0).map((text) => /has voted with n1\/1\/1/.test(text)),
+    [true, true],
+  );
+  await ask("n2", async (_, { host }) => outcomeOf((await open(host, acceptors)).propose("small")));
+  await world.runFor(3_000);
+  t.deepEqual(
+    warnings.map((text) => /ignores n2/.test(text)),
+    [true],
+  );
 });

@@ -8,11 +8,12 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
-import { type AtomicFile, openAtomicFile } from "@coterie/storage";
-import { type ChosenEffect, SynodCore } from "../core/synod/synod-core.ts";
+import { openAtomicFile } from "@coterie/storage";
+import { type ChosenEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
 import { StoppedError, TimeoutError, ValueTooLargeError } from "../errors.ts";
 import { SynodMessage, SynodRecord } from "../gen/paxos.ts";
 import { chooseSynodOptions, type SynodOptions } from "../options.ts";
+import { SynodFile } from "./synod-file.ts";
 
 /** An agreement on one value among a set of nodes. */
 export interface Synod<Value> extends AsyncDisposable {
@@ -37,20 +38,36 @@ export async function createSynod<Value>(host: Host, options: SynodOptions<Value
   const { name, acceptors, quorums, distinguished, retryMs } = chosen;
   const channel = host.transport.open(`synod/${name}`, SynodMessage);
   try {
-    const file = await openAtomicFile(host.disk, `synod/${name}`);
-    const record = file.value && SynodRecord.decode(file.value);
+    const stored = await openAtomicFile(host.disk, `synod/${name}`);
+    const record = stored.value && SynodRecord.decode(stored.value);
+    const own = quorumsText(acceptors, quorums);
+    const votedWith = ((record?.accepted ?? record?.chosen) && record?.quorums) || own;
+    if (votedWith !== own)
+      host.warn?.(
+        `Agreement ${name} has the acceptors and quorums ${own}, but this node has voted with ${votedWith}. Nodes may therefore get different values. Restore the earlier options, or use a new name.`,
+      );
+    let hasWarned = false;
+    const ignored = (from: string, theirs: string): void => {
+      if (hasWarned) return;
+      hasWarned = true;
+      host.warn?.(
+        `Agreement ${name} ignores ${from}, whose acceptors and quorums are ${theirs} instead of ${own}. Use the same options on every node.`,
+      );
+    };
+    const file = new SynodFile(stored, host.clock, votedWith);
     const lives = (record?.lives ?? 0) + 1;
     const known: SynodRecord = { promised: undefined, accepted: undefined, ...record, lives };
-    await file.replace(SynodRecord.encode(known).finish());
+    await file.store(known);
     // With a wiped disk, a node counts its starts from 1 again. The random part prevents it from reusing forgotten ballots.
     const life = (host.random.uint32() % 2 ** 31) * 2 ** 21 + (lives % 2 ** 21);
     const late = new LateAnswers(host.transport, channel);
     const peers = distinguished ? [...acceptors, distinguished] : acceptors;
     const mayArrive = (askedAt: number, now: number): boolean =>
+      now - askedAt < file.attemptMs ||
       peers.some((peer) => peer !== host.id && late.mayArrive(peer, askedAt, retryMs, now));
     const parts = { id: host.id, life, lives, acceptors, learners: acceptors, quorums, retryMs, mayArrive };
     const core = new SynodCore(
-      { ...parts, distinguished: distinguished || undefined },
+      { ...parts, ignored, distinguished: distinguished || undefined },
       host.random.fork(`synod/${name}`),
       record,
     );
@@ -71,7 +88,7 @@ class SynodNode<Value> implements Synod<Value> {
   readonly #core: SynodCore;
   readonly #driver: Driver;
   readonly #waiting: Waiting<Uint8Array>;
-  #last: Promise<void> = Promise.resolve();
+  readonly #file: SynodFile;
   #next = 1;
   #isClosed = false;
 
@@ -79,21 +96,19 @@ class SynodNode<Value> implements Synod<Value> {
     host: Host,
     options: Chosen<SynodOptions<Value>>,
     core: SynodCore,
-    file: AtomicFile,
+    file: SynodFile,
     channel: Channel<SynodMessage>,
   ) {
     this.#host = host;
     this.#options = options;
     this.#core = core;
+    this.#file = file;
     this.#waiting = new Waiting(host.clock);
     this.#driver = drive<SynodMessage, SynodRecord, ChosenEffect>(host, {
       name: "synod",
       core,
       channel,
-      persist: (records) => {
-        this.#last = file.replace(SynodRecord.encode(records.at(-1)!).finish());
-        return this.#last;
-      },
+      persist: (records) => file.store(records.at(-1)!),
       perform: ({ value }) => this.#waiting.answerUpTo(this.#next, value),
       stopped: () => this.#stop(),
     });
@@ -146,7 +161,7 @@ class SynodNode<Value> implements Synod<Value> {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop();
     this.#driver[Symbol.dispose]();
-    await this.#last.catch(() => {});
+    await this.#file.settled();
   }
 }
 

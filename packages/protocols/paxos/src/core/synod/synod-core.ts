@@ -20,8 +20,10 @@ export interface SynodCoreOptions {
   readonly distinguished: NodeId | undefined;
   /** The shortest time between two attempts. A random part is added, which grows to 16 times this time. */
   readonly retryMs: number;
-  /** Whether a slow link may still carry the messages that were sent at `askedAt`, or the responses. Default: never. */
+  /** Whether a slow link or disk may still delay the messages that were sent at `askedAt`, or the responses. Default: never. */
   readonly mayArrive?: (askedAt: number, now: number) => boolean;
+  /** Called for each message of a node with other acceptors or quorums. */
+  readonly ignored?: (from: NodeId, quorums: string) => void;
 }
 
 /** This value was chosen. No other value will ever be chosen. */
@@ -58,8 +60,7 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
   constructor(options: SynodCoreOptions, random: Random, record: SynodRecord | undefined) {
     this.#options = options;
     this.#random = random;
-    const { acceptors, quorums } = options;
-    this.#quorums = `${[...acceptors].sort().join()}/${quorums.prepare}/${quorums.accept}`;
+    this.#quorums = quorumsText(options.acceptors, options.quorums);
     this.#acceptor = record
       ? { promised: record.promised ?? noBallot, accepted: record.accepted && acceptedOf(record.accepted) }
       : newAcceptor;
@@ -107,7 +108,8 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
 
   receive(from: NodeId, { body, quorums }: SynodMessage, now: number): void {
     // If nodes have different options, their quorums might not intersect, and two values could be chosen.
-    if (body === undefined || quorums !== this.#quorums) return;
+    if (quorums !== this.#quorums) return this.#options.ignored?.(from, quorums);
+    if (body === undefined) return;
     if (this.#chosen !== undefined) {
       // Nodes that are still asking get the chosen value. All other messages are outdated.
       if (asks.has(body.$case)) this.#send(from, { $case: "chosen", value: this.#chosen });
@@ -247,6 +249,10 @@ export class SynodCore implements Core<SynodMessage, SynodRecord, ChosenEffect> 
   #send(to: NodeId, body: NonNullable<SynodMessage["body"]>): void {
     this.#effects.push(this.#message(to, body));
   }
+}
+
+export function quorumsText(acceptors: readonly NodeId[], { prepare, accept }: Quorums): string {
+  return `${[...acceptors].sort().join()}/${prepare}/${accept}`;
 }
 
 const asks: ReadonlySet<string> = new Set(["prepare", "accept", "inquire", "suggest"]);
