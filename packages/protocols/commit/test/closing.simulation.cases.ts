@@ -75,3 +75,18 @@ test("the log of decisions takes new nodes, which continue without its founder",
   await call([first], close);
   t.like(await call(others, ({ run }) => run()), [{ status: "committed" }, { status: "committed" }]);
 });
+
+for (const isClean of [true, false])
+  test(`a participant is removed after ${isClean ? "a clean stop" : "a crash"}`, async (t) => {
+    let options = {};
+    const { world, warnings, call } = await start(() => options);
+    const [id] = world.ids;
+    t.like(await call([id], ({ run }) => run()), [{ status: "committed" }]);
+    if (isClean) await call([id], close);
+    world.crash(id);
+    options = { participants: [] };
+    world.start(id);
+    await world.runFor(1_000);
+    t.is(world.node(id).coordinator.metrics().undelivered, isClean ? 0 : 1);
+    t.regex(warnings.join(), isClean ? /^$/ : /no longer has: x, y\./);
+  });

@@ -59,10 +59,15 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
 
   #withDeferred(effect: CommitEffect): CommitEffect {
     if (effect.type !== "persist") return effect;
-    const records = [...this.#deferred, ...effect.records];
+    return { ...effect, records: [...this.takeDeferred(), ...effect.records] };
+  }
+
+  /** Returns the deferred records, which the caller must write. */
+  takeDeferred(): LogRecord[] {
+    const records = this.#deferred;
     this.#deferred = [];
     this.#flushAt = Number.POSITIVE_INFINITY;
-    return { ...effect, records };
+    return records;
   }
 
   /** Routes each request to the group that decides the transaction. The transaction's id names the group. */

@@ -77,6 +77,12 @@ export class CoordinatorLog implements AsyncDisposable {
     await written;
   }
 
+  /** Writes deferred records before closing, so that the next start needs no participant that has been removed by then. */
+  appendLast(host: Host, records: readonly LogRecord[]): void {
+    // Closing waits for the write, and the journal reports a failure to the host.
+    if (records.length > 0 && !diskRoomOf(host)?.isFull) this.#journal!.append(records).catch(() => {});
+  }
+
   #apply({ kind }: LogRecord): void {
     this.#records++;
     switch (kind?.$case) {

@@ -473,6 +473,7 @@ export class CoordinatorNode implements Coordinator {
       this.#host.warn?.(
         `Node ${this.id} closes with unfinished transactions, such as ${left}. They may stay prepared and in doubt, with their locks. Start the node again with its folder. If they remain, ${byHand(this.id)}`,
       );
+    if (!this.#hasStopped) this.#log.appendLast(this.#host, this.#core.takeDeferred());
     this.#driver[Symbol.dispose]();
     // Work is left if the host has stopped first. Aborting it returns database connections to their pool.
     const unprepared = [...this.#core.participants.unprepared()];

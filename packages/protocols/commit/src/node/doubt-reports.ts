@@ -1,5 +1,6 @@
 import type { Host } from "@coterie/host";
 import type { InDoubt } from "../core/two-phase/participants-core.ts";
+import type { Commit } from "../gen/commit.ts";
 
 /** Time in doubt after which the operator is warned. */
 const longMs = 10_000;
@@ -54,6 +55,17 @@ export class DoubtReports {
     this.#cancel?.();
     this.#cancel = () => {};
   }
+}
+
+/** A participant that the node no longer has cannot report its own doubts. */
+export function warnOfRemoved(host: Host, names: readonly string[], unconfirmed: readonly Commit[]): void {
+  const removed = unconfirmed
+    .flatMap(({ participants }) => participants)
+    .flatMap(({ node, name }) => (node === host.id && !names.includes(name) ? name : []));
+  if (removed.length === 0) return;
+  host.warn?.(
+    `Node ${host.id} has unconfirmed commits for participants that it no longer has: ${[...new Set(removed)].join(", ")}. Their changes may still be prepared, with their locks. Start the node once with these participants, and close it cleanly.`,
+  );
 }
 
 export function byHand(node: string): string {

@@ -7,6 +7,7 @@ import { type CoordinatorOptions, chooseCoordinatorOptions } from "../options.ts
 import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { CoordinatorNode } from "./coordinator-node.ts";
+import { warnOfRemoved } from "./doubt-reports.ts";
 import { Partners } from "./partners.ts";
 import { subordinateName } from "./subordinate.ts";
 
@@ -44,6 +45,8 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
   // If the disk was wiped, the epoch starts again at 1. The random part keeps incarnations distinct even then.
   const incarnation = (host.random.uint32() % 2 ** 31) * 2 ** 21 + host.epoch;
   const skipped = (nextOpening(host, "commit").number * serialsPerOpening) % (serialsPerStart / 2);
+  const names = [...participants.map(({ name }) => name), subordinateName];
+  warnOfRemoved(host, names, [...log.commits.values()]);
   const partners = new Partners(host);
   const core = new CommitCore(
     {
@@ -57,7 +60,7 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
       undelivered: [...log.commits.values()],
       incarnation,
       promises: [...log.promises.values()],
-      names: [...participants.map(({ name }) => name), subordinateName],
+      names,
       shared: new Set(participants.filter((one) => one.shared || one.recoversAgain).map(({ name }) => name)),
       rememberedMax,
       termination,
