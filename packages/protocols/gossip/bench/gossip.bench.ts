@@ -5,6 +5,7 @@ import { dissemination } from "./dissemination.ts";
 import { idle } from "./idle.ts";
 import { join } from "./join.ts";
 import { lifeguard } from "./lifeguard.ts";
+import { memberlist } from "./memberlist/compare.ts";
 import { scale } from "./scale.ts";
 
 export const peers: Readonly<Record<string, string>> = {};
@@ -17,6 +18,7 @@ const parts: Readonly<Record<string, (bench: Bench) => Promise<void> | void>> = 
   idle,
   join,
   lifeguard,
+  memberlist,
   scale,
 };
 

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { type AddressInfo, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,17 +9,11 @@ import { createHost } from "@coterie/host";
 import { freePort } from "@coterie/test-support";
 import { keysFromSecret } from "@coterie/transport";
 import { createMembership, type GossipMembership } from "../src/index.ts";
+import { forward, type Traffic } from "./traffic.ts";
 
 const settleMs = 40_000;
 const measureMs = 30_000;
 const secret = "5b0f7c1e9a3d48629c7e1f04b8a6d2357e9c0a1b";
-
-/** What has passed the proxies. */
-interface Traffic {
-  bytes: number;
-  connections: number;
-  readonly open: Set<Socket>;
-}
 
 /**
  * The traffic of idle members with default settings, over TLS on real sockets. A proxy in front of each member counts all bytes,
@@ -65,22 +59,6 @@ async function measure(bench: Bench, size: number): Promise<void> {
   report("a member opens", "connections/s", (traffic.connections - before.connections) / seconds);
   report("a member holds", "sockets", traffic.open.size);
   if (suspicions() > before.suspicions) bench.note(`${size} members were not idle: the machine is too busy.`);
-}
-
-function forward(client: Socket, port: number, traffic: Traffic): void {
-  traffic.connections++;
-  const member = connect({ port, host: "127.0.0.1", noDelay: true });
-  for (const [from, to] of [
-    [client, member],
-    [member, client],
-  ] as const) {
-    traffic.open.add(from);
-    from.on("data", ({ length }) => {
-      traffic.bytes += length;
-    });
-    from.on("error", () => to.destroy()).on("close", () => traffic.open.delete(from));
-    from.pipe(to);
-  }
 }
 
 async function listen(server: Server): Promise<number> {

@@ -1,10 +1,11 @@
 // Three members, each a process, on loopback with durable writes of 100 bytes; beside them etcd where it is installed,
-// and zmq-raft where it was built.
+// and zmq-raft where it was built. The comparison with hashicorp/raft comes first, and the argument `hashicorp` runs it alone.
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type Bench, EtcdGroup, etcdVersion, type Figures, Group } from "@coterie/bench";
 import { entriesPerSecond } from "./core-alone.ts";
+import { compareWithHashicorp } from "./hashicorp-raft/compare.ts";
 import { measureLongLog } from "./long-log.ts";
 import { ZmqRaftGroup } from "./zmq-raft.ts";
 
@@ -17,6 +18,8 @@ const rounds = 3;
 const durationMs = 2_000;
 
 export async function run(bench: Bench): Promise<void> {
+  await compareWithHashicorp(bench);
+  if (bench.args.includes("hashicorp")) return;
   const quick = bench.args.includes("--quick");
   await using group = await Group.start({ member, log: import.meta.resolve("./open.ts") });
   await using etcd = await startEtcd(bench);

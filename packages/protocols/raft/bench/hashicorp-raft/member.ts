@@ -1,0 +1,100 @@
+// One of our members: member.ts CHECKOUT raft|paxos. It takes the same orders as main.go.
+import { globSync } from "node:fs";
+import { createRequire } from "node:module";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { serveLines, turn } from "@coterie/bench";
+import type { StateMachine } from "@coterie/state-machine";
+import type { createRaft, Raft } from "../../src/index.ts";
+
+interface Start {
+  readonly do: "start";
+  readonly id: string;
+  readonly secret: string;
+  readonly directory: string;
+  readonly addresses: Readonly<Record<string, string>>;
+}
+
+type Order =
+  | Start
+  | { readonly do: "load"; readonly callers: number; readonly durationMs: number; readonly first: number }
+  | { readonly do: "status" };
+
+const [checkout, protocol] = process.argv.slice(2) as [string, "raft" | "paxos"];
+
+function importPackage<Exports>(name: string): Promise<Exports> {
+  const [manifest] = globSync(`packages/{,*/}${name}/package.json`, { cwd: checkout });
+  if (manifest === undefined) throw new Error(`${checkout} is not a checkout of Coterie`);
+  return import(pathToFileURL(createRequire(resolve(checkout, manifest)).resolve(`@coterie/${name}`)).href);
+}
+
+const { createHost } = await importPackage<typeof import("@coterie/host")>("host");
+const { bytes } = await importPackage<typeof import("@coterie/state-machine")>("state-machine");
+const { keysFromSecret } = await importPackage<typeof import("@coterie/transport")>("transport");
+const factories = await importPackage<Record<"createRaft" | "createPaxos", typeof createRaft>>(protocol);
+
+const keys = 10_000;
+const keyBytes = 8;
+const commandBytes = keyBytes + 100;
+
+function numberAt(data: Uint8Array, at: number): number {
+  return data[at]! | (data[at + 1]! << 8) | (data[at + 2]! << 16) | (data[at + 3]! << 24);
+}
+
+/** Each value begins with the number of its write, which is also the result. */
+class Store implements StateMachine<Uint8Array, Uint8Array, number, Uint8Array | undefined> {
+  readonly commands = bytes;
+  readonly results = bytes;
+  readonly #values: Map<number, Uint8Array> = new Map();
+  totals: { count: number; sum: number } = { count: 0, sum: 0 };
+
+  apply(command: Uint8Array): Uint8Array {
+    this.#values.set(numberAt(command, 0), command);
+    this.totals.count++;
+    this.totals.sum += numberAt(command, keyBytes);
+    return command.subarray(keyBytes, keyBytes + 4);
+  }
+
+  query(key: number): Uint8Array | undefined {
+    return this.#values.get(key);
+  }
+
+  snapshot(): Iterable<Uint8Array> {
+    return [Buffer.from(JSON.stringify(this.totals).padEnd(commandBytes)), ...this.#values.values()];
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const parts: Uint8Array[] = [];
+    for await (const chunk of chunks) parts.push(chunk);
+    const all = Buffer.concat(parts);
+    this.totals = JSON.parse(all.toString("utf8", 0, commandBytes));
+    for (let at = commandBytes; at < all.length; at += commandBytes)
+      this.#values.set(numberAt(all, at), all.subarray(at, at + commandBytes));
+  }
+}
+
+const store = new Store();
+let member: Raft<Uint8Array, Uint8Array, number, Uint8Array | undefined>;
+
+async function start({ id, secret, directory, addresses }: Start): Promise<void> {
+  const transport = { security: keysFromSecret(secret) };
+  const host = await createHost({ id, listen: `tcp://${addresses[id]}`, directory, transport });
+  const voters = Object.keys(addresses);
+  for (const peer of voters) if (peer !== id) host.transport.connect(peer, `tcp://${addresses[peer]}`);
+  const create = protocol === "raft" ? factories.createRaft : factories.createPaxos;
+  member = await create(host, { group: "bench", voters, stateMachine: store, timeoutMs: 60_000 });
+}
+
+async function write(n: number): Promise<void> {
+  const command = Buffer.allocUnsafe(commandBytes).fill(0);
+  command.writeUInt32LE(n % keys, 0);
+  command.writeUInt32LE(n, keyBytes);
+  if (numberAt(await member.propose(command), 0) !== n) throw new Error(`write ${n} has a wrong result`);
+}
+
+await serveLines((order: Order) => {
+  if (order.do === "start") return start(order);
+  if (order.do === "status") return { leads: member.status().role === "leader", ...store.totals };
+  let next = order.first;
+  return turn(order, () => write(next++));
+});
