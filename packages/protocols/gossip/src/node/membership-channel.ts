@@ -1,16 +1,16 @@
 import type { Channel, NodeId, Transport } from "@coterie/host";
-import { isBulk } from "../core/membership/record-sync.ts";
+import { bulkBytes } from "../core/membership/record-sync.ts";
 import { eventBytes } from "../core/membership/user-events.ts";
 import { Message } from "../gen/membership.ts";
 
 const urgent = { urgent: true } as const;
-/** Fewer events are not worth a connection of the bulk lane. */
-const burstBytesMin = 700;
+/** Smaller messages are not worth a connection of the bulk lane. */
+const bulkBytesMin = 700;
 
 function isData({ kind, records, events }: Message): boolean {
   if (kind === undefined)
-    return records.length === 0 && events.reduce((sum, event) => sum + eventBytes(event), 0) >= burstBytesMin;
-  return isBulk(kind) || kind.$case === "answer";
+    return records.length === 0 && events.reduce((sum, event) => sum + eventBytes(event), 0) >= bulkBytesMin;
+  return bulkBytes(kind) >= bulkBytesMin || kind.$case === "answer";
 }
 
 /**

@@ -209,7 +209,7 @@ test("answers take the bulk lane up to their limit, and a failing or removed ans
     [["b 65536"], [], []],
   );
   const bulk = hosts.sent.flatMap(({ lane, message }) => (lane === "bulk" ? message.kind.$case : []));
-  t.deepEqual(new Set(bulk), new Set(["holdings", "page", "answer"]));
+  t.deepEqual(new Set(bulk), new Set(["answer"]));
   t.throws(() => a.query("size", undefined, { timeoutMs: 600_001 }), { code: "GOSSIP_OPTION" });
   t.throws(() => a.query("size", undefined, { signal: AbortSignal.abort() }), { name: "AbortError" });
   t.is(b.alive().length, 2);

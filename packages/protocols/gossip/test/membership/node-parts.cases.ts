@@ -2,6 +2,7 @@ import { getEventListeners } from "node:events";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { AsyncQueue } from "../../src/node/async-queue.ts";
+import { openMembershipChannel } from "../../src/node/membership-channel.ts";
 import { Query } from "../../src/node/queries.ts";
 
 test("a slow reader loses the oldest items, and gets the others before the error", async (t) => {
@@ -40,4 +41,24 @@ test("a query counts each member once, and leaves nothing behind however it ends
     t.deepEqual([reading.is, seen, ends], [is, members, 1], how);
     t.deepEqual([clock.alarms.size, getEventListeners(abort.signal, "abort")], [0, []], how);
   }
+});
+
+test("only the large messages of a sync take the bulk lane, so idle members need no second connection", (t) => {
+  const channel = openMembershipChannel({ open: (_name, _codec, { lane }) => ({ send: () => lane }) });
+  const record = (bytes: number) => ({
+    id: "a",
+    address: "sim://a",
+    accuser: "",
+    metadata: new Uint8Array(bytes),
+  });
+  const hashes = (count: number): number[] => Array(count).fill(1);
+  for (const [$case, value, lane] of [
+    ["page", { records: [], wanted: [] }, "control"],
+    ["page", { records: [record(512)], wanted: hashes(10) }, "control"],
+    ["holdings", { buckets: hashes(10), hashes: hashes(10) }, "control"],
+    ["page", { records: [record(512), record(512)], wanted: [] }, "bulk"],
+    ["page", { records: [], wanted: hashes(200) }, "bulk"],
+    ["holdings", { buckets: hashes(64), hashes: hashes(200) }, "bulk"],
+  ])
+    t.is(channel.send("b", { kind: { $case, value }, records: [], events: [] }), lane);
 });

@@ -198,3 +198,10 @@ export class RecordSync {
 export function isBulk(kind: Message["kind"]): boolean {
   return kind?.$case === "page" || kind?.$case === "holdings";
 }
+
+/** The approximate size of the records and hashes in a message for which `isBulk` is true; otherwise 0. */
+export function bulkBytes({ $case, value }: MessageKind): number {
+  if ($case === "holdings") return value.buckets.length + value.hashes.length * hashBytes;
+  if ($case !== "page") return 0;
+  return value.records.reduce((sum, record) => sum + recordBytes(record), value.wanted.length * hashBytes);
+}
