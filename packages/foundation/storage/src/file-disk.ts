@@ -7,6 +7,7 @@ import { DiskError, type DiskFault, DiskFullError, FileNotFoundError } from "./e
 import { makeFolder, syncNames, syncPathTo } from "./folders.ts";
 import { checkCase, onceUnused } from "./other-systems.ts";
 import { checkPath } from "./path.ts";
+import { realFiles } from "./real-files.ts";
 import { FileSystem } from "./threads/file-system.ts";
 
 /**
@@ -78,6 +79,7 @@ class RealFile implements DiskFile {
     this.#system = system;
     this.#fd = fd;
     this.#watch = watch;
+    realFiles.add(this);
   }
 
   size(): Promise<number> {
@@ -126,21 +128,17 @@ class RealFile implements DiskFile {
   sync(): Promise<void> {
     // Every durable write waits for a sync, so this call uses few promises.
     return new Promise((resolve, reject) =>
-      this.#enqueue("sync", () =>
-        // The sync starts at the end of the turn of the event loop. Waking another thread may preempt this thread, and a protocol
-        // that writes to disk usually also has messages to send in the same turn.
-        setImmediate(() => {
-          const call = `sync of ${this.path}`;
-          const end = this.#watch.begin(call);
-          const done = (error: unknown): void => {
-            end();
-            if (error) reject(failure(call, this.#at, error));
-            else resolve();
-            this.#startNext();
-          };
-          this.#system.call("fdatasync", this.#fd).then(() => done(undefined), done);
-        }),
-      ),
+      this.#enqueue("sync", () => {
+        const call = `sync of ${this.path}`;
+        const end = this.#watch.begin(call);
+        const done = (error: unknown): void => {
+          end();
+          if (error) reject(failure(call, this.#at, error));
+          else resolve();
+          this.#startNext();
+        };
+        this.#system.call("fdatasync", this.#fd).then(() => done(undefined), done);
+      }),
     );
   }
 

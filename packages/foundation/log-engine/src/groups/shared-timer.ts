@@ -10,6 +10,11 @@ interface Wake {
 
 /** Cancelled wakes are removed once there are at least this many, and more of them than active wakes. */
 const cancelledMax = 1_024;
+/**
+ * A wake within this time gets a timer of its own. A leader sets and cancels one for each write, and the shared timer would
+ * still wake the process for it.
+ */
+const nearMs = 1;
 
 /** One timer for all groups: keeps their deadlines in a heap and only sets the host's timer for the earliest deadline. */
 export class SharedTimer implements Clock, Disposable {
@@ -20,6 +25,7 @@ export class SharedTimer implements Clock, Disposable {
   #next = 1;
   #armedFor = Number.POSITIVE_INFINITY;
   #disarm: Cancel = () => {};
+  #isDisposed = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -36,6 +42,9 @@ export class SharedTimer implements Clock, Disposable {
   /** O(log n). Cancelling is O(1). */
   wake(at: number, fn: () => void): Cancel {
     if (at === Number.POSITIVE_INFINITY) return () => {};
+    const now = this.now();
+    if (at > now && at <= now + nearMs && at < this.#armedFor)
+      return this.#clock.wake(at, () => this.#isDisposed || fn());
     const wake: Wake = { at, number: this.#next++, fn };
     this.#push(wake);
     this.#arm();
@@ -104,6 +113,7 @@ export class SharedTimer implements Clock, Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#isDisposed = true;
     this.#disarm();
     this.#heap = [];
   }

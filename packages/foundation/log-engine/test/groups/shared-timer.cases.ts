@@ -32,9 +32,9 @@ class HandClock implements Clock {
 test("a thousand wakes need one timer of the clock", (t) => {
   const clock = new HandClock();
   const timer = new SharedTimer(clock);
-  for (let i = 0; i < 1_000; i++) timer.wake(1_000 - i, () => {});
+  for (let i = 0; i < 1_000; i++) timer.wake(1_001 - i, () => {});
   t.is(clock.asked.length, 1);
-  t.is(clock.asked[0]!.at, 1);
+  t.is(clock.asked[0]!.at, 2);
 });
 
 test("a wake that is set by a callback is not called in the same turn", (t) => {
@@ -73,9 +73,9 @@ test("sets no timer for infinity, and removes cancelled wakes", (t) => {
   t.true(timer.size < 3_000, `${timer.size} wakes are kept`);
 });
 
-test("calls wakes in the order of a sorted list", (t) => {
+test("calls the wakes that share the timer in the order of a sorted list", (t) => {
   const step = fc.oneof(
-    fc.record({ do: fc.constant("wake" as const), after: fc.nat(50) }),
+    fc.record({ do: fc.constant("wake" as const), after: fc.nat(50).filter((ms) => ms !== 1) }),
     fc.record({ do: fc.constant("cancel" as const), which: fc.nat(100) }),
     fc.record({ do: fc.constant("pass" as const), ms: fc.nat(30) }),
   );
@@ -108,4 +108,24 @@ test("calls wakes in the order of a sorted list", (t) => {
     }),
     { numRuns: 40 },
   );
+});
+
+test("a near wake that is cancelled leaves no timer behind, and does not move the shared one", (t) => {
+  const clock = new HandClock();
+  const timer = new SharedTimer(clock);
+  timer.wake(500, () => {});
+  const [shared] = clock.asked;
+  timer.wake(1, () => t.fail())();
+  t.deepEqual(clock.asked, [shared]);
+});
+
+test("calls a near wake, but not after disposal", (t) => {
+  const clock = new HandClock();
+  const timer = new SharedTimer(clock);
+  const rung: number[] = [];
+  for (const at of [0.5, 1]) timer.wake(at, () => rung.push(at));
+  clock.pass(0.5);
+  timer[Symbol.dispose]();
+  clock.pass(1);
+  t.deepEqual(rung, [0.5]);
 });
