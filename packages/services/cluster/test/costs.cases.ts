@@ -5,10 +5,11 @@ import test from "ava";
 import { type Cost, CountedCluster, columns, operations } from "./counted-cluster.ts";
 
 const file = new URL("./costs.txt", import.meta.url);
+const backgroundFactors: Partial<Cost> = { reads: 3, packets: 5, timers: 5 };
 
 function isClose(name: keyof Cost, found: number, stated: number, callers: number): boolean {
   // Periodic work, such as leases and the scheduler's reads, may or may not fall into a measurement.
-  const background = (callers === 1 ? 0.15 : 0.03) * (name === "reads" ? 3 : 1);
+  const background = (callers === 1 ? 0.15 : 0.03) * (backgroundFactors[name] ?? 1);
   const margin = 0.1 * stated + background;
   // A count that has fallen far must be written down too, or it could rise again unnoticed.
   return found <= stated + margin && found >= stated - 2 * margin;
@@ -21,7 +22,7 @@ const lineOf = (label: string, cells: readonly string[]): string =>
 const cellsOf = (cost: Cost): string[] =>
   columns.map((name) => cost[name].toFixed(name === "log bytes" ? 0 : 2));
 
-test("costs: each operation takes the log entries, syncs, reads, client calls and log bytes of the table [slow]", async (t) => {
+test("costs: each operation takes the log entries, syncs, reads, client calls, log bytes, packets and timers of the table [slow]", async (t) => {
   const lines = readFileSync(file, "utf8").split("\n");
   const differences: string[] = [];
   let table = lineOf(labelOf("operation", "setup", "callers"), columns);

@@ -1,7 +1,7 @@
 import { equal } from "node:assert/strict";
 import { carrierPair, Link } from "@coterie/client-protocol/internal";
 import { createMembership } from "@coterie/gossip";
-import type { Host } from "@coterie/host";
+import { type Clock, type Host, withHost, withTransport } from "@coterie/host";
 import { defineObject } from "@coterie/objects";
 import { defineWorkflow, resultOf } from "@coterie/objects/workflows";
 import { World } from "@coterie/simulation";
@@ -13,8 +13,19 @@ import { hashOf } from "../src/tokens.ts";
 import { founders, together } from "./nodes.ts";
 import { loggerInto } from "./token-clients.ts";
 
-/** Entries, syncs and log bytes are those of one node. Reads and client calls are those of the whole cluster. */
-export const columns = ["entries", "syncs", "reads", "client calls", "log bytes"] as const;
+/**
+ * Entries, syncs and log bytes are those of one node. The others are those of the whole cluster. A packet is all that one node
+ * sends to another at one instant. Timers are the wake-ups that nodes and clients ask of their clocks.
+ */
+export const columns = [
+  "entries",
+  "syncs",
+  "reads",
+  "client calls",
+  "log bytes",
+  "packets",
+  "timers",
+] as const;
 export type Cost = Record<(typeof columns)[number], number>;
 
 /** Starts a program's workers, and returns its call. Each call gets a new number. */
@@ -76,10 +87,37 @@ interface Machine {
   readonly node: ClusterNode;
   /** The node itself, or its client. */
   readonly program: ClusterHandle;
+  readonly counts: Pick<Cost, "packets" | "timers">;
+}
+
+function counted(host: Host, counts: Machine["counts"]): Host {
+  const clock: Clock = {
+    now: () => host.clock.now(),
+    wall: () => host.clock.wall(),
+    wake(at, fn) {
+      if (at < Infinity) counts.timers++;
+      return host.clock.wake(at, fn);
+    },
+  };
+  const sentAt = new Map<string, number>();
+  const transport = withTransport(host.transport, {
+    open(name, codec, options) {
+      const channel = host.transport.open(name, codec, options);
+      const send = channel.send.bind(channel);
+      channel.send = (to, ...rest) => {
+        if (to !== host.id && sentAt.get(to) !== clock.now()) counts.packets++;
+        sentAt.set(to, clock.now());
+        return send(to, ...rest);
+      };
+      return channel;
+    },
+  });
+  return withHost(host, { clock, transport });
 }
 
 async function startMachine(machine: Host, setup: "embedded" | "client"): Promise<Machine> {
-  const host = inStep(machine);
+  const counts = { packets: 0, timers: 0 };
+  const host = inStep(counted(machine, counts));
   const membership = createMembership(host, { seeds: together.seeds });
   const gateway = { tokens: [{ token, scopes: ["all"] }] };
   const node = (await startCluster(host, membership, {
@@ -87,14 +125,14 @@ async function startMachine(machine: Host, setup: "embedded" | "client"): Promis
     stateFolder: "state",
     gateway,
   })) as ClusterNode;
-  if (setup === "embedded") return { node, program: node };
+  if (setup === "embedded") return { node, counts, program: node };
   const dial = async () => {
-    const [near, far] = carrierPair(host.clock, () => 0.2);
+    const [near, far] = carrierPair(machine.clock, () => 0.2);
     node.gateway.acceptRemote(far, await node.gateway.admit(hashOf(token)), "");
     return near;
   };
   const link = new Link({ clock: host.clock, random: host.random.fork("link"), dial });
-  return { node, program: await openClient(link, { logger: loggerInto([]) }) };
+  return { node, counts, program: await openClient(link, { logger: loggerInto([]) }) };
 }
 
 /** Three simulated nodes with the default settings and their state in files. The program runs in each node, or in a client of each. */
@@ -150,7 +188,8 @@ export class CountedCluster implements Disposable {
   }
 
   #totals(): Cost {
-    const metrics = founders.flatMap((id) => Object.entries(this.#world.node(id)!.node.metrics()));
+    const machines = founders.map((id) => this.#world.node(id)!);
+    const metrics = machines.flatMap(({ node }) => Object.entries(node.metrics()));
     const sum = (names: RegExp): number =>
       metrics.reduce((sum, [name, value]) => sum + (names.test(name) ? value : 0), 0);
     return {
@@ -159,6 +198,8 @@ export class CountedCluster implements Disposable {
       reads: sum(/^raft_\w+_reads_total$/),
       "client calls": sum(/^gateway_calls_total$/),
       "log bytes": sum(/^raft_groups_journal_bytes_total$/) / founders.length,
+      packets: machines.reduce((sum, { counts }) => sum + counts.packets, 0),
+      timers: machines.reduce((sum, { counts }) => sum + counts.timers, 0),
     };
   }
 
