@@ -41,6 +41,7 @@ export const features = {
     "queues.read/query/type=origins",
   ],
   "late-acknowledgements": ["queues.propose/command/type=acknowledge-late"],
+  "object-methods": ["objects.register/types/methods", "objects.register/types/isYielded"],
   "kept-turns": ["queues.propose/command/*/keepsTurn"],
   "schedule-states": [
     "tasks.change/declarations/addsLate",

@@ -269,3 +269,41 @@ test("clients: a call reaches a worker although the link between their nodes is 
   ]);
   t.is(await call(clientOn[from], "box", "a", "add"), 1);
 });
+
+for (const [old, next] of [
+  ["n1", "worker"],
+  ["worker", "n1"],
+])
+  test(`clients: ${old} leaves a type to ${next} once its new method is called, until the rollback [slow]`, async (t) => {
+    const scene = await withClients({ worker: "n1" });
+    const { ask, open, call, world } = scene;
+    const aborted = [];
+    const work = (object) =>
+      object.background(async (signal, { host }) => {
+        await sleep(host, 20_000);
+        aborted.push(signal.aborted);
+      });
+    const release = (more) => ({ ...box, methods: { ...box.methods, work, ...more } });
+    const relay = defineObject({
+      initial: {},
+      methods: { greet: (object, name) => object.get("box", name).greet() },
+    });
+    const workers = async () => [...new Set(await owners(scene, old))].sort();
+    await open(old, { box: release({ unused() {} }) });
+    await call(old, "box", "busy", "work");
+    await open(next, { box: release({ greet: () => "hello" }), relay });
+    await world.runFor(500);
+    for (const name of "abcdef")
+      await t.throwsAsync(call(next, "box", name, "typo"), { name: "UnknownMethodError" });
+    t.deepEqual(await workers(), ["n1", "worker"]);
+
+    for (const name of "abcdefgh") t.is(await call(next, "relay", "r", "greet", name), "hello");
+    t.deepEqual(await workers(), [next]);
+    await world.runFor(20_000);
+    t.deepEqual(aborted, [false]);
+
+    await ask(next, (objects) => objects[Symbol.asyncDispose]());
+    await open(next, { box: release({}) });
+    await world.runFor(500);
+    t.deepEqual(await workers(), ["n1", "worker"]);
+  });

@@ -17,3 +17,7 @@ export const commitBytes: number = 64 * 1024;
 export const pageMax = 1_000;
 /** The latest time that a `Date` can hold. */
 export const timeMax = 8.64e15;
+
+/** A worker lists this many methods of each type, with names up to this length. */
+export const listedMethodsMax = 256;
+export const methodLengthMax = 256;

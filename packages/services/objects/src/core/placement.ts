@@ -10,6 +10,10 @@ export interface Member {
   readonly versions: ReadonlyMap<string, number>;
   /** The types that are workflows. */
   readonly workflows: ReadonlySet<string>;
+  /** The methods of the types that are no workflows. Earlier releases do not list them. */
+  readonly methods?: ReadonlyMap<string, readonly string[]>;
+  /** The types that this node leaves to others, because it lacks a method that is being called. */
+  readonly yielded?: ReadonlySet<string>;
   /** A node that is closing gets objects only if no other node can run them. */
   readonly isLeaving: boolean;
   /** The objects that stay on this node until their work is done, as `holdOf` names them. */
@@ -30,16 +34,20 @@ export const holdOf = (type: string, name: string): string => fingerprint(`${typ
 
 /**
  * Earlier releases read only `session` and `versions`. So a node that leaves has its types in another field. A client has its
- * session in another field, so that they ignore it.
+ * session in another field, so that they ignore it. They see version 0 of a yielded type, which runs no call.
  */
 export function encodeMember(member: Member): string {
   const { id, session, versions, workflows, isLeaving, held, seen, reachesClients, indexesRuns } = member;
-  const types = isLeaving ? { versions: [], leaving: [...versions] } : { versions: [...versions] };
+  const yielded = [...versions].filter(([type]) => member.yielded?.has(type));
+  const offered = [...versions].map(([type, version]) => [type, member.yielded?.has(type) ? 0 : version]);
+  const types = isLeaving ? { versions: [], leaving: offered } : { versions: offered };
   const own = isClient(id) ? { client: session } : { session };
   return JSON.stringify({
     ...own,
     ...types,
     workflows: [...workflows],
+    methods: member.methods && [...member.methods],
+    yielded: yielded.length > 0 ? yielded : undefined,
     held: [...held],
     seen,
     reachesClients,
@@ -58,7 +66,9 @@ export function decodeMember(id: string, text: string): Member | undefined {
     return {
       id,
       session,
-      versions: new Map(leaving ?? versions),
+      versions: new Map([...(leaving ?? versions ?? []), ...(rest.yielded ?? [])]),
+      ...(rest.methods && { methods: new Map(rest.methods) }),
+      ...(rest.yielded && { yielded: new Set(new Map<string, number>(rest.yielded).keys()) }),
       workflows: new Set(workflows),
       isLeaving: leaving !== undefined,
       held: new Set(held),
@@ -120,6 +130,17 @@ export class Placement {
     );
   }
 
+  /** Whether a node that takes objects of this type and version has the method. */
+  serves(type: string, version: number, method: string): boolean {
+    return this.#offerOf(type).members.some(
+      ({ versions, methods, yielded, isLeaving }) =>
+        !isLeaving &&
+        !yielded?.has(type) &&
+        versions.get(type) === version &&
+        methods?.get(type)?.includes(method),
+    );
+  }
+
   /** The node that runs an object now, among the nodes that have at least this version of its type. */
   owner(type: string, name: string, version: number): Member | undefined {
     if (this.#holders.length === 0) return this.home(type, name, version);
@@ -164,6 +185,8 @@ function hashingOf(offer: Offer, type: string, version: number): Rendezvous | un
     members.filter(({ versions }) => versions.get(type)! >= lowest);
   let able = from(offer.members, lowestOf(offer, version));
   if (able.some(({ isLeaving }) => !isLeaving)) able = able.filter(({ isLeaving }) => !isLeaving);
+  const willing = able.filter(({ yielded }) => !yielded?.has(type));
+  if (willing.length > 0) able = willing;
   // A node that does not see clients must choose the same owner as the others.
   const nodes = able.filter(({ id }) => !isClient(id));
   if (nodes.length > 0 && offer.members.some(({ reachesClients }) => !reachesClients)) able = nodes;

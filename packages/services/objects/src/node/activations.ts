@@ -60,7 +60,7 @@ export class Activations {
   }
 
   receive(message: Request | Probe, send: (response: Response) => void): void {
-    const { host, session: own, options } = this.#parts;
+    const { host, session: own, options, types, registry } = this.#parts;
     const { session, attempt } = message;
     const attempts = this.#attemptsOf(session);
     let cancelWatch: Cancel | undefined;
@@ -75,7 +75,9 @@ export class Activations {
     if (message.kind === "probe" || attempt <= attempts.highest || message.to !== own)
       return respond({ kind: "unknown" });
     attempts.highest = attempt;
-    const { type, name, version, timeoutMs, startMs } = message;
+    const { type, name, version, method, timeoutMs, startMs } = message;
+    if (options.runs && types.get(type)?.methods.has(method) === false)
+      registry.onMissingMethod(type, method);
     if (!this.#takes(type, name, version)) return respond({ kind: "redirected", version });
     const activation = this.#wake(type, name);
     if (activation.size >= options.queueMax)

@@ -2,6 +2,7 @@ import { type Cancel, errorText, sleep, type Wait, withoutContext } from "@coter
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { type Lease, LeaseLostError, StoreLimitError } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
+import { listedMethodsMax, methodLengthMax } from "../core/limits.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
 import { restMs } from "../options.ts";
 import { checkCrashes } from "./crash-checks.ts";
@@ -16,9 +17,15 @@ const admissionMs = 2_000;
 /** With more members than this, a client is not confirmed, because every member would hear of every confirmation. */
 const confirmingMax = 16;
 
+const listed = (methods: Iterable<string>): string[] =>
+  [...methods].filter(({ length }) => length <= methodLengthMax).slice(0, listedMethodsMax);
+
 /** What the objects in a process ask the registry. */
 export interface Ownership
-  extends Pick<Registry, "isLeaving" | "isListed" | "owns" | "takes" | "isHome" | "hold"> {
+  extends Pick<
+    Registry,
+    "isLeaving" | "isListed" | "owns" | "takes" | "isHome" | "hold" | "onMissingMethod"
+  > {
   readonly placement: Pick<Placement, "members" | "isWorkflow" | "newest">;
 }
 
@@ -41,6 +48,8 @@ export class Registry {
   readonly #left: AbortController = new AbortController();
   /** The types that any node has had since this node started. */
   readonly #knownTypes: Set<string> = new Set();
+  /** For each yielded type, the method that this node lacks. */
+  readonly #missing: Map<string, string> = new Map();
   #own: Member;
   /** The revision of this node's latest registration. */
   #registered = 0;
@@ -69,6 +78,11 @@ export class Registry {
       session,
       versions: new Map([...types].map(([type, { version }]) => [type, version])),
       workflows: new Set([...types].flatMap(([type, { workflow }]) => (workflow ? [type] : []))),
+      methods: new Map(
+        [...types].flatMap(([type, { workflow, methods }]) =>
+          workflow ? [] : [[type, listed(methods.keys())]],
+        ),
+      ),
       ...(wiring.reachesClients && { reachesClients: true }),
       indexesRuns: true,
       ...(!isClient(wiring.address) && { answersDoubts: true }),
@@ -162,6 +176,24 @@ export class Registry {
   beginLeaving(): void {
     this.#change({ isLeaving: true });
     this.#onChange();
+  }
+
+  /** During a deployment, leaves a type to the other nodes for as long as one of them has the method. */
+  onMissingMethod(type: string, method: string): void {
+    if (this.#missing.has(type) || !this.#isServed(type, method)) return;
+    this.#missing.set(type, method);
+    this.#change({ yielded: new Set(this.#missing.keys()) });
+    this.#onChange();
+  }
+
+  #isServed(type: string, method: string): boolean {
+    return this.placement.serves(type, this.#own.versions.get(type)!, method);
+  }
+
+  #reviewYielded(): void {
+    const { size } = this.#missing;
+    for (const [type, method] of this.#missing) if (!this.#isServed(type, method)) this.#missing.delete(type);
+    if (this.#missing.size < size) this.#change({ yielded: new Set(this.#missing.keys()) });
   }
 
   #isOwn(member: Member | undefined): boolean {
@@ -277,6 +309,7 @@ export class Registry {
       this.#admit();
     this.#seen = revision;
     this.#place(members);
+    this.#reviewYielded();
     this.#onChange();
   }
 

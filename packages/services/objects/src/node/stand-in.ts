@@ -35,6 +35,7 @@ export const standInOwnership: Ownership = {
   takes: () => true,
   isHome: () => true,
   hold() {},
+  onMissingMethod() {},
 };
 
 /** Has a workflow for every valid name. */

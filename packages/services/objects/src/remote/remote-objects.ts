@@ -2,7 +2,7 @@ import {
   AccessDeniedError,
   type CallOptions,
   keepPolling,
-  type Link,
+  Link,
   UnsupportedError,
 } from "@coterie/client-protocol/internal";
 import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
@@ -91,14 +91,16 @@ class ClientWiring implements Wiring, Roster {
   }
 
   register(
-    { session, versions, workflows, isLeaving, held, seen, indexesRuns }: Member,
+    { session, versions, workflows, methods, yielded, isLeaving, held, seen, indexesRuns }: Member,
     lease: number,
     wait: Wait,
   ): Promise<number> {
+    const listsMethods = Link.supports(this.#link, "object-methods");
     const types = [...versions].map(([type, version]) => ({
       type,
-      version,
+      version: yielded?.has(type) && !listsMethods ? 0 : version,
       isWorkflow: workflows.has(type),
+      ...(listsMethods && { methods: methods?.get(type), isYielded: yielded?.has(type) }),
     }));
     const argument = { session, types, isLeaving, held: [...held], seen, indexesRuns, lease };
     return this.#ask("register", argument, { ...wait, isChange: true, isUrgent: true });

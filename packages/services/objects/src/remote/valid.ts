@@ -15,7 +15,7 @@ import { OptionError } from "@coterie/host";
 import { validTraceContext } from "@coterie/service-blocks/internal";
 import { clientOf } from "../core/addresses.ts";
 import { demandName } from "../core/keys.ts";
-import { idLengthMax, messageBytesMax } from "../core/limits.ts";
+import { idLengthMax, listedMethodsMax, messageBytesMax, methodLengthMax } from "../core/limits.ts";
 import { isResponse, type Message } from "../core/messages.ts";
 import { errorOf, isFailure } from "../core/outcome.ts";
 import type { Member } from "../core/placement.ts";
@@ -82,7 +82,7 @@ export const messageFields: Readonly<Record<Message["kind"], Fields>> = {
     type: typeName,
     name: objectName,
     version: whole,
-    method: text(256),
+    method: text(methodLengthMax),
     values,
     id: optional(text(idLengthMax)),
     ageMs: optional(age),
@@ -119,12 +119,20 @@ export interface Registration extends Pick<Member, "session" | "isLeaving" | "se
     readonly type: string;
     readonly version: number;
     readonly isWorkflow: boolean;
+    readonly methods?: readonly string[] | undefined;
+    readonly isYielded?: boolean | undefined;
   }[];
   readonly held: readonly string[];
   readonly lease: number;
 }
 
-const typeFields: Fields = { type: typeName, version: whole, isWorkflow: flag };
+const typeFields: Fields = {
+  type: typeName,
+  version: whole,
+  isWorkflow: flag,
+  methods: optional(listOf(text(methodLengthMax), listedMethodsMax)),
+  isYielded: optional(flag),
+};
 export const registrationFields: Fields = {
   session: addressText,
   types: listOf((name, value) => fieldsOf(name, value, typeFields), 1_000),
@@ -144,5 +152,10 @@ export function validMember(
   demand(lease > 0, "lease", "be the id of a lease");
   const versions = new Map(types.map(({ type, version }) => [type, version]));
   const workflows = new Set(types.flatMap(({ type, isWorkflow }) => (isWorkflow ? [type] : [])));
-  return { member: { ...rest, id, versions, workflows, held: new Set(held), reachesClients: true }, lease };
+  const methods = new Map(types.flatMap(({ type, methods }) => (methods ? [[type, methods]] : [])));
+  const yielded = new Set(types.flatMap(({ type, isYielded }) => (isYielded ? [type] : [])));
+  return {
+    member: { ...rest, id, versions, workflows, methods, yielded, held: new Set(held), reachesClients: true },
+    lease,
+  };
 }
