@@ -2,6 +2,7 @@ import { type Host, type NodeId, OptionError } from "@coterie/host";
 import {
   type ClientHandler,
   type FollowedLog,
+  type FollowedMember,
   followLog,
   type LogOptions,
   openFollowed,
@@ -32,7 +33,7 @@ export interface OpenGroupOptions<Command, Result, Query, Answer>
 export interface OpenedGroup<Command, Result, Query, Answer> {
   readonly log: FollowedLog<Command, Result, Query, Answer>;
   /** On a member, serves the group's followers and clients. Dispose of this object before the log. */
-  readonly followers?: Disposable;
+  readonly followers?: FollowedMember<unknown>["followers"];
 }
 
 /**

@@ -22,8 +22,6 @@ export const suite: Suite<Process, Call | Incident> = {
       "Amid false hints of crashes and late messages, another node repeats a step that a healthy node still runs. The key is the same.",
     "forwarded-write-gives-up":
       "A known fault: a node forwards a write to a shard that it does not hold. If that member goes silent, the write times out long before its limit.",
-    "restart-fails-forwarded-write":
-      "A known fault: a member of a shard that closes fails the writes that other nodes have just forwarded to it.",
     "lossy-leader-stalls-backup":
       "A known fault: a node whose links lose a tenth of the messages stays a leader, and a backup with a tiny backlog does not catch up.",
     "late-full-copy":

@@ -1,5 +1,7 @@
 // What the handles of a node and of a client have in common.
+import type { CoordinationNode } from "@coterie/coordination/internal";
 import { type Clock, Deadline, type Host, TimeoutError, type Wait } from "@coterie/host";
+import type { BaseQueues } from "@coterie/queue/internal";
 import type { Tasks } from "@coterie/tasks";
 import type { Cluster, ClusterServices, HandleServices } from "./cluster.ts";
 import type { ClusterObjects } from "./cluster-objects.ts";
@@ -48,6 +50,8 @@ export function timeToClose(clock: Clock, { timeoutMs }: Wait, objects: ClusterO
 export interface RunningWork {
   readonly tasks: Tasks | undefined;
   readonly objects: ClusterObjects;
+  /** Returns a service if it is open. */
+  opened?(name: string): unknown;
   /** Drains the services, as their descriptions say. */
   drain(wait: Wait): Promise<unknown>;
   dispose(): Promise<unknown>;
@@ -58,7 +62,7 @@ export async function closeServices(
   host: Host,
   deadline: Deadline,
   signal: AbortSignal | undefined,
-  { tasks, objects, drain, dispose }: RunningWork,
+  { tasks, objects, opened, drain, dispose }: RunningWork,
 ): Promise<void> {
   const { clock } = host;
   const { timeoutMs } = deadline;
@@ -68,6 +72,9 @@ export async function closeServices(
     const left = (): Wait => ({ signal, timeoutMs: Math.max(0, until - clock.now()) });
     // Jobs and steps may use each other and the queues until they have ended.
     await Promise.all([tasks?.drain?.(left()), objects.drain(timeoutMs - reserveMs, signal)]);
+    // Handlers may take locks. They and the holders of locks may use every other service.
+    await (opened?.("queues") as BaseQueues | undefined)?.finishWork(left());
+    await (opened?.("coordination") as CoordinationNode | undefined)?.finishWork(left());
     await tasks?.close(left());
     await drain(left());
     await objects[Symbol.asyncDispose]();

@@ -1,5 +1,6 @@
 import test from "ava";
 import { began, codeOf, hold, Nodes, sleep } from "./nodes.ts";
+import { withClients } from "./token-clients.ts";
 
 for (const kind of ["task", "message"])
   test(`closing ends within its limit, and another node gets the ${kind} that was in progress at once`, async (t) => {
@@ -149,3 +150,40 @@ test("tasks and objects start once, also after a failed call, and not if the nod
     t.deepEqual(codes, ["COTERIE_STOPPED", "COTERIE_STOPPED"]);
   });
 });
+
+for (const kind of ["node", "client"])
+  test(`handlers, holders and leaders can use every service while their ${kind} closes [slow]`, (t) =>
+    withClients(async ({ node, client }) => {
+      const cluster = kind === "node" ? node : await client("all");
+      const { store, queues, tasks, coordination } = await cluster.services([
+        "store",
+        "queues",
+        "tasks",
+        "coordination",
+      ]);
+      const objects = await cluster.objects({
+        box: { initial: 0, methods: { add: (object) => ++object.state } },
+      });
+      const [queue, results] = [await queues.open("slow"), await queues.open("results")];
+      const seen = [];
+      const finish = async (who, afterMs) => {
+        await sleep(node, afterMs);
+        const calls = [
+          store.put(who, ""),
+          results.put(who),
+          tasks.add("next", who),
+          objects.get("box", who).add(),
+        ];
+        seen.push(await Promise.all(calls).then(() => who, String));
+      };
+      await queue.notify(() => finish("handler", 1_000));
+      await queue.put(null);
+      const held = coordination.withLock("held", () => finish("holder", 2_500));
+      const led = coordination.lead("led", async ({ signal }) => {
+        await new Promise((resolve) => signal.addEventListener("abort", resolve));
+        await finish("leader", 100);
+      });
+      await sleep(node, 500);
+      await Promise.all([cluster.close(), held, led]);
+      t.deepEqual(seen, ["handler", "leader", "holder"]);
+    }));

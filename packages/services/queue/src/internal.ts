@@ -1,4 +1,6 @@
 // For Coterie's own packages. Any release may change these exports.
+
+export type { BaseQueues } from "./node/base-queues.ts";
 export { type HeldMessage, onAcknowledged } from "./node/delivery.ts";
 export type { MessageOutcome, Outcomes } from "./node/history/outcomes.ts";
 export { NamedQueue } from "./node/named-queue.ts";

@@ -9,6 +9,7 @@ import "./moving.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
 import "./remote.simulation.cases.ts";
 import "./replicas.simulation.cases.ts";
+import "./closing.simulation.cases.ts";
 import "./resuming.simulation.cases.ts";
 import "./sharded-clients.simulation.cases.ts";
 import "./store.simulation.cases.ts";

@@ -25,6 +25,7 @@ import {
   methods,
   openFollowChannels,
 } from "./channels.ts";
+import { Departure } from "./departure.ts";
 import { type Copy, Feed, pageBytesMax } from "./feed.ts";
 import { FollowerVersions } from "./follower-versions.ts";
 import { renewedMsMax } from "./renewed-calls.ts";
@@ -46,6 +47,8 @@ export interface Within {
 export interface Followers extends Disposable {
   /** Set this before the member is removed. It then refuses new requests, so that they go to another member. */
   isDraining?: boolean;
+  /** Call this before the member closes. Sends the nodes elsewhere, and answers their open commands for up to a second. */
+  drain?(): Promise<void>;
 }
 
 /** A member of a group, and the service for nodes without a vote. */
@@ -105,6 +108,7 @@ function serveFollowers<Command, Result, Query, Answer>(
   const own = channels ? undefined : openFollowChannels(host, group, copyPatienceMs);
   const { calls, copies } = channels ?? own!;
   const links = linksOf(host.transport);
+  const departure = new Departure(host);
   feed.open(log);
 
   const leader = (): string => log.status().leader ?? "";
@@ -129,6 +133,7 @@ function serveFollowers<Command, Result, Query, Answer>(
   const follow = async (from: NodeId, after: number): Promise<FollowResponse> => {
     const deadline = clock.now() + heartbeatMs;
     do {
+      departure.admit(from);
       const news = feed.after(after, links.windowBytes(from, pageBytesMax, clock.now()));
       if (news !== undefined) return { ...news, leader: leader() };
     } while (await advances(deadline));
@@ -141,6 +146,7 @@ function serveFollowers<Command, Result, Query, Answer>(
     work: (wait: Within) => Promise<Uint8Array>,
   ): Promise<ForwardResponse> => {
     try {
+      departure.admit(call.from);
       // A removed member would never learn the result.
       if (followers.isDraining || (log.status() as Partial<ConsensusStatus>).isRemoved)
         throw new BusyError("This node has left the group, or is about to.");
@@ -197,9 +203,11 @@ function serveFollowers<Command, Result, Query, Answer>(
     if (sender.open++ === 0) senders.set(call.from, sender);
     // Listening to the signal costs more than most commands, so only a call that may be cancelled does.
     const signal = signalMs !== undefined || timeoutMs > renewedMsMax / 2 ? call.signal : undefined;
+    departure.open++;
     try {
       return await log.propose(command, { timeoutMs, signal, caller: { caller: sender, signalMs } });
     } finally {
+      departure.open--;
       if (--sender.open === 0) senders.delete(call.from);
     }
   };
@@ -253,7 +261,14 @@ function serveFollowers<Command, Result, Query, Answer>(
     const order = calls.serve(
       methods.order,
       ({ question = nothing }: AskRequest, call) =>
-        answer(call, (wait) => clientHandler.order(question, call.from, wait)),
+        answer(call, async (wait) => {
+          departure.open++;
+          try {
+            return await clientHandler.order(question, call.from, wait);
+          } finally {
+            departure.open--;
+          }
+        }),
       { once: true },
     );
     const ask = calls.serve(methods.ask, async ({ question, since, membersVersion }: AskRequest, call) => {
@@ -267,6 +282,10 @@ function serveFollowers<Command, Result, Query, Answer>(
     served.push(order, ask);
   }
   const followers: Followers = {
+    drain: () => {
+      feed.wake();
+      return departure.drain();
+    },
     [Symbol.dispose]: () => {
       for (const one of served) one[Symbol.dispose]();
       own?.[Symbol.dispose]();

@@ -87,7 +87,6 @@ export class Causes {
       error.message,
     )?.[1];
     if (!(Number(waitedMs) < stallMs)) return undefined;
-    if ([...this.#outages.planned].some((id) => !(id in clients))) return "restart-fails-forwarded-write";
     return this.hindering([caller], from - recoveryMs).length > 0 ? "forwarded-write-gives-up" : undefined;
   }
 

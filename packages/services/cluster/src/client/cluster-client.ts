@@ -268,6 +268,7 @@ export class ClusterClient implements ClusterHandle {
       await closeServices(this.host, deadline, signal, {
         tasks: this.#tasks,
         objects: this.#objects,
+        opened: (wanted) => services.find(([{ name }]) => name === wanted)?.[1],
         drain: (wait) => Promise.all(services.map(([{ drain }, service]) => drain?.(service, wait))),
         dispose: () => Promise.all(services.map(([, service]) => service[Symbol.asyncDispose]())),
       });

@@ -128,6 +128,7 @@ export function assemble(base: BaseParts, owner: Owner): NodeParts {
     closeServices(host, closing().deadline, closing().signal, {
       tasks: owner.tasks(),
       objects,
+      opened: (name) => services.get(name),
       async drain(wait) {
         const rest = new Deadline(host.clock, wait);
         // Draining closes the log of the queues, which the backup reads.

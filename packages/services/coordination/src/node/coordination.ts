@@ -11,6 +11,7 @@ import {
   type Wait,
 } from "@coterie/host";
 import { callHandler, hookOf } from "@coterie/host/internal";
+import type { FollowedMember } from "@coterie/log-engine";
 import {
   ChangeWaiter,
   type SessionDemand,
@@ -124,9 +125,11 @@ export class CoordinationNode implements Coordination {
   readonly #longPoll: LongPoll;
   readonly #events: Events<CoordinationEvents> = new Events();
   readonly #works: Set<Promise<unknown>> = new Set();
-  readonly #followers: Disposable | undefined;
+  readonly #followers: FollowedMember<unknown>["followers"] | undefined;
   readonly #observers: Set<Observer> = new Set();
   #closing: Promise<void> | undefined;
+  /** How long aborted work may still take. */
+  #worksUntil = Number.POSITIVE_INFINITY;
 
   /** `followers` serves nodes without a vote. */
   constructor(
@@ -134,7 +137,7 @@ export class CoordinationNode implements Coordination {
     log: CoordinationLog,
     longPoll: LongPoll,
     options: Times,
-    followers?: Disposable,
+    followers?: FollowedMember<unknown>["followers"],
     client?: ClientSession,
   ) {
     this.#followers = followers;
@@ -354,19 +357,33 @@ export class CoordinationNode implements Coordination {
     return this.#closing;
   }
 
-  /** Aborts work that needs a lock, and waits until the work or the lease ends. Until then, no other node gets the locks. */
-  async #close(): Promise<void> {
-    this.#sessions.stop(new StoppedError("The coordination service was closed on this node."));
+  /** The first half of closing: grants no more locks, aborts the work that holds some, and waits for it. */
+  async finishWork(wait: Wait): Promise<void> {
+    this.#locker.stop(closedError());
+    if (this.#works.size > 0) await this.#worksEnded(wait);
+  }
+
+  async #worksEnded({ signal, timeoutMs = Number.POSITIVE_INFINITY }: Wait): Promise<void> {
+    this.#worksUntil = Math.min(this.#worksUntil, this.#sessions.until);
     const ended = new ChangeWaiter(this.#clock);
     void Promise.allSettled(this.#works).then(() => ended.onChange());
-    await ended.next([], this.#sessions.until);
+    await ended.next([signal], Math.min(this.#worksUntil, this.#clock.now() + timeoutMs));
+  }
+
+  /** Aborts work that needs a lock, and waits until the work or the lease ends. Until then, no other node gets the locks. */
+  async #close(): Promise<void> {
+    this.#sessions.stop(closedError());
+    await this.#worksEnded({});
     // Closing the session would skip the delay of a lock whose work still runs. The session expires instead.
     if (!this.#locker.holdsWithDelay)
       await waitForGroup(this.#host, this.log, this.#sessions.closesWithinMs, () => this.#sessions.close());
+    await this.#followers?.drain?.();
     this.#followers?.[Symbol.dispose]();
     await this.log[Symbol.asyncDispose]();
   }
 }
+
+const closedError = (): Error => new StoppedError("The coordination service was closed on this node.");
 
 /** Whether a log error is final. Other errors are temporary: there is no majority, or the member is busy. */
 function isFinal(error: unknown): boolean {

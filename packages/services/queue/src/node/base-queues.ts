@@ -183,9 +183,13 @@ export abstract class BaseQueues implements Queues {
 
   async close(wait: Wait = {}): Promise<void> {
     checkClose(wait);
-    const { signal, timeoutMs = this.parts.timeoutMs } = wait;
-    if (this.#closing === undefined) await this.parts.inbox.drain({ signal, timeoutMs }, this.closedError());
+    await this.finishWork(wait);
     await this[Symbol.asyncDispose]();
+  }
+
+  /** The first half of `close`. Puts still work afterwards. */
+  async finishWork({ signal, timeoutMs = this.parts.timeoutMs }: Wait): Promise<void> {
+    if (this.#closing === undefined) await this.parts.inbox.drain({ signal, timeoutMs }, this.closedError());
   }
 
   [Symbol.asyncDispose](): Promise<void> {

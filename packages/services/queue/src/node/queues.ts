@@ -12,7 +12,7 @@ import {
   Waiting,
 } from "@coterie/host";
 import { formatOf } from "@coterie/host/clusters";
-import { MembersBehindError } from "@coterie/log-engine";
+import { type FollowedMember, MembersBehindError } from "@coterie/log-engine";
 import { LogClock, type LogTime, openGroup } from "@coterie/service-blocks/internal";
 import type { Command } from "../core/commands.ts";
 import { Machine, type QueuesMachine } from "../core/machine.ts";
@@ -106,7 +106,7 @@ export class QueuesNode extends BaseQueues {
   readonly #forwarder: Forwarder;
   readonly #downtime: Downtime;
   readonly #watchdog: Watchdog;
-  readonly #followers: Disposable | undefined;
+  readonly #followers: FollowedMember<unknown>["followers"] | undefined;
   readonly #measured: () => void;
   readonly #events: Events<{ change: undefined }> = new Events();
   #timer: JobTimer | undefined;
@@ -117,7 +117,7 @@ export class QueuesNode extends BaseQueues {
     machine: QueuesMachine,
     log: QueuesLog,
     options: Chosen<QueuesOptions>,
-    followers?: Disposable,
+    followers?: FollowedMember<unknown>["followers"],
     format: number = 1,
   ) {
     super();
@@ -285,6 +285,7 @@ export class QueuesNode extends BaseQueues {
     await this.parts.inbox.close(error);
     this.parts.gets.refuseAll(error);
     this.#measured();
+    await this.#followers?.drain?.();
     this.#followers?.[Symbol.dispose]();
     await this.log[Symbol.asyncDispose]();
   }

@@ -203,6 +203,7 @@ export class Group implements Base {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#followers?.drain?.();
     this.#close();
     await this.log[Symbol.asyncDispose]();
   }

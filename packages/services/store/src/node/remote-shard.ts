@@ -154,6 +154,8 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
 export interface Service extends Disposable {
   /** Must be called after each state change: with the command's position, or without a position after a restored snapshot. */
   onChange(at: LogPosition | undefined): void;
+  /** Answers the open calls before this node closes. */
+  drain(): Promise<void>;
 }
 
 export async function serveRemoteShards(
@@ -221,6 +223,7 @@ export async function serveRemoteShards(
       else void feed!.restore((async function* () {})());
       known = member.state.owned;
     },
+    drain: async () => followers.drain?.(),
     [Symbol.dispose]: () => followers[Symbol.dispose](),
   };
 }

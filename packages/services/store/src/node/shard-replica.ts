@@ -383,6 +383,7 @@ export class ShardReplica implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     await this.#reconciling;
+    await this.#service?.drain();
     this.#stopServing();
     await this.#remote?.[Symbol.asyncDispose]();
     await this.#local?.[Symbol.asyncDispose]();
