@@ -12,6 +12,7 @@ import "./history.cases.ts";
 import "./inbox.cases.ts";
 import "./machine.cases.ts";
 import "./model.cases.ts";
+import "./outcome-feed.cases.ts";
 import "./owners.cases.ts";
 import "./producer.cases.ts";
 import "./quotas.cases.ts";

@@ -214,3 +214,23 @@ test("a caller learns that its job has left for another cluster, or has failed i
     5_000,
   );
 });
+
+test.serial("a client's batches do not fall apart if three workers share them [slow]", async (t) => {
+  const { world, ask } = await start({ voters: 3, clients: 3 });
+  for (const id of ["n4", "n5", "n6"])
+    await ask(id, async ({ tasks }) => void (await tasks.work("job", () => 1, { concurrency: 64 })));
+  const entries = () => world.node("n1").queues.log.status().lastIndex;
+  const run = (rounds) =>
+    ask("n4", ({ tasks }) =>
+      Promise.all(
+        Array.from({ length: 64 }, async () => {
+          for (let i = 0; i < rounds; i++) await tasks.run("job", i);
+        }),
+      ),
+    );
+  await run(5);
+  const before = entries();
+  await run(10);
+  // A round needs one entry for its puts, and one for each worker.
+  t.true(entries() - before <= 10 * 8, `${entries() - before} entries`);
+});

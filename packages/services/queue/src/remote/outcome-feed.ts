@@ -1,4 +1,5 @@
 import type { Call, Caller } from "@coterie/client-protocol/internal/gateway";
+import type { Cancel, Clock } from "@coterie/host";
 import type { Command, Put, Result } from "../core/commands.ts";
 import type { MessageNews } from "../core/history/life.ts";
 import { limits } from "../core/limits.ts";
@@ -15,6 +16,24 @@ const answerBytes = 1_048_576;
 const unsentBytesMax = 8_388_608;
 /** With more unsent ids than this, the client does not poll, and its feed begins again. */
 const unsentMax = 1_000_000;
+/** Which answers wait for further outcomes, and for how long: see `#holdMs`. */
+const held = { countMin: 4, countMax: 256, shareMin: 1 / 8, msMax: 10 };
+
+interface Page extends OutcomesPage {
+  isNew: boolean;
+  readonly news: MessageNews[];
+  readonly denied: number[];
+}
+
+/** A page that has not left yet. */
+interface Answer {
+  readonly page: Page;
+  bytes: number;
+  outcomes: number;
+  /** Since when the feed has followed the oldest message with an outcome, and its id. */
+  since: number;
+  firstId: number;
+}
 
 const sizeOf = (news: MessageNews | undefined): number => {
   if (news === undefined) return 0;
@@ -27,7 +46,9 @@ export class OutcomeFeed implements NewsListener {
   readonly #watchers: Watchers;
   readonly #permissions: Permissions;
   readonly #caller: Caller;
-  readonly #followed: Set<number> = new Set();
+  readonly #clock: Clock;
+  /** Since when each message is followed. */
+  readonly #followed: Map<number, number> = new Map();
   /** Undefined: the news must be read from the state. */
   readonly #unsent: Map<number, MessageNews | undefined> = new Map();
   #bytes = 0;
@@ -35,7 +56,8 @@ export class OutcomeFeed implements NewsListener {
   #wake: (() => void) | undefined;
   #error: Error | undefined;
 
-  constructor(watchers: Watchers, permissions: Permissions, caller: Caller) {
+  constructor(watchers: Watchers, permissions: Permissions, caller: Caller, clock: Clock) {
+    this.#clock = clock;
     this.#watchers = watchers;
     this.#permissions = permissions;
     this.#caller = caller;
@@ -43,7 +65,7 @@ export class OutcomeFeed implements NewsListener {
   }
 
   #reset(): void {
-    for (const id of this.#followed) this.#forget(id);
+    for (const id of this.#followed.keys()) this.#forget(id);
     this.#unsent.clear();
     this.#bytes = 0;
     this.#isNew = true;
@@ -55,7 +77,7 @@ export class OutcomeFeed implements NewsListener {
 
   follow(id: number): void {
     if (this.#caller.closed.aborted) return;
-    this.#followed.add(id);
+    this.#followed.set(id, this.#clock.now());
     this.#watchers.listeners.add(id, this);
     if (!this.#unsent.has(id)) this.#add(id, undefined);
   }
@@ -82,23 +104,51 @@ export class OutcomeFeed implements NewsListener {
   async poll({ signal }: Call): Promise<OutcomesPage> {
     let wake = (): void => {};
     signal.addEventListener("abort", () => wake());
-    for (;;) {
-      signal.throwIfAborted();
-      if (this.#error) throw this.#error;
-      const page = this.#take();
-      if (page.isNew || page.news.length + page.denied.length > 0) return page;
-      await new Promise<void>((resolve) => {
-        this.#wake = wake = resolve;
-      });
+    const page: Page = { isNew: false, news: [], denied: [] };
+    const answer: Answer = { page, bytes: 0, outcomes: 0, since: 0, firstId: Infinity };
+    let cancelHold: Cancel | undefined;
+    let isDue = false;
+    try {
+      for (;;) {
+        signal.throwIfAborted();
+        if (this.#error && cancelHold) return page;
+        if (this.#error) throw this.#error;
+        this.#fill(answer);
+        if (page.isNew || page.denied.length > 0 || isDue) return page;
+        if (page.news.length > 0) {
+          const ms = this.#holdMs(answer);
+          if (ms === 0) return page;
+          cancelHold ??= this.#clock.wake(this.#clock.now() + ms, () => {
+            isDue = true;
+            wake();
+          });
+        }
+        await new Promise<void>((resolve) => {
+          this.#wake = wake = resolve;
+        });
+      }
+    } finally {
+      cancelHold?.();
     }
   }
 
-  #take(): OutcomesPage {
-    const page = { isNew: this.#isNew, news: [] as MessageNews[], denied: [] as number[] };
-    let bytes = 0;
+  /**
+   * Several workers share the messages of a batch. If each worker's outcomes left at once, their callers would put ever smaller
+   * batches. So many outcomes wait for the messages that were put with them or after them, at most as long as they have taken.
+   */
+  #holdMs({ page, bytes, outcomes, since, firstId }: Answer): number {
+    if (page.news.length >= held.countMax || bytes >= answerBytes) return 0;
+    if (outcomes < Math.max(held.countMin, held.shareMin * this.#followed.size)) return 0;
+    if (![...this.#followed.keys()].some((id) => id > firstId)) return 0;
+    return Math.min(held.msMax, this.#clock.now() - since);
+  }
+
+  #fill(answer: Answer): void {
+    const { page } = answer;
+    page.isNew = this.#isNew;
     this.#isNew = false;
     for (const [id, known] of this.#unsent) {
-      if (page.news.length + page.denied.length === limits.stepMax || bytes >= answerBytes) break;
+      if (page.news.length + page.denied.length === limits.stepMax || answer.bytes >= answerBytes) break;
       this.#unsent.delete(id);
       this.#bytes -= sizeOf(known);
       const news = known ?? this.#watchers.newsOf(id);
@@ -108,12 +158,15 @@ export class OutcomeFeed implements NewsListener {
         this.#forget(id);
         page.denied.push(id);
       } else if (news.outcome !== undefined || news.progress) {
-        if (news.outcome !== undefined) this.#forget(id);
+        if (news.outcome !== undefined) {
+          answer.outcomes++;
+          if (id < answer.firstId) [answer.firstId, answer.since] = [id, this.#followed.get(id) ?? 0];
+          this.#forget(id);
+        }
         page.news.push(this.#shown(news));
-        bytes += sizeOf(news);
+        answer.bytes += sizeOf(news);
       }
     }
-    return page;
   }
 
   /** An outcome that the history does not show is only for its caller, and for clients that could have done the work. */

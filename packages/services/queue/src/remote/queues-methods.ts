@@ -56,7 +56,7 @@ export function queuesMethods(
   const outcomeFeeds = new WeakMap<Caller, OutcomeFeed>();
   const feedOf = (caller: Caller): OutcomeFeed => {
     if (!outcomeFeeds.has(caller))
-      outcomeFeeds.set(caller, new OutcomeFeed(node.watchers, permissions, caller));
+      outcomeFeeds.set(caller, new OutcomeFeed(node.watchers, permissions, caller, clock));
     return outcomeFeeds.get(caller)!;
   };
   const changes = new ChangeWaiter(clock);
