@@ -153,5 +153,5 @@ test("a user's subclass accepts only its own errors", (t) => {
 
 test("a bundler drops unused error classes", async (t) => {
   const one = await minified(exported.filter((line) => line.includes('"clocks.TooLargeError"')));
-  t.deepEqual(one.match(/clocks\.(?!TooLarge)\w+/g), ["clocks.ClocksError"]);
+  t.deepEqual(new Set(one.match(/(?<=["`])\w+Error(?=["`])/g)), new Set(["ClocksError", "TooLargeError"]));
 });

@@ -1,4 +1,6 @@
-import { shareOldClass } from "@coterie/node-kit/web-client";
+import { classSharer } from "@coterie/node-kit/web-client";
+
+const share = /* @__PURE__ */ classSharer("crdt-sync", "SYNC_");
 
 /**
  * The server cannot open another document, because `openMax` documents are in use or because the server is shutting down.
@@ -17,11 +19,7 @@ export class DocumentsFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DocumentsFullError,
-    "crdt-sync.DocumentsFullError",
-    "SYNC_DOCUMENTS_FULL",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DocumentsFullError");
 }
 
 /** The server has closed a document for this client, and reconnecting will not help. The client keeps its changes. */
@@ -33,9 +31,9 @@ export class RefusedError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    RefusedError,
-    "crdt-sync.RefusedError",
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "RefusedError",
     /^(forbidden|replaced|invalid|too-large|limit|account|deleted|origin)$/,
   );
 }
@@ -49,11 +47,7 @@ export class SyncProblemError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    SyncProblemError,
-    "crdt-sync.SyncProblemError",
-    (e) => "code" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SyncProblemError", (e) => "code" in e);
 }
 
 /**
@@ -68,11 +62,7 @@ export class DocumentDeletedError extends Error {
     super(`The document ${document} was deleted. Its name cannot be used again: choose another one.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DocumentDeletedError,
-    "crdt-sync.DocumentDeletedError",
-    "SYNC_DOCUMENT_DELETED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DocumentDeletedError");
 }
 
 /**
@@ -83,11 +73,7 @@ export class DocumentDeletedError extends Error {
 export class DocumentCopyError extends Error {
   readonly code = "SYNC_DOCUMENT_COPY";
   override readonly name = "DocumentCopyError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DocumentCopyError,
-    "crdt-sync.DocumentCopyError",
-    "SYNC_DOCUMENT_COPY",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DocumentCopyError");
 }
 
 /** A request for a document's versions or attachments has failed. The document stays open. */
@@ -99,9 +85,9 @@ export class RequestError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    RequestError,
-    "crdt-sync.RequestError",
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "RequestError",
     /^(forbidden|not-found|invalid|too-large|limit|unavailable|timeout|closed)$/,
   );
 }

@@ -1,4 +1,6 @@
-import { OptionError, shareOldClass } from "@coterie/options";
+import { classSharer, OptionError } from "@coterie/options";
+
+const share = /* @__PURE__ */ classSharer("host", "HOST_");
 
 /**
  * The data folder belongs to another node or another cluster.
@@ -14,11 +16,7 @@ export class ForeignFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ForeignFolderError,
-    "host.ForeignFolderError",
-    "HOST_FOREIGN_FOLDER",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ForeignFolderError");
 }
 
 /**
@@ -35,11 +33,7 @@ export class WornFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WornFolderError,
-    "host.WornFolderError",
-    "HOST_FOLDER_WORN",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WornFolderError", "HOST_FOLDER_WORN");
 }
 
 /**
@@ -57,11 +51,7 @@ export class NewerDataError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NewerDataError,
-    "host.NewerDataError",
-    "HOST_NEWER_DATA",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NewerDataError");
 }
 
 /**
@@ -72,11 +62,7 @@ export class NewerDataError extends Error {
 export class HostOptionError extends OptionError {
   override readonly code = "HOST_OPTION";
   override readonly name = "HostOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    HostOptionError,
-    "host.HostOptionError",
-    "HOST_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "HostOptionError");
 }
 
 /**
@@ -94,9 +80,9 @@ export class OutdatedFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutdatedFolderError,
-    "host.OutdatedFolderError",
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "OutdatedFolderError",
     "HOST_FOLDER_OUTDATED",
   );
 }

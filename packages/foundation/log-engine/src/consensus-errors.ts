@@ -1,5 +1,7 @@
-import { shareOldClass } from "@coterie/node-kit";
+import { classSharer } from "@coterie/node-kit";
 import { GroupError } from "./errors.ts";
+
+const share = /* @__PURE__ */ classSharer("log-engine", "LOG_", "RAFT_", "PAXOS_", "ZAB_", "BFT_");
 
 // Errors of logs that elect a leader, in addition to those of any log. Protocols extend these classes.
 
@@ -31,11 +33,7 @@ export class FirstMembersError extends GroupError {
     this.there = there;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    FirstMembersError,
-    "log-engine.FirstMembersError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_FIRST_MEMBERS$/,
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "FirstMembersError");
 }
 
 /**
@@ -53,11 +51,7 @@ export class LostDiskError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LostDiskError,
-    "log-engine.LostDiskError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_LOST_DISK$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LostDiskError");
 }
 
 /**
@@ -78,11 +72,7 @@ export class NotLeaderError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NotLeaderError,
-    "log-engine.NotLeaderError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_NOT_LEADER$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NotLeaderError");
 }
 
 const refusals = {
@@ -141,11 +131,7 @@ export class MembersChangeError extends Error {
     this.mayCommit = reason === "leadership-lost";
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MembersChangeError,
-    "log-engine.MembersChangeError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_MEMBERS_CHANGE$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MembersChangeError");
 }
 
 const failures = {
@@ -179,9 +165,5 @@ export class TransferFailedError extends Error {
     this.reason = reason;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TransferFailedError,
-    "log-engine.TransferFailedError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_TRANSFER_FAILED$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TransferFailedError");
 }

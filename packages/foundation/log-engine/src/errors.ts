@@ -1,5 +1,7 @@
 import * as kit from "@coterie/host";
-import { isError, shareOldClass } from "@coterie/host";
+import { classSharer, isError } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("log-engine", "LOG_", "RAFT_", "PAXOS_", "ZAB_", "BFT_");
 
 // The errors of any replicated log. Each protocol extends these classes with its own codes and passes them in with its
 // `Protocol`, so that users can catch the classes that the protocol's package exports.
@@ -15,11 +17,7 @@ export class InvariantError extends kit.InvariantError {
     super(`Invariant broken: ${what}. This member has stopped; keep its folder and replace the node.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvariantError,
-    "log-engine.InvariantError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_INVARIANT$/,
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvariantError");
 }
 
 /**
@@ -30,11 +28,7 @@ export class InvariantError extends kit.InvariantError {
 export class OptionError extends kit.OptionError {
   override readonly code: string = "LOG_OPTION";
   override readonly name: string = "OptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OptionError,
-    "log-engine.OptionError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_OPTION$/,
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "OptionError");
 }
 
 /** If a disk sync takes at least this long, a `TimeoutError` mentions the slow disk as a possible cause. */
@@ -69,11 +63,7 @@ export class TimeoutError extends kit.TimeoutError {
     this.leader = leader;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TimeoutError,
-    "log-engine.TimeoutError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_TIMEOUT$/,
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TimeoutError");
 }
 
 /**
@@ -98,11 +88,7 @@ export class StaleError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StaleError,
-    "log-engine.StaleError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_STALE$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StaleError");
 }
 
 /**
@@ -117,11 +103,7 @@ export class BusyError extends kit.BusyError {
     super(`${what} Wait for earlier calls to complete, then retry.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BusyError,
-    "log-engine.BusyError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_BUSY$/,
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BusyError");
 }
 
 /**
@@ -141,11 +123,7 @@ export class CommandTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CommandTooLargeError,
-    "log-engine.CommandTooLargeError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_COMMAND_TOO_LARGE$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CommandTooLargeError");
 }
 
 /**
@@ -164,20 +142,12 @@ export class OutcomeUnknownError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutcomeUnknownError,
-    "log-engine.OutcomeUnknownError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_OUTCOME_UNKNOWN$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutcomeUnknownError");
 }
 
 /** An error that concerns a single group: this member of the group has stopped, and everything else on the host continues. */
 export abstract class GroupError extends Error {
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    GroupError,
-    "log-engine.GroupError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupError", /^(LOG|RAFT|PAXOS|ZAB|BFT)_/);
 }
 
 const diskCodes = /^(DISK_\w+|FILE_NOT_FOUND|JOURNAL_FAILED|EIO|ENOSPC|EDQUOT|EROFS|EMFILE|ENFILE)$/;
@@ -226,11 +196,7 @@ export class StateMachineError extends GroupError {
     this.term = term;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StateMachineError,
-    "log-engine.StateMachineError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_STATE_MACHINE$/,
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StateMachineError");
 }
 
 /**
@@ -252,11 +218,7 @@ export class MembersBehindError extends Error {
     this.members = members;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MembersBehindError,
-    "log-engine.MembersBehindError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_MEMBERS_BEHIND$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MembersBehindError");
 }
 
 /**
@@ -278,11 +240,7 @@ export class DivergedError extends GroupError {
     this.index = index;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DivergedError,
-    "log-engine.DivergedError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_DIVERGED$/,
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "DivergedError");
 }
 
 /**
@@ -301,9 +259,9 @@ export class StateCorruptError extends GroupError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StateCorruptError,
-    "log-engine.StateCorruptError",
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "StateCorruptError",
     "LOG_STATE_CORRUPT",
   );
 }
@@ -323,11 +281,7 @@ export class StoppedError extends kit.StoppedError {
     });
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StoppedError,
-    "log-engine.StoppedError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_STOPPED$/,
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StoppedError");
 }
 
 /**
@@ -339,11 +293,7 @@ export class StoppedError extends kit.StoppedError {
 export class GroupStateError extends Error {
   readonly code: string = "LOG_GROUP_STATE";
   override readonly name = "GroupStateError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    GroupStateError,
-    "log-engine.GroupStateError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_GROUP_STATE$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupStateError");
 }
 
 /**
@@ -364,11 +314,7 @@ export class WitnessError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WitnessError,
-    "log-engine.WitnessError",
-    /^(LOG|RAFT|PAXOS|ZAB|BFT)_WITNESS$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WitnessError");
 }
 
 /**
@@ -387,9 +333,5 @@ export class MemberRefusedError extends Error {
     this.reason = reason;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MemberRefusedError,
-    "log-engine.MemberRefusedError",
-    "LOG_MEMBER_REFUSED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MemberRefusedError", "LOG_MEMBER_REFUSED");
 }

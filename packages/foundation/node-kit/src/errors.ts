@@ -1,5 +1,7 @@
-import { shareOldClass } from "@coterie/options";
+import { classSharer } from "@coterie/options";
 import { isError } from "./value-kind.ts";
+
+const share = /* @__PURE__ */ classSharer("node-kit");
 
 /** What is known about a failed call in addition to its `cause`. */
 export interface FailureOptions extends ErrorOptions {
@@ -29,11 +31,7 @@ abstract class Failure extends Error {
 export class TimeoutError extends Failure {
   readonly code: string = "COTERIE_TIMEOUT";
   override readonly name = "TimeoutError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TimeoutError,
-    "node-kit.TimeoutError",
-    (e) => "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TimeoutError", (e) => "mayCommit" in e);
 }
 
 /**
@@ -49,11 +47,7 @@ export class StoppedError extends Failure {
     super(message, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StoppedError,
-    "node-kit.StoppedError",
-    (e) => "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StoppedError", (e) => "mayCommit" in e);
 }
 
 /**
@@ -64,11 +58,7 @@ export class StoppedError extends Failure {
 export class BusyError extends Failure {
   readonly code: string = "COTERIE_BUSY";
   override readonly name = "BusyError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BusyError,
-    "node-kit.BusyError",
-    (e) => "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "BusyError", (e) => "mayCommit" in e);
 }
 
 /**
@@ -79,11 +69,7 @@ export class BusyError extends Failure {
 export class InvariantError extends Failure {
   readonly code: string = "COTERIE_INVARIANT";
   override readonly name = "InvariantError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvariantError,
-    "node-kit.InvariantError",
-    (e) => "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "InvariantError", (e) => "mayCommit" in e);
 }
 
 /** Asserts an invariant, also in production. If a core throws this error, the node stops instead of guessing. */

@@ -1,4 +1,6 @@
-import { shareOldClass } from "./share-class.ts";
+import { classSharer } from "./share-class.ts";
+
+const share = /* @__PURE__ */ classSharer("options", "COTERIE_");
 
 /**
  * An option or argument is invalid. Most packages' option errors extend this class.
@@ -9,11 +11,7 @@ export class OptionError extends Error {
   readonly code: string = "COTERIE_OPTION";
   override readonly name: string = "OptionError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OptionError,
-    "options.OptionError",
-    (e) => "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OptionError", (e) => "mayCommit" in e);
 }
 
 /**
@@ -29,9 +27,5 @@ export class NodeOnlyError extends Error {
     super(`${what} needs Node.js, but this code was bundled for browsers. ${advice}`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NodeOnlyError,
-    "options.NodeOnlyError",
-    "COTERIE_NODE_ONLY",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NodeOnlyError");
 }

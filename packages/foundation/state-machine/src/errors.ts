@@ -1,4 +1,6 @@
-import { shareClass, shareOldClass } from "./share-class.ts";
+import { classSharer, shareClass } from "./share-class.ts";
+
+const share = /* @__PURE__ */ classSharer("state-machine", "STATE_MACHINE_");
 
 /**
  * A log entry cannot be decoded as a command.
@@ -12,11 +14,7 @@ export class CommandFormatError extends Error {
     super(`${what}. Every member of a group must run compatible versions of its state machine.`, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CommandFormatError,
-    "state-machine.CommandFormatError",
-    "STATE_MACHINE_COMMAND_FORMAT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CommandFormatError");
 }
 
 /**
@@ -34,11 +32,7 @@ export class NoJsonError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NoJsonError,
-    "state-machine.NoJsonError",
-    "STATE_MACHINE_NO_JSON",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NoJsonError");
 }
 
 /**
@@ -53,11 +47,7 @@ export class SnapshotFormatError extends Error {
     super(`${what}. Remove this snapshot, or start the node with an empty folder and let it catch up.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    SnapshotFormatError,
-    "state-machine.SnapshotFormatError",
-    "STATE_MACHINE_SNAPSHOT_FORMAT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SnapshotFormatError");
 }
 
 /**
@@ -75,11 +65,7 @@ export class RecordFormatError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    RecordFormatError,
-    "state-machine.RecordFormatError",
-    "STATE_MACHINE_RECORD_FORMAT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "RecordFormatError");
 }
 
 /**
@@ -97,11 +83,7 @@ export class SessionExpiredError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    SessionExpiredError,
-    "state-machine.SessionExpiredError",
-    "STATE_MACHINE_SESSION_EXPIRED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SessionExpiredError");
 }
 
 /**
@@ -119,11 +101,7 @@ export class AnswerForgottenError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    AnswerForgottenError,
-    "state-machine.AnswerForgottenError",
-    "STATE_MACHINE_ANSWER_FORGOTTEN",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "AnswerForgottenError");
 }
 
 /** Messages contain only the beginning of a longer path. */
@@ -148,11 +126,7 @@ export class NotKeptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NotKeptError,
-    "state-machine.NotKeptError",
-    "STATE_MACHINE_NOT_KEPT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NotKeptError");
 }
 
 /**
@@ -170,11 +144,7 @@ export class ValueFormatError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ValueFormatError,
-    "state-machine.ValueFormatError",
-    "STATE_MACHINE_VALUE_FORMAT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ValueFormatError");
 }
 
 /**
@@ -194,8 +164,5 @@ export class ResultNotKeptError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    ResultNotKeptError,
-    "state-machine.ResultNotKeptError",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "state-machine.ResultNotKeptError");
 }

@@ -1,4 +1,6 @@
-import { OptionError, shareOldClass } from "@coterie/options";
+import { classSharer, OptionError } from "@coterie/options";
+
+const share = /* @__PURE__ */ classSharer("storage", "");
 
 /** The reason for a permanent failure. Retrying does not help; the machine's configuration must be changed. */
 export type DiskFault =
@@ -25,11 +27,7 @@ export class DiskError extends Error {
     this.fault = options?.fault;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DiskError,
-    "storage.DiskError",
-    /^(DISK_|FILE_NOT_FOUND$)/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DiskError", /^(DISK_|FILE_NOT_FOUND$)/);
 }
 
 /**
@@ -40,11 +38,7 @@ export class DiskError extends Error {
 export class DiskFullError extends DiskError {
   override readonly code: string = "DISK_FULL";
   override readonly name: string = "DiskFullError";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DiskFullError,
-    "storage.DiskFullError",
-    "DISK_FULL",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "DiskFullError");
 }
 
 /**
@@ -55,11 +49,7 @@ export class DiskFullError extends DiskError {
 export class FileNotFoundError extends DiskError {
   override readonly code: string = "FILE_NOT_FOUND";
   override readonly name: string = "FileNotFoundError";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    FileNotFoundError,
-    "storage.FileNotFoundError",
-    "FILE_NOT_FOUND",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "FileNotFoundError");
 }
 
 /** Whether the error or one of its causes reports a full disk. Compares codes, as `isFileNotFound` does. */
@@ -94,11 +84,7 @@ export class InvalidPathError extends Error {
     super(`path ${JSON.stringify(path)} is invalid: use names joined by "/", relative to the disk's root`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidPathError,
-    "storage.InvalidPathError",
-    "INVALID_PATH",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidPathError");
 }
 
 /**
@@ -109,11 +95,7 @@ export class InvalidPathError extends Error {
 export class InvalidOptionError extends OptionError {
   override readonly code = "INVALID_OPTION";
   override readonly name = "InvalidOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidOptionError,
-    "storage.InvalidOptionError",
-    "INVALID_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidOptionError");
 }
 
 /**
@@ -136,11 +118,7 @@ export class JournalCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    JournalCorruptError,
-    "storage.JournalCorruptError",
-    "JOURNAL_CORRUPT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalCorruptError");
 }
 
 /**
@@ -151,11 +129,7 @@ export class JournalCorruptError extends Error {
 export class JournalMismatchError extends Error {
   readonly code = "JOURNAL_MISMATCH";
   override readonly name = "JournalMismatchError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    JournalMismatchError,
-    "storage.JournalMismatchError",
-    "JOURNAL_MISMATCH",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalMismatchError");
 }
 
 /**
@@ -167,11 +141,7 @@ export class JournalMismatchError extends Error {
 export class JournalFailedError extends Error {
   readonly code = "JOURNAL_FAILED";
   override readonly name = "JournalFailedError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    JournalFailedError,
-    "storage.JournalFailedError",
-    "JOURNAL_FAILED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalFailedError");
 }
 
 /**
@@ -183,11 +153,7 @@ export class JournalFailedError extends Error {
 export class JournalFullError extends Error {
   readonly code = "JOURNAL_FULL";
   override readonly name = "JournalFullError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    JournalFullError,
-    "storage.JournalFullError",
-    "JOURNAL_FULL",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalFullError");
 }
 
 /**
@@ -198,11 +164,7 @@ export class JournalFullError extends Error {
 export class JournalOverloadedError extends Error {
   readonly code = "JOURNAL_OVERLOADED";
   override readonly name = "JournalOverloadedError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    JournalOverloadedError,
-    "storage.JournalOverloadedError",
-    "JOURNAL_OVERLOADED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalOverloadedError");
 }
 
 /**
@@ -213,11 +175,7 @@ export class JournalOverloadedError extends Error {
 export class RecordTooLargeError extends Error {
   readonly code = "RECORD_TOO_LARGE";
   override readonly name = "RecordTooLargeError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    RecordTooLargeError,
-    "storage.RecordTooLargeError",
-    "RECORD_TOO_LARGE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "RecordTooLargeError");
 }
 
 /**
@@ -233,11 +191,7 @@ export class JournalClosedError extends Error {
     super("the journal is closed: open it again to append");
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    JournalClosedError,
-    "storage.JournalClosedError",
-    "JOURNAL_CLOSED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalClosedError");
 }
 
 /**
@@ -262,11 +216,7 @@ export class SnapshotCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    SnapshotCorruptError,
-    "storage.SnapshotCorruptError",
-    "SNAPSHOT_CORRUPT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SnapshotCorruptError");
 }
 
 /**
@@ -277,11 +227,7 @@ export class SnapshotCorruptError extends Error {
 export class SnapshotStateError extends Error {
   readonly code = "SNAPSHOT_STATE";
   override readonly name = "SnapshotStateError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    SnapshotStateError,
-    "storage.SnapshotStateError",
-    "SNAPSHOT_STATE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SnapshotStateError");
 }
 
 /**
@@ -299,11 +245,7 @@ export class AtomicFileCorruptError extends Error {
     this.file = file;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    AtomicFileCorruptError,
-    "storage.AtomicFileCorruptError",
-    "ATOMIC_FILE_CORRUPT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "AtomicFileCorruptError");
 }
 
 /**
@@ -314,11 +256,7 @@ export class AtomicFileCorruptError extends Error {
 export class AtomicFileFailedError extends Error {
   readonly code = "ATOMIC_FILE_FAILED";
   override readonly name = "AtomicFileFailedError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    AtomicFileFailedError,
-    "storage.AtomicFileFailedError",
-    "ATOMIC_FILE_FAILED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "AtomicFileFailedError");
 }
 
 /**
@@ -336,11 +274,7 @@ export class FolderInUseError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    FolderInUseError,
-    "storage.FolderInUseError",
-    "HOST_FOLDER_IN_USE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FolderInUseError", "HOST_FOLDER_IN_USE");
 }
 
 /**
@@ -358,9 +292,5 @@ export class FolderLockError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    FolderLockError,
-    "storage.FolderLockError",
-    "HOST_FOLDER_LOCK",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FolderLockError", "HOST_FOLDER_LOCK");
 }

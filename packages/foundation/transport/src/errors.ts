@@ -1,6 +1,8 @@
-import { errorText, shareOldClass } from "@coterie/node-kit";
+import { classSharer, errorText } from "@coterie/node-kit";
 import { type RemoteCode, TransportError } from "@coterie/node-kit/rpc";
 import type { NodeId } from "@coterie/ports";
+
+const share = /* @__PURE__ */ classSharer("transport", "ERR_");
 
 export {
   CallTimeoutError,
@@ -30,11 +32,7 @@ export class InvalidNodeIdError extends TransportError {
     super(`"${id}" is not a valid node id: use 1 to 64 characters of A-Z a-z 0-9 . _ -`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidNodeIdError,
-    "transport.InvalidNodeIdError",
-    "ERR_INVALID_NODE_ID",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidNodeIdError");
 }
 
 /**
@@ -51,11 +49,7 @@ export class InvalidAddressError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidAddressError,
-    "transport.InvalidAddressError",
-    "ERR_INVALID_ADDRESS",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidAddressError");
 }
 
 /**
@@ -69,11 +63,7 @@ export class AddressInUseError extends TransportError {
     super(`${address} is in use: stop the process that listens there, or choose another address`, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    AddressInUseError,
-    "transport.AddressInUseError",
-    "ERR_ADDRESS_IN_USE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "AddressInUseError");
 }
 
 /**
@@ -92,11 +82,7 @@ export class InsecureAddressError extends TransportError {
     super(`${address} can be reached from other machines: ${advice}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InsecureAddressError,
-    "transport.InsecureAddressError",
-    "ERR_INSECURE_ADDRESS",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InsecureAddressError");
 }
 
 /**
@@ -110,11 +96,7 @@ export class UnknownKeyError extends TransportError {
     super(`the public key of "${peer}" is unknown: add it to security.peers first`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnknownKeyError,
-    "transport.UnknownKeyError",
-    "ERR_UNKNOWN_KEY",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownKeyError");
 }
 
 /**
@@ -133,11 +115,7 @@ export class ChannelInUseError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ChannelInUseError,
-    "transport.ChannelInUseError",
-    "ERR_CHANNEL_IN_USE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "ChannelInUseError");
 }
 
 /**
@@ -154,11 +132,7 @@ export class NobodyAnsweredError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NobodyAnsweredError,
-    "transport.NobodyAnsweredError",
-    "ERR_NOBODY_ANSWERED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "NobodyAnsweredError");
 }
 
 /**
@@ -172,11 +146,7 @@ export class PeerRefusedError extends TransportError {
     super(`"${peer}" at ${address} is refused: ${reason}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    PeerRefusedError,
-    "transport.PeerRefusedError",
-    "ERR_PEER_REFUSED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "PeerRefusedError");
 }
 
 /**
@@ -195,11 +165,7 @@ export class GroupCallError extends TransportError {
     this.failures = failures;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    GroupCallError,
-    "transport.GroupCallError",
-    "ERR_GROUP_CALL",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupCallError");
 }
 
 /**
@@ -213,11 +179,7 @@ export class QueueFullError extends TransportError {
     super(`${limit} tasks are waiting for a worker: wait for some of them, add workers, or raise queueMax`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    QueueFullError,
-    "transport.QueueFullError",
-    "ERR_QUEUE_FULL",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueFullError");
 }
 
 /**
@@ -235,9 +197,5 @@ export class TaskFailedError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TaskFailedError,
-    "transport.TaskFailedError",
-    "ERR_TASK_FAILED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskFailedError");
 }

@@ -1,4 +1,6 @@
-import { shareOldClass } from "./share-class.ts";
+import { classSharer } from "./share-class.ts";
+
+const share = /* @__PURE__ */ classSharer("clocks", "CLOCKS_");
 
 /** The base class of all errors in this package. */
 export abstract class ClocksError extends Error {
@@ -7,11 +9,7 @@ export abstract class ClocksError extends Error {
     return this.constructor.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ClocksError,
-    "clocks.ClocksError",
-    /^CLOCKS_/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ClocksError", /^CLOCKS_/);
 }
 
 /**
@@ -21,11 +19,7 @@ export abstract class ClocksError extends Error {
  */
 export class InvalidArgumentError extends ClocksError {
   readonly code = "CLOCKS_INVALID_ARGUMENT";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidArgumentError,
-    "clocks.InvalidArgumentError",
-    "CLOCKS_INVALID_ARGUMENT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidArgumentError");
 }
 
 /**
@@ -35,11 +29,7 @@ export class InvalidArgumentError extends ClocksError {
  */
 export class CounterOverflowError extends ClocksError {
   readonly code = "CLOCKS_COUNTER_OVERFLOW";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CounterOverflowError,
-    "clocks.CounterOverflowError",
-    "CLOCKS_COUNTER_OVERFLOW",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CounterOverflowError");
 }
 
 /**
@@ -49,11 +39,7 @@ export class CounterOverflowError extends ClocksError {
  */
 export class TooLargeError extends ClocksError {
   readonly code = "CLOCKS_TOO_LARGE";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TooLargeError,
-    "clocks.TooLargeError",
-    "CLOCKS_TOO_LARGE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TooLargeError");
 }
 
 /**
@@ -71,11 +57,7 @@ export class MalformedBytesError extends ClocksError {
     this.offset = offset;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MalformedBytesError,
-    "clocks.MalformedBytesError",
-    "CLOCKS_MALFORMED_BYTES",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MalformedBytesError");
 }
 
 /**
@@ -98,11 +80,7 @@ export class ClockDriftError extends ClocksError {
     this.driftMaxMs = driftMaxMs;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ClockDriftError,
-    "clocks.ClockDriftError",
-    "CLOCKS_DRIFT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "ClockDriftError", "CLOCKS_DRIFT");
 }
 
 /**
@@ -112,11 +90,7 @@ export class ClockDriftError extends ClocksError {
  */
 export class CeilingReachedError extends ClocksError {
   readonly code = "CLOCKS_CEILING_REACHED";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CeilingReachedError,
-    "clocks.CeilingReachedError",
-    "CLOCKS_CEILING_REACHED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CeilingReachedError");
 }
 
 /**
@@ -126,9 +100,9 @@ export class CeilingReachedError extends ClocksError {
  */
 export class AnonymousClockError extends ClocksError {
   readonly code = "CLOCKS_ANONYMOUS";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    AnonymousClockError,
-    "clocks.AnonymousClockError",
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "AnonymousClockError",
     "CLOCKS_ANONYMOUS",
   );
 }
@@ -140,11 +114,7 @@ export class AnonymousClockError extends ClocksError {
  */
 export class IdentityConflictError extends ClocksError {
   readonly code = "CLOCKS_IDENTITY_CONFLICT";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    IdentityConflictError,
-    "clocks.IdentityConflictError",
-    "CLOCKS_IDENTITY_CONFLICT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "IdentityConflictError");
 }
 
 /**
@@ -162,9 +132,5 @@ export class InvalidHistoryError extends ClocksError {
     this.index = index;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidHistoryError,
-    "clocks.InvalidHistoryError",
-    "CLOCKS_INVALID_HISTORY",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidHistoryError");
 }

@@ -1,4 +1,6 @@
-import { isError, shareOldClass } from "@coterie/host";
+import { classSharer, isError } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("commit", "COMMIT_");
 
 /**
  * The transaction was aborted because it conflicted with another one, for example an older transaction that needed one of
@@ -19,11 +21,7 @@ export class ConflictError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ConflictError,
-    "commit.ConflictError",
-    "COMMIT_CONFLICT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ConflictError");
 }
 
 /**
@@ -43,11 +41,7 @@ export class EndedError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    EndedError,
-    "commit.EndedError",
-    "COMMIT_ENDED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "EndedError");
 }
 
 /**
@@ -70,11 +64,7 @@ export class UnavailableError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnavailableError,
-    "commit.UnavailableError",
-    "COMMIT_UNAVAILABLE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UnavailableError");
 }
 
 /**
@@ -95,9 +85,5 @@ export class LostError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LostError,
-    "commit.LostError",
-    "COMMIT_LOST",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LostError");
 }

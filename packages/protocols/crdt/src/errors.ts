@@ -1,9 +1,11 @@
-import { shareOldClass } from "./share-class.ts";
+import { classSharer } from "./share-class.ts";
+
+const share = /* @__PURE__ */ classSharer("crdt", "CRDT_");
 
 /** Base class of all errors of this package. `code` is stable; use it in a `switch`. */
 export abstract class CrdtError extends Error {
   abstract readonly code: string;
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(CrdtError, "crdt.CrdtError", /^CRDT_/);
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CrdtError", /^CRDT_/);
 }
 
 /**
@@ -19,11 +21,7 @@ export class CorruptBytesError extends CrdtError {
     this.name = "CorruptBytesError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CorruptBytesError,
-    "crdt.CorruptBytesError",
-    "CRDT_CORRUPT_BYTES",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CorruptBytesError");
 }
 
 /**
@@ -43,11 +41,7 @@ export class InvalidUpdateError extends CrdtError {
     this.name = "InvalidUpdateError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidUpdateError,
-    "crdt.InvalidUpdateError",
-    "CRDT_INVALID_UPDATE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidUpdateError");
 }
 
 /**
@@ -75,11 +69,7 @@ export class ReplicaReusedError extends CrdtError {
     this.sequence = sequence;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ReplicaReusedError,
-    "crdt.ReplicaReusedError",
-    "CRDT_REPLICA_REUSED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "ReplicaReusedError");
 }
 
 /**
@@ -99,11 +89,7 @@ export class PendingFullError extends CrdtError {
     this.name = "PendingFullError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    PendingFullError,
-    "crdt.PendingFullError",
-    "CRDT_PENDING_FULL",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "PendingFullError");
 }
 
 /**
@@ -123,11 +109,7 @@ export class HistoryForgottenError extends CrdtError {
     this.name = "HistoryForgottenError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    HistoryForgottenError,
-    "crdt.HistoryForgottenError",
-    "CRDT_HISTORY_FORGOTTEN",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "HistoryForgottenError");
 }
 
 /**
@@ -148,11 +130,7 @@ export class HistoryNotKeptError extends CrdtError {
     this.name = "HistoryNotKeptError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    HistoryNotKeptError,
-    "crdt.HistoryNotKeptError",
-    "CRDT_HISTORY_NOT_KEPT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "HistoryNotKeptError");
 }
 
 /**
@@ -174,11 +152,7 @@ export class UnknownVersionError extends CrdtError {
     this.replica = replica;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnknownVersionError,
-    "crdt.UnknownVersionError",
-    "CRDT_UNKNOWN_VERSION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownVersionError");
 }
 
 /**
@@ -198,11 +172,7 @@ export class RemovedValueError extends CrdtError {
     this.name = "RemovedValueError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    RemovedValueError,
-    "crdt.RemovedValueError",
-    "CRDT_REMOVED_VALUE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "RemovedValueError");
 }
 
 /**
@@ -219,11 +189,7 @@ export class InvalidArgumentError extends CrdtError {
     this.name = "InvalidArgumentError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidArgumentError,
-    "crdt.InvalidArgumentError",
-    "CRDT_INVALID_ARGUMENT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidArgumentError");
 }
 
 /** A value that was assigned to a document does not fit its schema or its state. */
@@ -237,9 +203,9 @@ export class InvalidValueError extends InvalidArgumentError {
     this.path = path;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidValueError,
-    "crdt.InvalidValueError",
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "InvalidValueError",
     "CRDT_INVALID_ARGUMENT",
   );
 }
@@ -257,9 +223,5 @@ export class LimitExceededError extends CrdtError {
     this.name = "LimitExceededError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LimitExceededError,
-    "crdt.LimitExceededError",
-    "CRDT_LIMIT_EXCEEDED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LimitExceededError");
 }

@@ -49,6 +49,26 @@ export function shareOldClass(Class: ErrorClass, id: string, evidence: string | 
   );
 }
 
+/**
+ * `shareOldClass` for the classes of one package. By default, the evidence is the code that a prefix and the name give:
+ * `QUEUE_NO_MESSAGE` for `NoMessageError`, and `QUEUE_FULL` for `QueueFullError`.
+ * @internal
+ */
+export function classSharer(
+  packageName: string,
+  ...prefixes: string[]
+): (Class: ErrorClass, name: string, evidence?: string | RegExp | Test) => unknown {
+  return (Class, name, evidence) => {
+    const words = name
+      .replace(/Error$/, "")
+      .replace(/\B[A-Z]/g, "_$&")
+      .toUpperCase();
+    const hasCode: Test = ({ code }) =>
+      prefixes.some((prefix) => code === (words.startsWith(prefix) ? words : prefix + words));
+    return shareOldClass(Class, `${packageName}.${name}`, evidence ?? hasCode);
+  };
+}
+
 function hasUnmarkedClass(error: object, name: string): boolean {
   if (Object.prototype.toString.call(error) !== "[object Error]") return false;
   for (let one = Object.getPrototypeOf(error); one; one = Object.getPrototypeOf(one))

@@ -1,4 +1,6 @@
-import { type NodeId, shareOldClass, TimeoutError } from "@coterie/host";
+import { classSharer, type NodeId, TimeoutError } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("dht", "DHT_");
 
 // The errors that only this package has. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -46,11 +48,7 @@ export class TooFewHoldersError extends TimeoutError {
     this.answered = answered;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TooFewHoldersError,
-    "dht.TooFewHoldersError",
-    "DHT_TOO_FEW_HOLDERS",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TooFewHoldersError");
 }
 
 /**
@@ -70,11 +68,7 @@ export class TableFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TableFullError,
-    "dht.TableFullError",
-    "DHT_FULL",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TableFullError", "DHT_FULL");
 }
 
 /**
@@ -93,11 +87,7 @@ export class ValueTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ValueTooLargeError,
-    "dht.ValueTooLargeError",
-    "DHT_VALUE_TOO_LARGE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ValueTooLargeError");
 }
 
 /**
@@ -113,9 +103,5 @@ export class UndecodableValueError extends Error {
     super(`The value of ${JSON.stringify(key)} cannot be decoded. Use the same codec on all nodes.`, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UndecodableValueError,
-    "dht.UndecodableValueError",
-    "DHT_UNDECODABLE_VALUE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UndecodableValueError");
 }

@@ -1,5 +1,7 @@
 import * as kit from "@coterie/host";
 
+const share = /* @__PURE__ */ kit.classSharer("gossip", "GOSSIP_");
+
 // The errors of this package. Each extends the @coterie/host class with the same name, so a check for either class works.
 
 /**
@@ -10,11 +12,7 @@ import * as kit from "@coterie/host";
 export class OptionError extends kit.OptionError {
   override readonly code = "GOSSIP_OPTION";
   override readonly name = "OptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    OptionError,
-    "gossip.OptionError",
-    "GOSSIP_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "OptionError");
 }
 
 /**
@@ -29,11 +27,7 @@ export class InvariantError extends kit.InvariantError {
     super(`Invariant broken: ${what}. This node has stopped; start it again.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    InvariantError,
-    "gossip.InvariantError",
-    "GOSSIP_INVARIANT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvariantError");
 }
 
 /**
@@ -49,11 +43,7 @@ export class TimeoutError extends kit.TimeoutError {
     super(`${what} within ${timeoutMs} ms.`, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    TimeoutError,
-    "gossip.TimeoutError",
-    "GOSSIP_TIMEOUT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TimeoutError");
 }
 
 /**
@@ -70,11 +60,7 @@ export class BusyError extends kit.BusyError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    BusyError,
-    "gossip.BusyError",
-    "GOSSIP_BUSY",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BusyError");
 }
 
 /**
@@ -89,11 +75,7 @@ export class StoppedError extends kit.StoppedError {
     super("The node has stopped.", options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    StoppedError,
-    "gossip.StoppedError",
-    "GOSSIP_STOPPED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StoppedError");
 }
 
 /**
@@ -111,11 +93,7 @@ export class MessageTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    MessageTooLargeError,
-    "gossip.MessageTooLargeError",
-    "GOSSIP_MESSAGE_TOO_LARGE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MessageTooLargeError");
 }
 
 /**
@@ -131,11 +109,7 @@ export class MalformedMessageError extends Error {
     super(`Malformed message: ${what}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    MalformedMessageError,
-    "gossip.MalformedMessageError",
-    "GOSSIP_MALFORMED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MalformedMessageError", "GOSSIP_MALFORMED");
 }
 
 /**
@@ -154,11 +128,7 @@ export class UndecodableValueError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    UndecodableValueError,
-    "gossip.UndecodableValueError",
-    "GOSSIP_UNDECODABLE_VALUE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UndecodableValueError");
 }
 
 /**
@@ -176,9 +146,5 @@ export class MapFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    MapFullError,
-    "gossip.MapFullError",
-    "GOSSIP_MAP_FULL",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MapFullError");
 }

@@ -1,4 +1,6 @@
-import { shareOldClass } from "@coterie/options";
+import { classSharer } from "@coterie/options";
+
+const share = /* @__PURE__ */ classSharer("hashing", "HASHING_");
 
 /** The base class of this package's errors: each has a stable `code`, and a message that says what to do. */
 export abstract class HashingError extends Error {
@@ -10,11 +12,7 @@ export abstract class HashingError extends Error {
     this.name = new.target.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    HashingError,
-    "hashing.HashingError",
-    /^HASHING_/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "HashingError", /^HASHING_/);
 }
 
 /**
@@ -29,11 +27,7 @@ export class NoNodesError extends HashingError {
     super("The placement has no nodes: add a node before you look up owners.");
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NoNodesError,
-    "hashing.NoNodesError",
-    "HASHING_NO_NODES",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "NoNodesError");
 }
 
 /**
@@ -50,11 +44,7 @@ export class DuplicateNodeError extends HashingError {
     this.id = id;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DuplicateNodeError,
-    "hashing.DuplicateNodeError",
-    "HASHING_DUPLICATE_NODE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "DuplicateNodeError");
 }
 
 /**
@@ -71,11 +61,7 @@ export class UnknownNodeError extends HashingError {
     this.id = id;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnknownNodeError,
-    "hashing.UnknownNodeError",
-    "HASHING_UNKNOWN_NODE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownNodeError");
 }
 
 /**
@@ -85,11 +71,7 @@ export class UnknownNodeError extends HashingError {
  */
 export class InvalidNodeError extends HashingError {
   readonly code = "HASHING_INVALID_NODE";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidNodeError,
-    "hashing.InvalidNodeError",
-    "HASHING_INVALID_NODE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidNodeError");
 }
 
 /**
@@ -99,11 +81,7 @@ export class InvalidNodeError extends HashingError {
  */
 export class InvalidKeyError extends HashingError {
   readonly code = "HASHING_INVALID_KEY";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidKeyError,
-    "hashing.InvalidKeyError",
-    "HASHING_INVALID_KEY",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidKeyError");
 }
 
 /**
@@ -113,11 +91,7 @@ export class InvalidKeyError extends HashingError {
  */
 export class InvalidOptionError extends HashingError {
   readonly code = "HASHING_INVALID_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidOptionError,
-    "hashing.InvalidOptionError",
-    "HASHING_INVALID_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidOptionError");
 }
 
 /**
@@ -127,11 +101,7 @@ export class InvalidOptionError extends HashingError {
  */
 export class CapacityError extends HashingError {
   readonly code = "HASHING_CAPACITY";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CapacityError,
-    "hashing.CapacityError",
-    "HASHING_CAPACITY",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CapacityError");
 }
 
 /**
@@ -141,11 +111,7 @@ export class CapacityError extends HashingError {
  */
 export class MismatchedHashError extends HashingError {
   readonly code = "HASHING_MISMATCHED_HASH";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MismatchedHashError,
-    "hashing.MismatchedHashError",
-    "HASHING_MISMATCHED_HASH",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MismatchedHashError");
 }
 
 /**
@@ -160,11 +126,7 @@ export class StalePlanError extends HashingError {
     super("The placement has changed since the migration was planned: make a new plan.");
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StalePlanError,
-    "hashing.StalePlanError",
-    "HASHING_STALE_PLAN",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StalePlanError");
 }
 
 /**
@@ -179,9 +141,5 @@ export class UnknownStepError extends HashingError {
     super(`Step ${step} is not under way: report each step that next() returned exactly once.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnknownStepError,
-    "hashing.UnknownStepError",
-    "HASHING_UNKNOWN_STEP",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownStepError");
 }

@@ -1,134 +1,64 @@
-import { shareOldClass } from "@coterie/host";
+import { classSharer } from "@coterie/host";
 import { type ProtocolErrors, protocolErrors } from "@coterie/log-engine";
+
+const share = /* @__PURE__ */ classSharer("paxos", "PAXOS_");
 
 // The errors of a replicated log with a leader, with Paxos' codes.
 const errors: ProtocolErrors<"PAXOS"> = protocolErrors("PAXOS");
 
 export class InvariantError extends errors.InvariantError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvariantError,
-    "paxos.InvariantError",
-    "PAXOS_INVARIANT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvariantError");
 }
 export class OptionError extends errors.OptionError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OptionError,
-    "paxos.OptionError",
-    "PAXOS_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "OptionError");
 }
 export class TimeoutError extends errors.TimeoutError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TimeoutError,
-    "paxos.TimeoutError",
-    "PAXOS_TIMEOUT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TimeoutError");
 }
 export class StaleError extends errors.StaleError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StaleError,
-    "paxos.StaleError",
-    "PAXOS_STALE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StaleError");
 }
 export class BusyError extends errors.BusyError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BusyError,
-    "paxos.BusyError",
-    "PAXOS_BUSY",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BusyError");
 }
 export class CommandTooLargeError extends errors.CommandTooLargeError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CommandTooLargeError,
-    "paxos.CommandTooLargeError",
-    "PAXOS_COMMAND_TOO_LARGE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CommandTooLargeError");
 }
 export class OutcomeUnknownError extends errors.OutcomeUnknownError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutcomeUnknownError,
-    "paxos.OutcomeUnknownError",
-    "PAXOS_OUTCOME_UNKNOWN",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "OutcomeUnknownError");
 }
 export class StateMachineError extends errors.StateMachineError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StateMachineError,
-    "paxos.StateMachineError",
-    "PAXOS_STATE_MACHINE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StateMachineError");
 }
 export class MembersBehindError extends errors.MembersBehindError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MembersBehindError,
-    "paxos.MembersBehindError",
-    "PAXOS_MEMBERS_BEHIND",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MembersBehindError");
 }
 export class DivergedError extends errors.DivergedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DivergedError,
-    "paxos.DivergedError",
-    "PAXOS_DIVERGED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "DivergedError");
 }
 export class StoppedError extends errors.StoppedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StoppedError,
-    "paxos.StoppedError",
-    "PAXOS_STOPPED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StoppedError");
 }
 export class GroupStateError extends errors.GroupStateError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    GroupStateError,
-    "paxos.GroupStateError",
-    "PAXOS_GROUP_STATE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupStateError");
 }
 export class WitnessError extends errors.WitnessError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WitnessError,
-    "paxos.WitnessError",
-    "PAXOS_WITNESS",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "WitnessError");
 }
 export class FirstMembersError extends errors.FirstMembersError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    FirstMembersError,
-    "paxos.FirstMembersError",
-    "PAXOS_FIRST_MEMBERS",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "FirstMembersError");
 }
 export class LostDiskError extends errors.LostDiskError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LostDiskError,
-    "paxos.LostDiskError",
-    "PAXOS_LOST_DISK",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LostDiskError");
 }
 export class NotLeaderError extends errors.NotLeaderError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NotLeaderError,
-    "paxos.NotLeaderError",
-    "PAXOS_NOT_LEADER",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "NotLeaderError");
 }
 export class MembersChangeError extends errors.MembersChangeError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MembersChangeError,
-    "paxos.MembersChangeError",
-    "PAXOS_MEMBERS_CHANGE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MembersChangeError");
 }
 export class TransferFailedError extends errors.TransferFailedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TransferFailedError,
-    "paxos.TransferFailedError",
-    "PAXOS_TRANSFER_FAILED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TransferFailedError");
 }
 
 /**
@@ -146,9 +76,5 @@ export class ValueTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ValueTooLargeError,
-    "paxos.ValueTooLargeError",
-    "PAXOS_VALUE_TOO_LARGE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ValueTooLargeError");
 }

@@ -1,4 +1,6 @@
-import { OptionError, shareOldClass } from "@coterie/host";
+import { classSharer, OptionError } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("broker", "BROKER_");
 
 /** `conflict`: the request does not fit the present state, or a limit. `upgrading`: not all nodes know this kind of request. */
 export type RefusalReason = "invalid" | "not-found" | "access-refused" | "conflict" | "upgrading";
@@ -28,11 +30,7 @@ export class BrokerRefusedError extends Error {
     this.replyCode = options.replyCode;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BrokerRefusedError,
-    "broker.BrokerRefusedError",
-    "BROKER_REFUSED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "BrokerRefusedError");
 }
 
 /**
@@ -42,11 +40,7 @@ export class BrokerRefusedError extends Error {
  */
 export class BrokerOptionError extends OptionError {
   override readonly code = "BROKER_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BrokerOptionError,
-    "broker.BrokerOptionError",
-    "BROKER_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BrokerOptionError");
 }
 
 /**
@@ -68,9 +62,5 @@ export class BrokerCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BrokerCorruptError,
-    "broker.BrokerCorruptError",
-    "BROKER_CORRUPT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "BrokerCorruptError");
 }

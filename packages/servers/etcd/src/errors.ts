@@ -1,4 +1,6 @@
-import { shareOldClass } from "@coterie/node-kit";
+import { classSharer } from "@coterie/node-kit";
+
+const share = /* @__PURE__ */ classSharer("etcd", "ETCD_");
 
 /** An error that is sent to a client. It has the same text as in etcd, because clients compare the text. */
 export class EtcdError extends Error {
@@ -11,9 +13,9 @@ export class EtcdError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    EtcdError,
-    "etcd.EtcdError",
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "EtcdError",
     (e) => typeof e.code === "number",
   );
 }
@@ -26,9 +28,5 @@ export class EtcdError extends Error {
 export class EtcdOptionError extends Error {
   override readonly name = "EtcdOptionError";
   readonly code = "ETCD_OPTION";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    EtcdOptionError,
-    "etcd.EtcdOptionError",
-    "ETCD_OPTION",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "EtcdOptionError");
 }

@@ -8,7 +8,7 @@ import { shareClass } from "@coterie/options";
 export class SettingsError extends Error {
   readonly code = "SETTINGS";
   override readonly name = "SettingsError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(SettingsError, "server.SettingsError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "server.SettingsError");
 }
 
 /**
@@ -19,10 +19,7 @@ export class SettingsError extends Error {
 export class ClusterUnreachableError extends Error {
   readonly code = "CLUSTER_UNREACHABLE";
   override readonly name = "ClusterUnreachableError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    ClusterUnreachableError,
-    "server.ClusterUnreachableError",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "server.ClusterUnreachableError");
 }
 
 /**
@@ -43,8 +40,5 @@ export class RequestRefusedError extends Error {
     this.reason = reason;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    RequestRefusedError,
-    "server.RequestRefusedError",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "server.RequestRefusedError");
 }

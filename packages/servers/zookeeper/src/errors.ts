@@ -1,4 +1,6 @@
-import { OptionError, shareOldClass } from "@coterie/host";
+import { classSharer, OptionError } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("zookeeper");
 
 /**
  * An option of `createZooKeeper` or a line in `zoo.cfg` is invalid.
@@ -7,9 +9,9 @@ import { OptionError, shareOldClass } from "@coterie/host";
  */
 export class ZooKeeperOptionError extends OptionError {
   override readonly code = "ZOOKEEPER_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ZooKeeperOptionError,
-    "zookeeper.ZooKeeperOptionError",
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "ZooKeeperOptionError",
     "ZOOKEEPER_OPTION",
   );
 }
@@ -22,9 +24,5 @@ export class ZooKeeperOptionError extends OptionError {
 export class ZooKeeperImportError extends Error {
   readonly code = "ZOOKEEPER_IMPORT";
   override readonly name = "ZooKeeperImportError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ZooKeeperImportError,
-    "zookeeper.ZooKeeperImportError",
-    "ZOOKEEPER_IMPORT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ZooKeeperImportError", "ZOOKEEPER_IMPORT");
 }

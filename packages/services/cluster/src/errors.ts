@@ -1,4 +1,6 @@
-import { OptionError, shareOldClass } from "@coterie/host";
+import { classSharer, OptionError } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("cluster", "CLUSTER_");
 
 /**
  * An option, an environment variable or an argument passed to the cluster is invalid.
@@ -8,11 +10,7 @@ import { OptionError, shareOldClass } from "@coterie/host";
 export class ClusterOptionError extends OptionError {
   override readonly code = "CLUSTER_OPTION";
   override readonly name = "ClusterOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ClusterOptionError,
-    "cluster.ClusterOptionError",
-    "CLUSTER_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "ClusterOptionError");
 }
 
 /**
@@ -25,11 +23,7 @@ export class ClusterOptionError extends OptionError {
 export class ClusterMemberError extends Error {
   readonly code = "CLUSTER_MEMBER";
   override readonly name = "ClusterMemberError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ClusterMemberError,
-    "cluster.ClusterMemberError",
-    "CLUSTER_MEMBER",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ClusterMemberError");
 }
 
 /**
@@ -41,9 +35,5 @@ export class ClusterMemberError extends Error {
 export class ClusterBackupError extends Error {
   readonly code = "CLUSTER_BACKUP";
   override readonly name = "ClusterBackupError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ClusterBackupError,
-    "cluster.ClusterBackupError",
-    "CLUSTER_BACKUP",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ClusterBackupError");
 }

@@ -1,5 +1,7 @@
-import { shareOldClass } from "@coterie/host";
+import { classSharer } from "@coterie/host";
 import type { Result, Target } from "./core/machine.ts";
+
+const share = /* @__PURE__ */ classSharer("coordination", "COORDINATION_");
 
 /**
  * The lock is already held, and the call asked not to wait for it. Your function was not called.
@@ -18,11 +20,7 @@ export class LockBusyError extends Error {
     this.holder = holder;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LockBusyError,
-    "coordination.LockBusyError",
-    "COORDINATION_LOCK_BUSY",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LockBusyError");
 }
 
 /**
@@ -47,11 +45,7 @@ export class LockTimeoutError extends Error {
     this.holder = holder;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LockTimeoutError,
-    "coordination.LockTimeoutError",
-    "COORDINATION_LOCK_TIMEOUT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LockTimeoutError");
 }
 
 /**
@@ -74,11 +68,7 @@ export class LockLostError extends Error {
     this.token = token;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LockLostError,
-    "coordination.LockLostError",
-    "COORDINATION_LOCK_LOST",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LockLostError");
 }
 
 /**
@@ -98,11 +88,7 @@ export class StaleTokenError extends Error {
     super(`Token ${token} is out of date. ${later}: stop, and acquire the lock again.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StaleTokenError,
-    "coordination.StaleTokenError",
-    "COORDINATION_STALE_TOKEN",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StaleTokenError");
 }
 
 /**
@@ -124,11 +110,7 @@ export class ConflictError extends Error {
     this.revision = revision;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ConflictError,
-    "coordination.ConflictError",
-    "COORDINATION_CONFLICT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ConflictError");
 }
 
 /**
@@ -144,11 +126,7 @@ export class NotEmptyError extends Error {
     super(path === "/" ? "The root cannot be removed." : `${path} has children: remove them first.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NotEmptyError,
-    "coordination.NotEmptyError",
-    "COORDINATION_NOT_EMPTY",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NotEmptyError");
 }
 
 /**
@@ -167,11 +145,7 @@ export class EphemeralError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    EphemeralError,
-    "coordination.EphemeralError",
-    "COORDINATION_EPHEMERAL",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "EphemeralError");
 }
 
 /**
@@ -195,11 +169,7 @@ export class DeniedError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DeniedError,
-    "coordination.DeniedError",
-    "COORDINATION_DENIED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DeniedError");
 }
 
 /**
@@ -215,11 +185,7 @@ export class FullError extends Error {
     super(`A limit has been reached: ${what}. See "Limits" in docs/reference.md of @coterie/coordination.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    FullError,
-    "coordination.FullError",
-    "COORDINATION_FULL",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FullError");
 }
 
 /**
@@ -237,11 +203,7 @@ export class WatchBehindError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WatchBehindError,
-    "coordination.WatchBehindError",
-    "COORDINATION_WATCH_BEHIND",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WatchBehindError");
 }
 
 /** The error for a change of files that the group refused. */

@@ -1,11 +1,13 @@
 import {
   BusyError,
+  classSharer,
   type FailureOptions,
   OptionError,
   StoppedError,
-  shareOldClass,
   TimeoutError,
 } from "@coterie/node-kit";
+
+const share = /* @__PURE__ */ classSharer("ledger", "LEDGER_");
 
 /** Errors quote invalid values, and a secret key that was passed in the wrong place must not reach a log file. */
 const withoutSecrets = (message: string): string =>
@@ -23,11 +25,7 @@ export class LedgerOptionError extends OptionError {
     super(withoutSecrets(message), options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LedgerOptionError,
-    "ledger.LedgerOptionError",
-    "LEDGER_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerOptionError");
 }
 
 /**
@@ -42,11 +40,7 @@ export class NoteFormatError extends Error {
     super(withoutSecrets(message), options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NoteFormatError,
-    "ledger.NoteFormatError",
-    "LEDGER_NOTE_FORMAT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NoteFormatError");
 }
 
 /**
@@ -57,11 +51,7 @@ export class NoteFormatError extends Error {
 export class NotProvenError extends Error {
   readonly code = "LEDGER_NOT_PROVEN";
   override readonly name = "NotProvenError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NotProvenError,
-    "ledger.NotProvenError",
-    "LEDGER_NOT_PROVEN",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NotProvenError");
 }
 
 /**
@@ -72,11 +62,7 @@ export class NotProvenError extends Error {
 export class LedgerDamagedError extends Error {
   readonly code = "LEDGER_DAMAGED";
   override readonly name = "LedgerDamagedError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LedgerDamagedError,
-    "ledger.LedgerDamagedError",
-    "LEDGER_DAMAGED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerDamagedError");
 }
 
 /**
@@ -86,11 +72,7 @@ export class LedgerDamagedError extends Error {
  */
 export class LedgerBusyError extends BusyError {
   override readonly code = "LEDGER_BUSY";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LedgerBusyError,
-    "ledger.LedgerBusyError",
-    "LEDGER_BUSY",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerBusyError");
 }
 
 /**
@@ -104,11 +86,7 @@ export class LedgerStoppedError extends StoppedError {
     super(message, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LedgerStoppedError,
-    "ledger.LedgerStoppedError",
-    "LEDGER_STOPPED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerStoppedError");
 }
 
 /**
@@ -118,11 +96,7 @@ export class LedgerStoppedError extends StoppedError {
  */
 export class LedgerTimeoutError extends TimeoutError {
   override readonly code = "LEDGER_TIMEOUT";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LedgerTimeoutError,
-    "ledger.LedgerTimeoutError",
-    "LEDGER_TIMEOUT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerTimeoutError");
 }
 
 /**
@@ -134,11 +108,7 @@ export class LedgerTimeoutError extends TimeoutError {
 export class LedgerForkedError extends Error {
   readonly code = "LEDGER_FORKED";
   override readonly name = "LedgerForkedError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    LedgerForkedError,
-    "ledger.LedgerForkedError",
-    "LEDGER_FORKED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerForkedError");
 }
 
 /**
@@ -149,9 +119,5 @@ export class LedgerForkedError extends Error {
 export class WitnessError extends Error {
   readonly code = "LEDGER_WITNESS";
   override readonly name = "WitnessError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WitnessError,
-    "ledger.WitnessError",
-    "LEDGER_WITNESS",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WitnessError");
 }

@@ -1,4 +1,6 @@
-import { OptionError, shareClass, shareOldClass } from "@coterie/host";
+import { classSharer, OptionError, shareClass } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("objects", "OBJECTS_");
 
 /**
  * A definition, an option, a name or an argument is invalid.
@@ -8,9 +10,9 @@ import { OptionError, shareClass, shareOldClass } from "@coterie/host";
 export class ObjectOptionError extends OptionError {
   override readonly code = "OBJECTS_OPTION";
   override readonly name = "ObjectOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ObjectOptionError,
-    "objects.ObjectOptionError",
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    this,
+    "ObjectOptionError",
     "OBJECTS_OPTION",
   );
 }
@@ -25,11 +27,7 @@ export class UnknownMethodError extends Error {
   readonly code = "OBJECTS_UNKNOWN_METHOD";
   override readonly name = "UnknownMethodError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnknownMethodError,
-    "objects.UnknownMethodError",
-    "OBJECTS_UNKNOWN_METHOD",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownMethodError");
 }
 
 /**
@@ -42,9 +40,9 @@ export class ObjectValueError extends Error {
   readonly code = "OBJECTS_VALUE";
   override readonly name = "ObjectValueError";
   readonly mayCommit = false;
-  // Not `shareOldClass`, which would exceed the size limit of the client for pages.
+  // Not `classSharer`, which would exceed the size limit of the client for pages.
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    ObjectValueError,
+    this,
     "objects.ObjectValueError",
     (e) => e.stack && e.constructor?.name === "ObjectValueError" && "mayCommit" in e,
   );
@@ -60,9 +58,9 @@ export class ObjectLimitError extends Error {
   readonly code = "OBJECTS_LIMIT";
   override readonly name = "ObjectLimitError";
   readonly mayCommit = false;
-  // Not `shareOldClass`, which would exceed the size limit of the client for pages.
+  // Not `classSharer`, which would exceed the size limit of the client for pages.
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    ObjectLimitError,
+    this,
     "objects.ObjectLimitError",
     (e) => e.stack && e.constructor?.name === "ObjectLimitError" && "mayCommit" in e,
   );
@@ -77,11 +75,7 @@ export class CallCycleError extends Error {
   readonly code = "OBJECTS_CALL_CYCLE";
   override readonly name = "CallCycleError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CallCycleError,
-    "objects.CallCycleError",
-    "OBJECTS_CALL_CYCLE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CallCycleError");
 }
 
 /**
@@ -93,11 +87,7 @@ export class ObjectVersionError extends Error {
   readonly code = "OBJECTS_VERSION";
   override readonly name = "ObjectVersionError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ObjectVersionError,
-    "objects.ObjectVersionError",
-    "OBJECTS_VERSION",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ObjectVersionError", "OBJECTS_VERSION");
 }
 
 /**
@@ -109,11 +99,7 @@ export class OutcomeUnknownError extends Error {
   readonly code = "OBJECTS_OUTCOME_UNKNOWN";
   override readonly name = "OutcomeUnknownError";
   readonly mayCommit = true;
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutcomeUnknownError,
-    "objects.OutcomeUnknownError",
-    "OBJECTS_OUTCOME_UNKNOWN",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutcomeUnknownError");
 }
 
 /**
@@ -133,11 +119,7 @@ export class BroadcastsLostError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BroadcastsLostError,
-    "objects.BroadcastsLostError",
-    "OBJECTS_BROADCASTS_LOST",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "BroadcastsLostError");
 }
 
 /**
@@ -155,9 +137,5 @@ export class MethodError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MethodError,
-    "objects.MethodError",
-    (e) => "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MethodError", (e) => "mayCommit" in e);
 }

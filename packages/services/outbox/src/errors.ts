@@ -1,4 +1,6 @@
-import { shareOldClass } from "@coterie/host";
+import { classSharer } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("outbox", "OUTBOX_");
 
 /**
  * The relay could not confirm that a row was put into its queue. The row is still in the table.
@@ -23,11 +25,7 @@ export class OutboxDeliveryError extends Error {
     this.isFinal = isFinal;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutboxDeliveryError,
-    "outbox.OutboxDeliveryError",
-    "OUTBOX_DELIVERY",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutboxDeliveryError");
 }
 
 /**
@@ -46,11 +44,7 @@ export class OutboxDuplicateError extends Error {
     this.id = id;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutboxDuplicateError,
-    "outbox.OutboxDuplicateError",
-    "OUTBOX_DUPLICATE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutboxDuplicateError");
 }
 
 /**
@@ -70,9 +64,5 @@ export class OutboxTableError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutboxTableError,
-    "outbox.OutboxTableError",
-    "OUTBOX_TABLE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutboxTableError");
 }

@@ -1,6 +1,8 @@
-import { shareOldClass } from "@coterie/host";
+import { classSharer } from "@coterie/host";
 import type { Refusal, Result } from "./core/commands.ts";
 import { capitalized, type Noun } from "./node/nouns.ts";
+
+const share = /* @__PURE__ */ classSharer("queue", "QUEUE_");
 
 /**
  * The queue does not exist, or was removed.
@@ -15,11 +17,7 @@ export class NoQueueError extends Error {
     super(`There is no queue ${queue}: open it first, with \`await queues.open(${JSON.stringify(queue)})\`.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NoQueueError,
-    "queue.NoQueueError",
-    "QUEUE_NONE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NoQueueError", "QUEUE_NONE");
 }
 
 /**
@@ -35,11 +33,7 @@ export class NoMessageError extends Error {
     super(`There is no message ${id}. It was never put, or it has ended and is no longer kept.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NoMessageError,
-    "queue.NoMessageError",
-    "QUEUE_NO_MESSAGE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NoMessageError");
 }
 
 /**
@@ -67,11 +61,7 @@ export class QueueFullError extends Error {
     super(`${full} full: its limit is ${limit} bytes. Nothing was added: ${advice}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    QueueFullError,
-    "queue.QueueFullError",
-    "QUEUE_FULL",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueFullError");
 }
 
 /**
@@ -92,11 +82,7 @@ export class FlowConflictError extends Error {
     this.mayCommit = mayCommit;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    FlowConflictError,
-    "queue.FlowConflictError",
-    "QUEUE_FLOW_CONFLICT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FlowConflictError");
 }
 
 /**
@@ -115,11 +101,7 @@ export class QueueCorruptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    QueueCorruptError,
-    "queue.QueueCorruptError",
-    "QUEUE_CORRUPT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueCorruptError");
 }
 
 /**
@@ -135,11 +117,7 @@ export class GroupLimitError extends Error {
     super(`The group may have at most ${limit} ${what}. Remove or close unused ones.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    GroupLimitError,
-    "queue.GroupLimitError",
-    "QUEUE_GROUP_LIMIT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupLimitError");
 }
 
 /**
@@ -156,11 +134,7 @@ export class QueueInUseError extends Error {
     super(`The queue ${queue} still has consumers or messages: close the consumers first.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    QueueInUseError,
-    "queue.QueueInUseError",
-    "QUEUE_IN_USE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueInUseError");
 }
 
 /**
@@ -176,11 +150,7 @@ export class QueueElsewhereError extends Error {
     super(`The queue ${queue} belongs to another cluster: consume its messages there.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    QueueElsewhereError,
-    "queue.QueueElsewhereError",
-    "QUEUE_ELSEWHERE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueElsewhereError");
 }
 
 /**
@@ -212,11 +182,7 @@ export class DeliveryLostError extends Error {
     this.mayCommit = mayCommit;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DeliveryLostError,
-    "queue.DeliveryLostError",
-    "QUEUE_DELIVERY_LOST",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DeliveryLostError");
 }
 
 /**
@@ -232,11 +198,7 @@ export class DeliveryCancelledError extends Error {
     super(`${capitalized(noun)} ${id} of ${queue} was cancelled.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DeliveryCancelledError,
-    "queue.DeliveryCancelledError",
-    "QUEUE_DELIVERY_CANCELLED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DeliveryCancelledError");
 }
 
 /** The error for a command on this queue that the group refused. */

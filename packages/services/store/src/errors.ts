@@ -1,6 +1,8 @@
 import * as kit from "@coterie/host";
 import type { Done, Refusal } from "./core/commands.ts";
 
+const share = /* @__PURE__ */ kit.classSharer("store", "STORE_");
+
 /**
  * An option or argument is invalid, such as an empty key or a page size above the limit.
  * - May have happened: no
@@ -9,11 +11,7 @@ import type { Done, Refusal } from "./core/commands.ts";
 export class StoreOptionError extends kit.OptionError {
   override readonly code = "STORE_OPTION";
   override readonly name = "StoreOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    StoreOptionError,
-    "store.StoreOptionError",
-    "STORE_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StoreOptionError");
 }
 
 /**
@@ -34,11 +32,7 @@ export class CompactedError extends Error {
     this.compacted = compacted;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    CompactedError,
-    "store.CompactedError",
-    "STORE_COMPACTED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CompactedError");
 }
 
 /**
@@ -56,11 +50,7 @@ export class FutureRevisionError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    FutureRevisionError,
-    "store.FutureRevisionError",
-    "STORE_FUTURE_REVISION",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FutureRevisionError");
 }
 
 /**
@@ -77,11 +67,7 @@ export class LeaseLostError extends Error {
     super(`Lease ${lease} has ended, and its keys are deleted. Create a new lease, and put the keys again.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    LeaseLostError,
-    "store.LeaseLostError",
-    "STORE_LEASE_LOST",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LeaseLostError");
 }
 
 /**
@@ -105,11 +91,7 @@ export class StoreValueError extends Error {
     this.revision = revision;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    StoreValueError,
-    "store.StoreValueError",
-    "STORE_VALUE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StoreValueError");
 }
 
 /**
@@ -122,11 +104,7 @@ export class StoreLimitError extends Error {
   readonly code = "STORE_LIMIT";
   override readonly name = "StoreLimitError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    StoreLimitError,
-    "store.StoreLimitError",
-    "STORE_LIMIT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StoreLimitError");
 }
 
 /**
@@ -145,11 +123,7 @@ export class StoreCorruptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    StoreCorruptError,
-    "store.StoreCorruptError",
-    "STORE_CORRUPT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StoreCorruptError");
 }
 
 const fullText = "The store is full";

@@ -1,5 +1,7 @@
-import { type ErrorInfo, rebuildError, shareClass, shareOldClass, TimeoutError } from "@coterie/host";
+import { classSharer, type ErrorInfo, rebuildError, shareClass, TimeoutError } from "@coterie/host";
 import type { MessageOutcome } from "@coterie/queue/internal";
+
+const share = /* @__PURE__ */ classSharer("tasks", "TASK_");
 
 /** What is known about a job without an output. */
 export type Outcome = "failed" | "done" | "unknown";
@@ -39,11 +41,7 @@ export class TaskFailedError extends Error {
     this.isDone = outcome === "done";
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TaskFailedError,
-    "tasks.TaskFailedError",
-    "TASK_FAILED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskFailedError");
 }
 
 /**
@@ -63,11 +61,7 @@ export class TaskCancelledError extends Error {
     this.mayCommit = attempts > 0 || hasChildren;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TaskCancelledError,
-    "tasks.TaskCancelledError",
-    "TASK_CANCELLED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskCancelledError");
 }
 
 /**
@@ -84,11 +78,7 @@ export class TaskNotFoundError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TaskNotFoundError,
-    "tasks.TaskNotFoundError",
-    "TASK_NOT_FOUND",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskNotFoundError");
 }
 
 /**
@@ -107,10 +97,7 @@ export class TaskTimeoutError extends TimeoutError {
     this.id = id;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    TaskTimeoutError,
-    "tasks.TaskTimeoutError",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "tasks.TaskTimeoutError");
 }
 
 /**
@@ -121,11 +108,7 @@ export class TaskTimeoutError extends TimeoutError {
 export class TaskPostponedError extends Error {
   readonly code = "TASK_POSTPONED";
   override readonly name = "TaskPostponedError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TaskPostponedError,
-    "tasks.TaskPostponedError",
-    "TASK_POSTPONED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskPostponedError");
 }
 
 /** Why a job that has ended has no output. Undefined if it has one. */

@@ -1,22 +1,16 @@
-import { shareOldClass } from "@coterie/host";
+import { classSharer } from "@coterie/host";
 import { type ProtocolErrors, protocolErrors } from "@coterie/log-engine";
+
+const share = /* @__PURE__ */ classSharer("bft", "BFT_");
 
 // The common errors of replicated logs, with this package's error codes, and errors caused by Byzantine members.
 const errors: ProtocolErrors<"BFT"> = protocolErrors("BFT");
 
 export class InvariantError extends errors.InvariantError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvariantError,
-    "bft.InvariantError",
-    "BFT_INVARIANT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvariantError");
 }
 export class OptionError extends errors.OptionError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OptionError,
-    "bft.OptionError",
-    "BFT_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "OptionError");
 }
 
 /** A proposal or read was not completed in time. */
@@ -29,82 +23,38 @@ export class TimeoutError extends errors.TimeoutError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TimeoutError,
-    "bft.TimeoutError",
-    "BFT_TIMEOUT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TimeoutError");
 }
 
 export class StaleError extends errors.StaleError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StaleError,
-    "bft.StaleError",
-    "BFT_STALE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StaleError");
 }
 export class BusyError extends errors.BusyError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BusyError,
-    "bft.BusyError",
-    "BFT_BUSY",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BusyError");
 }
 export class CommandTooLargeError extends errors.CommandTooLargeError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CommandTooLargeError,
-    "bft.CommandTooLargeError",
-    "BFT_COMMAND_TOO_LARGE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CommandTooLargeError");
 }
 export class OutcomeUnknownError extends errors.OutcomeUnknownError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutcomeUnknownError,
-    "bft.OutcomeUnknownError",
-    "BFT_OUTCOME_UNKNOWN",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "OutcomeUnknownError");
 }
 export class StateMachineError extends errors.StateMachineError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StateMachineError,
-    "bft.StateMachineError",
-    "BFT_STATE_MACHINE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StateMachineError");
 }
 export class MembersBehindError extends errors.MembersBehindError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MembersBehindError,
-    "bft.MembersBehindError",
-    "BFT_MEMBERS_BEHIND",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MembersBehindError");
 }
 export class DivergedError extends errors.DivergedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DivergedError,
-    "bft.DivergedError",
-    "BFT_DIVERGED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "DivergedError");
 }
 export class StoppedError extends errors.StoppedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StoppedError,
-    "bft.StoppedError",
-    "BFT_STOPPED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StoppedError");
 }
 export class GroupStateError extends errors.GroupStateError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    GroupStateError,
-    "bft.GroupStateError",
-    "BFT_GROUP_STATE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupStateError");
 }
 export class WitnessError extends errors.WitnessError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WitnessError,
-    "bft.WitnessError",
-    "BFT_WITNESS",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "WitnessError");
 }
 
 /**
@@ -123,11 +73,7 @@ export class OlderFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OlderFolderError,
-    "bft.OlderFolderError",
-    "BFT_OLDER_FOLDER",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OlderFolderError");
 }
 
 /**
@@ -151,9 +97,5 @@ export class ForkedError extends Error {
     this.guilty = guilty;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ForkedError,
-    "bft.ForkedError",
-    "BFT_FORKED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ForkedError");
 }

@@ -1,4 +1,6 @@
-import { shareOldClass } from "@coterie/node-kit";
+import { classSharer } from "@coterie/node-kit";
+
+const share = /* @__PURE__ */ classSharer("blockchain", "BLOCKCHAIN_");
 
 /** Why a header, transaction or block was rejected. */
 export type Reason =
@@ -49,11 +51,7 @@ export class RefusedError extends Error {
     this.isForNow = temporary.includes(reason);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    RefusedError,
-    "blockchain.RefusedError",
-    "BLOCKCHAIN_REFUSED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "RefusedError");
 }
 
 /** Runs a function that may throw `RefusedError`. Returns whether it succeeded. */
@@ -75,9 +73,5 @@ export function attempt(act: () => void): boolean {
 export class ProofError extends Error {
   readonly code = "BLOCKCHAIN_PROOF";
   override readonly name = "ProofError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ProofError,
-    "blockchain.ProofError",
-    "BLOCKCHAIN_PROOF",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ProofError");
 }

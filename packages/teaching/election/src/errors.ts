@@ -15,7 +15,7 @@ export class NoLeaderError extends TimeoutError {
   }
 
   static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NoLeaderError,
+    this,
     "election.NoLeaderError",
     "ELECTION_NO_LEADER",
   );

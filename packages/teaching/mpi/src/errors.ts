@@ -1,4 +1,6 @@
-import { BusyError, shareOldClass, TimeoutError } from "@coterie/host";
+import { BusyError, classSharer, TimeoutError } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("mpi", "MPI_");
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -16,11 +18,7 @@ export class DeadlockError extends Error {
     super(`This would wait forever: ${why}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    DeadlockError,
-    "mpi.DeadlockError",
-    "MPI_DEADLOCK",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DeadlockError");
 }
 
 /**
@@ -36,11 +34,7 @@ export class TruncatedError extends Error {
     super(`A message of ${length} bytes exceeds the receive's limit of ${bytesMax}. Raise bytesMax.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TruncatedError,
-    "mpi.TruncatedError",
-    "MPI_TRUNCATED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TruncatedError");
 }
 
 /**
@@ -57,11 +51,7 @@ export class BufferFullError extends BusyError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    BufferFullError,
-    "mpi.BufferFullError",
-    "MPI_BUFFER_FULL",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BufferFullError");
 }
 
 /**
@@ -76,11 +66,7 @@ export class UnfinishedError extends TimeoutError {
     super(`The operation was not complete within ${timeoutMs} ms. It continues.`, { mayCommit: true });
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnfinishedError,
-    "mpi.UnfinishedError",
-    "MPI_UNFINISHED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnfinishedError");
 }
 
 /**
@@ -96,9 +82,5 @@ export class CancelledError extends Error {
     super("The receive was cancelled.");
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CancelledError,
-    "mpi.CancelledError",
-    "MPI_CANCELLED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CancelledError");
 }

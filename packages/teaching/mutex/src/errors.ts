@@ -1,4 +1,6 @@
-import { shareOldClass, TimeoutError } from "@coterie/host";
+import { classSharer, TimeoutError } from "@coterie/host";
+
+const share = /* @__PURE__ */ classSharer("mutex", "MUTEX_");
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -16,11 +18,7 @@ export class NotEnteredError extends TimeoutError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    NotEnteredError,
-    "mutex.NotEnteredError",
-    "MUTEX_NOT_ENTERED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "NotEnteredError");
 }
 
 /**
@@ -40,9 +38,5 @@ export class ExpelledError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ExpelledError,
-    "mutex.ExpelledError",
-    "MUTEX_EXPELLED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ExpelledError");
 }

@@ -1,4 +1,6 @@
-import { shareOldClass } from "./share-class.ts";
+import { classSharer } from "./share-class.ts";
+
+const share = /* @__PURE__ */ classSharer("checker");
 
 /**
  * The history is invalid. For example, a line cannot be parsed, timestamps go backward, or the model does not define an operation.
@@ -28,11 +30,7 @@ export class HistoryError extends Error {
     this.operation = place.operation;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    HistoryError,
-    "checker.HistoryError",
-    "CHECKER_BAD_HISTORY",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "HistoryError", "CHECKER_BAD_HISTORY");
 }
 
 /**
@@ -43,11 +41,7 @@ export class HistoryError extends Error {
 export class ModelError extends Error {
   override readonly name = "ModelError";
   readonly code = "CHECKER_BAD_MODEL";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ModelError,
-    "checker.ModelError",
-    "CHECKER_BAD_MODEL",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ModelError", "CHECKER_BAD_MODEL");
 }
 
 /**
@@ -58,11 +52,7 @@ export class ModelError extends Error {
 export class CheckerOptionError extends Error {
   override readonly name = "CheckerOptionError";
   readonly code = "CHECKER_BAD_OPTION";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CheckerOptionError,
-    "checker.CheckerOptionError",
-    "CHECKER_BAD_OPTION",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CheckerOptionError", "CHECKER_BAD_OPTION");
 }
 
 /** The values of `warning.code` in the checker's process warnings. */

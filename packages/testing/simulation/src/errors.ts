@@ -1,5 +1,7 @@
 // `plant` loads this file, and could not change a package that was imported here.
-import { shareOldClass } from "./share-class.ts";
+import { classSharer } from "./share-class.ts";
+
+const share = /* @__PURE__ */ classSharer("simulation", "");
 
 /**
  * Code in a simulation used the real clock or a global source of randomness, which would make the run unrepeatable.
@@ -16,11 +18,7 @@ export class AmbientUseError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    AmbientUseError,
-    "simulation.AmbientUseError",
-    "AMBIENT_USE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "AmbientUseError");
 }
 
 /**
@@ -31,11 +29,7 @@ export class AmbientUseError extends Error {
 export class WorldOptionsError extends Error {
   readonly code = "WORLD_OPTIONS";
   override readonly name = "WorldOptionsError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WorldOptionsError,
-    "simulation.WorldOptionsError",
-    "WORLD_OPTIONS",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorldOptionsError");
 }
 
 /**
@@ -50,11 +44,7 @@ export class UnknownNodeError extends Error {
     super(`There is no node ${JSON.stringify(id)} in this world. Its nodes are ${known.join(", ")}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnknownNodeError,
-    "simulation.UnknownNodeError",
-    "UNKNOWN_NODE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownNodeError");
 }
 
 /**
@@ -65,7 +55,7 @@ export class UnknownNodeError extends Error {
 export class PlanError extends Error {
   readonly code = "PLAN";
   override readonly name = "PlanError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(PlanError, "simulation.PlanError", "PLAN");
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "PlanError");
 }
 
 /**
@@ -76,11 +66,7 @@ export class PlanError extends Error {
 export class PlantError extends Error {
   readonly code = "PLANT";
   override readonly name = "PlantError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    PlantError,
-    "simulation.PlantError",
-    "PLANT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "PlantError");
 }
 
 /** The values of `warning.code` in the simulator's process warnings. */

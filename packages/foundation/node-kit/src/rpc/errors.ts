@@ -1,5 +1,7 @@
-import { shareOldClass } from "@coterie/options";
+import { classSharer } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
+
+const share = /* @__PURE__ */ classSharer("node-kit", "ERR_");
 
 /** The base class of the errors of @coterie/transport. `code` is stable across versions. */
 export abstract class TransportError extends Error {
@@ -10,11 +12,7 @@ export abstract class TransportError extends Error {
     this.name = new.target.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TransportError,
-    "node-kit.TransportError",
-    /^ERR_/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TransportError", /^ERR_/);
 }
 
 /**
@@ -24,11 +22,7 @@ export abstract class TransportError extends Error {
  */
 export class InvalidOptionError extends TransportError {
   readonly code = "ERR_INVALID_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    InvalidOptionError,
-    "node-kit.InvalidOptionError",
-    "ERR_INVALID_OPTION",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidOptionError");
 }
 
 /**
@@ -45,11 +39,7 @@ export class UnencodableMessageError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnencodableMessageError,
-    "node-kit.UnencodableMessageError",
-    "ERR_UNENCODABLE_MESSAGE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnencodableMessageError");
 }
 
 /**
@@ -66,11 +56,7 @@ export class TransportClosedError extends TransportError {
     if (mayCommit !== undefined) this.mayCommit = mayCommit;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TransportClosedError,
-    "node-kit.TransportClosedError",
-    "ERR_TRANSPORT_CLOSED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TransportClosedError");
 }
 
 /**
@@ -90,11 +76,7 @@ export class CallTimeoutError extends TransportError {
     this.mayCommit = mayCommit;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    CallTimeoutError,
-    "node-kit.CallTimeoutError",
-    "ERR_CALL_TIMEOUT",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CallTimeoutError");
 }
 
 /**
@@ -110,11 +92,7 @@ export class UnreachableError extends TransportError {
     super(`cannot send ${method} to "${to}": ${why}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnreachableError,
-    "node-kit.UnreachableError",
-    "ERR_UNREACHABLE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnreachableError");
 }
 
 /**
@@ -129,11 +107,7 @@ export class TooManyCallsError extends TransportError {
     super(`${limit} calls are waiting for answers: wait for some of them, or raise callsMax`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    TooManyCallsError,
-    "node-kit.TooManyCallsError",
-    "ERR_TOO_MANY_CALLS",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TooManyCallsError");
 }
 
 /**
@@ -151,11 +125,7 @@ export class MethodInUseError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    MethodInUseError,
-    "node-kit.MethodInUseError",
-    "ERR_METHOD_IN_USE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MethodInUseError");
 }
 
 /**
@@ -178,11 +148,7 @@ export class RemoteError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    RemoteError,
-    "node-kit.RemoteError",
-    "ERR_REMOTE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "RemoteError");
 }
 
 /**
@@ -196,11 +162,7 @@ export class StreamInUseError extends TransportError {
     super(`the stream "${name}" is already offered: dispose of the first offer, or choose another name`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StreamInUseError,
-    "node-kit.StreamInUseError",
-    "ERR_STREAM_IN_USE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StreamInUseError");
 }
 
 /**
@@ -218,11 +180,7 @@ export class StreamFailedError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StreamFailedError,
-    "node-kit.StreamFailedError",
-    "ERR_STREAM_FAILED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StreamFailedError");
 }
 
 /**
@@ -238,11 +196,7 @@ export class StreamInterruptedError extends TransportError {
     this.offset = offset;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StreamInterruptedError,
-    "node-kit.StreamInterruptedError",
-    "ERR_STREAM_INTERRUPTED",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StreamInterruptedError");
 }
 
 /** The transport's own values of `remoteCode`. */
@@ -313,9 +267,5 @@ export class UnsupportedNodeError extends TransportError {
     super(`Coterie does not run on Node.js ${version}: install Node.js ${least} or later.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    UnsupportedNodeError,
-    "node-kit.UnsupportedNodeError",
-    "ERR_UNSUPPORTED_NODE",
-  );
+  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnsupportedNodeError");
 }

@@ -17,7 +17,7 @@ export class SimulationFailedError extends Error {
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    SimulationFailedError,
+    this,
     "cluster.SimulationFailedError",
     "SIMULATION_FAILED",
   );

@@ -1,5 +1,7 @@
-import { shareOldClass } from "@coterie/node-kit";
+import { classSharer } from "@coterie/node-kit";
 import type { ErrorInfo } from "./types.ts";
+
+const share = /* @__PURE__ */ classSharer("objects", "WORKFLOW_");
 
 /**
  * A step failed and will not be retried. `cause` contains the name, message, code, stack and causes of the step's error.
@@ -19,11 +21,7 @@ export class StepFailedError extends Error {
     this.step = step;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    StepFailedError,
-    "objects.StepFailedError",
-    "WORKFLOW_STEP_FAILED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StepFailedError");
 }
 
 export { NonRetryableError } from "@coterie/service-blocks/internal";
@@ -36,11 +34,7 @@ export { NonRetryableError } from "@coterie/service-blocks/internal";
 export class EventTimeoutError extends Error {
   override readonly name = "EventTimeoutError";
   readonly code = "WORKFLOW_EVENT_TIMEOUT";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    EventTimeoutError,
-    "objects.EventTimeoutError",
-    "WORKFLOW_EVENT_TIMEOUT",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "EventTimeoutError");
 }
 
 /**
@@ -51,11 +45,7 @@ export class EventTimeoutError extends Error {
 export class WorkflowCancelledError extends Error {
   override readonly name = "WorkflowCancelledError";
   readonly code = "WORKFLOW_CANCELLED";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WorkflowCancelledError,
-    "objects.WorkflowCancelledError",
-    "WORKFLOW_CANCELLED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowCancelledError");
 }
 
 /**
@@ -67,11 +57,7 @@ export class WorkflowFailedError extends Error {
   override readonly name = "WorkflowFailedError";
   readonly code = "WORKFLOW_FAILED";
   declare readonly cause: ErrorInfo;
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WorkflowFailedError,
-    "objects.WorkflowFailedError",
-    "WORKFLOW_FAILED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowFailedError");
 }
 
 /**
@@ -82,11 +68,7 @@ export class WorkflowFailedError extends Error {
 export class WorkflowNotFoundError extends Error {
   override readonly name = "WorkflowNotFoundError";
   readonly code = "WORKFLOW_NOT_FOUND";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WorkflowNotFoundError,
-    "objects.WorkflowNotFoundError",
-    "WORKFLOW_NOT_FOUND",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowNotFoundError");
 }
 
 /**
@@ -97,11 +79,7 @@ export class WorkflowNotFoundError extends Error {
 export class WorkflowChangedError extends Error {
   override readonly name = "WorkflowChangedError";
   readonly code = "WORKFLOW_CHANGED";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WorkflowChangedError,
-    "objects.WorkflowChangedError",
-    "WORKFLOW_CHANGED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowChangedError");
 }
 
 /**
@@ -112,11 +90,7 @@ export class WorkflowChangedError extends Error {
 export class WorkflowParkedError extends Error {
   override readonly name = "WorkflowParkedError";
   readonly code = "WORKFLOW_PARKED";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WorkflowParkedError,
-    "objects.WorkflowParkedError",
-    "WORKFLOW_PARKED",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowParkedError");
 }
 
 /**
@@ -128,9 +102,5 @@ export class WorkflowParkedError extends Error {
 export class WorkflowUsageError extends Error {
   override readonly name = "WorkflowUsageError";
   readonly code = "WORKFLOW_USAGE";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    WorkflowUsageError,
-    "objects.WorkflowUsageError",
-    "WORKFLOW_USAGE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowUsageError");
 }
