@@ -2,6 +2,7 @@ import { messagesOf } from "@coterie/host";
 import { validateInput } from "@coterie/service-blocks/internal";
 import { encode } from "../core/json.ts";
 import { runtimeOf } from "../core/runtime.ts";
+import { jobsOf } from "./background-work.ts";
 import {
   WorkflowCancelledError,
   WorkflowChangedError,
@@ -12,7 +13,6 @@ import { type Command, Execution, labelOf, openStepOf, spoken } from "./executio
 import { continueFailureHook } from "./failure-hook.ts";
 import { executionOf, outcomeAt, turnsOf } from "./history.ts";
 import { isRetryDue, watchJobs } from "./job-retries.ts";
-import { jobsOf } from "./jobs.ts";
 import { infoOf, isInvalidInput, shortened, storable } from "./limits.ts";
 import { dropOldItems, renew } from "./renewal.ts";
 import { expire, expiryOf, mayBeRetried } from "./retention.ts";
@@ -29,7 +29,7 @@ import {
   type RunState,
   tellParent,
 } from "./state.ts";
-import { reportFailedRun } from "./step-watchers.ts";
+import { reportFailedRun } from "./step-middleware.ts";
 import { describeStep, isWait, Steps } from "./steps.ts";
 import { jobsStopBy, reviewStopping } from "./stopping.ts";
 import { isLimited, limitsConcurrency, type Workflow } from "./workflow.ts";

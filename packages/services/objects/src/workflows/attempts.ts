@@ -3,9 +3,9 @@ import { backoffOf } from "@coterie/host/internal";
 import { retryDelayOf } from "@coterie/service-blocks/internal";
 import { InterruptedError, type Runtime, runtimeOf, suspectFrom } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
+import type { Job, JobOptions, Jobs } from "./background-work.ts";
 import { WorkflowUsageError } from "./errors.ts";
 import type { Command } from "./execution.ts";
-import type { Job, JobOptions, Jobs } from "./jobs.ts";
 import { after, durationMsMax, infoOf, shortened, stopMs, storable } from "./limits.ts";
 import { inStepSpan } from "./run-spans.ts";
 import {
@@ -20,7 +20,7 @@ import {
   stepKeyOf,
 } from "./state.ts";
 import { Postponement, runAttempt } from "./step-context.ts";
-import { reportStep, runStep, type StepParts } from "./step-watchers.ts";
+import { reportStep, runStep, type StepParts } from "./step-middleware.ts";
 
 type StepCommand = Command & { readonly kind: "step" };
 

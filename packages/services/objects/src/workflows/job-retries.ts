@@ -1,7 +1,7 @@
 // A run gives its slot back while its jobs wait for their retries. The queue reports only the end of a job, so the run asks. Before
 // a retry, the run wants a slot again, and delays the job until it has one. Each delay is short, so the job outlasts a lost worker.
 import type { Objects } from "../definition.ts";
-import { jobsOf } from "./jobs.ts";
+import { jobsOf } from "./background-work.ts";
 import { type JobWatch, jobKeyOf, type OpenStep, type RunObject } from "./state.ts";
 import { tasksOf } from "./tasks.ts";
 

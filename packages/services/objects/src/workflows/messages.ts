@@ -4,9 +4,9 @@ import { removedKey, typePrefix } from "../core/keys.ts";
 import { accepts, hooksOf, limiterName, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import { noteError } from "./attempts.ts";
+import type { Job, Jobs } from "./background-work.ts";
 import { type Command, spoken } from "./execution.ts";
 import { watchKeyOf } from "./job-retries.ts";
-import type { Job, Jobs } from "./jobs.ts";
 import { infoOf, isInvalidInput } from "./limits.ts";
 import {
   addressOf,

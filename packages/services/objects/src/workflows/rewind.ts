@@ -1,10 +1,11 @@
 // A retry cuts the history before a turn, and opens the steps again that were open there. The items after the cut stay, and
 // replays skip them. Step numbers are never used twice, so late messages for the dropped steps find nothing.
+
+import { jobsOf } from "./background-work.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "./errors.ts";
 import { type Command, Execution, openStepOf } from "./execution.ts";
 import { executionOf, turnsOf } from "./history.ts";
 import type { FailedWork } from "./job-reports.ts";
-import { jobsOf } from "./jobs.ts";
 import { openStepsMax, shortened } from "./limits.ts";
 import {
   addToStream,

@@ -5,7 +5,7 @@ import { runtimeOf } from "../core/runtime.ts";
 import type { Command } from "./execution.ts";
 import type { RunObject } from "./state.ts";
 import { Postponement } from "./step-context.ts";
-import type { WatchedStep } from "./step-watchers.ts";
+import type { WatchedStep } from "./step-middleware.ts";
 import type { ErrorInfo } from "./types.ts";
 
 export function runAttributes({ type, name }: Pick<RunObject, "type" | "name">): SpanAttributes {

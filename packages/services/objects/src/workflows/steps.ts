@@ -1,10 +1,10 @@
 import { TimeoutError } from "@coterie/host";
 import { runtimeOf } from "../core/runtime.ts";
 import { Attempts } from "./attempts.ts";
+import type { Jobs } from "./background-work.ts";
 import { EventTimeoutError, WorkflowCancelledError } from "./errors.ts";
 import { type Command, spoken } from "./execution.ts";
 import { outcomeAt } from "./history.ts";
-import type { Jobs } from "./jobs.ts";
 import { infoOf, stopMs } from "./limits.ts";
 import { isRefusal, Messages } from "./messages.ts";
 import {

@@ -1,7 +1,7 @@
 // Finds the steps that neither end nor fail their run. The index has such runs in a list of their own.
 import { messagesOf } from "@coterie/host";
+import type { Job } from "./background-work.ts";
 import { type Command, spoken } from "./execution.ts";
-import type { Job } from "./jobs.ts";
 import { shortened } from "./limits.ts";
 import type { OpenStep } from "./state.ts";
 

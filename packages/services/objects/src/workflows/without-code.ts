@@ -1,8 +1,8 @@
 // What a process can do with a run although no worker has the workflow's code.
 import { alarmDue, decodeRecord } from "../core/record.ts";
 import { limiterName } from "../core/runtime.ts";
+import { jobsOf } from "./background-work.ts";
 import { WorkflowCancelledError } from "./errors.ts";
-import { jobsOf } from "./jobs.ts";
 import { infoOf } from "./limits.ts";
 import { expire, expiryOf } from "./retention.ts";
 import { runIn } from "./run-index.ts";
