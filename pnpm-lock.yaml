@@ -1347,7 +1347,7 @@ importers:
         specifier: 'catalog:'
         version: 2.17.0
       '@coterie/options':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../options
       '@coterie/ports':
         specifier: workspace:^
@@ -1952,7 +1952,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/node-kit
       '@coterie/options':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/options
       '@coterie/server-shell':
         specifier: workspace:*
@@ -2213,7 +2213,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/node-kit
       '@coterie/state-machine':
         specifier: workspace:^

@@ -1,5 +1,6 @@
 // For the packages of Coterie only. Any release may change these exports.
 
+export * from "@coterie/options/internal";
 export { backoffOf } from "./backoff.ts";
 export { decorated } from "./decorated.ts";
 export { type DataFormat, formatOf, readFormatMarker } from "./folder-format.ts";

@@ -1,4 +1,5 @@
-import { divertWarnings, OptionError, printable } from "@coterie/options";
+import { divertWarnings, OptionError } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
 import { withoutContext } from "#context";
 import { errorText } from "./errors.ts";
 

@@ -4,7 +4,6 @@ const unprintable = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 /**
  * Escapes the characters that a terminal would obey, as JSON does. With `lines`, line feeds and tabs stay. `message` also indents
  * the later lines, so that none passes for another message of a log.
- * @internal
  */
 export function printable(text: string, form: "line" | "lines" | "message" = "line"): string {
   const escaped = String(text).replaceAll(unprintable, (sign) => {

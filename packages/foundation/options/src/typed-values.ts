@@ -25,10 +25,7 @@ export function parseDuration(text: string): number | undefined {
   return text.trim() !== "" && rest === "" && Number.isFinite(ms) ? Math.round(ms) : undefined;
 }
 
-/**
- * The bytes of a size such as `500000`, `500m`, `20GB` or `1.5 GiB`.
- * @internal
- */
+/** The bytes of a size such as `500000`, `500m`, `20GB` or `1.5 GiB`. */
 export function parseSize(text: string): number | undefined {
   const [, digits, unit = "", binary] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i)?)?b?$/i.exec(text.trim()) ?? [];
   const power = ["", "k", "m", "g", "t"].indexOf(unit.toLowerCase());

@@ -1,5 +1,5 @@
 import { type Log, withoutContext } from "@coterie/host";
-import { printable } from "@coterie/node-kit";
+import { printable } from "@coterie/host/internal";
 import type { ClientOptions } from "./client/connect.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
 import type { ServicesOptions } from "./services/options.ts";

@@ -1,4 +1,5 @@
-import { type NodeId, type OptionTable, parseSize } from "@coterie/host";
+import type { NodeId, OptionTable } from "@coterie/host";
+import { parseSize } from "@coterie/host/internal";
 import type { ShardCounts } from "./core/shard-nodes.ts";
 import { ClusterOptionError } from "./errors.ts";
 

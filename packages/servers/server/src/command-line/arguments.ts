@@ -1,4 +1,5 @@
-import { parseDuration, parseSize } from "@coterie/options";
+import { parseDuration } from "@coterie/options";
+import { parseSize } from "@coterie/options/internal";
 import { InvalidArgumentError } from "commander";
 import type { IfMatch } from "../client/client.ts";
 import { SettingsError } from "../errors.ts";

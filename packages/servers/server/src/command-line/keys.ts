@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { printable } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
 import { type Command, Option } from "commander";
 import { pairs, revision, revisionOrNone } from "./arguments.ts";
 import { clientOf, clusterCommand, jsonOption } from "./options.ts";

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { printable } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
 
 let name = "coterie-server";
 

@@ -1,5 +1,6 @@
 import type { ClusterStatus, ClusterVersionStatus } from "@coterie/cluster";
-import { printable, splitList } from "@coterie/options";
+import { splitList } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
 import type { ListedProblem } from "@coterie/server-shell/internal";
 import { askGateway, type GatewayOptions, gatewaysOf } from "../client/gateway.ts";
 import { note, sayResult } from "../command-line/terminal.ts";

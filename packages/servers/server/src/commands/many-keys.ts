@@ -1,5 +1,5 @@
 import type { Changes } from "@coterie/console/api";
-import { printable } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
 import type { StoreClient } from "../client/client.ts";
 import { say } from "../command-line/terminal.ts";
 

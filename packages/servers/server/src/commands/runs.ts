@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { printable } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
 import { askGateway, type GatewayOptions } from "../client/gateway.ts";
 import { note, say, sayResult } from "../command-line/terminal.ts";
 import { RequestRefusedError, SettingsError } from "../errors.ts";

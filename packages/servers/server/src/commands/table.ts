@@ -1,4 +1,4 @@
-import { printable } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
 import Table from "cli-table3";
 
 /** Formats rows as a table. */

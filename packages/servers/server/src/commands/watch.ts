@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { printable } from "@coterie/options";
+import { printable } from "@coterie/options/internal";
 import type { StoreClient } from "../client/client.ts";
 import { say } from "../command-line/terminal.ts";
 import { ClusterUnreachableError } from "../errors.ts";

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { warnOfRepeatedFlags } from "@coterie/host";
-import { printable } from "@coterie/node-kit";
+import { printable } from "@coterie/node-kit/internal";
 import { auditLedger } from "../audit/audit.ts";
 import { drawReceipt } from "../core/draw-receipt.ts";
 import { verifyReceipt } from "../core/receipt.ts";
