@@ -31,10 +31,7 @@ export const groupExists = ({ errors }: Protocol, group: string): Error =>
     `Group ${group} exists on this host, so it cannot begin from a copy. Use an empty folder.`,
   );
 
-/**
- * The implementation of each protocol's `beginFrom`.
- * @internal
- */
+/** The implementation of each protocol's `beginFrom`. */
 export function beginGroup(
   protocol: Protocol,
   host: Host,

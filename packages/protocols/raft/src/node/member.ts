@@ -8,7 +8,6 @@ import {
   type ConsensusHandle,
   type ConsensusStatus,
   destroyLog,
-  drawGroupId,
   type LeaderInspection,
   LogNode,
   linksOf,
@@ -23,6 +22,7 @@ import {
   type Session,
   type WriteTimes,
 } from "@coterie/log-engine";
+import { drawGroupId } from "@coterie/log-engine/internal";
 import type { openJournal } from "@coterie/storage";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
