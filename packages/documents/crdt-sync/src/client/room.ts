@@ -4,7 +4,7 @@ import { missingIn, readsCompact, summaryOf } from "../catch-up.ts";
 import { type Content, onChange, sourceOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import { UnsentChanges } from "../unsent.ts";
-import type { ToClient, ToServer } from "../wire/messages.ts";
+import type { ToClient } from "../wire/messages.ts";
 import type { User } from "./browser-store.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
 import { Joiner } from "./joiner.ts";
@@ -199,19 +199,8 @@ export class OpenRoom implements RetryableRoom {
     return this.#isClosed;
   }
 
-  sendRequest(request: Omit<ToServer & { readonly kind: "request" }, "kind" | "room">): void {
-    const { link, number: room } = this.#parts;
-    if (!link.isServerEarlier) return link.send({ kind: "request", room, ...request });
-    const reason = "The server is of an earlier release, which answers no requests. Update it.";
-    const reply = {
-      kind: "reply",
-      room,
-      id: request.id,
-      code: "invalid",
-      reason,
-      body: new Uint8Array(),
-    } as const;
-    queueMicrotask(() => this.onReply?.(reply));
+  get route(): Pick<RoomParts, "link" | "number"> {
+    return this.#parts;
   }
 
   /** Closes the room on the server. The client still keeps its changes in the browser. */
