@@ -153,5 +153,5 @@ test("a user's subclass accepts only its own errors", (t) => {
 
 test("a bundler drops unused error classes", async (t) => {
   const one = await minified(exported.filter((line) => line.includes('"clocks.TooLargeError"')));
-  t.deepEqual(new Set(one.match(/(?<=["`])\w+Error(?=["`])/g)), new Set(["ClocksError", "TooLargeError"]));
+  t.deepEqual(new Set(one.match(/(?<=static shared=[^"`]+["`])\w+/g)), new Set(["Clocks", "TooLarge"]));
 });

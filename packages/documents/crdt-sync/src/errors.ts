@@ -19,7 +19,7 @@ export class DocumentsFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DocumentsFullError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(DocumentsFullError, "DocumentsFull");
 }
 
 /** The server has closed a document for this client, and reconnecting will not help. The client keeps its changes. */
@@ -32,8 +32,8 @@ export class RefusedError extends Error {
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "RefusedError",
+    RefusedError,
+    "Refused",
     /^(forbidden|replaced|invalid|too-large|limit|account|deleted|origin)$/,
   );
 }
@@ -47,7 +47,11 @@ export class SyncProblemError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SyncProblemError", (e) => "code" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    SyncProblemError,
+    "SyncProblem",
+    (e) => "code" in e,
+  );
 }
 
 /**
@@ -62,7 +66,7 @@ export class DocumentDeletedError extends Error {
     super(`The document ${document} was deleted. Its name cannot be used again: choose another one.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DocumentDeletedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(DocumentDeletedError, "DocumentDeleted");
 }
 
 /**
@@ -73,7 +77,7 @@ export class DocumentDeletedError extends Error {
 export class DocumentCopyError extends Error {
   readonly code = "SYNC_DOCUMENT_COPY";
   override readonly name = "DocumentCopyError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DocumentCopyError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(DocumentCopyError, "DocumentCopy");
 }
 
 /** A request for a document's versions or attachments has failed. The document stays open. */
@@ -86,8 +90,8 @@ export class RequestError extends Error {
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "RequestError",
+    RequestError,
+    "Request",
     /^(forbidden|not-found|invalid|too-large|limit|unavailable|timeout|closed)$/,
   );
 }

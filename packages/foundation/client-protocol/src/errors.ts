@@ -12,7 +12,7 @@ export class AccessDeniedError extends Error {
   override readonly name = "AccessDeniedError";
   readonly mayCommit: boolean = false;
   static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
-    this,
+    AccessDeniedError,
     "client-protocol.AccessDeniedError",
     "COTERIE_ACCESS_DENIED",
   );
@@ -28,7 +28,7 @@ export class ClusterChangedError extends Error {
   override readonly name = "ClusterChangedError";
   readonly mayCommit: boolean = false;
   static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
-    this,
+    ClusterChangedError,
     "client-protocol.ClusterChangedError",
   );
 }
@@ -43,7 +43,7 @@ export class UnsupportedError extends kit.OptionError {
   override readonly code: string = "COTERIE_UNSUPPORTED";
   override readonly name: string = "UnsupportedError";
   static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
-    this,
+    UnsupportedError,
     "client-protocol.UnsupportedError",
   );
 }

@@ -16,7 +16,7 @@ export class ForeignFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ForeignFolderError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ForeignFolderError, "ForeignFolder");
 }
 
 /**
@@ -33,7 +33,7 @@ export class WornFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WornFolderError", "HOST_FOLDER_WORN");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WornFolderError, "WornFolder", "HOST_FOLDER_WORN");
 }
 
 /**
@@ -51,7 +51,7 @@ export class NewerDataError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NewerDataError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NewerDataError, "NewerData");
 }
 
 /**
@@ -62,7 +62,7 @@ export class NewerDataError extends Error {
 export class HostOptionError extends OptionError {
   override readonly code = "HOST_OPTION";
   override readonly name = "HostOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "HostOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(HostOptionError, "HostOption");
 }
 
 /**
@@ -81,8 +81,8 @@ export class OutdatedFolderError extends Error {
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "OutdatedFolderError",
+    OutdatedFolderError,
+    "OutdatedFolder",
     "HOST_FOLDER_OUTDATED",
   );
 }

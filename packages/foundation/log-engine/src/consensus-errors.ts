@@ -33,7 +33,7 @@ export class FirstMembersError extends GroupError {
     this.there = there;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "FirstMembersError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(FirstMembersError, "FirstMembers");
 }
 
 /**
@@ -51,7 +51,7 @@ export class LostDiskError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LostDiskError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(LostDiskError, "LostDisk");
 }
 
 /**
@@ -72,7 +72,7 @@ export class NotLeaderError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NotLeaderError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NotLeaderError, "NotLeader");
 }
 
 const refusals = {
@@ -131,7 +131,7 @@ export class MembersChangeError extends Error {
     this.mayCommit = reason === "leadership-lost";
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MembersChangeError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(MembersChangeError, "MembersChange");
 }
 
 const failures = {
@@ -165,5 +165,5 @@ export class TransferFailedError extends Error {
     this.reason = reason;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TransferFailedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(TransferFailedError, "TransferFailed");
 }

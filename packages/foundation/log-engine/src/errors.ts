@@ -17,7 +17,7 @@ export class InvariantError extends kit.InvariantError {
     super(`Invariant broken: ${what}. This member has stopped; keep its folder and replace the node.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvariantError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvariantError, "Invariant");
 }
 
 /**
@@ -28,7 +28,7 @@ export class InvariantError extends kit.InvariantError {
 export class OptionError extends kit.OptionError {
   override readonly code: string = "LOG_OPTION";
   override readonly name: string = "OptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "OptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(OptionError, "Option");
 }
 
 /** If a disk sync takes at least this long, a `TimeoutError` mentions the slow disk as a possible cause. */
@@ -63,7 +63,7 @@ export class TimeoutError extends kit.TimeoutError {
     this.leader = leader;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TimeoutError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(TimeoutError, "Timeout");
 }
 
 /**
@@ -88,7 +88,7 @@ export class StaleError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StaleError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(StaleError, "Stale");
 }
 
 /**
@@ -103,7 +103,7 @@ export class BusyError extends kit.BusyError {
     super(`${what} Wait for earlier calls to complete, then retry.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BusyError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(BusyError, "Busy");
 }
 
 /**
@@ -123,7 +123,7 @@ export class CommandTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CommandTooLargeError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(CommandTooLargeError, "CommandTooLarge");
 }
 
 /**
@@ -142,12 +142,12 @@ export class OutcomeUnknownError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutcomeUnknownError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(OutcomeUnknownError, "OutcomeUnknown");
 }
 
 /** An error that concerns a single group: this member of the group has stopped, and everything else on the host continues. */
 export abstract class GroupError extends Error {
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupError", /^(LOG|RAFT|PAXOS|ZAB|BFT)_/);
+  static readonly shared?: unknown = /* @__PURE__ */ share(GroupError, "Group", /^(LOG|RAFT|PAXOS|ZAB|BFT)_/);
 }
 
 const diskCodes = /^(DISK_\w+|FILE_NOT_FOUND|JOURNAL_FAILED|EIO|ENOSPC|EDQUOT|EROFS|EMFILE|ENFILE)$/;
@@ -196,7 +196,7 @@ export class StateMachineError extends GroupError {
     this.term = term;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StateMachineError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(StateMachineError, "StateMachine");
 }
 
 /**
@@ -218,7 +218,7 @@ export class MembersBehindError extends Error {
     this.members = members;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MembersBehindError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(MembersBehindError, "MembersBehind");
 }
 
 /**
@@ -240,7 +240,7 @@ export class DivergedError extends GroupError {
     this.index = index;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "DivergedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(DivergedError, "Diverged");
 }
 
 /**
@@ -260,8 +260,8 @@ export class StateCorruptError extends GroupError {
   }
 
   static override readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "StateCorruptError",
+    StateCorruptError,
+    "StateCorrupt",
     "LOG_STATE_CORRUPT",
   );
 }
@@ -281,7 +281,7 @@ export class StoppedError extends kit.StoppedError {
     });
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StoppedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(StoppedError, "Stopped");
 }
 
 /**
@@ -293,7 +293,7 @@ export class StoppedError extends kit.StoppedError {
 export class GroupStateError extends Error {
   readonly code: string = "LOG_GROUP_STATE";
   override readonly name = "GroupStateError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupStateError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(GroupStateError, "GroupState");
 }
 
 /**
@@ -314,7 +314,7 @@ export class WitnessError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WitnessError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WitnessError, "Witness");
 }
 
 /**
@@ -333,5 +333,9 @@ export class MemberRefusedError extends Error {
     this.reason = reason;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MemberRefusedError", "LOG_MEMBER_REFUSED");
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    MemberRefusedError,
+    "MemberRefused",
+    "LOG_MEMBER_REFUSED",
+  );
 }

@@ -22,7 +22,7 @@ export class OutsiderError extends Error {
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    this,
+    OutsiderError,
     "log-engine.OutsiderError",
     "LOG_OUTSIDER",
   );

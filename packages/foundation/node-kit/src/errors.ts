@@ -31,7 +31,7 @@ abstract class Failure extends Error {
 export class TimeoutError extends Failure {
   readonly code: string = "COTERIE_TIMEOUT";
   override readonly name = "TimeoutError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TimeoutError", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ share(TimeoutError, "Timeout", (e) => "mayCommit" in e);
 }
 
 /**
@@ -47,7 +47,7 @@ export class StoppedError extends Failure {
     super(message, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StoppedError", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ share(StoppedError, "Stopped", (e) => "mayCommit" in e);
 }
 
 /**
@@ -58,7 +58,7 @@ export class StoppedError extends Failure {
 export class BusyError extends Failure {
   readonly code: string = "COTERIE_BUSY";
   override readonly name = "BusyError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "BusyError", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ share(BusyError, "Busy", (e) => "mayCommit" in e);
 }
 
 /**
@@ -69,7 +69,11 @@ export class BusyError extends Failure {
 export class InvariantError extends Failure {
   readonly code: string = "COTERIE_INVARIANT";
   override readonly name = "InvariantError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "InvariantError", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    InvariantError,
+    "Invariant",
+    (e) => "mayCommit" in e,
+  );
 }
 
 /** Asserts an invariant, also in production. If a core throws this error, the node stops instead of guessing. */

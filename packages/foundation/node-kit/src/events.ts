@@ -11,7 +11,7 @@ export class ListenerError extends Error {
   readonly code = "COTERIE_LISTENER";
   override readonly name = "ListenerError";
   static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    this,
+    ListenerError,
     "node-kit.ListenerError",
     "COTERIE_LISTENER",
   );

@@ -11,7 +11,7 @@ export class OptionError extends Error {
   readonly code: string = "COTERIE_OPTION";
   override readonly name: string = "OptionError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OptionError", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ share(OptionError, "Option", (e) => "mayCommit" in e);
 }
 
 /**
@@ -27,5 +27,5 @@ export class NodeOnlyError extends Error {
     super(`${what} needs Node.js, but this code was bundled for browsers. ${advice}`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NodeOnlyError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NodeOnlyError, "NodeOnly");
 }

@@ -47,7 +47,7 @@ export class InvalidInputError extends OptionError {
   }
 
   static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    this,
+    InvalidInputError,
     "service-blocks.InvalidInputError",
     "COTERIE_INVALID_INPUT",
   );

@@ -9,7 +9,7 @@ export class NonRetryableError extends Error {
   override readonly name = "NonRetryableError";
   readonly code = "WORKFLOW_NON_RETRYABLE";
   static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    this,
+    NonRetryableError,
     "objects.NonRetryableError",
     "WORKFLOW_NON_RETRYABLE",
   );

@@ -14,7 +14,7 @@ export class CommandFormatError extends Error {
     super(`${what}. Every member of a group must run compatible versions of its state machine.`, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CommandFormatError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(CommandFormatError, "CommandFormat");
 }
 
 /**
@@ -32,7 +32,7 @@ export class NoJsonError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NoJsonError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NoJsonError, "NoJson");
 }
 
 /**
@@ -47,7 +47,7 @@ export class SnapshotFormatError extends Error {
     super(`${what}. Remove this snapshot, or start the node with an empty folder and let it catch up.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SnapshotFormatError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(SnapshotFormatError, "SnapshotFormat");
 }
 
 /**
@@ -65,7 +65,7 @@ export class RecordFormatError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "RecordFormatError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(RecordFormatError, "RecordFormat");
 }
 
 /**
@@ -83,7 +83,7 @@ export class SessionExpiredError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SessionExpiredError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(SessionExpiredError, "SessionExpired");
 }
 
 /**
@@ -101,7 +101,7 @@ export class AnswerForgottenError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "AnswerForgottenError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(AnswerForgottenError, "AnswerForgotten");
 }
 
 /** Messages contain only the beginning of a longer path. */
@@ -126,7 +126,7 @@ export class NotKeptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NotKeptError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NotKeptError, "NotKept");
 }
 
 /**
@@ -144,7 +144,7 @@ export class ValueFormatError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ValueFormatError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ValueFormatError, "ValueFormat");
 }
 
 /**
@@ -164,5 +164,8 @@ export class ResultNotKeptError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "state-machine.ResultNotKeptError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ResultNotKeptError,
+    "state-machine.ResultNotKeptError",
+  );
 }

@@ -27,7 +27,7 @@ export class DiskError extends Error {
     this.fault = options?.fault;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DiskError", /^(DISK_|FILE_NOT_FOUND$)/);
+  static readonly shared?: unknown = /* @__PURE__ */ share(DiskError, "Disk", /^(DISK_|FILE_NOT_FOUND$)/);
 }
 
 /**
@@ -38,7 +38,7 @@ export class DiskError extends Error {
 export class DiskFullError extends DiskError {
   override readonly code: string = "DISK_FULL";
   override readonly name: string = "DiskFullError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "DiskFullError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(DiskFullError, "DiskFull");
 }
 
 /**
@@ -49,7 +49,7 @@ export class DiskFullError extends DiskError {
 export class FileNotFoundError extends DiskError {
   override readonly code: string = "FILE_NOT_FOUND";
   override readonly name: string = "FileNotFoundError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "FileNotFoundError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(FileNotFoundError, "FileNotFound");
 }
 
 /** Whether the error or one of its causes reports a full disk. Compares codes, as `isFileNotFound` does. */
@@ -84,7 +84,7 @@ export class InvalidPathError extends Error {
     super(`path ${JSON.stringify(path)} is invalid: use names joined by "/", relative to the disk's root`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidPathError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(InvalidPathError, "InvalidPath");
 }
 
 /**
@@ -95,7 +95,7 @@ export class InvalidPathError extends Error {
 export class InvalidOptionError extends OptionError {
   override readonly code = "INVALID_OPTION";
   override readonly name = "InvalidOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidOptionError, "InvalidOption");
 }
 
 /**
@@ -118,7 +118,7 @@ export class JournalCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalCorruptError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(JournalCorruptError, "JournalCorrupt");
 }
 
 /**
@@ -129,7 +129,7 @@ export class JournalCorruptError extends Error {
 export class JournalMismatchError extends Error {
   readonly code = "JOURNAL_MISMATCH";
   override readonly name = "JournalMismatchError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalMismatchError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(JournalMismatchError, "JournalMismatch");
 }
 
 /**
@@ -141,7 +141,7 @@ export class JournalMismatchError extends Error {
 export class JournalFailedError extends Error {
   readonly code = "JOURNAL_FAILED";
   override readonly name = "JournalFailedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalFailedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(JournalFailedError, "JournalFailed");
 }
 
 /**
@@ -153,7 +153,7 @@ export class JournalFailedError extends Error {
 export class JournalFullError extends Error {
   readonly code = "JOURNAL_FULL";
   override readonly name = "JournalFullError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalFullError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(JournalFullError, "JournalFull");
 }
 
 /**
@@ -164,7 +164,7 @@ export class JournalFullError extends Error {
 export class JournalOverloadedError extends Error {
   readonly code = "JOURNAL_OVERLOADED";
   override readonly name = "JournalOverloadedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalOverloadedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(JournalOverloadedError, "JournalOverloaded");
 }
 
 /**
@@ -175,7 +175,7 @@ export class JournalOverloadedError extends Error {
 export class RecordTooLargeError extends Error {
   readonly code = "RECORD_TOO_LARGE";
   override readonly name = "RecordTooLargeError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "RecordTooLargeError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(RecordTooLargeError, "RecordTooLarge");
 }
 
 /**
@@ -191,7 +191,7 @@ export class JournalClosedError extends Error {
     super("the journal is closed: open it again to append");
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "JournalClosedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(JournalClosedError, "JournalClosed");
 }
 
 /**
@@ -216,7 +216,7 @@ export class SnapshotCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SnapshotCorruptError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(SnapshotCorruptError, "SnapshotCorrupt");
 }
 
 /**
@@ -227,7 +227,7 @@ export class SnapshotCorruptError extends Error {
 export class SnapshotStateError extends Error {
   readonly code = "SNAPSHOT_STATE";
   override readonly name = "SnapshotStateError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "SnapshotStateError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(SnapshotStateError, "SnapshotState");
 }
 
 /**
@@ -245,7 +245,7 @@ export class AtomicFileCorruptError extends Error {
     this.file = file;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "AtomicFileCorruptError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(AtomicFileCorruptError, "AtomicFileCorrupt");
 }
 
 /**
@@ -256,7 +256,7 @@ export class AtomicFileCorruptError extends Error {
 export class AtomicFileFailedError extends Error {
   readonly code = "ATOMIC_FILE_FAILED";
   override readonly name = "AtomicFileFailedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "AtomicFileFailedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(AtomicFileFailedError, "AtomicFileFailed");
 }
 
 /**
@@ -274,7 +274,11 @@ export class FolderInUseError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FolderInUseError", "HOST_FOLDER_IN_USE");
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    FolderInUseError,
+    "FolderInUse",
+    "HOST_FOLDER_IN_USE",
+  );
 }
 
 /**
@@ -292,5 +296,5 @@ export class FolderLockError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FolderLockError", "HOST_FOLDER_LOCK");
+  static readonly shared?: unknown = /* @__PURE__ */ share(FolderLockError, "FolderLock", "HOST_FOLDER_LOCK");
 }

@@ -32,7 +32,7 @@ export class InvalidNodeIdError extends TransportError {
     super(`"${id}" is not a valid node id: use 1 to 64 characters of A-Z a-z 0-9 . _ -`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidNodeIdError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidNodeIdError, "InvalidNodeId");
 }
 
 /**
@@ -49,7 +49,7 @@ export class InvalidAddressError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidAddressError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidAddressError, "InvalidAddress");
 }
 
 /**
@@ -63,7 +63,7 @@ export class AddressInUseError extends TransportError {
     super(`${address} is in use: stop the process that listens there, or choose another address`, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "AddressInUseError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(AddressInUseError, "AddressInUse");
 }
 
 /**
@@ -82,7 +82,7 @@ export class InsecureAddressError extends TransportError {
     super(`${address} can be reached from other machines: ${advice}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InsecureAddressError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InsecureAddressError, "InsecureAddress");
 }
 
 /**
@@ -96,7 +96,7 @@ export class UnknownKeyError extends TransportError {
     super(`the public key of "${peer}" is unknown: add it to security.peers first`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownKeyError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(UnknownKeyError, "UnknownKey");
 }
 
 /**
@@ -115,7 +115,7 @@ export class ChannelInUseError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "ChannelInUseError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(ChannelInUseError, "ChannelInUse");
 }
 
 /**
@@ -132,7 +132,7 @@ export class NobodyAnsweredError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "NobodyAnsweredError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(NobodyAnsweredError, "NobodyAnswered");
 }
 
 /**
@@ -146,7 +146,7 @@ export class PeerRefusedError extends TransportError {
     super(`"${peer}" at ${address} is refused: ${reason}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "PeerRefusedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(PeerRefusedError, "PeerRefused");
 }
 
 /**
@@ -165,7 +165,7 @@ export class GroupCallError extends TransportError {
     this.failures = failures;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupCallError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(GroupCallError, "GroupCall");
 }
 
 /**
@@ -179,7 +179,7 @@ export class QueueFullError extends TransportError {
     super(`${limit} tasks are waiting for a worker: wait for some of them, add workers, or raise queueMax`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueFullError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(QueueFullError, "QueueFull");
 }
 
 /**
@@ -197,5 +197,5 @@ export class TaskFailedError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskFailedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(TaskFailedError, "TaskFailed");
 }

@@ -9,7 +9,7 @@ export abstract class ClocksError extends Error {
     return this.constructor.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ClocksError", /^CLOCKS_/);
+  static readonly shared?: unknown = /* @__PURE__ */ share(ClocksError, "Clocks", /^CLOCKS_/);
 }
 
 /**
@@ -19,7 +19,7 @@ export abstract class ClocksError extends Error {
  */
 export class InvalidArgumentError extends ClocksError {
   readonly code = "CLOCKS_INVALID_ARGUMENT";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidArgumentError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidArgumentError, "InvalidArgument");
 }
 
 /**
@@ -29,7 +29,7 @@ export class InvalidArgumentError extends ClocksError {
  */
 export class CounterOverflowError extends ClocksError {
   readonly code = "CLOCKS_COUNTER_OVERFLOW";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CounterOverflowError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(CounterOverflowError, "CounterOverflow");
 }
 
 /**
@@ -39,7 +39,7 @@ export class CounterOverflowError extends ClocksError {
  */
 export class TooLargeError extends ClocksError {
   readonly code = "CLOCKS_TOO_LARGE";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TooLargeError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(TooLargeError, "TooLarge");
 }
 
 /**
@@ -57,7 +57,7 @@ export class MalformedBytesError extends ClocksError {
     this.offset = offset;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MalformedBytesError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(MalformedBytesError, "MalformedBytes");
 }
 
 /**
@@ -80,7 +80,11 @@ export class ClockDriftError extends ClocksError {
     this.driftMaxMs = driftMaxMs;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "ClockDriftError", "CLOCKS_DRIFT");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    ClockDriftError,
+    "ClockDrift",
+    "CLOCKS_DRIFT",
+  );
 }
 
 /**
@@ -90,7 +94,7 @@ export class ClockDriftError extends ClocksError {
  */
 export class CeilingReachedError extends ClocksError {
   readonly code = "CLOCKS_CEILING_REACHED";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CeilingReachedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(CeilingReachedError, "CeilingReached");
 }
 
 /**
@@ -101,8 +105,8 @@ export class CeilingReachedError extends ClocksError {
 export class AnonymousClockError extends ClocksError {
   readonly code = "CLOCKS_ANONYMOUS";
   static override readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "AnonymousClockError",
+    AnonymousClockError,
+    "AnonymousClock",
     "CLOCKS_ANONYMOUS",
   );
 }
@@ -114,7 +118,10 @@ export class AnonymousClockError extends ClocksError {
  */
 export class IdentityConflictError extends ClocksError {
   readonly code = "CLOCKS_IDENTITY_CONFLICT";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "IdentityConflictError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    IdentityConflictError,
+    "IdentityConflict",
+  );
 }
 
 /**
@@ -132,5 +139,5 @@ export class InvalidHistoryError extends ClocksError {
     this.index = index;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidHistoryError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidHistoryError, "InvalidHistory");
 }

@@ -11,6 +11,7 @@ interface ErrorClass {
 /**
  * Makes `instanceof` accept the errors of this class from every copy of its package. Assign the result to the static field
  * `shared`, so that a bundler can drop an unused class. `id` is `package.ClassName`, and stays even if the class moves.
+ * Pass the class by name: with `this`, Rolldown keeps it.
  * @internal
  */
 export function shareClass(Class: ErrorClass, id: string, acceptsUnmarked?: Test): unknown {
@@ -50,8 +51,8 @@ export function shareOldClass(Class: ErrorClass, id: string, evidence: string | 
 }
 
 /**
- * `shareOldClass` for the classes of one package. By default, the evidence is the code that a prefix and the name give:
- * `QUEUE_NO_MESSAGE` for `NoMessageError`, and `QUEUE_FULL` for `QueueFullError`.
+ * `shareOldClass` for the classes of one package. `name` omits the ending `Error`. By default, the evidence is the code that
+ * a prefix and the name give: `QUEUE_NO_MESSAGE` for `NoMessage`, and `QUEUE_FULL` for `QueueFull`.
  * @internal
  */
 export function classSharer(
@@ -59,13 +60,10 @@ export function classSharer(
   ...prefixes: string[]
 ): (Class: ErrorClass, name: string, evidence?: string | RegExp | Test) => unknown {
   return (Class, name, evidence) => {
-    const words = name
-      .replace(/Error$/, "")
-      .replace(/\B[A-Z]/g, "_$&")
-      .toUpperCase();
+    const words = name.replace(/\B[A-Z]/g, "_$&").toUpperCase();
     const hasCode: Test = ({ code }) =>
       prefixes.some((prefix) => code === (words.startsWith(prefix) ? words : prefix + words));
-    return shareOldClass(Class, `${packageName}.${name}`, evidence ?? hasCode);
+    return shareOldClass(Class, `${packageName}.${name}Error`, evidence ?? hasCode);
   };
 }
 

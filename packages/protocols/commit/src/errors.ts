@@ -21,7 +21,7 @@ export class ConflictError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ConflictError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ConflictError, "Conflict");
 }
 
 /**
@@ -41,7 +41,7 @@ export class EndedError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "EndedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(EndedError, "Ended");
 }
 
 /**
@@ -64,7 +64,7 @@ export class UnavailableError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UnavailableError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(UnavailableError, "Unavailable");
 }
 
 /**
@@ -85,5 +85,5 @@ export class LostError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LostError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(LostError, "Lost");
 }

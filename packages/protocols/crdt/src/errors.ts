@@ -5,7 +5,7 @@ const share = /* @__PURE__ */ classSharer("crdt", "CRDT_");
 /** Base class of all errors of this package. `code` is stable; use it in a `switch`. */
 export abstract class CrdtError extends Error {
   abstract readonly code: string;
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CrdtError", /^CRDT_/);
+  static readonly shared?: unknown = /* @__PURE__ */ share(CrdtError, "Crdt", /^CRDT_/);
 }
 
 /**
@@ -21,7 +21,7 @@ export class CorruptBytesError extends CrdtError {
     this.name = "CorruptBytesError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CorruptBytesError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(CorruptBytesError, "CorruptBytes");
 }
 
 /**
@@ -41,7 +41,7 @@ export class InvalidUpdateError extends CrdtError {
     this.name = "InvalidUpdateError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidUpdateError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidUpdateError, "InvalidUpdate");
 }
 
 /**
@@ -69,7 +69,7 @@ export class ReplicaReusedError extends CrdtError {
     this.sequence = sequence;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "ReplicaReusedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(ReplicaReusedError, "ReplicaReused");
 }
 
 /**
@@ -89,7 +89,7 @@ export class PendingFullError extends CrdtError {
     this.name = "PendingFullError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "PendingFullError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(PendingFullError, "PendingFull");
 }
 
 /**
@@ -109,7 +109,10 @@ export class HistoryForgottenError extends CrdtError {
     this.name = "HistoryForgottenError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "HistoryForgottenError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    HistoryForgottenError,
+    "HistoryForgotten",
+  );
 }
 
 /**
@@ -130,7 +133,7 @@ export class HistoryNotKeptError extends CrdtError {
     this.name = "HistoryNotKeptError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "HistoryNotKeptError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(HistoryNotKeptError, "HistoryNotKept");
 }
 
 /**
@@ -152,7 +155,7 @@ export class UnknownVersionError extends CrdtError {
     this.replica = replica;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownVersionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(UnknownVersionError, "UnknownVersion");
 }
 
 /**
@@ -172,7 +175,7 @@ export class RemovedValueError extends CrdtError {
     this.name = "RemovedValueError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "RemovedValueError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(RemovedValueError, "RemovedValue");
 }
 
 /**
@@ -189,7 +192,7 @@ export class InvalidArgumentError extends CrdtError {
     this.name = "InvalidArgumentError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidArgumentError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidArgumentError, "InvalidArgument");
 }
 
 /** A value that was assigned to a document does not fit its schema or its state. */
@@ -204,8 +207,8 @@ export class InvalidValueError extends InvalidArgumentError {
   }
 
   static override readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "InvalidValueError",
+    InvalidValueError,
+    "InvalidValue",
     "CRDT_INVALID_ARGUMENT",
   );
 }
@@ -223,5 +226,5 @@ export class LimitExceededError extends CrdtError {
     this.name = "LimitExceededError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LimitExceededError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(LimitExceededError, "LimitExceeded");
 }

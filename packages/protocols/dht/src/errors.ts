@@ -48,7 +48,7 @@ export class TooFewHoldersError extends TimeoutError {
     this.answered = answered;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TooFewHoldersError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(TooFewHoldersError, "TooFewHolders");
 }
 
 /**
@@ -68,7 +68,7 @@ export class TableFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TableFullError", "DHT_FULL");
+  static readonly shared?: unknown = /* @__PURE__ */ share(TableFullError, "TableFull", "DHT_FULL");
 }
 
 /**
@@ -87,7 +87,7 @@ export class ValueTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ValueTooLargeError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ValueTooLargeError, "ValueTooLarge");
 }
 
 /**
@@ -103,5 +103,5 @@ export class UndecodableValueError extends Error {
     super(`The value of ${JSON.stringify(key)} cannot be decoded. Use the same codec on all nodes.`, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UndecodableValueError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(UndecodableValueError, "UndecodableValue");
 }

@@ -12,7 +12,7 @@ const share = /* @__PURE__ */ kit.classSharer("gossip", "GOSSIP_");
 export class OptionError extends kit.OptionError {
   override readonly code = "GOSSIP_OPTION";
   override readonly name = "OptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "OptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(OptionError, "Option");
 }
 
 /**
@@ -27,7 +27,7 @@ export class InvariantError extends kit.InvariantError {
     super(`Invariant broken: ${what}. This node has stopped; start it again.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvariantError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvariantError, "Invariant");
 }
 
 /**
@@ -43,7 +43,7 @@ export class TimeoutError extends kit.TimeoutError {
     super(`${what} within ${timeoutMs} ms.`, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TimeoutError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(TimeoutError, "Timeout");
 }
 
 /**
@@ -60,7 +60,7 @@ export class BusyError extends kit.BusyError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BusyError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(BusyError, "Busy");
 }
 
 /**
@@ -75,7 +75,7 @@ export class StoppedError extends kit.StoppedError {
     super("The node has stopped.", options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StoppedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(StoppedError, "Stopped");
 }
 
 /**
@@ -93,7 +93,7 @@ export class MessageTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MessageTooLargeError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(MessageTooLargeError, "MessageTooLarge");
 }
 
 /**
@@ -109,7 +109,11 @@ export class MalformedMessageError extends Error {
     super(`Malformed message: ${what}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MalformedMessageError", "GOSSIP_MALFORMED");
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    MalformedMessageError,
+    "MalformedMessage",
+    "GOSSIP_MALFORMED",
+  );
 }
 
 /**
@@ -128,7 +132,7 @@ export class UndecodableValueError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UndecodableValueError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(UndecodableValueError, "UndecodableValue");
 }
 
 /**
@@ -146,5 +150,5 @@ export class MapFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MapFullError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(MapFullError, "MapFull");
 }

@@ -12,7 +12,7 @@ export abstract class HashingError extends Error {
     this.name = new.target.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "HashingError", /^HASHING_/);
+  static readonly shared?: unknown = /* @__PURE__ */ share(HashingError, "Hashing", /^HASHING_/);
 }
 
 /**
@@ -27,7 +27,7 @@ export class NoNodesError extends HashingError {
     super("The placement has no nodes: add a node before you look up owners.");
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "NoNodesError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(NoNodesError, "NoNodes");
 }
 
 /**
@@ -44,7 +44,7 @@ export class DuplicateNodeError extends HashingError {
     this.id = id;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "DuplicateNodeError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(DuplicateNodeError, "DuplicateNode");
 }
 
 /**
@@ -61,7 +61,7 @@ export class UnknownNodeError extends HashingError {
     this.id = id;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownNodeError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(UnknownNodeError, "UnknownNode");
 }
 
 /**
@@ -71,7 +71,7 @@ export class UnknownNodeError extends HashingError {
  */
 export class InvalidNodeError extends HashingError {
   readonly code = "HASHING_INVALID_NODE";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidNodeError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidNodeError, "InvalidNode");
 }
 
 /**
@@ -81,7 +81,7 @@ export class InvalidNodeError extends HashingError {
  */
 export class InvalidKeyError extends HashingError {
   readonly code = "HASHING_INVALID_KEY";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidKeyError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidKeyError, "InvalidKey");
 }
 
 /**
@@ -91,7 +91,7 @@ export class InvalidKeyError extends HashingError {
  */
 export class InvalidOptionError extends HashingError {
   readonly code = "HASHING_INVALID_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidOptionError, "InvalidOption");
 }
 
 /**
@@ -101,7 +101,7 @@ export class InvalidOptionError extends HashingError {
  */
 export class CapacityError extends HashingError {
   readonly code = "HASHING_CAPACITY";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CapacityError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(CapacityError, "Capacity");
 }
 
 /**
@@ -111,7 +111,7 @@ export class CapacityError extends HashingError {
  */
 export class MismatchedHashError extends HashingError {
   readonly code = "HASHING_MISMATCHED_HASH";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MismatchedHashError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(MismatchedHashError, "MismatchedHash");
 }
 
 /**
@@ -126,7 +126,7 @@ export class StalePlanError extends HashingError {
     super("The placement has changed since the migration was planned: make a new plan.");
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StalePlanError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(StalePlanError, "StalePlan");
 }
 
 /**
@@ -141,5 +141,5 @@ export class UnknownStepError extends HashingError {
     super(`Step ${step} is not under way: report each step that next() returned exactly once.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownStepError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(UnknownStepError, "UnknownStep");
 }

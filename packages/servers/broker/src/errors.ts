@@ -30,7 +30,7 @@ export class BrokerRefusedError extends Error {
     this.replyCode = options.replyCode;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "BrokerRefusedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(BrokerRefusedError, "BrokerRefused");
 }
 
 /**
@@ -40,7 +40,7 @@ export class BrokerRefusedError extends Error {
  */
 export class BrokerOptionError extends OptionError {
   override readonly code = "BROKER_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BrokerOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(BrokerOptionError, "BrokerOption");
 }
 
 /**
@@ -62,5 +62,5 @@ export class BrokerCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "BrokerCorruptError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(BrokerCorruptError, "BrokerCorrupt");
 }

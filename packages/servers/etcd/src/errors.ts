@@ -14,8 +14,8 @@ export class EtcdError extends Error {
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "EtcdError",
+    EtcdError,
+    "Etcd",
     (e) => typeof e.code === "number",
   );
 }
@@ -28,5 +28,5 @@ export class EtcdError extends Error {
 export class EtcdOptionError extends Error {
   override readonly name = "EtcdOptionError";
   readonly code = "ETCD_OPTION";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "EtcdOptionError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(EtcdOptionError, "EtcdOption");
 }

@@ -8,7 +8,7 @@ import { shareClass } from "@coterie/options";
 export class SettingsError extends Error {
   readonly code = "SETTINGS";
   override readonly name = "SettingsError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "server.SettingsError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(SettingsError, "server.SettingsError");
 }
 
 /**
@@ -19,7 +19,10 @@ export class SettingsError extends Error {
 export class ClusterUnreachableError extends Error {
   readonly code = "CLUSTER_UNREACHABLE";
   override readonly name = "ClusterUnreachableError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "server.ClusterUnreachableError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ClusterUnreachableError,
+    "server.ClusterUnreachableError",
+  );
 }
 
 /**
@@ -40,5 +43,8 @@ export class RequestRefusedError extends Error {
     this.reason = reason;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "server.RequestRefusedError");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    RequestRefusedError,
+    "server.RequestRefusedError",
+  );
 }

@@ -10,8 +10,8 @@ const share = /* @__PURE__ */ classSharer("zookeeper");
 export class ZooKeeperOptionError extends OptionError {
   override readonly code = "ZOOKEEPER_OPTION";
   static override readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "ZooKeeperOptionError",
+    ZooKeeperOptionError,
+    "ZooKeeperOption",
     "ZOOKEEPER_OPTION",
   );
 }
@@ -24,5 +24,9 @@ export class ZooKeeperOptionError extends OptionError {
 export class ZooKeeperImportError extends Error {
   readonly code = "ZOOKEEPER_IMPORT";
   override readonly name = "ZooKeeperImportError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ZooKeeperImportError", "ZOOKEEPER_IMPORT");
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    ZooKeeperImportError,
+    "ZooKeeperImport",
+    "ZOOKEEPER_IMPORT",
+  );
 }

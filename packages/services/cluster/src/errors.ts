@@ -10,7 +10,7 @@ const share = /* @__PURE__ */ classSharer("cluster", "CLUSTER_");
 export class ClusterOptionError extends OptionError {
   override readonly code = "CLUSTER_OPTION";
   override readonly name = "ClusterOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "ClusterOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(ClusterOptionError, "ClusterOption");
 }
 
 /**
@@ -23,7 +23,7 @@ export class ClusterOptionError extends OptionError {
 export class ClusterMemberError extends Error {
   readonly code = "CLUSTER_MEMBER";
   override readonly name = "ClusterMemberError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ClusterMemberError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ClusterMemberError, "ClusterMember");
 }
 
 /**
@@ -35,5 +35,5 @@ export class ClusterMemberError extends Error {
 export class ClusterBackupError extends Error {
   readonly code = "CLUSTER_BACKUP";
   override readonly name = "ClusterBackupError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ClusterBackupError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ClusterBackupError, "ClusterBackup");
 }

@@ -9,7 +9,7 @@ export class ConsoleOptionError extends OptionError {
   override readonly code = "CONSOLE_OPTION";
   override readonly name = "ConsoleOptionError";
   static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    this,
+    ConsoleOptionError,
     "console.ConsoleOptionError",
     "CONSOLE_OPTION",
   );

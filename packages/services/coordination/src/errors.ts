@@ -20,7 +20,7 @@ export class LockBusyError extends Error {
     this.holder = holder;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LockBusyError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(LockBusyError, "LockBusy");
 }
 
 /**
@@ -45,7 +45,7 @@ export class LockTimeoutError extends Error {
     this.holder = holder;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LockTimeoutError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(LockTimeoutError, "LockTimeout");
 }
 
 /**
@@ -68,7 +68,7 @@ export class LockLostError extends Error {
     this.token = token;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LockLostError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(LockLostError, "LockLost");
 }
 
 /**
@@ -88,7 +88,7 @@ export class StaleTokenError extends Error {
     super(`Token ${token} is out of date. ${later}: stop, and acquire the lock again.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StaleTokenError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(StaleTokenError, "StaleToken");
 }
 
 /**
@@ -110,7 +110,7 @@ export class ConflictError extends Error {
     this.revision = revision;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ConflictError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ConflictError, "Conflict");
 }
 
 /**
@@ -126,7 +126,7 @@ export class NotEmptyError extends Error {
     super(path === "/" ? "The root cannot be removed." : `${path} has children: remove them first.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NotEmptyError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NotEmptyError, "NotEmpty");
 }
 
 /**
@@ -145,7 +145,7 @@ export class EphemeralError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "EphemeralError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(EphemeralError, "Ephemeral");
 }
 
 /**
@@ -169,7 +169,7 @@ export class DeniedError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DeniedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(DeniedError, "Denied");
 }
 
 /**
@@ -185,7 +185,7 @@ export class FullError extends Error {
     super(`A limit has been reached: ${what}. See "Limits" in docs/reference.md of @coterie/coordination.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FullError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(FullError, "Full");
 }
 
 /**
@@ -203,7 +203,7 @@ export class WatchBehindError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WatchBehindError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WatchBehindError, "WatchBehind");
 }
 
 /** The error for a change of files that the group refused. */

@@ -25,7 +25,7 @@ export class LedgerOptionError extends OptionError {
     super(withoutSecrets(message), options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(LedgerOptionError, "LedgerOption");
 }
 
 /**
@@ -40,7 +40,7 @@ export class NoteFormatError extends Error {
     super(withoutSecrets(message), options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NoteFormatError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NoteFormatError, "NoteFormat");
 }
 
 /**
@@ -51,7 +51,7 @@ export class NoteFormatError extends Error {
 export class NotProvenError extends Error {
   readonly code = "LEDGER_NOT_PROVEN";
   override readonly name = "NotProvenError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NotProvenError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NotProvenError, "NotProven");
 }
 
 /**
@@ -62,7 +62,7 @@ export class NotProvenError extends Error {
 export class LedgerDamagedError extends Error {
   readonly code = "LEDGER_DAMAGED";
   override readonly name = "LedgerDamagedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerDamagedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(LedgerDamagedError, "LedgerDamaged");
 }
 
 /**
@@ -72,7 +72,7 @@ export class LedgerDamagedError extends Error {
  */
 export class LedgerBusyError extends BusyError {
   override readonly code = "LEDGER_BUSY";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerBusyError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(LedgerBusyError, "LedgerBusy");
 }
 
 /**
@@ -86,7 +86,7 @@ export class LedgerStoppedError extends StoppedError {
     super(message, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerStoppedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(LedgerStoppedError, "LedgerStopped");
 }
 
 /**
@@ -96,7 +96,7 @@ export class LedgerStoppedError extends StoppedError {
  */
 export class LedgerTimeoutError extends TimeoutError {
   override readonly code = "LEDGER_TIMEOUT";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerTimeoutError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(LedgerTimeoutError, "LedgerTimeout");
 }
 
 /**
@@ -108,7 +108,7 @@ export class LedgerTimeoutError extends TimeoutError {
 export class LedgerForkedError extends Error {
   readonly code = "LEDGER_FORKED";
   override readonly name = "LedgerForkedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LedgerForkedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(LedgerForkedError, "LedgerForked");
 }
 
 /**
@@ -119,5 +119,5 @@ export class LedgerForkedError extends Error {
 export class WitnessError extends Error {
   readonly code = "LEDGER_WITNESS";
   override readonly name = "WitnessError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WitnessError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WitnessError, "Witness");
 }

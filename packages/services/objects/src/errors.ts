@@ -11,8 +11,8 @@ export class ObjectOptionError extends OptionError {
   override readonly code = "OBJECTS_OPTION";
   override readonly name = "ObjectOptionError";
   static override readonly shared?: unknown = /* @__PURE__ */ share(
-    this,
-    "ObjectOptionError",
+    ObjectOptionError,
+    "ObjectOption",
     "OBJECTS_OPTION",
   );
 }
@@ -27,7 +27,7 @@ export class UnknownMethodError extends Error {
   readonly code = "OBJECTS_UNKNOWN_METHOD";
   override readonly name = "UnknownMethodError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownMethodError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(UnknownMethodError, "UnknownMethod");
 }
 
 /**
@@ -42,7 +42,7 @@ export class ObjectValueError extends Error {
   readonly mayCommit = false;
   // Not `classSharer`, which would exceed the size limit of the client for pages.
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    this,
+    ObjectValueError,
     "objects.ObjectValueError",
     (e) => e.stack && e.constructor?.name === "ObjectValueError" && "mayCommit" in e,
   );
@@ -60,7 +60,7 @@ export class ObjectLimitError extends Error {
   readonly mayCommit = false;
   // Not `classSharer`, which would exceed the size limit of the client for pages.
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    this,
+    ObjectLimitError,
     "objects.ObjectLimitError",
     (e) => e.stack && e.constructor?.name === "ObjectLimitError" && "mayCommit" in e,
   );
@@ -75,7 +75,7 @@ export class CallCycleError extends Error {
   readonly code = "OBJECTS_CALL_CYCLE";
   override readonly name = "CallCycleError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CallCycleError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(CallCycleError, "CallCycle");
 }
 
 /**
@@ -87,7 +87,11 @@ export class ObjectVersionError extends Error {
   readonly code = "OBJECTS_VERSION";
   override readonly name = "ObjectVersionError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ObjectVersionError", "OBJECTS_VERSION");
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    ObjectVersionError,
+    "ObjectVersion",
+    "OBJECTS_VERSION",
+  );
 }
 
 /**
@@ -99,7 +103,7 @@ export class OutcomeUnknownError extends Error {
   readonly code = "OBJECTS_OUTCOME_UNKNOWN";
   override readonly name = "OutcomeUnknownError";
   readonly mayCommit = true;
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutcomeUnknownError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(OutcomeUnknownError, "OutcomeUnknown");
 }
 
 /**
@@ -119,7 +123,7 @@ export class BroadcastsLostError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "BroadcastsLostError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(BroadcastsLostError, "BroadcastsLost");
 }
 
 /**
@@ -137,5 +141,5 @@ export class MethodError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "MethodError", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ share(MethodError, "Method", (e) => "mayCommit" in e);
 }

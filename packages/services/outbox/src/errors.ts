@@ -25,7 +25,7 @@ export class OutboxDeliveryError extends Error {
     this.isFinal = isFinal;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutboxDeliveryError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(OutboxDeliveryError, "OutboxDelivery");
 }
 
 /**
@@ -44,7 +44,7 @@ export class OutboxDuplicateError extends Error {
     this.id = id;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutboxDuplicateError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(OutboxDuplicateError, "OutboxDuplicate");
 }
 
 /**
@@ -64,5 +64,5 @@ export class OutboxTableError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "OutboxTableError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(OutboxTableError, "OutboxTable");
 }

@@ -17,7 +17,7 @@ export class NoQueueError extends Error {
     super(`There is no queue ${queue}: open it first, with \`await queues.open(${JSON.stringify(queue)})\`.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NoQueueError", "QUEUE_NONE");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NoQueueError, "NoQueue", "QUEUE_NONE");
 }
 
 /**
@@ -33,7 +33,7 @@ export class NoMessageError extends Error {
     super(`There is no message ${id}. It was never put, or it has ended and is no longer kept.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "NoMessageError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(NoMessageError, "NoMessage");
 }
 
 /**
@@ -61,7 +61,7 @@ export class QueueFullError extends Error {
     super(`${full} full: its limit is ${limit} bytes. Nothing was added: ${advice}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueFullError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(QueueFullError, "QueueFull");
 }
 
 /**
@@ -82,7 +82,7 @@ export class FlowConflictError extends Error {
     this.mayCommit = mayCommit;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FlowConflictError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(FlowConflictError, "FlowConflict");
 }
 
 /**
@@ -101,7 +101,7 @@ export class QueueCorruptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueCorruptError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(QueueCorruptError, "QueueCorrupt");
 }
 
 /**
@@ -117,7 +117,7 @@ export class GroupLimitError extends Error {
     super(`The group may have at most ${limit} ${what}. Remove or close unused ones.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "GroupLimitError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(GroupLimitError, "GroupLimit");
 }
 
 /**
@@ -134,7 +134,7 @@ export class QueueInUseError extends Error {
     super(`The queue ${queue} still has consumers or messages: close the consumers first.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueInUseError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(QueueInUseError, "QueueInUse");
 }
 
 /**
@@ -150,7 +150,7 @@ export class QueueElsewhereError extends Error {
     super(`The queue ${queue} belongs to another cluster: consume its messages there.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "QueueElsewhereError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(QueueElsewhereError, "QueueElsewhere");
 }
 
 /**
@@ -182,7 +182,7 @@ export class DeliveryLostError extends Error {
     this.mayCommit = mayCommit;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DeliveryLostError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(DeliveryLostError, "DeliveryLost");
 }
 
 /**
@@ -198,7 +198,7 @@ export class DeliveryCancelledError extends Error {
     super(`${capitalized(noun)} ${id} of ${queue} was cancelled.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DeliveryCancelledError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(DeliveryCancelledError, "DeliveryCancelled");
 }
 
 /** The error for a command on this queue that the group refused. */

@@ -11,7 +11,7 @@ const share = /* @__PURE__ */ kit.classSharer("store", "STORE_");
 export class StoreOptionError extends kit.OptionError {
   override readonly code = "STORE_OPTION";
   override readonly name = "StoreOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StoreOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(StoreOptionError, "StoreOption");
 }
 
 /**
@@ -32,7 +32,7 @@ export class CompactedError extends Error {
     this.compacted = compacted;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CompactedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(CompactedError, "Compacted");
 }
 
 /**
@@ -50,7 +50,7 @@ export class FutureRevisionError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "FutureRevisionError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(FutureRevisionError, "FutureRevision");
 }
 
 /**
@@ -67,7 +67,7 @@ export class LeaseLostError extends Error {
     super(`Lease ${lease} has ended, and its keys are deleted. Create a new lease, and put the keys again.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "LeaseLostError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(LeaseLostError, "LeaseLost");
 }
 
 /**
@@ -91,7 +91,7 @@ export class StoreValueError extends Error {
     this.revision = revision;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StoreValueError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(StoreValueError, "StoreValue");
 }
 
 /**
@@ -104,7 +104,7 @@ export class StoreLimitError extends Error {
   readonly code = "STORE_LIMIT";
   override readonly name = "StoreLimitError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StoreLimitError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(StoreLimitError, "StoreLimit");
 }
 
 /**
@@ -123,7 +123,7 @@ export class StoreCorruptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StoreCorruptError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(StoreCorruptError, "StoreCorrupt");
 }
 
 const fullText = "The store is full";

@@ -41,7 +41,7 @@ export class TaskFailedError extends Error {
     this.isDone = outcome === "done";
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskFailedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(TaskFailedError, "TaskFailed");
 }
 
 /**
@@ -61,7 +61,7 @@ export class TaskCancelledError extends Error {
     this.mayCommit = attempts > 0 || hasChildren;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskCancelledError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(TaskCancelledError, "TaskCancelled");
 }
 
 /**
@@ -78,7 +78,7 @@ export class TaskNotFoundError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskNotFoundError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(TaskNotFoundError, "TaskNotFound");
 }
 
 /**
@@ -97,7 +97,10 @@ export class TaskTimeoutError extends TimeoutError {
     this.id = id;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "tasks.TaskTimeoutError");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TaskTimeoutError,
+    "tasks.TaskTimeoutError",
+  );
 }
 
 /**
@@ -108,7 +111,7 @@ export class TaskTimeoutError extends TimeoutError {
 export class TaskPostponedError extends Error {
   readonly code = "TASK_POSTPONED";
   override readonly name = "TaskPostponedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TaskPostponedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(TaskPostponedError, "TaskPostponed");
 }
 
 /** Why a job that has ended has no output. Undefined if it has one. */

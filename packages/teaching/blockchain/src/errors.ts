@@ -51,7 +51,7 @@ export class RefusedError extends Error {
     this.isForNow = temporary.includes(reason);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "RefusedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(RefusedError, "Refused");
 }
 
 /** Runs a function that may throw `RefusedError`. Returns whether it succeeded. */
@@ -73,5 +73,5 @@ export function attempt(act: () => void): boolean {
 export class ProofError extends Error {
   readonly code = "BLOCKCHAIN_PROOF";
   override readonly name = "ProofError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ProofError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ProofError, "Proof");
 }

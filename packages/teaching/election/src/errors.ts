@@ -15,7 +15,7 @@ export class NoLeaderError extends TimeoutError {
   }
 
   static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    this,
+    NoLeaderError,
     "election.NoLeaderError",
     "ELECTION_NO_LEADER",
   );

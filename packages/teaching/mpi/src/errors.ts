@@ -18,7 +18,7 @@ export class DeadlockError extends Error {
     super(`This would wait forever: ${why}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "DeadlockError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(DeadlockError, "Deadlock");
 }
 
 /**
@@ -34,7 +34,7 @@ export class TruncatedError extends Error {
     super(`A message of ${length} bytes exceeds the receive's limit of ${bytesMax}. Raise bytesMax.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TruncatedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(TruncatedError, "Truncated");
 }
 
 /**
@@ -51,7 +51,7 @@ export class BufferFullError extends BusyError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "BufferFullError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(BufferFullError, "BufferFull");
 }
 
 /**
@@ -66,7 +66,7 @@ export class UnfinishedError extends TimeoutError {
     super(`The operation was not complete within ${timeoutMs} ms. It continues.`, { mayCommit: true });
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnfinishedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(UnfinishedError, "Unfinished");
 }
 
 /**
@@ -82,5 +82,5 @@ export class CancelledError extends Error {
     super("The receive was cancelled.");
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CancelledError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(CancelledError, "Cancelled");
 }

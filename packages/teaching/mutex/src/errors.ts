@@ -18,7 +18,7 @@ export class NotEnteredError extends TimeoutError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "NotEnteredError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(NotEnteredError, "NotEntered");
 }
 
 /**
@@ -38,5 +38,5 @@ export class ExpelledError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ExpelledError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ExpelledError, "Expelled");
 }

@@ -30,7 +30,7 @@ export class HistoryError extends Error {
     this.operation = place.operation;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "HistoryError", "CHECKER_BAD_HISTORY");
+  static readonly shared?: unknown = /* @__PURE__ */ share(HistoryError, "History", "CHECKER_BAD_HISTORY");
 }
 
 /**
@@ -41,7 +41,7 @@ export class HistoryError extends Error {
 export class ModelError extends Error {
   override readonly name = "ModelError";
   readonly code = "CHECKER_BAD_MODEL";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "ModelError", "CHECKER_BAD_MODEL");
+  static readonly shared?: unknown = /* @__PURE__ */ share(ModelError, "Model", "CHECKER_BAD_MODEL");
 }
 
 /**
@@ -52,7 +52,11 @@ export class ModelError extends Error {
 export class CheckerOptionError extends Error {
   override readonly name = "CheckerOptionError";
   readonly code = "CHECKER_BAD_OPTION";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "CheckerOptionError", "CHECKER_BAD_OPTION");
+  static readonly shared?: unknown = /* @__PURE__ */ share(
+    CheckerOptionError,
+    "CheckerOption",
+    "CHECKER_BAD_OPTION",
+  );
 }
 
 /** The values of `warning.code` in the checker's process warnings. */

@@ -18,7 +18,7 @@ export class AmbientUseError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "AmbientUseError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(AmbientUseError, "AmbientUse");
 }
 
 /**
@@ -29,7 +29,7 @@ export class AmbientUseError extends Error {
 export class WorldOptionsError extends Error {
   readonly code = "WORLD_OPTIONS";
   override readonly name = "WorldOptionsError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorldOptionsError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WorldOptionsError, "WorldOptions");
 }
 
 /**
@@ -44,7 +44,7 @@ export class UnknownNodeError extends Error {
     super(`There is no node ${JSON.stringify(id)} in this world. Its nodes are ${known.join(", ")}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "UnknownNodeError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(UnknownNodeError, "UnknownNode");
 }
 
 /**
@@ -55,7 +55,7 @@ export class UnknownNodeError extends Error {
 export class PlanError extends Error {
   readonly code = "PLAN";
   override readonly name = "PlanError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "PlanError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(PlanError, "Plan");
 }
 
 /**
@@ -66,7 +66,7 @@ export class PlanError extends Error {
 export class PlantError extends Error {
   readonly code = "PLANT";
   override readonly name = "PlantError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "PlantError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(PlantError, "Plant");
 }
 
 /** The values of `warning.code` in the simulator's process warnings. */

@@ -12,7 +12,7 @@ export abstract class TransportError extends Error {
     this.name = new.target.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "TransportError", /^ERR_/);
+  static readonly shared?: unknown = /* @__PURE__ */ share(TransportError, "Transport", /^ERR_/);
 }
 
 /**
@@ -22,7 +22,7 @@ export abstract class TransportError extends Error {
  */
 export class InvalidOptionError extends TransportError {
   readonly code = "ERR_INVALID_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "InvalidOptionError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidOptionError, "InvalidOption");
 }
 
 /**
@@ -39,7 +39,10 @@ export class UnencodableMessageError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnencodableMessageError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    UnencodableMessageError,
+    "UnencodableMessage",
+  );
 }
 
 /**
@@ -56,7 +59,7 @@ export class TransportClosedError extends TransportError {
     if (mayCommit !== undefined) this.mayCommit = mayCommit;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TransportClosedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(TransportClosedError, "TransportClosed");
 }
 
 /**
@@ -76,7 +79,7 @@ export class CallTimeoutError extends TransportError {
     this.mayCommit = mayCommit;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "CallTimeoutError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(CallTimeoutError, "CallTimeout");
 }
 
 /**
@@ -92,7 +95,7 @@ export class UnreachableError extends TransportError {
     super(`cannot send ${method} to "${to}": ${why}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnreachableError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(UnreachableError, "Unreachable");
 }
 
 /**
@@ -107,7 +110,7 @@ export class TooManyCallsError extends TransportError {
     super(`${limit} calls are waiting for answers: wait for some of them, or raise callsMax`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "TooManyCallsError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(TooManyCallsError, "TooManyCalls");
 }
 
 /**
@@ -125,7 +128,7 @@ export class MethodInUseError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "MethodInUseError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(MethodInUseError, "MethodInUse");
 }
 
 /**
@@ -148,7 +151,7 @@ export class RemoteError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "RemoteError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(RemoteError, "Remote");
 }
 
 /**
@@ -162,7 +165,7 @@ export class StreamInUseError extends TransportError {
     super(`the stream "${name}" is already offered: dispose of the first offer, or choose another name`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StreamInUseError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(StreamInUseError, "StreamInUse");
 }
 
 /**
@@ -180,7 +183,7 @@ export class StreamFailedError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StreamFailedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(StreamFailedError, "StreamFailed");
 }
 
 /**
@@ -196,7 +199,10 @@ export class StreamInterruptedError extends TransportError {
     this.offset = offset;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "StreamInterruptedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(
+    StreamInterruptedError,
+    "StreamInterrupted",
+  );
 }
 
 /** The transport's own values of `remoteCode`. */
@@ -267,5 +273,5 @@ export class UnsupportedNodeError extends TransportError {
     super(`Coterie does not run on Node.js ${version}: install Node.js ${least} or later.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(this, "UnsupportedNodeError");
+  static override readonly shared?: unknown = /* @__PURE__ */ share(UnsupportedNodeError, "UnsupportedNode");
 }

@@ -23,7 +23,7 @@ export class Problem extends Error {
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    this,
+    Problem,
     "server-shell.Problem",
     (e) => "status" in e && "code" in e && "details" in e,
   );

@@ -17,7 +17,7 @@ export class SimulationFailedError extends Error {
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    this,
+    SimulationFailedError,
     "cluster.SimulationFailedError",
     "SIMULATION_FAILED",
   );

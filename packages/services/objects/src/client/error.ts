@@ -16,7 +16,7 @@ export class GatewayError extends Error {
 
   // Not `shareOldClass`, which would exceed the size limit of the client for pages.
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    this,
+    GatewayError,
     "objects.GatewayError",
     (e) => e.stack && e.constructor?.name === "GatewayError" && "mayCommit" in e,
   );

@@ -8,7 +8,10 @@ import { copy } from "./json.ts";
 
 /** Why the node has aborted work that it could not wait for any longer. The work is not at fault. */
 export class InterruptedError extends StoppedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(this, "objects.InterruptedError");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InterruptedError,
+    "objects.InterruptedError",
+  );
 }
 
 /** After this many losses, a step or an alarm is suspected of causing them. */

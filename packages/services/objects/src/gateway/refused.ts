@@ -11,5 +11,9 @@ export const REFUSED = "OBJECTS_REFUSED";
 export class RefusedError extends Error {
   readonly code: string = REFUSED;
   override readonly name = "RefusedError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(this, "objects.RefusedError", REFUSED);
+  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+    RefusedError,
+    "objects.RefusedError",
+    REFUSED,
+  );
 }

@@ -21,7 +21,7 @@ export class StepFailedError extends Error {
     this.step = step;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "StepFailedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(StepFailedError, "StepFailed");
 }
 
 export { NonRetryableError } from "@coterie/service-blocks/internal";
@@ -34,7 +34,7 @@ export { NonRetryableError } from "@coterie/service-blocks/internal";
 export class EventTimeoutError extends Error {
   override readonly name = "EventTimeoutError";
   readonly code = "WORKFLOW_EVENT_TIMEOUT";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "EventTimeoutError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(EventTimeoutError, "EventTimeout");
 }
 
 /**
@@ -45,7 +45,7 @@ export class EventTimeoutError extends Error {
 export class WorkflowCancelledError extends Error {
   override readonly name = "WorkflowCancelledError";
   readonly code = "WORKFLOW_CANCELLED";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowCancelledError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowCancelledError, "WorkflowCancelled");
 }
 
 /**
@@ -57,7 +57,7 @@ export class WorkflowFailedError extends Error {
   override readonly name = "WorkflowFailedError";
   readonly code = "WORKFLOW_FAILED";
   declare readonly cause: ErrorInfo;
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowFailedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowFailedError, "WorkflowFailed");
 }
 
 /**
@@ -68,7 +68,7 @@ export class WorkflowFailedError extends Error {
 export class WorkflowNotFoundError extends Error {
   override readonly name = "WorkflowNotFoundError";
   readonly code = "WORKFLOW_NOT_FOUND";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowNotFoundError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowNotFoundError, "WorkflowNotFound");
 }
 
 /**
@@ -79,7 +79,7 @@ export class WorkflowNotFoundError extends Error {
 export class WorkflowChangedError extends Error {
   override readonly name = "WorkflowChangedError";
   readonly code = "WORKFLOW_CHANGED";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowChangedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowChangedError, "WorkflowChanged");
 }
 
 /**
@@ -90,7 +90,7 @@ export class WorkflowChangedError extends Error {
 export class WorkflowParkedError extends Error {
   override readonly name = "WorkflowParkedError";
   readonly code = "WORKFLOW_PARKED";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowParkedError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowParkedError, "WorkflowParked");
 }
 
 /**
@@ -102,5 +102,5 @@ export class WorkflowParkedError extends Error {
 export class WorkflowUsageError extends Error {
   override readonly name = "WorkflowUsageError";
   readonly code = "WORKFLOW_USAGE";
-  static readonly shared?: unknown = /* @__PURE__ */ share(this, "WorkflowUsageError");
+  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowUsageError, "WorkflowUsage");
 }
