@@ -33,6 +33,7 @@ import type { CoordinatorLog } from "./coordinator-log.ts";
 import { withCrashPoints } from "./crash-points.ts";
 import { DeadlockWatch } from "./deadlock-watch.ts";
 import { byHand, DoubtReports } from "./doubt-reports.ts";
+import { LogQuestions } from "./log-questions.ts";
 import { Operations } from "./operations.ts";
 import { Retries } from "./retries.ts";
 import { RunningTransaction, type WorkFunction } from "./running-transaction.ts";
@@ -69,8 +70,7 @@ export class CoordinatorNode implements Coordinator {
   readonly #byKey: Map<string, Promise<Outcome<unknown>>> = new Map();
   readonly #endings: { [Status in Ending["status"]]: number } = { committed: 0, aborted: 0, "in-doubt": 0 };
   readonly #decisionLog: DecisionLog | undefined;
-  /** The questions that this node has proposed to the log of decisions. */
-  readonly #deciding: Set<string> = new Set();
+  readonly #questions: LogQuestions;
   readonly #retries: Retries;
   readonly #doubts: DoubtReports;
   /** Transactions of this node's participants that only an operator can end. */
@@ -92,6 +92,7 @@ export class CoordinatorNode implements Coordinator {
     this.#log = log;
     this.#waiting = new Waiting(host.clock);
     this.#decisionLog = decisionLog;
+    this.#questions = new LogQuestions(core, () => this.#driver.touch());
     this.#retries = new Retries(host.clock);
     this.#doubts = new DoubtReports(host, () => core.participants.inDoubt());
     this.#subordinate = new Subordinate({
@@ -298,7 +299,7 @@ export class CoordinatorNode implements Coordinator {
         return void this.#firstAttempts?.push(done);
       }
       case "decide":
-        return void this.#decideInLog(effect);
+        return void this.#questions.decide(this.#decisionLog!, effect);
       case "forced":
         return this.#core.participants.forced(effect.name, effect.transaction);
       case "damage":
@@ -314,23 +315,6 @@ export class CoordinatorNode implements Coordinator {
           transaction: effect.transaction,
           participant: effect.site,
         });
-    }
-  }
-
-  async #decideInLog(effect: Extract<OwnEffect, { type: "decide" }>): Promise<void> {
-    const { transaction, commit, ended, asker } = effect;
-    // A node repeats its question while the log is slow. An entry for each repetition would keep the log from catching up.
-    const question = `${asker}/${transaction}/${ended.length}`;
-    if (this.#deciding.has(question)) return;
-    this.#deciding.add(question);
-    try {
-      const holds = await this.#decisionLog!.propose({ transaction, commit, ended });
-      this.#core.decisions.answered(asker, transaction, holds);
-      this.#driver.touch();
-    } catch {
-      // The log has no majority or is busy. The node that asked will ask again.
-    } finally {
-      this.#deciding.delete(question);
     }
   }
 
