@@ -38,12 +38,13 @@ export {
   TimeoutNow,
   TransferRefused,
 } from "./gen/leader.ts";
+export { committedLogOf, holdProposals } from "./node/backup-access.ts";
 export * from "./node/consensus-groups.ts";
 export {
   /** @deprecated Only Coterie's own packages need it. Use a cluster's `preferredZone`, or a group's `priorities`. */
   placeLeaders,
 } from "./node/consensus-groups.ts";
 export { type ConsensusOptions, consensusOptionNames } from "./node/consensus-options.ts";
-export { committedLogOf, holdProposals, openConsensus } from "./node/member.ts";
+export { openConsensus } from "./node/member.ts";
 export { type GroupsRecovery, type GroupsRecoveryReport, recoverGroups } from "./node/recover-groups.ts";
 export { type QuorumRecovery, type QuorumRecoveryReport, recoverQuorum } from "./node/recover-quorum.ts";

@@ -29,6 +29,7 @@ import type { LeaderCore } from "../core/leader-core.ts";
 import { defaultLeaderOptions, type LeaderOptions } from "../core/leader-options.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { AddVoterCalls } from "./add-voter.ts";
+import { committedLogs, holders } from "./backup-access.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
@@ -83,16 +84,6 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
 
 /** The core ends a transfer that fails. This limit only ends the wait for news of the next leader. */
 const placingMsMax = 60_000;
-
-const committedLogs: WeakMap<object, CommittedLog> = new WeakMap();
-
-/** The committed entries of a member that this package has opened. For backups. */
-export const committedLogOf = (member: object): CommittedLog => committedLogs.get(member)!;
-
-const holders: WeakMap<object, () => () => void> = new WeakMap();
-
-/** Keeps a member that this package has opened from appending commands, until the result is called once. For backups. */
-export const holdProposals = (member: object): (() => void) => holders.get(member)!();
 
 /** One member of a group: the log, which runs the protocol's core, and the features of protocols with a leader. */
 export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Answer>
