@@ -33,7 +33,8 @@ test("the README's figures are rows of the benchmarks", (t) => {
   const section = textOf("README.md").split("## Performance")[1]!.split("\n## ")[0]!;
   const rows = section.split("\n").filter((line) => /^\|.*\d/.test(line));
   t.true(rows.length > 0);
-  for (const row of rows) t.true(textOf("docs/benchmarks.md").includes(row), row);
+  const unpadded = (text: string): string => text.replaceAll(/ +/g, " ");
+  for (const row of rows) t.true(unpadded(textOf("docs/benchmarks.md")).includes(unpadded(row)), row);
 });
 
 test("the files of the guide to composing are those of its app", (t) => {

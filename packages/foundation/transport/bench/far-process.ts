@@ -15,10 +15,11 @@ export async function startFar(
   peersFolder: string,
   withGrpc: boolean,
   keys: Record<"near" | "far", KeyPair>,
+  secret: string,
 ): Promise<FarProcess> {
   const child: ChildProcess = fork(
     new URL("./far.ts", import.meta.url),
-    [peersFolder, withGrpc ? "with-grpc" : "without-grpc", JSON.stringify(keys)],
+    [peersFolder, withGrpc ? "with-grpc" : "without-grpc", JSON.stringify(keys), secret],
     {
       execArgv: ["--conditions=@coterie/source"],
       stdio: ["ignore", "inherit", "inherit", "ipc"],

@@ -1,5 +1,5 @@
 // The other process: runs the far end of every contender until its parent exits.
-import type { KeyPair } from "@coterie/transport";
+import { type KeyPair, keysFromSecret } from "@coterie/transport";
 import type { FarEnd } from "./contenders/contender.ts";
 import { farCoterie } from "./contenders/coterie.ts";
 import { farGrpc } from "./contenders/grpc.ts";
@@ -13,6 +13,7 @@ const trusted = new Map(Object.entries(keys).map(([id, { publicKey }]) => [id, p
 const ends: Record<string, FarEnd | undefined> = {
   coterie: await farCoterie(),
   curve: await farCoterie({ security: { ...keys.far, peers: trusted } }),
+  secret: await farCoterie({ security: keysFromSecret(process.argv[5]!) }),
   zeromq: await farZeromq(),
   net: await farNet(),
   grpc: withoutPeer ? undefined : await farGrpc(peersFolder),

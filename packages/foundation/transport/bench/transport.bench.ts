@@ -1,11 +1,12 @@
 // Two processes over loopback TCP. A record counts when it was encoded, sent, received, decoded and passed to its receiver,
 // as in an application.
+import { randomBytes } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Bench, type Contender, LinkProxy } from "@coterie/bench";
-import { generateKeys } from "@coterie/transport";
+import { generateKeys, keysFromSecret } from "@coterie/transport";
 import type { NearEnd } from "./contenders/contender.ts";
 import { nearCoterie } from "./contenders/coterie.ts";
 import { nearGrpc } from "./contenders/grpc.ts";
@@ -94,6 +95,7 @@ async function memory(bench: Bench, far: FarProcess, end: NearEnd): Promise<void
 interface NearEnds {
   readonly coterie: NearEnd;
   readonly curve: NearEnd;
+  readonly secret: NearEnd;
   readonly zeromq: NearEnd;
   readonly zeromqFresh: NearEnd;
   readonly net: NearEnd;
@@ -162,7 +164,28 @@ async function rpc(bench: Bench, { coterie, zeromq, grpc }: NearEnds): Promise<v
   });
 }
 
-const partNames = ["memory", "throughput", "rpc", "lanes", "link"];
+/** The transport as it is deployed. The peers use no encryption. */
+async function withSecret(bench: Bench, far: FarProcess, { secret, zeromq, grpc }: NearEnds): Promise<void> {
+  const [ours, theirs] = [calls(secret, 64, 1, 2_000), grpc && calls(grpc, 64, 1, 500)];
+  // A lone caller would need long to get the code compiled.
+  for (const end of [secret, grpc]) if (end) await calls(end, 64, 64, 10_000)();
+  await bench.compare({
+    case: "with a secret: calls, 64 B, 1 in flight",
+    unit: "calls/s",
+    better: "higher",
+    ours,
+    peers: { "grpc-js": theirs },
+  });
+  await bench.compare({
+    case: "with a secret: one way, 64 B",
+    unit: "records/s",
+    better: "higher",
+    ours: oneWay(far, "secret", secret, 64, 400_000),
+    peers: { zeromq: oneWay(far, "zeromq", zeromq, 64, 60_000) },
+  });
+}
+
+const partNames = ["memory", "throughput", "rpc", "secret", "lanes", "link"];
 
 /** Runs all parts, or those that are named. */
 export async function run(bench: Bench): Promise<void> {
@@ -172,11 +195,13 @@ export async function run(bench: Bench): Promise<void> {
   const withGrpc = (await bench.peer("@grpc/grpc-js")) !== undefined;
   const keys = { near: generateKeys(), far: generateKeys() };
   const trusted = new Map(Object.entries(keys).map(([id, { publicKey }]) => [id, publicKey]));
-  using far = await startFar(bench.peersFolder, withGrpc, keys);
+  const secret = randomBytes(32).toString("hex");
+  using far = await startFar(bench.peersFolder, withGrpc, keys, secret);
   const { addresses } = far;
   const ends: NearEnds = {
     coterie: await nearCoterie(addresses.coterie!),
     curve: await nearCoterie(addresses.curve!, { security: { ...keys.near, peers: trusted } }),
+    secret: await nearCoterie(addresses.secret!, { security: keysFromSecret(secret) }),
     zeromq: await nearZeromq(addresses.zeromq!, false),
     zeromqFresh: await nearZeromq(addresses.zeromq!, true),
     net: await nearNet(addresses.net!),
@@ -186,6 +211,7 @@ export async function run(bench: Bench): Promise<void> {
   if (asked("memory")) await memory(bench, far, ends.coterie);
   if (asked("throughput")) await throughput(bench, far, ends);
   if (asked("rpc")) await rpc(bench, ends);
+  if (asked("secret")) await withSecret(bench, far, ends);
   if (asked("lanes")) await lanes(bench, ends.coterie, "loopback", 1_024);
   if (asked("link")) await link(bench, far);
   for (const end of Object.values(ends) as (NearEnd | undefined)[]) await end?.close();

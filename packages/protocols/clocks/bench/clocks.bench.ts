@@ -29,6 +29,7 @@ const mask = variety - 1;
 const roundMs = 20;
 const rounds = 21;
 
+/** `--summary` measures only the operations on vectors of 10 entries. */
 export async function run(bench: Bench): Promise<void> {
   const module = await bench.peer<VectorclockModule & { default?: VectorclockModule }>("vectorclock");
   const vectorclock = module?.default ?? module;
@@ -43,6 +44,7 @@ export async function run(bench: Bench): Promise<void> {
       ...(size === 3 ? { target: 5 } : size === 100 ? { target: 20 } : {}),
     });
   };
+  if (bench.args.includes("--summary")) return values(sampleOf(10), vectorclock!, report);
   for (const size of sizes) {
     const sample = sampleOf(size);
     await values(sample, vectorclock!, report);

@@ -63,8 +63,9 @@ async function measure(bench: Bench, name: string, form: Form, participants: num
   }
 }
 
-/** Measures each protocol's cost, how long a failed coordinator blocks, and two PostgreSQL servers. */
+/** Measures each protocol's cost, how long a failed coordinator blocks, and two PostgreSQL servers. `--summary` measures only the servers. */
 export async function run(bench: Bench): Promise<void> {
+  if (bench.args.includes("--summary")) return compareTwoServers(bench, [1, 16], ["everywhere"]);
   const short = bench.args.includes("short");
   for (const [name, form] of Object.entries(forms)) {
     const ours = await blockedMs(form);
@@ -73,5 +74,5 @@ export async function run(bench: Bench): Promise<void> {
   }
   for (const participants of short ? [2] : [2, 4, 8])
     for (const [name, form] of Object.entries(forms)) await measure(bench, name, form, participants);
-  await compareTwoServers(bench);
+  await compareTwoServers(bench, [1, 16, 64], ["everywhere", "decided"]);
 }

@@ -8,6 +8,8 @@ import { createCoordinator, postgres } from "../src/index.ts";
 import { PostgresServer, postgresPrograms } from "../test/support/postgres-server.ts";
 import { load } from "./load.ts";
 
+type Answer = "everywhere" | "decided";
+
 const update = "UPDATE account SET money = money + $1 WHERE id = $2";
 
 /** The usual code without a coordinator: both servers prepare, then both commit. The decision is not stored. */
@@ -23,7 +25,11 @@ async function byHand(pools: readonly Pool[], client: number, name: string): Pro
 }
 
 /** Compares the same transactions on two servers, with a durable coordinator and by hand. */
-export async function compareTwoServers(bench: Bench): Promise<void> {
+export async function compareTwoServers(
+  bench: Bench,
+  clientCounts: readonly number[],
+  answers: readonly Answer[],
+): Promise<void> {
   if (postgresPrograms === undefined)
     return bench.note("PostgreSQL is skipped: initdb was not found (Debian: install postgresql).");
   const directory = await mkdtemp(join(tmpdir(), "commit-bench-"));
@@ -38,7 +44,7 @@ export async function compareTwoServers(bench: Bench): Promise<void> {
   const host = stack.use(await createHost({ id: "bank", listen: "tcp://127.0.0.1:*", directory }));
   const [west, east] = pools.map((pool, i) => postgres({ name: `server-${i}`, pool }));
   const coordinator = stack.use(await createCoordinator(host, { participants: [west!, east!] }));
-  const ours = async (client: number, answer: "everywhere" | "decided"): Promise<void> => {
+  const ours = async (client: number, answer: Answer): Promise<void> => {
     const { status } = await coordinator.transaction(
       (tx) => Promise.all([west!, east!].map((server) => tx.on(server).query(update, [1, client]))),
       { answer },
@@ -47,12 +53,16 @@ export async function compareTwoServers(bench: Bench): Promise<void> {
   };
   let serial = 0;
   const theirs = (client: number): Promise<void> => byHand(pools, client, `by-hand-${serial++}`);
-  for (const clients of [1, 16, 64])
-    for (const answer of ["everywhere", "decided"] as const)
+  // Opens the connections, and gets the code compiled.
+  await load(16, (client) => ours(client, "everywhere"), 3_000);
+  await load(16, theirs, 3_000);
+  for (const clients of clientCounts)
+    for (const answer of answers)
       await bench.compare({
         case: `two PostgreSQL servers, ${clients} clients, answered when ${answer === "decided" ? "decided" : "committed everywhere"}`,
         unit: "transactions/s",
         better: "higher",
+        rounds: 3,
         ours: async () => (await load(clients, (client) => ours(client, answer))).perSecond,
         peers: { "PREPARE TRANSACTION by hand": async () => (await load(clients, theirs)).perSecond },
         ...(clients > 1 && { target: 0.9 }),

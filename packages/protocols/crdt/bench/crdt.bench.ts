@@ -59,16 +59,24 @@ const cases: readonly Case[] = [
   { name: "4,000 at one place", task: "crowd-4000", trace: paper, unit: "ms", against: crowdFit, target: 4 },
   { name: "16,000 at one place", task: "crowd-16000", trace: paper, unit: "ms", against: ["json-joy"] },
 ];
+const summary: Case = {
+  name: "remote, one by one",
+  task: "one",
+  trace: paper,
+  unit: "ms",
+  against: ["yjs", "json-joy"],
+};
 
 /**
  * `--traces FOLDER`, `--only WORD` for cases whose name contains the word, `--rounds N`, `--elements N` for sets,
- * maps and counters, `--entries N` for documents.
+ * maps and counters, `--entries N` for documents. `--summary` measures one case of the text.
  */
 export async function run(bench: Bench): Promise<void> {
   const folder = tracesFolder(bench.args);
   if (folder === undefined) bench.note("No editing traces here: give their folder with --traces FOLDER.");
-  const only = option(bench.args, "--only") ?? "";
-  const rounds = Number(option(bench.args, "--rounds") ?? 5);
+  const isSummary = bench.args.includes("--summary");
+  const only = isSummary ? `${paper}: ${summary.name}` : (option(bench.args, "--only") ?? "");
+  const rounds = Number(option(bench.args, "--rounds") ?? (isSummary ? 3 : 5));
   const size = Number(option(bench.args, "--elements") ?? 1_000_000);
   const entries = Number(option(bench.args, "--entries") ?? 10_000);
   const cache = await mkdtemp(join(tmpdir(), "coterie-crdt-"));
@@ -77,7 +85,7 @@ export async function run(bench: Bench): Promise<void> {
     await counterCases(bench, { cache, only, rounds: Math.min(rounds, 3), size });
     await documentCases(bench, { cache, only, rounds: Math.min(rounds, 3), size: entries });
     if (folder === undefined) return;
-    for (const { name, task, trace, unit, against, target } of cases) {
+    for (const { name, task, trace, unit, against, target } of isSummary ? [summary] : cases) {
       const title = `${trace}: ${name}`;
       if (!title.includes(only)) continue;
       const contender =

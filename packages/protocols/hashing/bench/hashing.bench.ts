@@ -27,8 +27,9 @@ export const peers: Readonly<Record<string, string>> = {
 const NODES = 100;
 const ids = nodeIds(NODES);
 
-/** The argument `scale` measures only the strategies at 10 to 10,000 nodes, `contest` only the comparison. */
+/** The argument `scale` measures only the strategies at 10 to 10,000 nodes, `contest` only the comparison, `--summary` only two rows. */
 export async function run(bench: Bench): Promise<void> {
+  if (bench.args.includes("--summary")) return lookups(bench, await peerRings(bench));
   if (!bench.args.includes("scale")) await contest(bench);
   if (!bench.args.includes("contest")) scale(bench);
 }
@@ -59,7 +60,8 @@ async function lookups(bench: Bench, rings: Record<string, MakeRing | undefined>
     effect: peer("effect"),
     hashring: peer("hashring"),
   };
-  const common = { unit: "lookups/s", better: "higher", rounds: 9 } as const;
+  const isSummary = bench.args.includes("--summary");
+  const common = { unit: "lookups/s", better: "higher", rounds: isSummary ? 5 : 9 } as const;
   const ours = (placement: Placement) => (): number => lookupsPerSecond((key) => placement.owner(key));
   await bench.compare({
     case: "ring",
@@ -68,6 +70,14 @@ async function lookups(bench: Bench, rings: Record<string, MakeRing | undefined>
     peers: all,
     target: 1.2,
   });
+  await bench.compare({
+    case: "rendezvous",
+    ...common,
+    ours: () => lookupsPerSecond((key) => rendezvous.owner(key)),
+    peers: { "rendezvous-hash": contender(await peerRendezvous(bench, ids), 1000) },
+    target: 300,
+  });
+  if (isSummary) return;
   await bench.compare({
     case: "ring against hashring",
     ...common,
@@ -81,13 +91,6 @@ async function lookups(bench: Bench, rings: Record<string, MakeRing | undefined>
     ours: () => lookupsPerSecond((key) => maglev.owner(key)),
     peers: { "consistent-hash": all["consistent-hash"] },
     target: 1.8,
-  });
-  await bench.compare({
-    case: "rendezvous",
-    ...common,
-    ours: () => lookupsPerSecond((key) => rendezvous.owner(key)),
-    peers: { "rendezvous-hash": contender(await peerRendezvous(bench, ids), 1000) },
-    target: 300,
   });
   await bench.compare({
     case: "jump",

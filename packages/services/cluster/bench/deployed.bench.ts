@@ -11,7 +11,7 @@ import { bullMq, coterieEtcd, etcd, pgBoss } from "./deployed/contenders.ts";
 import { Deployment, firstWriteMs, ids, type Setup } from "./deployed/coterie.ts";
 import type { Kind } from "./deployed/process.ts";
 import { Run } from "./deployed/run.ts";
-import { compareSteadily, type Entrant, sample } from "./deployed/steady-state.ts";
+import { compareLatencies, compareSteadily, type Entrant, sample } from "./deployed/steady-state.ts";
 
 export const peers: Readonly<Record<string, string>> = {
   bullmq: "6.7.12",
@@ -27,24 +27,33 @@ const parts: Readonly<Record<string, (run: Run) => Promise<void>>> = {
       run,
       "job with a result",
       [64, 1],
-      [
-        ...threeNodes(run, "job"),
-        ...oneNode(run, "job"),
-        ...bullMqs(run, "job"),
-        { name: "pg-boss", role: "peer", start: () => pgBoss(run.bench) },
-      ],
+      [...threeNodes(run, "job"), ...bullMqs(run, "job"), pgBossPeer(run)],
     ),
   workflows: (run) =>
     compareSteadily(
       run,
       "workflow of three steps",
       [64],
-      [...threeNodes(run, "workflow"), ...oneNode(run, "workflow"), ...bullMqs(run, "workflow")],
+      [...threeNodes(run, "workflow"), ...bullMqs(run, "workflow")],
     ),
   objects: (run) =>
     compareSteadily(run, "call to an object", [1], [...threeNodes(run, "object"), ...bullMqs(run, "object")]),
   locks: (run) =>
     compareSteadily(run, "lock and release", [1], [...threeNodes(run, "lock"), etcdPeer(run, "lock")]),
+  async latency(run) {
+    // These systems run at the same time, so there is no room for another checkout.
+    await compareLatencies(run, "put", [...ourSetups(run, 3, "put"), etcdPeer(run, "put")]);
+    const [synced] = bullMqs(run, "job");
+    await compareLatencies(run, "job with a result", [...ourSetups(run, 3, "job"), synced, pgBossPeer(run)]);
+  },
+  async "one-node"(run) {
+    const entrants = (kind: "job" | "workflow"): Entrant[] => [
+      ...ourSetups(run, 1, kind),
+      ...bullMqs(run, kind),
+    ];
+    await compareSteadily(run, "job with a result", [64, 1], [...entrants("job"), pgBossPeer(run)]);
+    await compareSteadily(run, "workflow of three steps", [64], entrants("workflow"));
+  },
   async "catch-up"(run) {
     await run.stopUnused();
     await using stack = new AsyncDisposableStack();
@@ -137,28 +146,31 @@ function coterie(run: Run, name: string, checkout: Checkout, setup: Setup, size:
 }
 
 function threeNodes(run: Run, kind: Kind): Entrant[] {
-  const both = (checkout: Checkout | undefined, embedded: string, client: string): Entrant[] =>
-    checkout
-      ? [
-          coterie(run, embedded, checkout, "embedded", 3, kind),
-          coterie(run, client, checkout, "client", 3, kind),
-        ]
-      : [];
-  return [...both(run.ours, "ours", "client"), ...both(run.against, "against", "against, client")];
+  const ours = ourSetups(run, 3, kind);
+  if (!run.against) return ours;
+  return [
+    ...ours,
+    coterie(run, "against", run.against, "embedded", 3, kind),
+    coterie(run, "against, client", run.against, "client", 3, kind),
+  ];
 }
 
-function oneNode(run: Run, kind: Kind): Entrant[] {
+function ourSetups(run: Run, size: 1 | 3, kind: Kind): Entrant[] {
   return [
-    coterie(run, "ours", run.ours, "embedded", 1, kind),
-    coterie(run, "client", run.ours, "client", 1, kind),
+    coterie(run, "ours", run.ours, "embedded", size, kind),
+    coterie(run, "client", run.ours, "client", size, kind),
   ];
+}
+
+function pgBossPeer({ bench }: Run): Entrant {
+  return { name: "pg-boss", role: "peer", start: () => pgBoss(bench) };
 }
 
 function etcdPeer({ bench }: Run, kind: "put" | "lock"): Entrant {
   return { name: "etcd", role: "peer", start: () => etcd(bench, kind) };
 }
 
-function bullMqs({ bench }: Run, kind: "job" | "object" | "workflow"): Entrant[] {
+function bullMqs({ bench }: Run, kind: "job" | "object" | "workflow"): [synced: Entrant, unsynced: Entrant] {
   return [
     { name: "BullMQ, synced", role: "peer", start: () => bullMq(bench, "always", kind) },
     { name: "BullMQ, default", role: "peer", start: () => bullMq(bench, "default", kind) },

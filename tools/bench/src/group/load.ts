@@ -89,7 +89,7 @@ export async function openLoop(
   const pending: Promise<number>[] = [];
   for (let i = 0; i < calls; i++) {
     const due = began + (i * 1_000) / perSecond;
-    while (clock.now() < due) await clock.sleep(1);
+    for (let now = clock.now(); now < due; now = clock.now()) await clock.sleep(due - now);
     const latency = call().then(() => clock.now() - due);
     // A failure is thrown below.
     latency.catch(() => {});

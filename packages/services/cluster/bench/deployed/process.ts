@@ -107,6 +107,8 @@ const openers: Readonly<Record<Kind, () => Promise<Work>>> = {
   },
 };
 
+/** Each kind is opened once, so that a later part does not add a second worker. */
+const works: Partial<Record<Kind, Work>> = {};
 let work: Work;
 
 async function measure(load: Load, call: Work["call"]): Promise<Turn> {
@@ -150,7 +152,8 @@ async function longestCall(callers: number, durationMs: number): Promise<number>
 serve<Order>(async (order) => {
   switch (order.do) {
     case "open":
-      work = await openers[order.kind]();
+      work = works[order.kind] ?? (await openers[order.kind]());
+      works[order.kind] = work;
       return null;
     case "serve clients": {
       const server = createServer().on("upgrade", (...request) => cluster.upgrade(...request));

@@ -1,9 +1,13 @@
 // Warms systems up, and measures them in interleaved rounds.
-import { isLevel, type Load, median, processorMs, quantile, shuffled, type Turn } from "@coterie/bench";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isLevel, type Load, processorMs, quantile, shuffled, type Turn } from "@coterie/bench";
 import type { System } from "./contenders.ts";
 import type { Run } from "./run.ts";
 
 const warmUpSamplesMax = 25;
+/** The rate at which latencies are measured. It leaves each of four systems 10 ms before the next one is called. */
+const modestPerSecond = 25;
+const latencyQuantiles = { "median ms": 0.5, "p99 ms": 0.99, "longest ms": 1 };
 
 export interface Entrant {
   /** The name of its column. The entrant `ours` is compared with the peers. */
@@ -17,7 +21,6 @@ export interface Entrant {
 interface Sample {
   readonly perSecond: number;
   readonly microsPerCall: number;
-  readonly latenciesMs: readonly number[];
 }
 
 /** A follower forwards each write to the leader, so the callers are at each node in turn. */
@@ -31,7 +34,6 @@ export async function sample(system: System, load: Load, settle?: () => Promise<
   return {
     perSecond: (1_000 * total("calls")) / total("tookMs"),
     microsPerCall: (1_000 * (processorMs(system.pids) - before)) / total("calls"),
-    latenciesMs: turns.flatMap((turn) => turn.latenciesMs),
   };
 }
 
@@ -59,11 +61,12 @@ class Contest {
         await sample(system, { callers: 64, durationMs: this.#run.turnMs });
         this.#systems.set(entrant, system);
       });
+    await this.#run.stopUnused();
   }
 
   async warmUp(callers: number): Promise<void> {
     const { bench, turnMs, isQuick } = this.#run;
-    const durationMs = turnMs * (callers === 1 ? 0.4 : 0.75);
+    const durationMs = turnMs * (callers === 1 ? 0.4 : 0.5);
     await this.#each(async (system, entrant) => {
       const began = performance.now();
       const costs: number[] = [];
@@ -78,28 +81,41 @@ class Contest {
   }
 
   async measure(callers: number): Promise<void> {
-    const durationMs = this.#run.turnMs;
-    const peaks = await this.#rounds(() => ({ callers, durationMs }));
+    // Many callers need a longer turn, because its start and its end have less load.
+    const peaks = await this.#rounds({ callers, durationMs: this.#run.turnMs / (callers === 1 ? 2 : 1) });
     const rates = (entrant: Entrant): number[] => peaks(entrant).map(({ perSecond }) => perSecond);
     this.#report(callersText(callers), "calls/s", rates);
     this.#report(callersText(callers), "CPU µs/call", (entrant) =>
       peaks(entrant).map((one) => one.microsPerCall),
     );
-    if (callers === 1) return;
-    const paced = await this.#rounds((entrant) => ({ perSecond: median(rates(entrant)) / 2, durationMs }));
-    this.#report("half the peak rate", "p99 ms", (entrant) => {
-      // A median of the rounds would hide a rare stall.
-      const all = paced(entrant).flatMap(({ latenciesMs }) => latenciesMs);
-      return all.length === 0 ? [] : [quantile(all, 0.99)];
-    });
   }
 
-  async #rounds(loadOf: (entrant: Entrant) => Load): Promise<(entrant: Entrant) => readonly Sample[]> {
+  /** All systems run during the same minute, so none can do its background work while it is not measured. */
+  async measureLatency(): Promise<void> {
+    const load = { perSecond: modestPerSecond, durationMs: this.#run.isQuick ? 200 : 10_000 };
+    const latencies = new Map(this.#entrants.map((entrant) => [entrant, [] as number[]]));
+    await this.#run.settle(3_000);
+    for (const node of [0, 1, 2, 0, 1, 2])
+      await Promise.all(
+        shuffled([...this.#systems]).map(([entrant, system], place, { length }) =>
+          this.#attempt(entrant, async () => {
+            // Calls that were due at the same instant would compete for the cores and the disk.
+            await sleep((place * 1_000) / modestPerSecond / length);
+            latencies.get(entrant)!.push(...(await system.turn(node, load)).latenciesMs);
+          }),
+        ),
+      );
+    for (const [unit, share] of Object.entries(latencyQuantiles))
+      this.#report(`${modestPerSecond} calls/s`, unit, (entrant) =>
+        this.#systems.has(entrant) ? [quantile(latencies.get(entrant)!, share)] : [],
+      );
+  }
+
+  async #rounds(load: Load): Promise<(entrant: Entrant) => readonly Sample[]> {
     const samples = new Map(this.#entrants.map((entrant) => [entrant, [] as Sample[]]));
     await this.#run.settle();
     for (let round = 0; round < this.#run.rounds; round++)
       await this.#each(async (system, entrant) => {
-        const load = loadOf(entrant);
         // The system has been idle while the others ran, so its heap may have shrunk and its caches are cold.
         await sample(system, { ...load, durationMs: load.durationMs / 4 });
         samples.get(entrant)!.push(await sample(system, load, () => this.#run.settle()));
@@ -109,8 +125,11 @@ class Contest {
 
   async #each(act: (system: System, entrant: Entrant) => Promise<void>): Promise<void> {
     for (const [entrant, system] of shuffled([...this.#systems]))
-      if (!(await this.#run.attempt(this.#label(entrant), () => act(system, entrant))))
-        this.#systems.delete(entrant);
+      await this.#attempt(entrant, () => act(system, entrant));
+  }
+
+  async #attempt(entrant: Entrant, act: () => Promise<void>): Promise<void> {
+    if (!(await this.#run.attempt(this.#label(entrant), act))) this.#systems.delete(entrant);
   }
 
   #report(load: string, unit: string, figuresOf: (entrant: Entrant) => readonly number[]): void {
@@ -142,10 +161,18 @@ export async function compareSteadily(
   await using stack = new AsyncDisposableStack();
   const contest = new Contest(run, title, entrants);
   await contest.start(stack);
-  await run.stopUnused();
   for (const callers of counts) {
     // A lone caller takes other paths than many.
     await contest.warmUp(callers);
     await contest.measure(callers);
   }
+}
+
+/** Starts each system once, and reports its latencies in an open loop. */
+export async function compareLatencies(run: Run, title: string, entrants: readonly Entrant[]): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const contest = new Contest(run, title, entrants);
+  await contest.start(stack);
+  await contest.warmUp(1);
+  await contest.measureLatency();
 }
