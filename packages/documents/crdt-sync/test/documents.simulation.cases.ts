@@ -428,7 +428,7 @@ test("documents: a page sends two requests at a time, and the next one however a
     status: { isConnected: true },
     losses: 0,
     onStatus: (listener) => Object.assign(room, { listener }),
-    sendRequest: ({ id }) => sent.push(id),
+    route: { link: { send: ({ id }) => sent.push(id) } },
   };
   const requests = upTo(7, 1).map((id) =>
     requestIn(room, "m", new Uint8Array(), {
