@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./damage.simulation.cases.ts";
+import "./deployment.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./membership/follow.simulation.cases.ts";
 import "./membership/membership-node.simulation.cases.ts";

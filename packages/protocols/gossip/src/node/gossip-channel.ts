@@ -28,6 +28,7 @@ import {
 } from "../options.ts";
 import { floodCodec, idBytesMax, rumorsCodec, treeCodec } from "./codecs.ts";
 import { HoldingChannel } from "./holding-channel.ts";
+import { sendLastMessages } from "./last-messages.ts";
 
 /** Where a received message comes from. */
 export interface MessageOrigin {
@@ -187,6 +188,8 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.#closed && !this.#host.failed.aborted)
+      sendLastMessages(this.#core, this.#channel, this.#host.clock.now());
     this.#closed = true;
     this.#driver[Symbol.dispose]();
   }

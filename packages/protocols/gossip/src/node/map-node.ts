@@ -29,6 +29,7 @@ import {
 import { type Entry, ReplicaRecord } from "../gen/replica.ts";
 import { type MapSettings, mapSettings, type ReplicatedMapOptions } from "../options.ts";
 import { mapCodec } from "./codecs.ts";
+import { sendLastMessages } from "./last-messages.ts";
 
 /** Upper bound of a stored record's size without its key and value. */
 const recordOverheadBytes = 1_024;
@@ -131,6 +132,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   readonly #settings: MapSettings<Value>;
   readonly #journal: CompactingJournal<ReplicaRecord> | undefined;
   readonly #core: MapCore;
+  readonly #channel: Channel<MapMessage>;
   readonly #driver: Driver;
   readonly #events: Events<{ change: MapChange<Value> }> = new Events();
   readonly #writes: Waiting<void>;
@@ -148,6 +150,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     this.#host = host;
     this.#settings = settings;
     this.#journal = journal;
+    this.#channel = channel;
     this.#writes = new Waiting(host.clock);
     const opening = nextOpening(host, `gossip/map/${settings.name}`);
     this.#core = openCore(host, opening, settings, found);
@@ -283,6 +286,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.#closed) sendLastMessages(this.#core, this.#channel, this.#host.clock.now());
     this.#driver[Symbol.dispose]();
     await this.#journal?.[Symbol.asyncDispose]();
   }

@@ -206,14 +206,30 @@ class MembershipNode implements ManagedMembership {
   #handleEvent(event: UserEvent): void {
     const { origin: from, name, payload, queryTimeoutMs } = event;
     if (queryTimeoutMs === 0) return this.#events.emit("event", { from, name, payload });
-    guarded(`The answer to queries named "${name}"`, () => {
+    const about = `The answer to queries named "${name}"`;
+    guarded(about, () => {
       const answer = this.#answerers.get(name)?.({ from, name, payload });
-      if (answer === undefined) return;
-      if (from === this.#host.id) this.#queries.get(event.number)?.answered(from, answer);
-      else if (answer.length <= answerBytesMax) this.#core.answer(event, answer);
-      else throw new OptionError(`an answer must have at most ${answerBytesMax} bytes, not ${answer.length}`);
-      this.#driver.touch();
+      if (answer === undefined || ArrayBuffer.isView(answer)) return this.#sendAnswer(event, answer);
+      // JavaScript programs pass async functions.
+      Promise.resolve(answer).then(
+        (late) => guarded(about, () => this.#sendAnswer(event, late)),
+        (error: unknown) =>
+          guarded(about, () => {
+            throw error;
+          }),
+      );
     });
+  }
+
+  #sendAnswer(query: UserEvent, answer: Uint8Array | undefined): void {
+    if (answer === undefined || this.#closing.signal.aborted) return;
+    if (query.origin === this.#host.id)
+      return this.#queries.get(query.number)?.answered(query.origin, answer);
+    checkBytes("an answer", answer);
+    if (answer.length > answerBytesMax)
+      throw new OptionError(`an answer must have at most ${answerBytesMax} bytes, not ${answer.length}`);
+    this.#core.answer(query, answer);
+    this.#driver.touch();
   }
 
   broadcast(name: string, payload: Uint8Array = nothing): void {
@@ -241,6 +257,7 @@ class MembershipNode implements ManagedMembership {
 
   #publish(name: string, payload: Uint8Array, queryTimeoutMs: number): UserEvent {
     this.#assertOpen();
+    checkBytes("the payload", payload);
     const bytes = utf8Length(name) + payload.length;
     if (name === "" || bytes > eventBytesMax)
       throw new OptionError(`name and payload must have 1 to ${eventBytesMax} bytes together, not ${bytes}`);
@@ -284,6 +301,10 @@ class MembershipNode implements ManagedMembership {
     this.#assertOpen();
     const follower = new PlacementFollower(placement, options, this.members());
     this.#followers.add(follower);
+    if (placement.strategy === "jump" || placement.strategy === "anchor")
+      this.#host.warn?.(
+        "Members that follow a JumpHash or an AnchorHash disagree on the owners of keys, because each adds the members in a different order. Use a HashRing or Rendezvous.",
+      );
     return () => void this.#followers.delete(follower);
   }
 
@@ -398,6 +419,11 @@ class MembershipNode implements ManagedMembership {
 
 const nothing = new Uint8Array(0);
 const answerBytesMax = 64 * 1024;
+
+function checkBytes(what: string, value: Uint8Array): void {
+  if (!ArrayBuffer.isView(value))
+    throw new OptionError(`${what} must be a Uint8Array. Convert text with new TextEncoder().encode(text)`);
+}
 
 const states: Readonly<Record<number, Member["state"]>> = {
   [State.ALIVE]: "alive",

@@ -212,3 +212,15 @@ test("an item that is larger than the cache can be requested until the next one 
   };
   t.deepEqual(["aa", "bb", "large", "c"].map(kept).map(String), ["aa", "aa,bb", "large", "c"]);
 });
+
+test("a node that closes sends its recent items, which its neighbours can no longer request", (t) => {
+  const node = core({ neighbours: ["b", "c"] });
+  node.tell("old", 0);
+  node.receive("b", gossip("relayed"), 900);
+  for (const peer of ["b", "c"]) node.receive(peer, prune, 900);
+  node.tell("x", 900);
+  node.advance(910);
+  t.deepEqual(sent(node).slice(-2), ["b has x", "c has x"]);
+  node.flush(1_000);
+  t.deepEqual(sent(node), ["b gossip x/0", "c gossip x/0"]);
+});

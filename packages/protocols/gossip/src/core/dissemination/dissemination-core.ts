@@ -13,6 +13,8 @@ export interface DisseminationCore<Item, Message> extends Core<Message, never, H
   readonly isBusy?: boolean;
   /** Sends a new item from this node. Its id must never have been used before. */
   tell(item: Item, now: number): void;
+  /** Sends the items that only this node may have, because it closes. */
+  flush?(now: number): void;
   metrics(): Readonly<Record<string, number>>;
 }
 

@@ -8,7 +8,7 @@ export interface ForwardedItem<Item> {
 export class ItemCache<Item> {
   readonly #bytesMax: number;
   readonly #bytesOf: (item: Item) => number;
-  readonly #items: Map<string, ForwardedItem<Item>> = new Map();
+  readonly #items: Map<string, { readonly carried: ForwardedItem<Item>; readonly at: number }> = new Map();
   bytes = 0;
 
   constructor(bytesMax: number, bytesOf: (item: Item) => number) {
@@ -17,18 +17,23 @@ export class ItemCache<Item> {
   }
 
   get(id: string): ForwardedItem<Item> | undefined {
-    return this.#items.get(id);
+    return this.#items.get(id)?.carried;
+  }
+
+  /** The items that were added at or after a time, oldest first. */
+  *since(time: number): Iterable<ForwardedItem<Item>> {
+    for (const { carried, at } of this.#items.values()) if (at >= time) yield carried;
   }
 
   /** Adds an item, and evicts the oldest items if the cache is full. The newest item is always kept. */
-  add(id: string, carried: ForwardedItem<Item>): void {
+  add(id: string, carried: ForwardedItem<Item>, now: number): void {
     if (this.#items.has(id)) return;
-    this.#items.set(id, carried);
+    this.#items.set(id, { carried, at: now });
     this.bytes += this.#bytesOf(carried.item);
-    for (const [oldest, { item }] of this.#items) {
+    for (const [oldest, kept] of this.#items) {
       if (this.bytes <= this.#bytesMax || oldest === id) return;
       this.#items.delete(oldest);
-      this.bytes -= this.#bytesOf(item);
+      this.bytes -= this.#bytesOf(kept.carried.item);
     }
   }
 }

@@ -27,6 +27,8 @@ export interface PlumtreeCoreOptions<Item> extends ProtocolSettings<BroadcastOpt
 }
 
 const announcementsMax = 256;
+/** Neighbours usually request an announced item within this many times `graftTimeoutMs`. */
+const requestTimeouts = 4;
 
 type OutEffect<Item> = Effect<TreeMessage<Item>, never, Heard<Item>>;
 
@@ -82,6 +84,15 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
       else this.#graft(peer, id);
   }
 
+  /** Sends this node's recent items again. Concurrent senders can make all its links lazy, so it may have the only copies. */
+  flush(now: number): void {
+    const { lazyIntervalMs, graftTimeoutMs, idOf } = this.#options;
+    const neighbours = [...this.#links.eager, ...this.#links.lazy];
+    for (const value of this.#kept.since(now - lazyIntervalMs - requestTimeouts * graftTimeoutMs))
+      if (value.hops === 0 && this.#seen.has(idOf(value.item)))
+        for (const to of neighbours) this.#send(to, { $case: "gossip", value });
+  }
+
   receive(from: NodeId, message: TreeMessage<Item>, now: number): void {
     this.#links.refresh();
     switch (message.$case) {
@@ -132,7 +143,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
   #spread(carried: ForwardedItem<Item>, from: NodeId | undefined, now: number): void {
     const id = this.#options.idOf(carried.item);
     this.#seen.add(id);
-    this.#kept.add(id, carried);
+    this.#kept.add(id, carried, now);
     for (const to of this.#links.eager) if (to !== from) this.#send(to, { $case: "gossip", value: carried });
     for (const to of this.#links.lazy) {
       if (to === from) continue;

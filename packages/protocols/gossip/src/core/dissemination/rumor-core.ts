@@ -34,6 +34,8 @@ const waitingMax = 32_768;
 const waitingBytesMax = 64 * 2 ** 20;
 /** While others wait, a rumor ends after this many times `k` contacts. */
 const contactsUnderLoad = 4;
+/** A node that closes tells this many peers, because some may be down or closing too. */
+const lastContacts = 3;
 
 /** A rumor that this node is still spreading. */
 interface Hot<Item> {
@@ -103,6 +105,25 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
       if (this.#window.hasRoom(to)) this.#contact(to, now);
     }
     this.deadline = this.#hot.size > 0 ? now + this.#options.periodMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** Sends the rumors that would end with this node, without waiting for their turn. */
+  flush(): void {
+    const { peers, id, random, bytesOf, messageBytesMax } = this.#options;
+    const young = [...this.#hot.values()].filter(({ contacts }) => contacts < lastContacts);
+    const batches: Item[][] = [];
+    let bytes = 0;
+    for (const item of [...young.map(({ item }) => item), ...this.#waiting]) {
+      bytes += bytesOf(item);
+      if (batches.length > 0 && bytes <= messageBytesMax) batches.at(-1)!.push(item);
+      else {
+        batches.push([item]);
+        bytes = bytesOf(item);
+      }
+    }
+    if (batches.length === 0) return;
+    for (const to of samplePeers(peers, lastContacts, id, random))
+      for (const rumors of batches) this.#effects.push({ type: "send", to, message: { rumors, known: [] } });
   }
 
   receive(from: NodeId, { rumors, known }: RumorMessage<Item>, now: number): void {

@@ -132,6 +132,11 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     return ++this.#tickets;
   }
 
+  /** Sends the latest writes, because the node closes. */
+  flush(): void {
+    this.#rumors.flush();
+  }
+
   advance(now: number): void {
     if (now >= this.#sweepAt) {
       this.replica.sweep(now);
