@@ -70,6 +70,7 @@ test("changes that keep coming do not delay their push, and setting the same pee
     "update b 1800",
   ]);
   exchange[Symbol.dispose]();
+  t.deepEqual(said(), ["update a 2000", "update b 2000"]);
   exchange.changed();
   say("ask");
   t.deepEqual([said(), wakes.size], [[], 0]);

@@ -79,3 +79,24 @@ test("a long state is synchronised by deltas over the same channel", async (t) =
   t.true(set.equals(empty!.state, full!.state));
   t.is(full!.messageFor("b"), undefined);
 });
+
+test("an exchange that closes sends its last changes, and survives a channel that has closed first", (t) => {
+  for (const isOpen of [true, false]) {
+    const note = createText({ replica: "a" });
+    const sent: string[] = [];
+    const send = (to: string): boolean => {
+      if (!isOpen) throw new Error("closed");
+      return sent.push(to) > 0;
+    };
+    const exchange = createAntiEntropy(host, {
+      channel: { send, receive() {} },
+      source: sequenceSource(note),
+      peers: ["b", "c"],
+    });
+    note.insert(0, "bye");
+    exchange.changed();
+    exchange[Symbol.dispose]();
+    t.deepEqual(sent, isOpen ? ["b", "c"] : []);
+    t.like(exchange.metrics(), { pushed: 1, dropped: isOpen ? 0 : 1 });
+  }
+});

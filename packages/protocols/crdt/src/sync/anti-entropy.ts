@@ -148,6 +148,12 @@ class Exchange implements AntiEntropy {
   }
 
   [Symbol.dispose](): void {
+    try {
+      if (!this.#closed && Number.isFinite(this.#pushMs)) this.#push();
+    } catch {
+      // The application may have closed its channel first.
+      this.#counts.dropped++;
+    }
     this.#closed = true;
     this.#cancel?.();
     this.#cancel = undefined;
