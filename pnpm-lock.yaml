@@ -1322,7 +1322,7 @@ importers:
         specifier: workspace:^
         version: link:../node-kit
       '@coterie/state-machine':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../state-machine
       '@coterie/storage':
         specifier: workspace:^
@@ -1700,7 +1700,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
@@ -1740,7 +1740,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/state-machine':
         specifier: workspace:^
@@ -1790,7 +1790,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
@@ -2057,7 +2057,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
@@ -2516,7 +2516,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/log-engine
       '@coterie/state-machine':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../foundation/state-machine
     devDependencies:
       '@coterie/bench':

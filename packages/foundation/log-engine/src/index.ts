@@ -1,7 +1,16 @@
 export { sleepUntil } from "@coterie/host";
 export type * from "./consensus.ts";
 export * from "./consensus-errors.ts";
-export { bootstrap, type FirstMembers, firstMembersOf, weightOf } from "./core/bootstrap.ts";
+export {
+  bootstrap,
+  drawGroupId,
+  type FirstMembers,
+  firstEntryHeadBytes,
+  firstMembersOf,
+  groupIdIn,
+  weightOf,
+  withoutGroupId,
+} from "./core/bootstrap.ts";
 export { Log, logStart, type Position, sizeOf } from "./core/log.ts";
 export { LogReader } from "./core/log-reader.ts";
 export { Members, MembersHistory, votersExcept } from "./core/members.ts";
@@ -42,6 +51,8 @@ export {
   Configuration,
   Entry,
   EntryKind,
+  /** @internal */
+  FirstEntry,
   JournalRecord,
   type LogPosition,
   type Member,
@@ -62,7 +73,7 @@ export { destroyLog } from "./journal/destroyed.ts";
 export { LogFiller } from "./journal/log-filler.ts";
 export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
 export { Links, linksOf, urgent } from "./links.ts";
-export { presumeVersion } from "./node/agreement.ts";
+export { limitVersion, presumeVersion } from "./node/agreement.ts";
 export type { Pause, StateCopy } from "./node/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
@@ -81,5 +92,6 @@ export {
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "./replicated-log.ts";
+export { beginGroup } from "./snapshots/begin-group.ts";
 export { CommittedLog } from "./snapshots/committed-log.ts";
 export type { ExportedSnapshot } from "./snapshots/exported.ts";

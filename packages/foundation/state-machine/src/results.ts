@@ -1,7 +1,10 @@
 import { NoJsonError } from "./errors.ts";
 import type { ByteCodec } from "./state-machine.ts";
 
-/** Whether `await` would wait for the value. Some database drivers have their own kind of promise. */
+/**
+ * Whether `await` would wait for the value. Some database drivers have their own kind of promise.
+ * @internal
+ */
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof value === "object" && typeof (value as { then?: unknown } | null)?.then === "function";
 }
@@ -14,7 +17,10 @@ export function asResultFailure(error: unknown): unknown {
   return Object.defineProperty(marked, mark, { value: true });
 }
 
-/** Whether `apply` has completed its command, and has thrown this error only because it could not copy the result. */
+/**
+ * Whether `apply` has completed its command, and has thrown this error only because it could not copy the result.
+ * @internal
+ */
 export function isResultFailure(error: unknown): boolean {
   return typeof error === "object" && error !== null && mark in error;
 }

@@ -30,21 +30,31 @@ export function firstMembersOf({ voters, commitQuorum }: Configuration): string 
   return commitQuorum ? `${names}; ${commitQuorum} commit` : names;
 }
 
-/** The size of a `FirstEntry` without a state. */
+/**
+ * The size of a `FirstEntry` without a state.
+ * @internal
+ */
 export const firstEntryHeadBytes = 30;
 
 const idSeparator = "; group ";
 
-/** A random id for a new history, from 2 up. One process may begin a group twice, so the time is part of the seed. */
+/**
+ * A random id for a new history, from 2 up. One process may begin a group twice, so the time is part of the seed.
+ * @internal
+ */
 export function drawGroupId({ random, clock }: Pick<Host, "random" | "clock">, group: string): number {
   return random.fork(`group-id/${group}/${clock.now()}`).between(2, 2 ** 31 - 1);
 }
 
-/** The id in the list of first members of a group with a single founder. */
+/**
+ * The id in the list of first members of a group with a single founder.
+ * @internal
+ */
 export function groupIdIn(firstMembers: string): number | undefined {
   return Number(firstMembers.split(idSeparator)[1]) || undefined;
 }
 
+/** @internal */
 export function withoutGroupId(firstMembers: string): string {
   return firstMembers.replace(new RegExp(`${idSeparator}\\d+`), "");
 }

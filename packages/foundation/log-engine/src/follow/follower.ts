@@ -9,8 +9,7 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
-import type { StateMachine } from "@coterie/state-machine";
-import { isResultFailure, isThenable } from "@coterie/state-machine/internal";
+import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
 import type { FollowedCommand, FollowResponse, ForwardRequest, ForwardResponse } from "../gen/follow.ts";

@@ -41,6 +41,7 @@ const versionChecks: WeakMap<object, VersionCheck> = new WeakMap();
 /**
  * For a caller that holds back versions of this state machine, although all members may have them. If `check` rejects, a command
  * whose version is new to the log fails without an effect.
+ * @internal
  */
 export function limitVersion(stateMachine: object, check: VersionCheck): void {
   versionChecks.set(stateMachine, check);

@@ -1,6 +1,5 @@
 import { type Driver, drive, type Events, isError, type NodeId, type Wait } from "@coterie/host";
-import { encodeCommand, type LoggedCommand, type Outcome } from "@coterie/state-machine";
-import { isThenable } from "@coterie/state-machine/internal";
+import { encodeCommand, isThenable, type LoggedCommand, type Outcome } from "@coterie/state-machine";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
 import { GroupError } from "../errors.ts";

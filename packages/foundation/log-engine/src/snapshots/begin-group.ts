@@ -31,7 +31,10 @@ export const groupExists = ({ errors }: Protocol, group: string): Error =>
     `Group ${group} exists on this host, so it cannot begin from a copy. Use an empty folder.`,
   );
 
-/** The implementation of each protocol's `beginFrom`. */
+/**
+ * The implementation of each protocol's `beginFrom`.
+ * @internal
+ */
 export function beginGroup(
   protocol: Protocol,
   host: Host,

@@ -1,5 +1,4 @@
-import { type Entry, EntryKind, Members } from "@coterie/log-engine";
-import { FirstEntry, groupIdIn } from "@coterie/log-engine/internal";
+import { type Entry, EntryKind, FirstEntry, groupIdIn, Members } from "@coterie/log-engine";
 import { HardState } from "../gen/leader.ts";
 import { withoutRecovery } from "./fingerprint.ts";
 

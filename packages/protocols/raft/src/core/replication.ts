@@ -1,6 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { type Entry, EntryKind, reachedByQuorum, sizeOf } from "@coterie/log-engine";
-import { firstEntryHeadBytes } from "@coterie/log-engine/internal";
+import { type Entry, EntryKind, firstEntryHeadBytes, reachedByQuorum, sizeOf } from "@coterie/log-engine";
 import type { AppendRequest, AppendResponse, Heartbeat, HeartbeatResponse } from "../gen/leader.ts";
 import { isUnconfirmed } from "./disk-identity.ts";
 import { firstMembersFor, sendHeartbeat } from "./heartbeats.ts";

@@ -8,6 +8,7 @@ import {
   type ConsensusHandle,
   type ConsensusStatus,
   destroyLog,
+  drawGroupId,
   type LeaderInspection,
   LogNode,
   linksOf,
@@ -22,7 +23,6 @@ import {
   type Session,
   type WriteTimes,
 } from "@coterie/log-engine";
-import { drawGroupId } from "@coterie/log-engine/internal";
 import type { openJournal } from "@coterie/storage";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";

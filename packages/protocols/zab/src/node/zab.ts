@@ -4,10 +4,9 @@ import type {
   ConsensusEvents,
   ConsensusHandle,
   ConsensusStatus,
-  ExportedSnapshot,
   GroupsStatus,
 } from "@coterie/log-engine";
-import { beginGroup } from "@coterie/log-engine/internal";
+import { beginGroup, type ExportedSnapshot } from "@coterie/log-engine";
 import {
   type ConsensusGroups,
   type ConsensusGroupsHandle,

@@ -1,7 +1,6 @@
 import type { Host } from "@coterie/host";
 import { bootstrap, openLog } from "@coterie/log-engine";
-import { type ByteCodec, decodeCommand } from "@coterie/state-machine";
-import { isThenable } from "@coterie/state-machine/internal";
+import { type ByteCodec, decodeCommand, isThenable } from "@coterie/state-machine";
 import { BftCore } from "../core/bft-core.ts";
 import type { Signatures } from "../core/signatures.ts";
 import * as errors from "../errors.ts";

@@ -12,8 +12,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import type { DataFormat } from "@coterie/host/clusters";
-import { MembersBehindError, presumeVersion } from "@coterie/log-engine";
-import { limitVersion } from "@coterie/log-engine/internal";
+import { limitVersion, MembersBehindError, presumeVersion } from "@coterie/log-engine";
 import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
 import type { ClusterVersionStatus } from "../../cluster.ts";
