@@ -33,20 +33,20 @@ test("the outcomes of a batch that three workers share reach the client together
 
 for (const [ageMs, holdMs] of [
   [4, 4],
-  [60_000, 10],
+  [60_000, 20],
 ])
   test(`outcomes that took ${ageMs} ms wait ${holdMs} ms for slower messages`, async (t) => {
     const { clock, answer, end } = await polling(12, ageMs);
     await end(range(1, 4));
     await clock.pass(holdMs - 1);
-    t.is(await end([5]), undefined);
+    t.is(await end(range(5, 8)), undefined);
     await clock.pass(1);
-    t.deepEqual(await answer(), range(1, 5));
+    t.deepEqual(await answer(), range(1, 8));
   });
 
 for (const [title, [count, ids, result]] of Object.entries({
   "they are few": [12, range(1, 3)],
-  "they are a small share": [100, range(1, 10)],
+  "they are a small share": [100, range(1, 8)],
   "they are many": [300, range(1, 256)],
   "they are large": [12, range(1, 4), "x".repeat(262_144)],
   "only earlier messages are left": [12, range(5, 12)],
@@ -54,6 +54,12 @@ for (const [title, [count, ids, result]] of Object.entries({
   test(`outcomes leave at once if ${title}`, async (t) => {
     t.deepEqual(await (await polling(count, 8)).end(ids, result), ids);
   });
+
+test("outcomes stop waiting if further messages end a few at a time", async (t) => {
+  const { end } = await polling(12, 8);
+  await end(range(1, 4));
+  t.deepEqual(await end([5]), range(1, 5));
+});
 
 test("outcomes that wait still leave when the queues close", async (t) => {
   const { feed, answer, end } = await polling(12, 8);

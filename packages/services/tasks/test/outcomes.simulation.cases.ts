@@ -231,6 +231,6 @@ test.serial("a client's batches do not fall apart if three workers share them [s
   await run(5);
   const before = entries();
   await run(10);
-  // A round needs one entry for its puts, and one for each worker.
+  // A round needs one entry for its puts, and one for each worker. The callers may stay in two groups.
   t.true(entries() - before <= 10 * 8, `${entries() - before} entries`);
 });

@@ -17,7 +17,7 @@ const unsentBytesMax = 8_388_608;
 /** With more unsent ids than this, the client does not poll, and its feed begins again. */
 const unsentMax = 1_000_000;
 /** Which answers wait for further outcomes, and for how long: see `#holdMs`. */
-const held = { countMin: 4, countMax: 256, shareMin: 1 / 8, msMax: 10 };
+const held = { countMin: 4, countMax: 256, shareMin: 1 / 12, msMax: 20 };
 
 interface Page extends OutcomesPage {
   isNew: boolean;
@@ -113,10 +113,11 @@ export class OutcomeFeed implements NewsListener {
         signal.throwIfAborted();
         if (this.#error && cancelHold) return page;
         if (this.#error) throw this.#error;
+        const before = answer.outcomes;
         this.#fill(answer);
         if (page.isNew || page.denied.length > 0 || isDue) return page;
         if (page.news.length > 0) {
-          const ms = this.#holdMs(answer);
+          const ms = this.#holdMs(answer, answer.outcomes - before);
           if (ms === 0) return page;
           cancelHold ??= this.#clock.wake(this.#clock.now() + ms, () => {
             isDue = true;
@@ -136,9 +137,11 @@ export class OutcomeFeed implements NewsListener {
    * Several workers share the messages of a batch. If each worker's outcomes left at once, their callers would put ever smaller
    * batches. So many outcomes wait for the messages that were put with them or after them, at most as long as they have taken.
    */
-  #holdMs({ page, bytes, outcomes, since, firstId }: Answer): number {
+  #holdMs({ page, bytes, outcomes, since, firstId }: Answer, added: number): number {
     if (page.news.length >= held.countMax || bytes >= answerBytes) return 0;
-    if (outcomes < Math.max(held.countMin, held.shareMin * this.#followed.size)) return 0;
+    // If messages end a few at a time, their handlers take different times, and waiting would only slow the callers down.
+    const many = Math.max(held.countMin, held.shareMin * (outcomes + this.#followed.size));
+    if ((added || outcomes) < many) return 0;
     if (![...this.#followed.keys()].some((id) => id > firstId)) return 0;
     return Math.min(held.msMax, this.#clock.now() - since);
   }
