@@ -2025,6 +2025,9 @@ importers:
       croner:
         specifier: 'catalog:'
         version: 11.2.0
+      sorted-btree:
+        specifier: 'catalog:'
+        version: 2.1.0
       ws:
         specifier: 'catalog:'
         version: 8.23.4
