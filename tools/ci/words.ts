@@ -11,7 +11,7 @@ import { documentPaths, pathsToCheck, sourceFiles } from "./source-files.ts";
 
 /** Public names, error codes and stored texts of released versions, which must stay as they are. */
 const released =
-  /beginAnew|NobodyAnsweredError|ERR_NOBODY_ANSWERED|RoadFactory|RoadUnderTest|FollowRoads|openRoads|whoever had it was lost|\bnobody: "|, "nobody"\)/g;
+  /beginAnew|NobodyAnswered|ERR_NOBODY_ANSWERED|RoadFactory|RoadUnderTest|FollowRoads|openRoads|whoever had it was lost|\bnobody: "|, "nobody"\)/g;
 
 const checked = /(?<!CHANGELOG)\.(?:[cm]?[jt]s|md|html|css|proto|ya?ml|sh|grit)(?:__tmpl__)?$/;
 const pattern = /\b(?:whoever|whom|nobody|somebody|everybody|anybody|anew|roads?)\b/gi;
