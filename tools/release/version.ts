@@ -3,7 +3,8 @@
 //
 //   node tools/release/version.ts
 import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, relative, sep } from "node:path";
+import { arrangeLatestRelease } from "./changelog.ts";
 import { run } from "./command.ts";
 import { changesClient, publishedPackages, waitingChangesets, workspace } from "./packages.ts";
 
@@ -18,7 +19,7 @@ async function includeClient(waiting: readonly string[]): Promise<void> {
   if (!changesClient(texts, await publishedPackages(workspace))) return;
   await writeFile(
     join(folder, "client-follows-services.md"),
-    '---\n"@coterie/client": patch\n---\n\nContains the changes of this release to the clients of the services. See their changelogs.\n',
+    '---\n"@coterie/client": patch\n---\n\nUpgrading: Read the changelog of [@coterie/cluster](../packages/services/cluster/CHANGELOG.md). This package contains the clients of its services, so their changes apply.\n',
   );
 }
 
@@ -33,11 +34,9 @@ if (waiting.length === 0) {
     (p) => before.get(p.folder) !== p.manifest.version,
   );
   for (const { manifest, folder } of changed) {
-    await replaceIn(
-      join(folder, "CHANGELOG.md"),
-      /^No changes in this release\.$/m,
-      "This release only updates the dependencies on other Coterie packages.",
-    );
+    const changelog = join(folder, "CHANGELOG.md");
+    const path = relative(workspace, folder).replaceAll(sep, "/");
+    await writeFile(changelog, arrangeLatestRelease(await readFile(changelog, "utf8"), path));
     if (manifest.name === "coterie")
       for (const file of ["package.json", "apps/cluster/package.json"])
         await replaceIn(join(workspace, file), /(?<="version": ")[^"]+/, manifest.version);
