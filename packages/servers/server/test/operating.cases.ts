@@ -125,6 +125,28 @@ test.serial("failed jobs and runs are retried, deleted and cancelled [slow]", as
   t.like(JSON.parse(await ask("runs get order 7")), { status: "cancelled" });
 });
 
+test.serial("the commands for runs name the flag that a run needs [slow]", async (t) => {
+  const { cluster, ask } = await start(t);
+  const awaiting = (event) => defineWorkflow({ run: (run) => run.waitForEvent(event) });
+  const paying = (step) =>
+    defineWorkflow({ run: (run) => run.step(step, () => 1).then(() => run.waitForEvent("never")) });
+  const old = await cluster.objects({ order: paying("pay now"), gone: awaiting("never") });
+  for (const type of ["order", "gone"]) await old.get(type, "1").start();
+  while (!(await ask("runs get order 1")).includes("never"));
+  await old[Symbol.asyncDispose]();
+  const objects = await cluster.objects({ order: paying("check") });
+  await objects.get("order", "1").send("never");
+  while (!(await ask("runs list order")).startsWith("1 blocked"));
+  t.regex(await ask("runs retry order 1"), /pass --from 'pay now'\.$/);
+  for (const type of ["order", "gone"]) {
+    t.regex(await ask(`runs cancel ${type} 1`), /^1 cancelled\n.*cannot end.*--force/);
+    t.regex(await ask(`runs cancel ${type} 1`), /^failed.*--force/);
+    t.is(await ask(`runs cancel ${type} 1 --force`), "1 ended");
+  }
+  await objects.get("order", "2").start();
+  t.is(await ask("runs cancel order 2"), "2 cancelled");
+});
+
 test.serial("each route demands its right [slow]", async (t) => {
   const { cluster, url, ask, file } = await start(t);
   const tokenFor = async (...scopes) => (await cluster.tokens.create({ scopes })).token;

@@ -84,7 +84,7 @@ test("only cleanup follows a cancellation, and an earlier cancellation replays a
   t.deepEqual(log, ["send old", "send old", "undo new", "undo old"]);
   for (const id of ["old", "new", "endless"]) t.is(await statusOf(objects, "bulk", id), "cancelled");
   t.deepEqual(
-    warnings.map((text) => /"old".*afterCancel/.test(text)),
+    warnings.map((text) => /"old".*force.*afterCancel/.test(text)),
     [true],
   );
 });
@@ -182,7 +182,7 @@ test("the open runs of a removed workflow are listed before they are due [slow]"
   await startAll(await deploy({ gone: flow((run) => run.waitForEvent("never")) }));
   await deploy({ other: flow(async () => {}) });
   await cluster.advance(hour);
-  t.regex(problems(), /gone is open.*end the runs/);
+  t.regex(problems(), /gone is open.*runs cancel NAME ID --force/);
 });
 
 const openIn = async (client, definitions, options?) =>

@@ -17,10 +17,19 @@ interface RunOptions extends GatewayOptions {
   readonly toVersion?: number;
 }
 
+interface Outcome {
+  readonly isDone?: boolean;
+  readonly isRetried?: boolean;
+  readonly hasWorker?: boolean;
+}
+
 const actions = {
   retry: ["retried", "Only a failed or blocked run can be retried."],
   resume: ["resumed", "Only a parked run can be resumed."],
-  cancel: ["cancelled", "A run can be cancelled only once, before its end."],
+  cancel: [
+    "cancelled",
+    "A run can be cancelled only once, before its end. If it is still open, pass --force.",
+  ],
   end: ["ended", "The run has already ended."],
 } as const;
 
@@ -52,6 +61,32 @@ export async function getRun(type: string, id: string, options: GatewayOptions):
   say(JSON.stringify(run, undefined, options.json ? 0 : 2));
 }
 
+/** A worker words its advice for programs. */
+function withFlags(message: string): string {
+  const quoted = (step: string): string =>
+    /^[\w.:/-]+$/.test(step) ? step : `'${step.replaceAll("'", "'\\''")}'`;
+  return message
+    .replace("to repeat as from,", "to repeat as --from,")
+    .replace(/\{ from: "(.*)" \}/, (_, step: string) => `--from ${quoted(step)}`);
+}
+
+/** A cancelled run needs its code to undo its work. */
+async function noteIfStuck(
+  type: string,
+  id: string,
+  { hasWorker }: Outcome,
+  options: GatewayOptions,
+): Promise<void> {
+  const advice = "To end it without undoing anything, pass --force.";
+  if (hasWorker === false)
+    return note(`${id}: The run cannot end until a process defines ${type}. ${advice}`);
+  // The cancellation has succeeded, even if the run cannot be read.
+  const run = await askGateway<Run>(options, { method: "GET", path: ["workflows", type, id] }).catch(
+    () => undefined,
+  );
+  if (run?.status === "blocked") note(`${id}: The run cannot end while it is blocked. ${advice}`);
+}
+
 /** Acts on one run, or on all runs with a status. One run that refuses does not keep the others from the action. */
 export async function changeRuns(
   action: keyof typeof actions,
@@ -73,18 +108,19 @@ export async function changeRuns(
       query: { id: randomUUID() },
       body,
     };
-    const problem = await askGateway<{ isDone?: boolean; isRetried?: boolean }>(options, request).then(
-      ({ isDone, isRetried }) => (isDone || isRetried ? undefined : refusal),
+    const outcome = await askGateway<Outcome>(options, request).then(
+      (answer) => (answer.isDone || answer.isRetried ? answer : refusal),
       (error: unknown) => {
         if (error instanceof RequestRefusedError && [400, 404, 409].includes(error.status))
-          return error.message;
+          return withFlags(error.message);
         throw error;
       },
     );
-    if (problem === undefined)
+    if (typeof outcome !== "string") {
       sayResult(options.json, { id: run.id, [result]: true }, `${printable(run.id)} ${result}`);
-    else {
-      note(`${run.id}: ${problem}`);
+      if (action === "cancel") await noteIfStuck(type, run.id, outcome, options);
+    } else {
+      note(`${run.id}: ${outcome}`);
       process.exitCode = 1;
     }
   }

@@ -9,7 +9,7 @@ const listedMs = 7 * urgentMs;
 const countMax = 1_000;
 
 export const strandedAdvice = (isWorkflow: boolean): string =>
-  `Start a worker that does. If the code is gone, ${isWorkflow ? "end the runs in the console" : "define the type with its last version and an onAlarm that calls object.delete()"}.`;
+  `Start a worker that does. If the code is gone, ${isWorkflow ? 'end the runs in the console, or with "runs cancel NAME ID --force"' : "define the type with its last version and an onAlarm that calls object.delete()"}.`;
 
 /** What needs attention in one workflow, or in one type of objects. */
 export function* typeProblems(health: Views.TypeHealth, now: number): Iterable<ListedProblem> {
@@ -46,7 +46,7 @@ export function* typeProblems(health: Views.TypeHealth, now: number): Iterable<L
     yield {
       ...problem(
         "blocked",
-        `${some(blocked, "is", "are")} blocked${quoted(blocked, lastBlocked)}. Correct the code, or resume, retry, end or cancel.`,
+        `${some(blocked, "is", "are")} blocked${quoted(blocked, lastBlocked)}. Correct the code, or use "runs retry NAME ID", "runs resume NAME ID" for a parked run, or "runs cancel NAME ID --force", which undoes nothing.`,
       ),
       target: blocked === 1 ? lastBlocked?.name : undefined,
     };

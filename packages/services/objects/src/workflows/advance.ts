@@ -276,7 +276,7 @@ class Advance {
     cancellation.hasWarned = true;
     const { type, name } = this.#object;
     runtimeOf(this.#object).warn(
-      `Run "${name}" of ${type} was cancelled, but goes on with ${spoken(labelOf(command))}. Mark cleanup with { cleanup: true }, and give the workflow afterCancel: "cleanup" to stop all other work.`,
+      `Run "${name}" of ${type} was cancelled, but goes on with ${spoken(labelOf(command))}. To end this run without cleanup, cancel it with { force: true }. For later cancellations, mark cleanup with { cleanup: true }, and give the workflow afterCancel: "cleanup" to stop all other work.`,
     );
   }
 
