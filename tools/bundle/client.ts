@@ -123,9 +123,13 @@ function withLazyDependencies(code: string): string {
   for (const [line, name, call] of code.matchAll(
     /^(?:let|const) (\w+) = (require\("(?!node:|\.\/core|\.\/rolldown)[^"]+"\));\n/gm,
   )) {
+    // A default import has a second line, which wraps the module.
+    const [wrapping = "", wrapped] = new RegExp(`^${name} = (.*__toESM.*);\n`, "m").exec(code) ?? [];
+    const load = wrapped?.replace(`(${name}`, `(${call}`) ?? call;
     result = result
       .replace(line, "")
-      .replaceAll(new RegExp(String.raw`(?<![\w.$])${name}(\.[\w$]+)`, "g"), `(${call}$1)`);
+      .replace(wrapping, "")
+      .replaceAll(new RegExp(String.raw`(?<![\w.$])${name}(\.[\w$]+)`, "g"), `(${load}$1)`);
   }
   return result;
 }

@@ -20,10 +20,12 @@ const units: Readonly<Record<string, number>> = {
   days: 86_400_000,
 };
 
-/** The value of an export, or of a private constant that is a product of numbers. */
+/** The value of an export, of a call such as `floorOf(1GiB)`, or of a private constant that is a product of numbers. */
 async function constantOf(module: string, path: string): Promise<unknown> {
   const [name = "", ...inside] = `${module}.ts`.split("/");
   const file = packagePath(name, "src", ...inside);
+  const [, callee, number, unit = ""] = /^(\w+)\((\d+)(\w*)\)$/.exec(path) ?? [];
+  if (callee) return (await import(pathToFileURL(file).href))[callee](Number(number) * units[unit]!);
   const product = new RegExp(`^const ${path} = ([\\d_ *]+);`, "m").exec(readFileSync(file, "utf8"))?.[1];
   if (product !== undefined)
     return product.split("*").reduce((result, factor) => result * Number(factor.replaceAll("_", "")), 1);

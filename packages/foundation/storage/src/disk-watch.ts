@@ -1,4 +1,5 @@
 import { emitWarning } from "@coterie/options";
+import { isFirstThreadStarting } from "./threads/scheduler.ts";
 
 /** How often a disk with pending calls is looked at. */
 const tickMs = 250;
@@ -43,6 +44,7 @@ export class DiskWatch {
   }
 
   #tick(): void {
+    if (isFirstThreadStarting()) return;
     const [oldest] = this.#pending;
     // The first tick may follow the call at once.
     const ms = oldest === undefined ? 0 : (this.#ticks - oldest.tick) * tickMs;

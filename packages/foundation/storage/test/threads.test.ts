@@ -115,3 +115,15 @@ test.serial.runIf(process.platform === "linux")(
     }
   },
 );
+
+test.serial("the start of the first thread does not count as a slow disk [slow]", (t) => {
+  const program = `
+    const { mock } = await import("node:test");
+    mock.timers.enable({ apis: ["setInterval"] });
+    process.on("warning", ({ name }) => name === "CoterieSlowDiskWarning" && console.log(name));
+    const created = disk.createFolder("a");
+    for (let turn = 0; turn < 100; turn++) await null;
+    for (let tick = 0; tick < 8; tick++) mock.timers.tick(250);
+    await created;`;
+  t.is(run(temporaryFolder(t), program), "");
+});

@@ -222,7 +222,7 @@ test.serial(
     );
     const page = await (await fetch(await listen(t, createConsole(cluster)))).text();
     for (const { kind, name, text } of attention) {
-      t.true(page.includes(text), text);
+      t.true(page.replaceAll(/&(quot|#34);/g, '"').includes(text), text);
       t.true(cluster.prometheus().includes(`coterie_problem{kind="${kind}",name="${name}"`));
     }
     t.is(await ask("ready"), "a is ready");

@@ -43,7 +43,7 @@ function node(up = "abcd", voters = "abc", learners = "d") {
     damagedLogs: { [Symbol.dispose]: () => scene.ended.push("repairs") },
     gatewaySettings: gatewaySettings(undefined),
     groups: new Map(),
-    meter: { problems: [] },
+    meter: { problems: [], show() {} },
     quotas: new QuotaKeeper(scene),
     voting: { voters: 3, steadyMs: 0, replaceAfterMs: 60_000 },
     stack,
@@ -239,6 +239,8 @@ test("node: two calls close a node once, also with an aborted signal, and leave 
   const { node: a, clock, ended, receivers, record } = node();
   for (const timeoutMs of [Number.NaN, -1, "5"])
     await t.throwsAsync(a.close({ timeoutMs }), { code: "CLUSTER_OPTION" });
+  t.is(a.metrics().cluster_ready, 0);
+  await a.join();
   t.is(a.metrics().cluster_ready, 1);
   await Promise.all([a.close({ signal: AbortSignal.abort() }), a.close()]);
   t.deepEqual([ended, clock.alarms.size, receivers.size], [["repairs", "groups"], 0, 0]);

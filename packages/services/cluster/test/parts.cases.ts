@@ -213,7 +213,8 @@ test("parts: problems begin and end repeatedly, and a repair ends only after cat
   const damagedLogs = { isRepairing: true, repaired: () => (damagedLogs.isRepairing = false) };
   const catchUp = () => new Promise((resolve, reject) => catchUps.push({ resolve, reject }));
   const host = { id: "a", clock, health: { problems, impair } };
-  using _ = new ProblemWatch({ host, membership, groups, damagedLogs, catchUp, isLeaving: () => false });
+  const parts = { host, membership, groups, damagedLogs, catchUp };
+  using _ = new ProblemWatch({ ...parts, isLeaving: () => false, checkVoters() {} });
   for (const end of [
     ({ reject }) => reject(new Error("No leader.")),
     ({ resolve }) => resolve(),

@@ -155,6 +155,8 @@ test("the overview reports a backup that cannot be written [slow]", async (t) =>
   await shows(user, /The backup is failing.*A restore would lose the last \d+ s\. Check that/);
   t.notRegex(user.text, /All is well/);
   await rm(backup.url);
+  // `close` rejects while the backup lacks writes.
+  await shows(user, /All is well/);
 });
 
 test("the overview reports a growing backlog and a queue without workers, but no batch that is worked off", async (t) => {

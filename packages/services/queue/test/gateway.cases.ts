@@ -1,5 +1,6 @@
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import { OptionError } from "@coterie/host";
+import { MembersBehindError } from "@coterie/log-engine";
 import { encodePooled } from "@coterie/state-machine";
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
@@ -132,7 +133,8 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
       request =
         type in queryFields ? queries.queryOf(sent, caller) : await commands.commandOf(sent, { caller });
     } catch (error) {
-      if (!(error instanceof OptionError || error.code === "QUEUE_FLOW_CONFLICT")) throw error;
+      const keepsDelay = error instanceof MembersBehindError && /would lose its delay/.test(error.message);
+      if (!(error instanceof OptionError || keepsDelay || error.code === "QUEUE_FLOW_CONFLICT")) throw error;
       return void refused++;
     }
     accepted.add(type);

@@ -51,6 +51,11 @@ export function countOpenFiles(change: 1 | -1): void {
   openFiles += change;
 }
 
+/** While this is true, calls wait for the processor, and have not reached a disk. */
+export function isFirstThreadStarting(): boolean {
+  return start === "running" && slots.length === 0;
+}
+
 function mayBegin({ folder }: Call): boolean {
   return (
     slots.length < threadsOfFolderMax ||

@@ -46,6 +46,9 @@ export const roomOf = (use: DiskUse): number =>
 export const floorOf = (bytes: number): number =>
   within(Math.min(32 * MiB, bytes / 4), bytes / 16, 256 * MiB);
 
+/** With less free space on a volume of this size, the node warns. */
+export const warningOf = (bytes: number): number => floorOf(bytes) + Math.min(bytes / 8, 4_096 * MiB);
+
 export const sharesOf = (room: number): Pick<DiskUse, "journalBytes" | "writeAheadBytes"> => ({
   journalBytes: Math.max(Math.min(room / 4, 384 * MiB), room / 16),
   writeAheadBytes: Math.max(Math.min(room / 16, 128 * MiB), room / 64),
@@ -87,5 +90,5 @@ export function pressureOf({ freeBytes, totalBytes }: Volume, before: Pressure):
   const isBelow = (bytes: number, wasBelow: boolean): boolean =>
     freeBytes < bytes + (wasBelow ? floor / 4 : 0);
   if (isBelow(floor, before === "full")) return "full";
-  return isBelow(floor + Math.min(totalBytes / 8, 4_096 * MiB), before !== "none") ? "low" : "none";
+  return isBelow(warningOf(totalBytes), before !== "none") ? "low" : "none";
 }

@@ -2,8 +2,10 @@ import { OptionError } from "@coterie/host";
 import sorted from "sorted-btree";
 
 // `sorted-btree` is a CommonJS package: Node.js imports its `exports`, but Bun and some bundlers import the class.
-const BTree: typeof sorted extends { default: infer Class } ? Class : typeof sorted =
-  sorted.default ?? sorted;
+type TreeClass = typeof sorted extends { default: infer Class } ? Class : typeof sorted;
+
+/** This is a function, so that `@coterie/client` loads the package only when it is used. */
+const treeClass = (): TreeClass => sorted.default ?? sorted;
 
 /** What the indexes read of a stored schedule. */
 interface Key {
@@ -24,11 +26,11 @@ function keyOf(name: string, id = "", identity = "", message = 0): Key {
 
 /** Finds stored schedules by their name. Contains those that are not retired. */
 export class ScheduleIndex<Stored extends Key> {
-  readonly #listed = new BTree<Key, undefined>(
+  readonly #listed = new (treeClass())<Key, undefined>(
     undefined,
     (a, b) => byName(a, b) || compare(listedId(a), listedId(b)) || compare(a.body.identity, b.body.identity),
   );
-  readonly #withoutId = new BTree<Key, undefined>(undefined, (a, b) => byName(a, b) || a.id - b.id);
+  readonly #withoutId = new (treeClass())<Key, undefined>(undefined, (a, b) => byName(a, b) || a.id - b.id);
 
   add(stored: Stored): void {
     this.#listed.set(stored, undefined);

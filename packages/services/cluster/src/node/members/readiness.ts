@@ -46,11 +46,13 @@ export class Readiness {
 
   /** Called once this node has caught up. Resolves with whether it had to wait. Throws `TimeoutError` and `StoppedError`. */
   async waitForVoters(deadline: Deadline, allVoters: boolean): Promise<boolean> {
-    for (let hasWaited = false; ; hasWaited = true) {
+    for (let known: string | undefined; ; ) {
       const obstacle = await this.#obstacle(deadline, allVoters);
       this.#parts.demandOpen();
-      if (obstacle === undefined) return hasWaited;
-      await deadline.pause(obstacle);
+      if (obstacle === undefined) return known !== undefined;
+      // If the deadline has cut the questions short, a healthy voter may have had no time to answer.
+      if (known === undefined || deadline.clock.now() < deadline.at) known = obstacle;
+      await deadline.pause(known);
     }
   }
 
