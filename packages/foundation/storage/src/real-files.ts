@@ -1,4 +1,4 @@
 import type { DiskFile } from "@coterie/ports";
 
-/** Files whose syncs take turns of the real event loop. Other files may run in virtual time, and must not wait for that loop. */
-export const realFiles: WeakSet<DiskFile> = new WeakSet();
+/** For each real file: waits for the end of the event loop's turn. Other files may run in virtual time, and must not wait for it. */
+export const realFiles: WeakMap<DiskFile, () => Promise<void>> = new WeakMap();

@@ -235,8 +235,8 @@ export class GroupCommitter implements FolderWriter {
       if (!this.#filling.empty && this.#hasFreeFile) {
         // The other sockets of this turn may bring more records. The turn's messages leave first, because waking the disk's
         // thread may preempt this one.
-        if (this.#filling.length > 0 && realFiles.has(this.#files[0]!))
-          await new Promise((resolve) => setImmediate(resolve));
+        const endOfTurn = realFiles.get(this.#files[0]!);
+        if (endOfTurn && this.#filling.length > 0) await endOfTurn();
         // A failed write may have rejected the batch meanwhile.
         if (!this.#filling.empty) await this.#begin();
         turns = 0;
