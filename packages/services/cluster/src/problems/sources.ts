@@ -2,6 +2,7 @@ import type { Clock } from "@coterie/host";
 import type { Views } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
+import { Scheduler } from "@coterie/tasks/remote";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { NodeInspector } from "../node/node-inspector.ts";
 import type { OpenServices } from "../node/open-services.ts";
@@ -29,9 +30,7 @@ export function problemSources({ clock, services, meter, inspector }: SourcePart
   const ofSchedules = (): ListedProblem[] => {
     const queues = services.get<Queues>("queues");
     return queues
-      ? schedulerOf(queues)
-          .problems()
-          .map((problem) => ({ ...problem, about: "queue" }))
+      ? Scheduler.problems(schedulerOf(queues)).map((problem) => ({ ...problem, about: "queue" }))
       : [];
   };
   return [

@@ -57,7 +57,7 @@ function remoteSchedules(link: Link): ScheduleStore {
         return link.call("tasks.change", { action, declarations: known }, options);
       }
     },
-    list: (query, wait) => link.call("tasks.schedules", query, wait),
+    list: (name, after, wait, all) => link.call("tasks.schedules", { name, after, all }, wait),
     remove: (name, id, wait) => link.call("tasks.remove", { name, id }, { ...wait, isChange: true }),
     keepAlive: () => link.hold(),
   };

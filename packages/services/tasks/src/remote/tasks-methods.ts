@@ -176,7 +176,7 @@ export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Schedu
         });
         if (sent.name !== undefined) caller.access.demand("queues", "read", scopeOf(sent.name));
         caller.charge(1_000);
-        return clientOf(caller).store.list(sent, { timeoutMs });
+        return clientOf(caller).store.list(sent.name, sent.after, { timeoutMs }, sent.all);
       },
     },
     remove: {

@@ -37,8 +37,8 @@ export interface ScheduleStore {
   declare(identities: readonly string[]): Cancel;
   /** Returns descriptions of the first schedules without an `id` that were replaced. Safe to repeat. */
   change(action: Action, declarations: readonly Declaration[], wait: Wait): Promise<readonly string[]>;
-  /** Lists by name and id. */
-  list(query: ListQuery, wait: Wait): Promise<ListedPage>;
+  /** Lists by name and id. See `ListQuery`. */
+  list(name: string | undefined, after: string, wait: Wait, all?: boolean): Promise<ListedPage>;
   remove(name: string, id: string, wait: Wait): Promise<boolean>;
   /** Keeps the process running until the returned function is called. `change` does not do so. */
   keepAlive?(): Cancel;

@@ -108,35 +108,37 @@ export class Scheduler implements Disposable {
     return new Deadline(this.#host.clock, wait, timeoutMs);
   }
 
+  // The next methods are static, so that the exported type of an instance stays the same.
+
   /** Fires a schedule until `release`. */
-  hold(held: Held): void {
-    this.#held.add(held);
-    this.#lookIn(0);
+  static hold(scheduler: Scheduler, held: Held): void {
+    scheduler.#held.add(held);
+    scheduler.#lookIn(0);
   }
 
-  release(held: Held, isDisposed: boolean): void {
+  static release(scheduler: Scheduler, held: Held, isDisposed: boolean): void {
     // A run may be due before the schedule has had its turn to start.
-    if (!isDisposed) this.#restart(held.identity);
-    const runs = this.#firing.get(held.identity)?.runs;
+    if (!isDisposed) scheduler.#restart(held.identity);
+    const runs = scheduler.#firing.get(held.identity)?.runs;
     if (runs?.declaration === held.declaration) runs.stop(false);
-    this.#held.delete(held, isDisposed);
-    this.#restart(held.identity);
-    this.#changed.delete(held.identity);
+    scheduler.#held.delete(held, isDisposed);
+    scheduler.#restart(held.identity);
+    scheduler.#changed.delete(held.identity);
   }
 
   /** Resolves after an attempt to write the held schedules so far. */
-  sent(): Promise<void> {
-    return this.#send();
+  static sent(scheduler: Scheduler): Promise<void> {
+    return scheduler.#send();
   }
 
   /** Also waits for the runs that are due, and writes how far the schedules have come. Never rejects. */
-  async flush(): Promise<void> {
-    await Promise.all([this.#send(), this.#parts.due.idle]);
-    await this.#stored.put(this.#states.unsaved(), this.#timeOf()).catch(() => {});
+  static async flush(scheduler: Scheduler): Promise<void> {
+    await Promise.all([scheduler.#send(), scheduler.#parts.due.idle]);
+    await scheduler.#stored.put(scheduler.#states.unsaved(), scheduler.#timeOf()).catch(() => {});
   }
 
-  problems(): ScheduleProblem[] {
-    return this.#states.problems();
+  static problems(scheduler: Scheduler): ScheduleProblem[] {
+    return scheduler.#states.problems();
   }
 
   /** Stops a schedule at once, so that it adds no run after it was changed or removed. */
@@ -327,7 +329,7 @@ export class Scheduler implements Disposable {
         changes.add(change);
         return (await change.finally(() => changes.delete(change))).map(titleOf);
       },
-      list: (query, wait) => this.#list(query, by, this.#timeOf(wait)),
+      list: (name, after, wait, all) => this.#list({ name, after, all }, by, this.#timeOf(wait)),
       remove: (name, id, wait) => {
         const time = this.#timeOf(wait);
         return this.#stored.remove(name, id, (identity) => this.#parts.records.forget(identity, time), time);

@@ -162,7 +162,7 @@ export class Schedules {
     if (this.#heldCount++ === 0) this.#endKeepAlive = this.#storing?.store.keepAlive?.();
     this.#scheduler ??=
       this.#storing?.scheduler ?? new Scheduler(this.#host, this.#queues, undefined, this.#holder);
-    this.#scheduler.hold(declared);
+    Scheduler.hold(this.#scheduler, declared);
   }
 
   #leave(declared: Declared): void {
@@ -171,7 +171,7 @@ export class Schedules {
     this.#byIdentity.delete(identity, declared);
     this.#changes?.setDeclared(identity, this.#byIdentity.has(identity));
     if (isStored) return;
-    this.#scheduler!.release(declared, true);
+    Scheduler.release(this.#scheduler!, declared, true);
     if (--this.#heldCount === 0) this.#endKeepAlive?.();
   }
 
@@ -199,7 +199,9 @@ export class Schedules {
     const time = new Deadline(this.#host.clock, wait, timeoutMs);
     const release = this.#store.keepAlive?.();
     const late = "The cluster has not answered the earlier calls of every in time.";
-    await time.race(Promise.all([this.#changes!.sent(), this.#scheduler?.sent()]), late).finally(release);
+    await time
+      .race(Promise.all([this.#changes!.sent(), this.#scheduler && Scheduler.sent(this.#scheduler)]), late)
+      .finally(release);
     return time;
   }
 
@@ -222,7 +224,7 @@ export class Schedules {
       for (let after: string | undefined = ""; after !== undefined; ) {
         // The default time limit applies to each page.
         const left = wait.timeoutMs === undefined && after !== "" ? { ...wait, timeoutMs } : time.left;
-        const page = await this.#store.list({ name, after, all: all || undefined }, left);
+        const page = await this.#store.list(name, after, left, all || undefined);
         yield* page.schedules;
         after = page.next;
       }
@@ -270,12 +272,12 @@ export class Schedules {
     this.#all.clear();
     const scheduler = this.#scheduler;
     this.#scheduler = undefined;
-    if (scheduler) await within(scheduler.sent(), addingMsMax);
-    for (const declared of held) scheduler!.release(declared, false);
+    if (scheduler) await within(Scheduler.sent(scheduler), addingMsMax);
+    for (const declared of held) Scheduler.release(scheduler!, declared, false);
     if (this.#heldCount > 0) this.#endKeepAlive?.();
     this.#heldCount = 0;
     await Promise.all([
-      scheduler && within(scheduler.flush(), addingMsMax),
+      scheduler && within(Scheduler.flush(scheduler), addingMsMax),
       this.#changes && within(this.#changes.settled(), timeoutMs),
     ]);
     this.#byIdentity.clear();
