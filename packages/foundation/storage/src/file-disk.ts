@@ -1,6 +1,5 @@
 import { constants, readSync, writeSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import timers from "node:timers";
 import type { Disk, DiskFile } from "@coterie/ports";
 import { lacksDescriptor, withDescriptor } from "./descriptors.ts";
 import { DiskWatch, type OnStall } from "./disk-watch.ts";
@@ -8,12 +7,7 @@ import { DiskError, type DiskFault, DiskFullError, FileNotFoundError } from "./e
 import { makeFolder, syncNames, syncPathTo } from "./folders.ts";
 import { checkCase, onceUnused } from "./other-systems.ts";
 import { checkPath } from "./path.ts";
-import { realFiles } from "./real-files.ts";
 import { FileSystem } from "./threads/file-system.ts";
-
-/** Tests of applications replace the timers. */
-const { setImmediate } = timers;
-const endOfTurn = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 /**
  * Writes up to this size run on the calling thread: they only copy into the page cache, which is faster than a switch to
@@ -84,7 +78,6 @@ class RealFile implements DiskFile {
     this.#system = system;
     this.#fd = fd;
     this.#watch = watch;
-    realFiles.set(this, endOfTurn);
   }
 
   size(): Promise<number> {

@@ -343,23 +343,3 @@ test.serial("other programs' files are no damage to a journal", (t) =>
     await t.notThrowsAsync(reopen);
   }),
 );
-
-test("appends from different callbacks of one turn share a sync", (t) =>
-  folder(async (root) => {
-    await using journal = await openJournal(fileDisk(root), {
-      folder: "j",
-      segmentBytes: 65_536,
-      recordBytesMax: 64,
-      replay() {},
-    });
-    const append = async (n: number): Promise<number> => {
-      await setImmediate();
-      return journal.append([Uint8Array.of(n)]);
-    };
-    const [first] = await Promise.all([1, 2, 3].map(append));
-    t.is(journal.metrics().syncs, 1);
-    t.deepEqual(
-      (await journal.read(first!, 1_024))!.records.map(([n]) => n),
-      [1, 2, 3],
-    );
-  }));

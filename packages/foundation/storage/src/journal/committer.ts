@@ -7,7 +7,6 @@ import {
   JournalOverloadedError,
   RecordTooLargeError,
 } from "../errors.ts";
-import { realFiles } from "../real-files.ts";
 import { Batch } from "./batch.ts";
 import type { ExtentFile } from "./extent.ts";
 import { encodeMark, frameBytes, identityHash, recordHeaderBytes, segmentHeaderBytes } from "./format.ts";
@@ -229,16 +228,11 @@ export class GroupCommitter implements FolderWriter {
 
   /** Starts writes until there are no more records and all writes have finished. */
   async #run(): Promise<void> {
-    // All appends of this callback go in the first batch.
+    // All appends of this turn of the event loop go in the first batch.
     await null;
     for (let turns = 0; ; )
       if (!this.#filling.empty && this.#hasFreeFile) {
-        // The other sockets of this turn may bring more records. The turn's messages leave first, because waking the disk's
-        // thread may preempt this one.
-        const endOfTurn = realFiles.get(this.#files[0]!);
-        if (endOfTurn && this.#filling.length > 0) await endOfTurn();
-        // A failed write may have rejected the batch meanwhile.
-        if (!this.#filling.empty) await this.#begin();
+        await this.#begin();
         turns = 0;
       } else if (this.#writing.length > 0)
         await new Promise<void>((resolve) => {
