@@ -117,7 +117,7 @@ export async function run(bench: Bench): Promise<void> {
   for (const name of names)
     if (!Object.hasOwn(parts, name))
       throw new Error(`there is no part "${name}"; there are: ${Object.keys(parts).join(", ")}`);
-  const rounds = Number(values.rounds ?? (values.quick ? 1 : 3));
+  const rounds = Number(values.rounds ?? (values.quick ? 1 : 7));
   if (!Number.isInteger(rounds) || rounds < 1) throw new Error("--rounds must be a whole number above 0");
   await using run = new Run(bench, {
     // npm runs its scripts in the repository's root, and names the user's folder in INIT_CWD.

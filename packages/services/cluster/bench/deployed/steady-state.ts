@@ -82,7 +82,7 @@ class Contest {
 
   async measure(callers: number): Promise<void> {
     // Many callers need a longer turn, because its start and its end have less load.
-    const peaks = await this.#rounds({ callers, durationMs: this.#run.turnMs / (callers === 1 ? 2 : 1) });
+    const peaks = await this.#rounds({ callers, durationMs: this.#run.turnMs / (callers === 1 ? 4 : 2) });
     const rates = (entrant: Entrant): number[] => peaks(entrant).map(({ perSecond }) => perSecond);
     this.#report(callersText(callers), "calls/s", rates);
     this.#report(callersText(callers), "CPU µs/call", (entrant) =>
