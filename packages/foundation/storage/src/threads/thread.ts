@@ -103,8 +103,9 @@ export class DiskThread {
     this.#done = done;
     this.#worker.ref();
     Atomics.store(this.#cells, 0, isSync ? syncing : posted);
-    Atomics.notify(this.#cells, 0);
+    // The wait begins first. Otherwise a quick sync could end without a turn of the event loop, and a loop of writes would block it.
     if (isSync) void this.#awaitSync(request);
+    Atomics.notify(this.#cells, 0);
   }
 
   end(): void {
