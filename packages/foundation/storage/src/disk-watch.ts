@@ -1,5 +1,5 @@
 import { emitWarning } from "@coterie/options";
-import { isFirstThreadStarting } from "./threads/scheduler.ts";
+import { waitsForThread } from "./threads/scheduler.ts";
 
 /** How often a disk with pending calls is looked at. */
 const tickMs = 250;
@@ -44,7 +44,7 @@ export class DiskWatch {
   }
 
   #tick(): void {
-    if (isFirstThreadStarting()) return;
+    if (waitsForThread(this.#root)) return;
     const [oldest] = this.#pending;
     // The first tick may follow the call at once.
     const ms = oldest === undefined ? 0 : (this.#ticks - oldest.tick) * tickMs;

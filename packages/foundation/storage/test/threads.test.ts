@@ -127,3 +127,19 @@ test.serial("the start of the first thread does not count as a slow disk [slow]"
     await created;`;
   t.is(run(temporaryFolder(t), program), "");
 });
+
+test.serial("a call that waits for a busy event loop does not count as a slow disk [slow]", (t) => {
+  const folder = temporaryFolder(t);
+  const program = `
+    const { mock } = await import("node:test");
+    mock.timers.enable({ apis: ["setInterval"] });
+    process.on("warning", ({ name }) => name === "CoterieSlowDiskWarning" && console.log(name));
+    await disk.createFolder("a");
+    const listed = Promise.all(Array.from({ length: 20 }, () => disk.list("a")));
+    for (let turn = 0; turn < 100; turn++) await null;
+    const { waitsForThread } = await import("${new URL("../src/threads/scheduler.ts", import.meta.url)}");
+    while (!waitsForThread(${JSON.stringify(folder)}));
+    for (let tick = 0; tick < 8; tick++) mock.timers.tick(250);
+    await listed;`;
+  t.is(run(folder, program), "");
+});

@@ -51,9 +51,10 @@ export function countOpenFiles(change: 1 | -1): void {
   openFiles += change;
 }
 
-/** While this is true, calls wait for the processor, and have not reached a disk. */
-export function isFirstThreadStarting(): boolean {
-  return start === "running" && slots.length === 0;
+/** Whether a folder has calls that wait for a thread or for the event loop, and none that waits for its disk. */
+export function waitsForThread(folder: string): boolean {
+  const isOwn = (call: Call | undefined): boolean => call?.folder === folder;
+  return waiting.some(isOwn) && !slots.some(({ call, thread }) => isOwn(call) && thread.isInCall);
 }
 
 function mayBegin({ folder }: Call): boolean {
