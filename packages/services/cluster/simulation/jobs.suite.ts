@@ -17,6 +17,8 @@ export const suite: Suite<Process, Story> = {
   exceptions: {
     "job-failed-unseen":
       "A run has cancelled a job that had just failed. A retry of the run adds a new job with the same idempotency key.",
+    "kills-use-all-attempts":
+      "A lost attempt counts as a failure. So a job with two attempts fails if both of its workers are killed.",
     "stored-schedule-of-a-canary":
       "The latest declaration of a stored schedule counts, even after its process has stopped. It may be a script's edit.",
   },

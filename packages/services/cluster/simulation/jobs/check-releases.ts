@@ -39,7 +39,7 @@ export function checkReleases(
   }
 }
 
-function checkWork(work: Work, { expect, reach }: Verdict): void {
+function checkWork(work: Work, { expect, reach, except }: Verdict): void {
   const { kind, release, dueAt, isStored, effects, found } = work;
   if (!isStored && !found && effects.length === 0) return;
   expect(
@@ -47,6 +47,9 @@ function checkWork(work: Work, { expect, reach }: Verdict): void {
     "no work is done early",
     work,
   );
+  const lost = found?.attempts?.filter(({ outcome }) => outcome === "lost").length ?? 0;
+  if (kind === "notify" && found?.status === "failed" && lost >= releases[1].settings.notify.attemptsMax!)
+    return except("kills-use-all-attempts");
   expect(found?.status !== "failed", "a deployment fails no work", work);
   expect(effects.length > 0, "a deployment loses no work", work);
   expect(found?.status === "completed", "an id finds its work after a deployment", work);

@@ -56,7 +56,14 @@ export interface Work {
   isStored: boolean;
   readonly effects: { readonly release: Release; readonly at: number; readonly idempotencyKey: string }[];
   /** What a search for its id has found in the end. */
-  found?: { readonly status: string; readonly output?: unknown } | null | undefined;
+  found?:
+    | {
+        readonly status: string;
+        readonly output?: unknown;
+        readonly attempts?: readonly { readonly outcome?: string | undefined }[];
+      }
+    | null
+    | undefined;
 }
 
 export interface Firing {
