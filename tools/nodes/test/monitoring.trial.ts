@@ -213,6 +213,8 @@ test("the rules notice what is wrong with these nodes, and nothing else", async 
   const activeIn = async (name) => (await jobsOf(`ALERTS{alertname="Coterie${name}"}`)).join();
   await until("the rules have run", async () => (await activeIn("QueueWithoutWorkers")) === "coterie");
   await until("the expired job is noticed", async () => (await activeIn("JobsExpired")) === "coterie");
+  const failed = 'ALERTS{alertname="CoterieProblem",kind="failed-runs"}';
+  await until("the failed run is a problem", async () => (await jobsOf(failed)).join() === "coterie");
   t.is(await activeIn("TooFewVoters"), jobs.join());
   // Each node verifies its data about half a minute after its start.
   await until("all nodes have verified their data", async () => (await activeIn("DataNotVerified")) === "");
@@ -225,6 +227,7 @@ test("the rules notice what is wrong with these nodes, and nothing else", async 
   const active = states.filter(({ name, state }) => state !== "inactive" && name !== "CoterieSlowWrites");
   t.deepEqual(active.map(({ name }) => name).sort(), [
     "CoterieJobsExpired",
+    "CoterieProblem",
     "CoterieQueueWithoutWorkers",
     "CoterieTooFewVoters",
   ]);
