@@ -34,13 +34,16 @@ export function defineRepairs({ observer, pause }: Surroundings) {
         },
         { retries: 100, backoffMs: 50 },
       );
-      observer.agree(`the result of talk of ${what}`, said);
+      // A result is committed together with the next step. Until then, a node that has lost the run may see another one.
+      const agree = (): void => observer.agree(`the result of talk of ${what}`, said);
       const check = (step: { key: string }): void => {
+        agree();
         observer.agree(`the key of check of ${name}`, step.key);
         if (!observer.fixed.has(name)) throw new Error("not fixed");
       };
       if (hasChild) await run.child("part", "job", { ...given, hasChild: false }, { key });
       else await run.step("check", check, { retries: 0 });
+      agree();
       // The run may leave the memory here, and is then replayed after its retry.
       await run.sleep("rest", 400);
       return said;
