@@ -18,20 +18,25 @@ export class ListenerError extends Error {
 }
 
 /**
- * Calls an application's function in the empty context. If the function throws, the other listeners and the node continue. Node.js then emits a
- * process warning, a `ListenerError` with the error as its cause. A browser reports an uncaught error.
+ * Calls an application's function in the empty context. If it throws or rejects, the other listeners and the node continue.
+ * Node.js then emits a process warning, a `ListenerError` with the error as its cause. A browser reports an uncaught error.
  */
 export function guarded(about: string, act: () => void): void {
   try {
-    withoutContext(act);
+    const result: unknown = withoutContext(act);
+    if (result instanceof Promise) result.catch((cause: unknown) => report(about, cause));
   } catch (cause) {
-    const error = new ListenerError(`${about} threw: ${errorText(cause, "stack")}`, { cause });
-    const { process, reportError } = globalThis as Partial<typeof globalThis> & {
-      reportError?: (error: unknown) => void;
-    };
-    if (typeof process?.emitWarning === "function") emitWarning(error);
-    else reportError?.(error);
+    report(about, cause);
   }
+}
+
+function report(about: string, cause: unknown): void {
+  const error = new ListenerError(`${about} threw: ${errorText(cause, "stack")}`, { cause });
+  const { process, reportError } = globalThis as Partial<typeof globalThis> & {
+    reportError?: (error: unknown) => void;
+  };
+  if (typeof process?.emitWarning === "function") emitWarning(error);
+  else reportError?.(error);
 }
 
 /** Typed events: a map from event names to event types. Listeners are called in the order in which they were added. */

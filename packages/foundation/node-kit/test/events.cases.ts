@@ -26,6 +26,15 @@ test.serial("all listeners are called in order, and an error of one becomes a wa
   t.regex(warnings[0]!.message, /^A listener of "joined" threw: Error: mine/);
 });
 
+test.serial("the rejection of an async listener becomes a warning", async (t) => {
+  const warned = new Promise<Error>((resolve) => process.once("warning", resolve));
+  const events = new Events<{ joined: string }>();
+  const fault = new Error("mine");
+  events.on("joined", () => Promise.reject(fault));
+  events.emit("joined", "b");
+  t.like(await warned, { code: "COTERIE_LISTENER", cause: fault });
+});
+
 test.serial("a listener may throw anything, even an object that cannot be shown as text", async (t) => {
   const warned = new Promise<Error>((resolve) => process.once("warning", resolve));
   const events = new Events<{ joined: string }>();

@@ -160,13 +160,18 @@ export class Channels {
       return;
     }
     try {
-      receiver(from, message);
+      const result: unknown = receiver(from, message);
+      if (result instanceof Promise) result.catch((error: unknown) => this.#failed(channel, error));
     } catch (error) {
-      this.#counters.receiverErrors++;
-      this.#onError(error, channel.name);
+      this.#failed(channel, error);
     }
     if (!channel.borrow) return;
     reader.shared = shared;
     if (reader.lent !== undefined) for (const part of reader.lent.values()) release(part);
+  }
+
+  #failed(channel: Registered, error: unknown): void {
+    this.#counters.receiverErrors++;
+    this.#onError(error, channel.name);
   }
 }

@@ -151,6 +151,20 @@ test("a receiver that throws does not affect the others", async (t) => {
   t.regex(String(errors), /cannot bear it/);
 });
 
+test("the rejection of an async receiver is reported", async (t) => {
+  const errors: unknown[] = [];
+  const a = memoryNetwork().transport("a", { onError: (error) => errors.push(error) });
+  t.teardown(() => a[Symbol.asyncDispose]());
+  const topics = createTopics({ transport: a, clock: new ManualClock() }, text);
+  const fault = new Error("cannot bear it");
+  topics.subscribe("a", "", () => Promise.reject(fault));
+  await travel();
+  topics.publish("t", "news");
+  await travel();
+  t.deepEqual(errors, [fault]);
+  t.is(a.metrics().receiverErrors, 1);
+});
+
 test("the numbers of subscribers and prefixes are limited", async (t) => {
   const { publisher, subscriber } = pair(t, { prefixesMax: 2 });
   for (const prefix of ["a", "b", "c"]) subscriber.subscribe("a", prefix, () => {});

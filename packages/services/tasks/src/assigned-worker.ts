@@ -161,12 +161,8 @@ export class AssignedWorker<Body> implements Consumer {
       message.acknowledge({ result }).catch(() => {});
     } catch (error) {
       if (this.#isInterrupted) return;
-      // A promise of `onError` that rejects must not end the process.
-      asRunningWork(async () => this.#onError?.(error, message)).catch((thrown) =>
-        guarded("onError", () => {
-          throw thrown;
-        }),
-      );
+      const reported = asRunningWork(async () => this.#onError?.(error, message));
+      guarded("onError", () => reported);
       message.reject(rejectionOf(error, message, this.#retryAfterMs)).catch(() => {});
     }
   }

@@ -110,16 +110,20 @@ export function createTopics<Message>(
     heard.sequence = sequence;
     const content = codec.decode(message.body);
     const errors: unknown[] = [];
+    const running: Promise<unknown>[] = [];
     for (const { number, prefix, receiver } of [...heard.subscriptions]) {
       if (!isFor(message, number, prefix)) continue;
       try {
-        withoutContext(() => receiver(content, { topic, from, missed }));
+        const result: unknown = withoutContext(() => receiver(content, { topic, from, missed }));
+        if (result instanceof Promise) running.push(result.catch((error: unknown) => errors.push(error)));
       } catch (error) {
         errors.push(error);
       }
     }
-    if (errors.length === 1) throw errors[0];
-    if (errors.length > 1) throw new AggregateError(errors, `receivers of topic "${topic}" threw`);
+    // The transport reports what its receiver throws or rejects with.
+    return running.length === 0
+      ? throwAny(errors, topic)
+      : Promise.all(running).then(() => throwAny(errors, topic));
   });
   renew();
 
@@ -149,4 +153,9 @@ export function createTopics<Message>(
       channel[Symbol.dispose]();
     },
   };
+}
+
+function throwAny(errors: readonly unknown[], topic: string): void {
+  if (errors.length === 1) throw errors[0];
+  if (errors.length > 1) throw new AggregateError(errors, `receivers of topic "${topic}" threw`);
 }

@@ -211,13 +211,7 @@ class MembershipNode implements ManagedMembership {
       const answer = this.#answerers.get(name)?.({ from, name, payload });
       if (answer === undefined || ArrayBuffer.isView(answer)) return this.#sendAnswer(event, answer);
       // JavaScript programs pass async functions.
-      Promise.resolve(answer).then(
-        (late) => guarded(about, () => this.#sendAnswer(event, late)),
-        (error: unknown) =>
-          guarded(about, () => {
-            throw error;
-          }),
-      );
+      return Promise.resolve(answer).then((late) => this.#sendAnswer(event, late));
     });
   }
 

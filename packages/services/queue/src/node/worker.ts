@@ -240,13 +240,10 @@ export class Worker<Body> implements Consumer {
 
   #report(error: unknown, message: Delivery<Body>): void {
     const onError = this.#onError;
-    // A promise of `onError` that rejects must not end the process.
-    if (onError !== undefined)
-      return void asRunningWork(async () => onError(error, message)).catch((thrown) =>
-        guarded("onError", () => {
-          throw thrown;
-        }),
-      );
+    if (onError !== undefined) {
+      const reported = asRunningWork(async () => onError(error, message));
+      return guarded("onError", () => reported);
+    }
     const { queue, id } = message;
     const what = warningOf(error);
     this.#warn(
