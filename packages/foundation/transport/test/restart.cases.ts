@@ -1,6 +1,12 @@
-import { createZmqTransport, generateKeys, type RefusedPeer } from "@coterie/transport";
+import {
+  createRpc,
+  createZmqTransport,
+  generateKeys,
+  type RefusedPeer,
+  systemClock,
+} from "@coterie/transport";
 import test from "ava";
-import { text } from "./support/text.ts";
+import { text, textMethod } from "./support/text.ts";
 import { listenOnLoopback, until } from "./support/zmq.ts";
 
 const keys = new Map(["a", "b"].map((id) => [id, generateKeys()]));
@@ -53,3 +59,22 @@ for (const secured of [false, true]) {
     await until(t, () => heard.at(-1) === "second", "the second is heard once the first has ended");
   });
 }
+
+test("calls that a restart has lost fail once the server is back, and waiting calls succeed [slow]", async (t) => {
+  const [clock, echo] = [systemClock(), textMethod("test/Echo")];
+  const [a, old] = [await listenOnLoopback(t, "a"), await listenOnLoopback(t, "b")];
+  a.connect("b", old.address);
+  using rpc = createRpc({ transport: a, clock }, { timeoutMs: 600_000 });
+  const lost = Array.from({ length: 50 }, () => rpc.call("b", echo, "lost").catch((error) => error));
+  await until(t, () => old.metrics().unclaimed >= 50, "the calls reach a node without rpc");
+  const isDown = new Promise((resolve) => a.onUnreachable(resolve));
+  await old[Symbol.asyncDispose]();
+  await isDown;
+  const waiting = rpc.call("b", echo, "waiting");
+  await until(t, () => a.metrics().outboxRecords === 51, "one probe waits for each lost call");
+
+  using server = createRpc({ transport: await listenOnLoopback(t, "b", { listen: old.address }), clock });
+  server.serve(echo, (request) => request);
+  t.is(await waiting, "waiting");
+  for (const error of await Promise.all(lost)) t.like(error, { code: "ERR_CALL_TIMEOUT", mayCommit: true });
+});

@@ -41,7 +41,7 @@ test("a handler gets the caller's deadline, rounded up, and none for a timeout b
     [true, true, true, true, true, false],
     "a signal that is first read after the cancellation is aborted",
   );
-  t.is(clock.waiting, 0);
+  t.is(clock.waiting, 1, "only the next probe of the endless call");
 });
 
 test("a call is repeated at its own interval until its deadline, whatever other calls wait", async (t) => {
@@ -143,4 +143,67 @@ test("anything that is thrown becomes a failure with a code, and with a text of 
     t.deepEqual([failureOf(thrown).code, typeof failureOf(thrown).message], ["ERR_INTERNAL", "string"]);
   const { code, message } = failureOf({ code: "x".repeat(5_000), message: "x".repeat(5_000) });
   t.deepEqual([code.length, message.length], [4_096, 4_096]);
+});
+
+/** Lets time pass while the network works. */
+async function live(network, ms) {
+  for (let passed = 0; passed < ms; passed += 50) {
+    network.clock.pass(50);
+    await network.calm();
+  }
+}
+
+const losses = {
+  "arrives between two rpcs of its server": async ({ network, server, start }) => {
+    server[Symbol.dispose]();
+    await network.calm();
+    start("s");
+  },
+  "runs when its server crashes": async ({ network, start }) => {
+    await network.calm();
+    start("s");
+  },
+  "loses its response": async ({ network, served }) => {
+    await network.calm();
+    served[0].answer("");
+    await settled();
+    network.lose({ which: 0 });
+  },
+};
+
+for (const [how, lose] of Object.entries(losses))
+  test(`a call that ${how} fails long before its deadline, and is not repeated`, async (t) => {
+    const scene = open();
+    let error: Error;
+    scene.client.call("s", slow, "").catch((thrown) => (error = thrown));
+    await lose(scene);
+    await live(scene.network, 1_500);
+    t.like(error, { code: "ERR_CALL_TIMEOUT", mayCommit: true });
+    t.regex(error.message, /will not answer test\/Slow/);
+    t.is(scene.sent(kinds.request), 1);
+  });
+
+test("a slow call survives its probes, which become ever rarer", async (t) => {
+  const { network, client, served, sent } = open();
+  const call = client.call("s", slow, "", { timeoutMs: 60_000 });
+  await live(network, 40_000);
+  t.is(sent(kinds.probe), 5);
+  served[0].answer("done");
+  await network.calm();
+  t.is(await call, "done");
+});
+
+test("a response counts although the answer to a probe has overtaken it", async (t) => {
+  const { network, clock, client, served, sent } = open();
+  const call = client.call("s", slow, "");
+  await network.calm();
+  served[0].answer("done");
+  await settled();
+  const response = network.flying.pop();
+  await live(network, 1_000);
+  t.is(sent(kinds.unknown), 1);
+  clock.pass(100);
+  network.flying.push(response);
+  await network.calm();
+  t.is(await call, "done");
 });

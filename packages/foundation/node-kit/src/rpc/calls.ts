@@ -1,4 +1,4 @@
-import type { Cancel, Channel, Clock, Codec, NodeId, Wait } from "@coterie/ports";
+import type { Cancel, Channel, Clock, Codec, NodeId, QueuedMessage, Wait } from "@coterie/ports";
 import type { LateAnswers } from "../late-answers.ts";
 import { CallTable } from "./call-table.ts";
 import {
@@ -32,6 +32,15 @@ const progressingMsMax = 600_000;
 /** Once a silence was excused, it is checked again after this share of `silenceMs`. */
 const recheckShare = 1 / 8;
 
+/**
+ * A call that is not repeated asks after this time whether its server still runs it, and then at doubling intervals. These are
+ * the probes of Birrell and Nelson's RPC.
+ */
+const firstProbeMs = 1_000;
+
+/** Probes are due at multiples of this time, so that one sweep sends many. An overtaken response gets as long to arrive. */
+const probeStepMs = 250;
+
 export interface CallOptions extends Wait {
   /** The W3C trace context (`traceparent`) for the handler. */
   readonly trace?: string;
@@ -62,6 +71,10 @@ class TimedSending extends Sending {
   readonly #clock: Clock;
   readonly #deadline: number;
   readonly #waitMs: number;
+  /** Whether the last message is still in the outbox. */
+  isWaiting = false;
+  /** Whether the request has left, and probes have taken its place. */
+  isProbing = false;
 
   constructor(clock: Clock, deadline: number, waitMs: number) {
     super();
@@ -70,7 +83,14 @@ class TimedSending extends Sending {
     this.#waitMs = waitMs;
   }
 
+  override queued(message: QueuedMessage): void {
+    super.queued(message);
+    this.isWaiting = true;
+  }
+
   leaving(codec: Codec<unknown>, bytes: Uint8Array, at: number): void {
+    this.isWaiting = false;
+    if (this.isProbing) return;
     const leftMs = this.#deadline - this.#clock.now();
     // A wrapper of the channel may have put the envelope into a message of its own.
     if (this.#waitMs - leftMs >= 1 && codec === envelopeCodec) lowerTimeout(bytes, at, onTheWire(leftMs));
@@ -80,7 +100,7 @@ class TimedSending extends Sending {
 /** A pending call. The same object is the request's envelope, which saves an allocation for each call. */
 interface Call extends Envelope {
   timeoutMs: number;
-  readonly sending: Sending;
+  readonly sending: TimedSending;
   readonly to: NodeId;
   readonly called: Method<unknown, unknown>;
   /** The caller's timeout. It is rounded to milliseconds on the wire. */
@@ -91,12 +111,17 @@ interface Call extends Envelope {
   readonly sentAt: number;
   retry: Check | undefined;
   silence: Check | undefined;
+  /** Infinity for a call with a check, whose caller has a rule of its own for silence. */
+  probeAt: number;
+  probeMs: number;
+  /** Whether the server has said that it does not run the call, which then ends at `probeAt`. */
+  isLost: boolean;
   unwatch: (() => void) | undefined;
 }
 
 /** When the call must next be checked. */
-function dueAt({ deadline, retry, silence }: Call): number {
-  return Math.min(deadline, retry?.at ?? deadline, silence?.at ?? deadline);
+function dueAt({ deadline, probeAt, retry, silence }: Call): number {
+  return Math.min(deadline, probeAt, retry?.at ?? deadline, silence?.at ?? deadline);
 }
 
 export class Calls {
@@ -171,6 +196,9 @@ export class Calls {
       sentAt: now,
       retry: checkAfter(options?.retryMs, now),
       silence: checkAfter(options?.silenceMs, now),
+      probeAt: Number.POSITIVE_INFINITY,
+      probeMs: firstProbeMs,
+      isLost: false,
       unwatch: undefined,
     };
     try {
@@ -190,7 +218,7 @@ export class Calls {
     const call = this.#waiting.get(id);
     if (call === undefined || call.to !== from) return;
     this.#settle(call);
-    if (call.retry) call.sending.withdraw();
+    if (call.retry || call.sending.isProbing) call.sending.withdraw();
     if (this.#checked > 0) this.#late.answered(from, call.sentAt, this.#clock.now());
     const { called, resolve, reject } = call;
     if (id % sampling === 0) this.#sample(call);
@@ -212,9 +240,17 @@ export class Calls {
     const call = incarnation === this.#incarnation ? this.#waiting.get(id) : undefined;
     if (call?.to !== from || call.retry || call.silence) return;
     this.#settle(call);
-    const error = new CallTimeoutError(from, call.called.name, call.waitMs);
-    error.message = `"${from}" closed before it answered ${call.called.name}, and may or may not have executed it`;
-    call.reject(error);
+    call.sending.withdraw();
+    call.reject(unanswered(call, "has closed"));
+  }
+
+  /** Handles the answer to a probe. */
+  unknown(from: NodeId, { incarnation, id }: Envelope): void {
+    const call = incarnation === this.#incarnation ? this.#waiting.get(id) : undefined;
+    if (call?.to !== from || call.isLost) return;
+    call.isLost = true;
+    call.probeAt = this.#clock.now() + probeStepMs;
+    if (call.probeAt < this.#sweepAt) this.#armSweep(call.probeAt);
   }
 
   close(): void {
@@ -226,6 +262,7 @@ export class Calls {
   #wait(call: Call, signal: AbortSignal | undefined): void {
     this.#waiting.add(call);
     if (call.retry || call.silence) this.#checked++;
+    else call.probeAt = nextProbe(call, call.sentAt);
     if (signal !== undefined) {
       const abort = (): void => {
         this.#giveUp(call);
@@ -271,9 +308,11 @@ export class Calls {
     // Nothing is sent during the checks, because the channel would then look busy.
     const expired: Call[] = [];
     const repeated: Call[] = [];
+    const probed: Call[] = [];
     for (const call of this.#waiting) {
       if (call.deadline <= now || this.#isOverdue(call.to, call.silence, now, recheckShare))
         expired.push(call);
+      else if (call.probeAt <= now) probed.push(call);
       else {
         if (this.#isOverdue(call.to, call.retry, now)) repeated.push(call);
         next = Math.min(next, dueAt(call));
@@ -288,8 +327,27 @@ export class Calls {
       call.sending.send(this.#channel, call.to, call);
       call.retry!.sentAt = now;
     }
+    for (const call of probed) {
+      if (call.isLost) {
+        this.#giveUp(call);
+        call.reject(unanswered(call, "has restarted, or a message was lost"));
+        continue;
+      }
+      this.#probe(call, now);
+      next = Math.min(next, dueAt(call));
+    }
     this.#sweepAt = Number.POSITIVE_INFINITY;
     if (next < Number.POSITIVE_INFINITY) this.#armSweep(Math.max(next, now + sweepMs));
+  }
+
+  /** While the server is away, one message waits for it. The next probe follows soon after its return. */
+  #probe(call: Call, now: number): void {
+    const { sending, to, id } = call;
+    call.probeMs = sending.isWaiting ? firstProbeMs : 2 * call.probeMs;
+    call.probeAt = nextProbe(call, now);
+    if (sending.isWaiting) return;
+    sending.isProbing = true;
+    sending.send(this.#channel, to, envelope(kinds.probe, this.#incarnation, id));
   }
 
   #isOverdue(to: NodeId, check: Check | undefined, now: number, share: number = 1): boolean {
@@ -297,6 +355,17 @@ export class Calls {
     check.at = now + share * check.everyMs;
     return !this.#late.mayArrive(to, check.sentAt, check.everyMs, now);
   }
+}
+
+function nextProbe({ probeMs }: Call, now: number): number {
+  return Math.ceil((now + probeMs) / probeStepMs) * probeStepMs;
+}
+
+/** The error of a call that would otherwise wait for its timeout. */
+function unanswered({ to, called, waitMs }: Call, reason: string): CallTimeoutError {
+  const error = new CallTimeoutError(to, called.name, waitMs);
+  error.message = `"${to}" will not answer ${called.name}, because it ${reason}. It may or may not have executed the call`;
+  return error;
 }
 
 function checkAfter(everyMs: number | undefined, now: number): Check | undefined {

@@ -4,7 +4,15 @@ import { decodeNext } from "../wire/decode.ts";
 import { FrameReader } from "../wire/reader.ts";
 
 /** The kinds of envelopes, as defined in `proto/rpc.proto`. */
-export const kinds = { request: 1, response: 2, failure: 3, cancel: 4, abandoned: 5 } as const;
+export const kinds = {
+  request: 1,
+  response: 2,
+  failure: 3,
+  cancel: 4,
+  abandoned: 5,
+  probe: 6,
+  unknown: 7,
+} as const;
 
 /** The `code` of a response whose handler has returned nothing. Earlier versions decode an empty body. */
 export const nothing = "nothing";

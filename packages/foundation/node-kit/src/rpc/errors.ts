@@ -63,7 +63,7 @@ export class TransportClosedError extends TransportError {
 }
 
 /**
- * No response arrived in time. If the call has left this node, the peer may have executed it.
+ * No response arrived in time, or the peer has reported that none will come. If the call has left this node, the peer may have executed it.
  * - May have happened: check `mayCommit`
  * - What to do: Check that the peer is running. Retry only if `mayCommit` is false or the call is idempotent.
  */

@@ -72,6 +72,8 @@ export function createRpc({ transport, clock }: RpcDependencies, options: RpcOpt
     else if (envelope.kind === kinds.abandoned) calls.abandoned(from, envelope);
     else if (envelope.kind === kinds.response || envelope.kind === kinds.failure)
       calls.answer(from, envelope);
+    else if (envelope.kind === kinds.probe) server.probe(from, envelope);
+    else if (envelope.kind === kinds.unknown) calls.unknown(from, envelope);
   });
   return {
     life: Math.floor(clock.wall()),

@@ -156,6 +156,12 @@ export class Server {
     if (caller?.incarnation === incarnation) caller.calls.get(id)?.abort();
   }
 
+  probe(from: NodeId, { incarnation, id }: Envelope): void {
+    const caller = this.#callers.get(from);
+    if (caller?.incarnation !== incarnation || !caller.calls.has(id))
+      this.#channel.send(from, envelope(kinds.unknown, incarnation, id));
+  }
+
   close(): void {
     this.#methods.clear();
     for (const [from, { incarnation, calls }] of this.#callers)
