@@ -233,3 +233,14 @@ test("a stamp is decoded from the middle of a buffer, and a ceiling is ahead of 
   );
   t.is(clock.ceilingAfter(Number.POSITIVE_INFINITY).wallMs, 2 ** 48 - 1);
 });
+
+test("a stamp that comes from JSON is rejected with the advice to parse it", (t) => {
+  const machine = new Machine(1_000);
+  const clock = createHybridClock(machine);
+  const text = JSON.parse(JSON.stringify(clock.now()));
+  const advice = { name: "InvalidArgumentError", message: /parseHybridStamp/ };
+  t.throws(() => clock.receive(text), advice);
+  t.throws(() => createHybridClock(machine, { last: text }), advice);
+  t.throws(() => createHybridClock(machine, { ceiling: text }), advice);
+  t.is(compare(parseHybridStamp(text), clock.receive(parseHybridStamp(text))), "before");
+});

@@ -59,7 +59,7 @@ class Clock implements HybridClock {
     assertMs("driftMaxMs", driftMaxMs);
     this.#wall = wall;
     this.#driftMaxMs = driftMaxMs;
-    this.#last = hybridStamp(last?.wallMs, last?.logical);
+    this.#last = checked(last);
     if (ceiling !== undefined) this.raiseCeiling(ceiling);
   }
 
@@ -76,7 +76,7 @@ class Clock implements HybridClock {
   }
 
   receive(stamp: HybridStamp): HybridStamp {
-    const remote = hybridStamp(stamp?.wallMs, stamp?.logical);
+    const remote = checked(stamp);
     const aheadMs = remote.wallMs - this.#wallMs();
     if (aheadMs > this.#driftMaxMs) throw new ClockDriftError(aheadMs, this.#driftMaxMs);
     return this.#advance(remote.compare(this.#last) === "after" ? remote : this.#last);
@@ -89,7 +89,7 @@ class Clock implements HybridClock {
   }
 
   raiseCeiling(ceiling: HybridStamp): void {
-    const stamp = hybridStamp(ceiling?.wallMs, ceiling?.logical);
+    const stamp = checked(ceiling);
     if (stamp.compare(this.#last) === "before")
       throw new InvalidArgumentError("The ceiling is below the last stamp. Use a stamp from ceilingAfter().");
     this.#ceiling = stamp;
@@ -122,6 +122,12 @@ function following(stamp: HybridStamp): HybridStamp {
   return stamp.logical < logicalMax
     ? hybridStamp(stamp.wallMs, stamp.logical + 1)
     : hybridStamp(stamp.wallMs + 1);
+}
+
+function checked(stamp: HybridStamp): HybridStamp {
+  if (typeof stamp === "string")
+    throw new InvalidArgumentError("The hybrid stamp is a string. Convert it with parseHybridStamp().");
+  return hybridStamp(stamp?.wallMs, stamp?.logical);
 }
 
 function assertMs(name: string, value: number): void {
