@@ -1,5 +1,6 @@
 import {
   createRpc,
+  createTopics,
   createZmqTransport,
   generateKeys,
   type RefusedPeer,
@@ -77,4 +78,22 @@ test("calls that a restart has lost fail once the server is back, and waiting ca
   server.serve(echo, (request) => request);
   t.is(await waiting, "waiting");
   for (const error of await Promise.all(lost)) t.like(error, { code: "ERR_CALL_TIMEOUT", mayCommit: true });
+});
+
+test("a restarted publisher finds its subscriber before the next renewal [slow]", async (t) => {
+  const topicsOf = (transport) =>
+    createTopics({ transport, clock: systemClock() }, text, { leaseMs: 3_600_000 });
+  const [a, old] = [await listenOnLoopback(t, "a"), await listenOnLoopback(t, "b")];
+  a.connect("b", old.address);
+  using subscriber = topicsOf(a);
+  using before = topicsOf(old);
+  subscriber.subscribe("b", "", () => {});
+  await until(t, () => before.metrics().subscribers === 1, "the first process has the subscription");
+  let hints = 0;
+  a.onUnreachable(() => hints++);
+  await old[Symbol.asyncDispose]();
+  await until(t, () => hints >= 3, "several connections are refused");
+  t.is(a.metrics().outboxRecords, 1);
+  using after = topicsOf(await listenOnLoopback(t, "b", { listen: old.address }));
+  await until(t, () => after.metrics().subscribers === 1, "the second process has it");
 });

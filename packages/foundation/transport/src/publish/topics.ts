@@ -78,6 +78,8 @@ export function createTopics<Message>(
   const publisher = new Publisher(channel, codec, clock, bounds);
   const wanted = new Map<NodeId, Heard<Message>>();
   let cancelRenewal: Cancel = () => {};
+  /** The publishers that have refused a connection since the last renewal. */
+  const awaited = new Set<NodeId>();
   let lastNumber = 0;
   let closed = false;
 
@@ -91,9 +93,16 @@ export function createTopics<Message>(
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
   const renew = (): void => {
+    awaited.clear();
     for (const node of wanted.keys()) ask(node);
     cancelRenewal = clock.wake(clock.now() + leaseMs / 3, renew);
   };
+  // This renewal waits in the outbox, and reaches the publisher's next process with the first connection.
+  const stopHints = transport.onUnreachable?.((node) => {
+    if (!wanted.has(node) || awaited.has(node)) return;
+    awaited.add(node);
+    ask(node);
+  });
 
   channel.receive((from, message) => {
     if (message.kind === PublishKind.SUBSCRIBE) {
@@ -150,6 +159,7 @@ export function createTopics<Message>(
     [Symbol.dispose]() {
       closed = true;
       cancelRenewal();
+      stopHints?.();
       channel[Symbol.dispose]();
     },
   };
