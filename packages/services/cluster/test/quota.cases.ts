@@ -102,6 +102,22 @@ test("quota: the limits stay until all nodes are upgraded, and a program's own l
   t.deepEqual(limits("a").sort(), [3_072, 5]);
 });
 
+test("quota: the list of problems has a filling service once, and only until there is room", async (t) => {
+  const { nodes } = await clusterWith("listed", { a: GiB, b: GiB, c: GiB }, { quotaBytes: 400 * KiB });
+  const store = await nodes.ask("b", (cluster) => cluster.store());
+  const queue = await nodes.ask("b", async (cluster) => (await cluster.queues()).open("jobs"));
+  const kindsAfter = async (change) => {
+    await nodes.ask("b", change);
+    await nodes.world.runFor(2_000);
+    return (await nodes.ask("c", (cluster) => cluster.inspector.problems())).map(({ kind }) => kind);
+  };
+  t.deepEqual(await kindsAfter(() => store.put("key/1", "x".repeat(340 * KiB))), ["quota"]);
+  t.deepEqual(await kindsAfter(() => store.put("key/2", "x".repeat(10 * KiB))), ["quota"]);
+  t.deepEqual(await kindsAfter(() => store.delete({ prefix: "key/" })), []);
+  t.deepEqual(await kindsAfter(() => queue.put("x".repeat(340 * KiB))), ["quota"]);
+  t.deepEqual(await kindsAfter(() => queue.purge()), []);
+});
+
 test("quota: a full cluster has warned, refuses to grow, and still reads, deletes and backs up", async (t) => {
   const disks = { a: GiB, b: GiB, c: GiB };
   const { nodes, lines } = await clusterWith("full", disks, { quotaBytes: 400 * KiB });

@@ -1,6 +1,7 @@
 import { type Clock, Deadline, errorText, type Wait } from "@coterie/host";
 import { type ListedProblem, statusProblems } from "@coterie/server-shell/internal";
 import type { ClusterStatus } from "../cluster.ts";
+import { isQuotaWarning } from "../node/quota/quota-texts.ts";
 
 /** The problems of one service. Readers show any `kind`, so a new kind needs no change elsewhere. */
 export interface ProblemSource {
@@ -42,8 +43,10 @@ export class ProblemList {
   latest(): ListedProblem[] {
     const status = this.#status();
     const found = this.#sources.flatMap((source) => source.latest?.() ?? this.#found.get(source) ?? []);
-    // Stuck work is one of the sources.
-    const own = statusProblems({ ...status, problems: [] }, this.#clock.wall());
+    // Stuck work is one of the sources. A quota has its own entry, which is newer than its line in the log.
+    const own = statusProblems({ ...status, problems: [] }, this.#clock.wall()).filter(
+      ({ kind, text }) => kind !== "incident" || !isQuotaWarning(text),
+    );
     const text = `${status.id} has not caught up since its start, so it cannot check jobs, runs or the backup.`;
     if (!this.#hasJoined) own.push({ kind: "unknown", about: "node", name: status.id, text });
     return [...own, ...found].sort((a, b) => Number(a.isMinor ?? false) - Number(b.isMinor ?? false));

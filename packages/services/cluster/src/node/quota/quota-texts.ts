@@ -36,6 +36,10 @@ export function adviceFor(limit: Pick<Limit, "by" | "nodes"> | undefined): strin
   }[limit.by];
 }
 
+/** Whether `warningOf` has written this text. */
+export const isQuotaWarning = (text: string): boolean =>
+  /^The (store is|queues are) (almost )?full\b/.test(text);
+
 export function warningOf(
   { service, usedBytes, bytesMax }: QuotaStatus,
   limit: Limit | undefined,
