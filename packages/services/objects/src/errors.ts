@@ -20,8 +20,8 @@ export class ObjectOptionError extends OptionError {
 /**
  * The object type or the method is not defined on the node that handled the call.
  * - May have happened: no
- * - What to do: Check the spelling of the type and method names. If the method is new, increase the type's `version` so
- *   that calls are routed to nodes that define the method.
+ * - What to do: Check the spelling of the type and method names. If the method is new, start a worker that defines it. A
+ *   higher `version` of the type must keep the methods that running processes still call.
  */
 export class UnknownMethodError extends Error {
   readonly code = "OBJECTS_UNKNOWN_METHOD";
