@@ -84,6 +84,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
   /** The fields of `initial` in all releases that this state has passed through, and those of them that this release lacks. */
   #known: Fields;
   #foreign: Fields = noFields;
+  #hasAddedFields = false;
   #state: State;
   #lastCommand: Command | undefined;
   #lastIndex: number | undefined;
@@ -161,6 +162,10 @@ class Simple<State extends object, Command, Result, Query, Answer>
     return isThenable(answer) ? Promise.resolve(answer).then(copy) : copy(answer);
   }
 
+  hasAddedFields(): boolean {
+    return this.#hasAddedFields;
+  }
+
   snapshot(): Uint8Array[] {
     return writeState(this.#state, this.#known);
   }
@@ -173,12 +178,9 @@ class Simple<State extends object, Command, Result, Query, Answer>
     const noted = notedFields(snapshot);
     // A state without keys is stored as JSON, which has no objects without a prototype.
     if (noted && Object.getPrototypeOf(initial) === null) Object.setPrototypeOf(state, null);
-    addNewFields(
-      state,
-      initial,
-      this.#fields,
-      noted ?? presumedFields(state, initial, this.#fields, this.version),
-    );
+    const stored = noted ?? presumedFields(state, initial, this.#fields, this.version);
+    addNewFields(state, initial, this.#fields, stored);
+    this.#hasAddedFields = foreignFields(this.#fields, stored).size > 0;
     this.#state = state;
     this.#known = unionOf(this.#fields, noted);
     this.#foreign = foreignFields(this.#known, this.#fields);

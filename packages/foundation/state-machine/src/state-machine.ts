@@ -98,6 +98,11 @@ export interface StateMachine<Command, Result, Query = never, Answer = never>
    */
   defaultDigest?(sampleAt?: number): Iterator<void, DefaultDigest | undefined>;
   /**
+   * Whether the last `restore` has added fields, whose initial values only this release of the program has.
+   * @internal
+   */
+  hasAddedFields?(): boolean;
+  /**
    * Returns the state at the time of the call, in chunks of any size (64 KiB to 1 MiB works well). Further commands are applied
    * while the chunks are read, and must not change the chunks' content.
    */

@@ -165,6 +165,37 @@ export function testBeginning(name, create, beginFrom) {
     t.is(await g.read("n3"), "one,two,new");
   });
 
+  test(`${name}: a third release renames the field that the second has added`, async (t) => {
+    const release = (version, initial) => () =>
+      stateMachine({
+        initial,
+        version,
+        versionOf: (command) => ["nothing", "fee", "rename"].indexOf(command),
+        apply(state, command) {
+          if (command === "fee") state.fees++;
+          if (command !== "rename") return;
+          state.charges = state.fees;
+          delete state.fees;
+        },
+        query: (state) => state,
+      });
+    const g = scene(create, { machine: release(0, { total: 0 }) });
+    await g.write("n1", "nothing");
+    g.program.machine = release(1, { total: 0, fees: 10 });
+    await g.restart(all);
+    await g.write("n1", "fee");
+    await g.world.runFor(500);
+    const index = g.world.node("n1").status().snapshotIndex;
+    await g.write("n1", "fee");
+    await g.world.runFor(500);
+    t.is(g.world.node("n1").status().snapshotIndex, index);
+    g.program.machine = release(2, { total: 0, charges: 0 });
+    await g.restart(all);
+    await g.grow();
+    await g.write("n1", "rename");
+    t.deepEqual(await g.readAll(), thrice({ total: 0, charges: 12 }));
+  });
+
   test(`${name}: a follower takes and exports a snapshot, from which another group begins`, async (t) => {
     const g = await grown();
     const { index } = await g.world.call("n3", (member) => member.takeSnapshot());

@@ -103,6 +103,7 @@ export class Feed<Command, Result, Query, Answer> {
       : {
           ...common,
           ...(inner.defaultDigest && { defaultDigest: inner.defaultDigest.bind(inner) }),
+          ...(inner.hasAddedFields && { hasAddedFields: inner.hasAddedFields.bind(inner) }),
           ...(inner.restoresInPieces && { restoresInPieces: true }),
           restore: (chunks: AsyncIterable<Uint8Array>) => this.#replace(() => inner.restore(chunks)),
         };

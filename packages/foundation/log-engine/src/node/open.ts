@@ -26,6 +26,11 @@ export interface OpenedLog {
     "snapshot" | "isOnDisk" | "trySync" | "level" | "version" | "fileFormat" | "copyFiles"
   >;
   readonly durable: Durable;
+  /**
+   * Whether this release has added fields to the stored state, and the log has commands that may use them.
+   * @internal
+   */
+  readonly usesAddedFields?: () => boolean;
 }
 
 /** A group's opened folder and channel, from which a protocol creates its core. */
@@ -63,7 +68,12 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
   const isWitness = bootstrap.witness === true;
   if (!isWitness) checks.stateMachine(options.stateMachine);
   const machine = isWitness ? nothing : options.stateMachine;
-  const replica = new Replica<Command, Result, Query, Answer>(machine, options.sessions);
+  const inMemory = machine.isOnDisk ? undefined : (machine.fresh?.() ?? machine);
+  // The replica must use this instance, instead of creating another one.
+  const source = inMemory ? ({ fresh: () => inMemory } as typeof inMemory) : machine;
+  const replica = new Replica<Command, Result, Query, Answer>(source, options.sessions);
+  const usesAddedFields = (): boolean =>
+    inMemory?.hasAddedFields?.() === true && replica.level >= Math.max(1, replica.readsVersion);
   // Open the channel first, because this fails if the host already has a member of the group.
   const channel = ofMembers(
     host.transport.open(`${protocol.name}/${options.group}`, messages),
@@ -78,7 +88,18 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
     const durable = await openDurable(host, protocol, bootstrap, limits, replica, parts.openJournal, inbox);
     try {
       const { epoch } = durable.journal;
-      return make({ host, epoch, protocol, options, limits, replica, durable, channel, isWitness });
+      return make({
+        host,
+        epoch,
+        protocol,
+        options,
+        limits,
+        replica,
+        durable,
+        channel,
+        isWitness,
+        usesAddedFields,
+      });
     } catch (error) {
       await replica.close();
       await durable.journal.close();

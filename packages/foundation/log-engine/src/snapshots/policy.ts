@@ -246,8 +246,10 @@ export class SnapshotPolicy {
     const { core } = this.#parts;
     const { log } = core.inspection;
     if (index > log.base.index) {
+      // A new member must begin from the snapshot, because the first entry lacks the added fields.
+      const first = this.#opened.usesAddedFields?.() ? 1 : 0;
       const trail = keepsTrail
-        ? Math.max(index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes))
+        ? Math.max(first, index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes))
         : index;
       const { needed } = durable.snapshots;
       const kept = needed ? Math.max(needed.index, log.reachBack(index, needed.bytesMax)) : trail;
@@ -257,7 +259,7 @@ export class SnapshotPolicy {
 
   /** Whether a snapshot is due. With a large state in memory, the log must grow more before the state is written again. */
   #logIsLong(index: number): boolean {
-    const { limits, options, durable } = this.#opened;
+    const { limits, options, durable, replica, usesAddedFields } = this.#opened;
     const { core } = this.#parts;
     const from = this.index;
     const stateBytes = this.#stateBytes;
@@ -266,6 +268,8 @@ export class SnapshotPolicy {
     if (index >= from && durable.snapshots.latest === this.#damaged) return true;
     const { log } = core.inspection;
     if (index <= from || from < log.base.index) return false;
+    // A later release may no longer have these fields in its initial state, and could not apply their commands again.
+    if (usesAddedFields?.() && replica.level > (this.latest?.version ?? 0)) return true;
     return log.bytesBetween(from, index) >= this.#dueBytes;
   }
 
