@@ -109,3 +109,46 @@ test("token ring: a single node needs no messages", (t) => {
   core.enter(50);
   t.deepEqual(core.drain(), [{ type: "entered" }]);
 });
+
+const maekawa = (id, epoch) => new MaekawaCore({ id, nodes: ["a", "b"], epoch, resendIntervalMs: 100 });
+
+/** Delivers all messages between two cores. Returns who has entered, and what b has sent. */
+function exchange(cores) {
+  const [entered, ofB] = [[], []];
+  for (let round = 0; round < 10; round++)
+    for (const [id, core] of Object.entries(cores))
+      for (const { type, to, message } of core.drain()) {
+        if (type === "entered") entered.push(id);
+        else cores[to].receive(id, message, 0);
+        if (type === "send" && id === "b") ofB.push(message);
+      }
+  return { entered, ofB };
+}
+
+const grantsOf = (core) => core.drain().filter(({ message }) => message?.kind.$case === "grant").length;
+
+test("Maekawa: an answer to the recall of an earlier process does not end the recall", (t) => {
+  const [a, b] = [maekawa("a", 1), maekawa("b", 1)];
+  a.advance(0);
+  const [late] = exchange({ a, b }).ofB;
+  t.is(late.kind.$case, "recalled");
+  const restarted = maekawa("a", 2);
+  restarted.receive("b", { epoch: 1, kind: { $case: "ask", value: request("b", 1) } }, 0);
+  restarted.receive("b", late, 0);
+  t.is(grantsOf(restarted), 0);
+  restarted.receive("b", { epoch: 1, kind: late.kind }, 0);
+  t.is(grantsOf(restarted), 1, "an earlier release does not say whom it answers");
+});
+
+test("Maekawa: the return of an earlier process's grant does not end the grant with the same number", (t) => {
+  const b = maekawa("b", 1);
+  b.enter(0);
+  const value = { ...b.drain()[0].message.kind.value, grant: 1 };
+  for (const $case of ["grant", "inquire"]) b.receive("a", { epoch: 1, kind: { $case, value } }, 0);
+  const late = b.drain().find(({ message }) => message.kind.$case === "yield").message;
+  const a = maekawa("a", 2);
+  for (const core of [a, b]) core.advance(100);
+  t.deepEqual(exchange({ a, b }).entered, ["b"]);
+  a.receive("b", late, 100);
+  t.is(grantsOf(a), 0);
+});

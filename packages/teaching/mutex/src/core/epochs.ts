@@ -19,6 +19,10 @@ export function compareEpochs(one: number, other: number): number {
 export class Epochs {
   readonly #latest: Map<NodeId, number> = new Map();
 
+  latestOf(node: NodeId): number | undefined {
+    return this.#latest.get(node);
+  }
+
   /** `new`: the node has restarted since its last message. `old`: the message was sent before a restart. */
   observe(from: NodeId, epoch: number): "new" | "same" | "old" {
     const latest = this.#latest.get(from);

@@ -74,11 +74,13 @@ export class MaekawaCore implements MutexCore {
     this.#handleOwn();
   }
 
-  receive(from: NodeId, { epoch, kind }: Message, _now: number): void {
+  receive(from: NodeId, { epoch, kind, arbiterEpoch }: Message, _now: number): void {
     if (kind === undefined || from === this.#options.id || !this.#options.nodes.includes(from)) return;
     const heard = this.#epochs.observe(from, epoch);
     if (heard === "old") return;
     if (heard === "new") this.#onRestart(from);
+    // This answer was for an earlier process of this node. Its sender may have got a grant since then.
+    if (arbiterEpoch !== undefined && arbiterEpoch !== this.#options.epoch) return;
     this.#handleMessage(from, kind);
     this.#handleOwn();
   }
@@ -158,7 +160,9 @@ export class MaekawaCore implements MutexCore {
   #tell(to: NodeId, kind: Kind): void {
     if (to === this.#options.id) return void this.#ownMessages.push(kind);
     this.sent++;
-    this.#effects.push({ type: "send", to, message: { epoch: this.#options.epoch, kind } });
+    const message: Message = { epoch: this.#options.epoch, kind };
+    if (kind.$case === "recalled" || kind.$case === "yield") message.arbiterEpoch = this.#epochs.latestOf(to);
+    this.#effects.push({ type: "send", to, message });
   }
 
   #handleOwn(): void {
