@@ -4,6 +4,7 @@ import { isShort, slowUnless } from "@coterie/test-support";
 import test from "ava";
 import type { Process } from "../simulation/deployed/processes.ts";
 import { suite } from "../simulation/deployed.suite.ts";
+import { suite as networks } from "../simulation/deployed-networks.suite.ts";
 import { calmPlan } from "./deployed-plans.ts";
 
 /** A fixed date keeps the test the same on every day. */
@@ -25,6 +26,16 @@ for (const [seed, nodes, twice] of [
       t.true(report.faults.has("restore"));
     },
   );
+
+test("a follower that forwards an import leaves the other one its share of the leader's uplink [slow]", async (t) => {
+  const links = { bytesPerMs: 125, roundTripMs: 20, sharesUplink: true };
+  for (const seed of [2, 9, 13]) {
+    const plan = drawPlan(networks, seed);
+    const settings = { ...plan.settings, ...links, date: "2026-12-31", load: "import", caller: "client" };
+    const report = await simulate({ ...networks, plan: { ...plan, settings }, shrink: false });
+    t.true(report.ok, report.story);
+  }
+});
 
 /** The suite, with a change to each process that has started its application. */
 function changing(change: (process: Required<Process>) => Promise<void>): typeof suite {

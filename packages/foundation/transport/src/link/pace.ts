@@ -185,7 +185,9 @@ export class Pace {
     if (isNewPeriod && isBusy && ms > this.#trustedMs + queueMs / 4) this.#drainsUntil = now + 1.25 * ms;
     if (isBusy && ms > this.#spanMs) this.#emptyRounds = 0;
     const heldMs = now - peerNow - this.#wayBack.add(now - peerNow, isNewPeriod);
-    if (heldMs > (this.#spanMs - bareMs) / 2) this.#heldUntil = peerNow + 2 * this.#spanMs;
+    // With a long queue on the way there, the link is full. The fastest sibling would only take the others' share.
+    if (ms - heldMs > this.#spanMs && this.#claim === 1) this.#heldUntil = Number.NEGATIVE_INFINITY;
+    else if (heldMs > (this.#spanMs - bareMs) / 2) this.#heldUntil = peerNow + 2 * this.#spanMs;
   }
 
   /**
