@@ -18,6 +18,8 @@ export interface Rate {
 export interface Siblings {
   /** The connection with the highest rate among those that fill their windows. */
   fastest?: { readonly pace: Pace; readonly bytesPerMs: number; readonly until: number };
+  /** Until this time, another full connection is so much slower that its claim cannot make up for it. */
+  unevenUntil?: number;
 }
 
 /** How long data may wait in the buffers of the network, in addition to half a round trip. */
@@ -186,7 +188,8 @@ export class Pace {
     if (isBusy && ms > this.#spanMs) this.#emptyRounds = 0;
     const heldMs = now - peerNow - this.#wayBack.add(now - peerNow, isNewPeriod);
     // With a long queue on the way there, the link is full. The fastest sibling would only take the others' share.
-    if (ms - heldMs > this.#spanMs && this.#claim === 1) this.#heldUntil = Number.NEGATIVE_INFINITY;
+    const isAhead = this.#claim === 1 && now < (this.#siblings.unevenUntil ?? now);
+    if (isAhead && ms - heldMs > this.#spanMs) this.#heldUntil = Number.NEGATIVE_INFINITY;
     else if (heldMs > (this.#spanMs - bareMs) / 2) this.#heldUntil = peerNow + 2 * this.#spanMs;
   }
 
@@ -234,12 +237,10 @@ export class Pace {
     const bytesPerMs = Math.max(windowBytesMin, this.#bytes) / this.#spanMs;
     const rival = fastest && fastest.pace !== this && now < fastest.until ? fastest.bytesPerMs : 0;
     this.#claim = Math.min(claimMax, Math.sqrt(Math.max(1, rival / bytesPerMs)));
-    if (isLimited && bytesPerMs > rival)
-      this.#siblings.fastest = {
-        pace: this,
-        bytesPerMs,
-        until: now + 3 * Math.max(this.#spanMs, roundMsMin),
-      };
+    if (!isLimited) return;
+    const until = now + 3 * Math.max(this.#spanMs, roundMsMin);
+    if (bytesPerMs > rival) this.#siblings.fastest = { pace: this, bytesPerMs, until };
+    else if (this.#claim === claimMax) this.#siblings.unevenUntil = until;
   }
 
   #measureRate(now: number, measured: number, isSaturated: boolean): void {
