@@ -179,8 +179,8 @@ function watchNews(
   store: Store,
   first: number,
   { mayLackHistory }: ApplicationOptions,
-): { revision: number; problem?: string } {
-  const seen: { revision: number; problem?: string } = { revision: 0 };
+): { revision: number; problem?: string; stop?: Error } {
+  const seen: ReturnType<typeof watchNews> = { revision: 0 };
   const watch = async (from: number): Promise<void> => {
     for await (const { revision, previous } of store.watch("app/news", { from })) {
       if (seen.revision > 0 && previous?.revision !== seen.revision)
@@ -195,7 +195,8 @@ function watchNews(
   };
   const failed = (error: Error): void => {
     if (error.name === "CompactedError" && mayLackHistory?.()) resume().catch(failed);
-    else if (error.name !== "StoppedError") seen.problem ??= String(error);
+    else if (error.name === "StoppedError") seen.stop = error;
+    else seen.problem ??= String(error);
   };
   watch(first).catch(failed);
   return seen;
@@ -257,6 +258,7 @@ export async function openApplication(
     async watch(id, wait) {
       const written = await store.put("app/news", `${id}`, wait);
       for (let ms = 10; news.revision < written && !news.problem; ms *= 2) {
+        if (news.stop) throw news.stop;
         if (ms > wait.timeoutMs!) throw new TimeoutError(`The watch has not seen revision ${written}.`);
         await sleep(clock, ms);
       }
