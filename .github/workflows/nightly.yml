@@ -57,7 +57,7 @@ jobs:
       # Each release creates tags such as @coterie/raft@0.3.0. The commit is the last version before the first tag.
       - name: Check out the last release
         run: |
-          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo b7f2f6a729651deced203b15fdce512f4e74010c)
+          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo b0fde2888b269dfd751bebc4ef9c587a5f461fa2)
           git worktree add --detach "$RUNNER_TEMP/release" "$release"
       - run: npm run nx -- run-many -t generate
         working-directory: ${{ runner.temp }}/release

@@ -20,13 +20,16 @@ export interface Process<Program extends Calls> extends AsyncDisposable {
   ): Promise<Awaited<ReturnType<Program[Name]>>>;
 }
 
-const { from } = parseArgs({ options: { from: { type: "string" } } }).values;
+const { values } = parseArgs({ options: { from: { type: "string" }, only: { type: "string" } } });
+const { from } = values;
+/** Selects the programs of `behavior` by a part of their title. */
+export const only: string = values.only ?? "";
 // Without this check, a wrong path would compare today's packages with themselves.
 if (!from || !packageFolders(resolve(root, from)).has("cluster")) {
   console.error("Pass --from with a checkout of the last release. See tools/upgrades/README.md.");
   process.exit(2);
 }
-const checkouts: Record<Release, string> = { last: resolve(root, from), today: root };
+export const checkouts: Record<Release, string> = { last: resolve(root, from), today: root };
 const callMsMax = 120_000;
 const env: NodeJS.ProcessEnv = {
   // A variable such as COTERIE_URL would send the load to a real cluster.

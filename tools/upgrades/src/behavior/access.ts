@@ -24,7 +24,6 @@ async function publishWith(scope: string, { queues, allowed }: Context): Promise
 export const access: Behaviors = {
   "the right write does not cover a subject": {
     promised: ["denied", 0],
-    change: "A token needs the right `add` for a subject",
     run: (context) => publishWith("jobs:write:order", context),
   },
   "the right add covers a subject": {
@@ -83,7 +82,6 @@ export const access: Behaviors = {
   },
   "HTTP accepts a long decimal": {
     promised: [201],
-    change: "HTTP accepts long decimals",
     run: ({ http }) => statusesOf(http("POST", "/jobs/mail", '{"share":33.3333333333333333}')),
   },
   "HTTP refuses an integer that would be rounded": {

@@ -13,11 +13,16 @@ export interface Context extends Omit<HandleServices, "documents"> {
   http(method: string, path: string, body?: string, headers?: Record<string, string>): Promise<Response>;
 }
 
+/** The last release's result, with the sentence of that release's manual that it contradicts, or the harm that it did. */
+export type Change =
+  | { readonly was: unknown; readonly contradicts: string; readonly harm?: never }
+  | { readonly was: unknown; readonly harm: string; readonly contradicts?: never };
+
 export interface Behavior {
   /** The result that the manual promises. */
   readonly promised: unknown;
-  /** The phrase with which the page on upgrades announces that the last release has another result. */
-  readonly change?: string;
+  /** Required if the last release has another result, and refused otherwise. */
+  readonly change?: Change;
   run(context: Context): Promise<unknown>;
 }
 

@@ -42,7 +42,6 @@ export const jobs: Behaviors = {
   },
   "a postponed job keeps its turn within its key": {
     promised: [1, 2, 3],
-    change: "A postponed job keeps its turn",
     async run({ tasks }) {
       for (const i of [1, 2, 3]) await tasks.add("job", i, { key: "ada" });
       return completed(
@@ -80,7 +79,6 @@ export const jobs: Behaviors = {
   },
   "a handler that outlasts holdMsMax keeps its slot": {
     promised: ["slow", "next"],
-    change: "A slow handler keeps its slot",
     async run({ tasks }) {
       await tasks.configure("job", { holdMsMax: 1_000, attemptsMax: 1 });
       for (const input of ["slow", "next"]) await tasks.add("job", input);
