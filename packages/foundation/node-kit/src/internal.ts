@@ -9,3 +9,4 @@ export * from "./handlers/hook.ts";
 export { checkMiddleware } from "./handlers/middleware.ts";
 export type { Reloader, RunningSchedule } from "./handlers/reloader.ts";
 export { LastAnswers } from "./last-answers.ts";
+export { sendWhenRoom } from "./outbox-room.ts";

@@ -140,7 +140,9 @@ test("each call ends in time with its own answer, and a method that is served on
           assert.ok(signal.aborted || made.outcome === "ERR_OVERLOADED", "the handler works for no caller");
       }
       for (const id of ["a", "b"]) assert.equal(nodes[id].metrics().calls, pending(id).length);
-      assert.ok(nodes.s.metrics().serving <= options.servingMax);
+      assert.ok(running.filter(({ signal }) => !signal.aborted).length <= options.servingMax);
+      // The gauge includes waiting answers. They take no handler's place, or one slow caller could shut out all others.
+      if (!network.isClogged) assert.ok(nodes.s.metrics().serving <= options.servingMax);
     };
     await play(network, plan, actions, check);
     // A call that is repeated gets an answer once the network works.

@@ -32,6 +32,7 @@ import "./pipeline-losses.cases.ts";
 import "./pipeline.cases.ts";
 import "./refused-peers.cases.ts";
 import "./ended-calls.cases.ts";
+import "./full-outbox.cases.ts";
 import "./rpc-deadlines.cases.ts";
 import "./rpc.cases.ts";
 import "./service.cases.ts";

@@ -226,13 +226,14 @@ export type RemoteCode =
    */
   | "ERR_BAD_RESPONSE"
   /**
-   * The response to an executed call exceeds `recordBytesMax`. Or a pipeline task does, and was not sent.
+   * The response to an executed call exceeds `recordBytesMax`, or the memory for waiting responses. Or a pipeline task exceeds
+   * `recordBytesMax`, and was not sent.
    * - May have happened: yes
-   * - What to do: Send large data as a stream, or raise `recordBytesMax` on both nodes.
+   * - What to do: Send large data as a stream, or raise `recordBytesMax` on both nodes. Make fewer large calls at once.
    */
   | "ERR_TOO_LARGE"
   /**
-   * The peer is already serving its maximum number of calls or streams.
+   * The peer is already serving its maximum number of calls or streams, or too many of its responses wait for this caller.
    * - May have happened: no
    * - What to do: Retry after a delay.
    */

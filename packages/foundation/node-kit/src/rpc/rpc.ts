@@ -18,7 +18,7 @@ export interface RpcOptions {
   readonly timeoutMs?: number;
   /** The maximum number of pending calls from this node. Default: 65,536. */
   readonly callsMax?: number;
-  /** The maximum number of calls that this node serves at a time. Further calls fail with `ERR_OVERLOADED`. Default: 65,536. */
+  /** The maximum number of handlers that this node runs at a time. Further calls fail with `ERR_OVERLOADED`. Default: 65,536. */
   readonly servingMax?: number;
   /** The number of responses stored for repeated calls to methods with `once`. Default: 16,384. */
   readonly answersMax?: number;

@@ -1,11 +1,11 @@
-import type { Cancel, Channel, Clock, NodeId, SendOptions } from "@coterie/ports";
+import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import { withoutContext } from "#context";
+import { Answers } from "./answers.ts";
 import { type Envelope, envelope, kinds, nothing, readBody } from "./envelope.ts";
 import { MethodInUseError, UnencodableMessageError } from "./errors.ts";
 import { failureOf } from "./failure.ts";
 import { type Handler, type IncomingCall, type Method, methodId, type ServeOptions } from "./method.ts";
 import { Once } from "./once.ts";
-import { excessText } from "./sending.ts";
 
 interface Served {
   readonly method: Method<unknown, unknown>;
@@ -68,26 +68,21 @@ export class Server {
   readonly #methods = new Map<number, Served>();
   readonly #callers = new Map<NodeId, Caller>();
   readonly #once: Once;
+  readonly #answers: Answers;
   #serving = 0;
-  /** Set if the transport has refused the last response for its size. */
-  #excess: string | undefined;
-  readonly #watched: SendOptions = {
-    watcher: {
-      tooLarge: (bytes, bytesMax) => {
-        this.#excess = excessText(bytes, bytesMax);
-      },
-    },
-  };
 
   constructor(channel: Channel<Envelope>, clock: Clock, max: number, answersMax: number) {
     this.#once = new Once(answersMax);
+    this.#answers = new Answers(channel, clock, (from, request, reason) =>
+      this.#fail(from, request, "ERR_TOO_LARGE", `it was executed, but its answer is ${reason}`),
+    );
     this.#channel = channel;
     this.#clock = clock;
     this.#max = max;
   }
 
   get size(): number {
-    return this.#serving;
+    return this.#serving + this.#answers.size;
   }
 
   serve<Request, Response>(
@@ -108,15 +103,16 @@ export class Server {
   }
 
   request(from: NodeId, request: Envelope): void {
+    if (this.#answers.has(from, request)) return;
     const served = this.#methods.get(request.method);
     if (served === undefined) {
-      this.#fail(from, request, "ERR_UNKNOWN_METHOD", "no such method is served here");
+      this.#fail(from, request, "ERR_UNKNOWN_METHOD", "no such method is served here", false);
       return;
     }
     if (served.once) {
       const answer = this.#once.begin(from, request);
       if (answer !== "new") {
-        if (answer !== "underway") this.#send(from, request, answer);
+        if (answer !== "underway") this.#answers.send(from, request, answer, false);
         return;
       }
     }
@@ -124,11 +120,15 @@ export class Server {
     try {
       message = readBody(request, served.method.request);
     } catch (error) {
-      this.#fail(from, request, "ERR_BAD_REQUEST", failureOf(error).message);
+      this.#fail(from, request, "ERR_BAD_REQUEST", failureOf(error).message, false);
       return;
     }
     if (this.#serving >= this.#max) {
-      this.#fail(from, request, "ERR_OVERLOADED", `${this.#max} calls are already being answered`);
+      this.#fail(from, request, "ERR_OVERLOADED", `${this.#max} calls are already being answered`, false);
+      return;
+    }
+    if (this.#answers.isFull(from)) {
+      this.#fail(from, request, "ERR_OVERLOADED", "too many answers wait for this caller", false);
       return;
     }
     const { timeoutMs, trace } = request;
@@ -151,12 +151,16 @@ export class Server {
     }
   }
 
-  cancel(from: NodeId, { incarnation, id }: Envelope): void {
+  cancel(from: NodeId, call: Envelope): void {
+    this.#answers.delete(from, call);
+    const { incarnation, id } = call;
     const caller = this.#callers.get(from);
     if (caller?.incarnation === incarnation) caller.calls.get(id)?.abort();
   }
 
-  probe(from: NodeId, { incarnation, id }: Envelope): void {
+  probe(from: NodeId, call: Envelope): void {
+    if (this.#answers.has(from, call)) return;
+    const { incarnation, id } = call;
     const caller = this.#callers.get(from);
     if (caller?.incarnation !== incarnation || !caller.calls.has(id))
       this.#channel.send(from, envelope(kinds.unknown, incarnation, id));
@@ -164,6 +168,7 @@ export class Server {
 
   close(): void {
     this.#methods.clear();
+    this.#answers.close();
     for (const [from, { incarnation, calls }] of this.#callers)
       for (const [id, serving] of calls) {
         if (!serving.aborted) this.#channel.send(from, envelope(kinds.abandoned, incarnation, id));
@@ -217,12 +222,12 @@ export class Server {
       const body = { codec: method.response, message: response };
       const answer = envelope(kinds.response, request.incarnation, request.id, { body });
       if (once) this.#once.keep(from, request, answer);
-      this.#send(from, request, answer);
+      this.#answers.send(from, request, answer);
     } catch (error) {
       if (response === undefined && error instanceof UnencodableMessageError) {
         const answer = envelope(kinds.response, request.incarnation, request.id, { code: nothing });
         if (once) this.#once.keep(from, request, answer);
-        this.#send(from, request, answer);
+        this.#answers.send(from, request, answer);
       } else
         this.#fail(
           from,
@@ -233,20 +238,14 @@ export class Server {
     }
   }
 
-  #send(from: NodeId, request: Envelope, answer: Envelope): void {
-    this.#excess = undefined;
-    if (!this.#channel.send(from, answer, this.#watched) && this.#excess)
-      this.#fail(from, request, "ERR_TOO_LARGE", `it was executed, but its answer is ${this.#excess}`);
-  }
-
   #failWith(from: NodeId, request: Envelope, error: unknown): void {
     const { code, message } = failureOf(error);
     this.#fail(from, request, code, message);
   }
 
-  #fail(from: NodeId, request: Envelope, code: string, message: string): void {
+  #fail(from: NodeId, request: Envelope, code: string, message: string, hasRun = true): void {
     const answer = envelope(kinds.failure, request.incarnation, request.id, { code, message });
     if (this.#methods.get(request.method)?.once) this.#once.keep(from, request, answer);
-    this.#channel.send(from, answer);
+    this.#answers.send(from, request, answer, hasRun);
   }
 }

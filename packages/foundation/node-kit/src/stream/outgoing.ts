@@ -2,6 +2,7 @@ import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../gen/stream.ts";
 import type { LateAnswers } from "../late-answers.ts";
+import { sendWhenRoom } from "../outbox-room.ts";
 import { failureOf } from "../rpc/failure.ts";
 
 /** A message whose fields all have their defaults. */
@@ -76,14 +77,9 @@ export class OutgoingStream {
   }
 
   /** Waits for room in the outbox. Resolves with false if the reader is unreachable. */
-  async #send(fields: Partial<StreamMessage>): Promise<boolean> {
+  #send(fields: Partial<StreamMessage>): Promise<boolean> {
     const { channel, to, id } = this.#parts;
-    const message = { ...emptyMessage, id, ...fields };
-    for (let attempt = 0; attempt < 2; attempt++) {
-      if (channel.send(to, message)) return true;
-      await channel.drained(to);
-    }
-    return channel.send(to, message);
+    return sendWhenRoom(channel, to, { ...emptyMessage, id, ...fields }, this.#abort.signal);
   }
 
   /** Waits for credit, and ends the stream if the reader grants none for `silenceMs` after the bytes have arrived. */

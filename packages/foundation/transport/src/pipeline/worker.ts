@@ -1,4 +1,5 @@
 import { withoutContext } from "@coterie/node-kit";
+import { sendWhenRoom } from "@coterie/node-kit/internal";
 import { failureOf } from "@coterie/node-kit/rpc";
 import type { Cancel, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
@@ -80,9 +81,9 @@ export function createWorker<Task>(
     const done = { ...empty, kind: PipelineKind.DONE, incarnation, id };
     try {
       await withoutContext(() => handler(codec.decode(body), from));
-      channel.send(from, done);
+      await sendWhenRoom(channel, from, done);
     } catch (error) {
-      channel.send(from, { ...done, ...failureOf(error) });
+      await sendWhenRoom(channel, from, { ...done, ...failureOf(error) });
     } finally {
       tasks.delete(id);
     }

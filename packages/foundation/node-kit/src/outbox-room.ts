@@ -1,0 +1,31 @@
+import type { Channel, NodeId } from "@coterie/ports";
+
+const pending = {};
+
+/**
+ * Waits for room, right after `send` has returned false. Resolves with false if the outbox had room all along. Waiting then
+ * cannot help, because the peer is unknown or the transport is closed.
+ */
+export async function waitForRoom(channel: Pick<Channel<unknown>, "drained">, to: NodeId): Promise<boolean> {
+  const room = channel.drained(to);
+  if ((await Promise.race([room, pending])) !== pending) return false;
+  await room;
+  return true;
+}
+
+/** Senders take turns, so only a custom channel whose `drained` always seems to wait reaches this limit. */
+const waitsMax = 65_536;
+
+/** Sends a message as soon as it fits. Resolves with false if it cannot be sent, or if `signal` has aborted in the meantime. */
+export async function sendWhenRoom<Message>(
+  channel: Channel<Message>,
+  to: NodeId,
+  message: Message,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  for (let waits = 0; !channel.send(to, message); waits++) {
+    if (waits === waitsMax || !(await waitForRoom(channel, to))) return channel.send(to, message);
+    if (signal?.aborted) return false;
+  }
+  return true;
+}
