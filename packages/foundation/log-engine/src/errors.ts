@@ -186,7 +186,7 @@ export class StateMachineError extends GroupError {
     const why = isError(cause) ? `${cause.name}: ${cause.message}` : String(cause);
     const advice = isDiskFailure(cause)
       ? "Fix the problem with the disk or the file on this node, and restart the node. The log continues from there."
-      : 'Fix the state machine in the same way on every member, and restart. The log continues from there. See "When apply throws" in docs/state-machines.md of @coterie/raft.';
+      : 'Fix the state machine in the same way on every member, and restart. The log continues from there. See "When apply throws" in docs/state-machines.md of @coterie/raft. If this release has changed the initial state: members restore the stored state, also before they replay the log. So its fields keep their earlier types, and a class must add new fields in restore. See docs/changing.md.';
     super(
       `The state machine of group ${group} threw while it ${doing} entry ${index} of term ${term}: ${why}. This member of the group has stopped. ${advice}`,
       { cause },

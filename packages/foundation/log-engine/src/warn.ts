@@ -5,3 +5,22 @@ export function warnOfMachine(host: Pick<Host, "warn">, text: string): void {
   if (host.warn) host.warn(text);
   else emitWarning(text, "CoterieStateMachineWarning");
 }
+
+const namedMax = 20;
+
+/** A listener for a state machine's `watchFields`, which does not repeat its last warning. */
+export function warnOfFields(
+  host: Pick<Host, "warn">,
+  group: string,
+): (paths: readonly string[], areAdded: boolean) => void {
+  let last: string | undefined;
+  return (paths, areAdded) => {
+    const more = paths.length > namedMax ? ` and ${paths.length - namedMax} more` : "";
+    const names = paths.slice(0, namedMax).join(", ") + more;
+    const text = areAdded
+      ? `A restore has added these fields of initial to the state of group ${group}: ${names}. That is right for the new fields of a release. Keep a field out of initial if apply computes it from existing data, or if it differs between members.`
+      : `A snapshot of group ${group} from Coterie 0.3.0 or earlier lacks these fields of initial: ${names}. They stay absent, because a command may have deleted them. If one is new, let apply create it.`;
+    if (text !== last) warnOfMachine(host, `${text} See docs/changing.md of @coterie/raft.`);
+    last = text;
+  };
+}

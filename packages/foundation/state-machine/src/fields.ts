@@ -38,25 +38,36 @@ export function foreignFields(known: Fields, own: Fields): Fields {
   return foreign;
 }
 
-/** Gives the state the `own` fields of `initial` that are not `known`. If a known field is missing, a command has deleted it. */
-export function addNewFields(state: unknown, initial: unknown, own: Fields, known: Fields = noFields): void {
-  if (own.size === 0 || !isPlain(state) || !isPlain(initial)) return;
+/**
+ * Gives the state the `own` fields of `initial` that are not `known`, and returns their paths. If a known field is missing, a
+ * command has deleted it.
+ */
+export function addNewFields(
+  state: unknown,
+  initial: unknown,
+  own: Fields,
+  known: Fields = noFields,
+): string[] {
+  if (own.size === 0 || !isPlain(state) || !isPlain(initial)) return [];
+  const paths: string[] = [];
   /** The new fields that follow each existing field. */
   const after = new Map<string | undefined, string[]>();
   let previous: string | undefined;
   for (const name of Object.keys(initial))
     if (Object.hasOwn(state, name)) {
-      addNewFields(state[name], initial[name], own.get(name)!, known.get(name));
+      for (const path of addNewFields(state[name], initial[name], own.get(name)!, known.get(name)))
+        paths.push(`${name}.${path}`);
       previous = name;
     } else if (known.has(name)) continue;
     else if (after.has(previous)) after.get(previous)!.push(name);
     else after.set(previous, [name]);
-  if (after.size === 0) return;
+  if (after.size === 0) return paths;
   // Commands can see the order of keys, so it must not depend on when a member has added the field.
   for (const name of [undefined, ...Object.keys(state)]) {
     if (name !== undefined) append(state, name, state[name]);
     for (const added of after.get(name) ?? []) append(state, added, initial[added]);
   }
+  return [...[...after.values()].flat(), ...paths];
 }
 
 function append(object: Plain, name: string, value: unknown): void {
@@ -64,17 +75,10 @@ function append(object: Plain, name: string, value: unknown): void {
   Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true });
 }
 
-/**
- * Snapshots of release 0.3.0 and earlier do not say whether a missing field is new or deleted. Deleted data must not return, so
- * only a top-level field counts as new, and only if it begins empty or the state machine has declared a change by its version.
- */
-export function presumedFields(state: object, initial: object, own: Fields, version: number): Fields {
-  const isNew = (name: string): boolean =>
-    !Object.hasOwn(state, name) && (version > 0 || isEmpty((initial as Plain)[name], own.get(name)!));
-  return new Map([...own].filter(([name]) => !isNew(name)));
-}
-
-function isEmpty(value: unknown, fields: Fields): boolean {
-  if (isPlain(value)) return [...fields].every(([name, inner]) => isEmpty(value[name], inner));
-  return !value || ((value as Set<unknown>).size ?? (value as unknown[]).length) === 0;
+/** The paths of the `own` fields that the state lacks. */
+export function missingFields(state: unknown, own: Fields): string[] {
+  if (!isPlain(state)) return [];
+  return [...own].flatMap(([name, inner]) =>
+    Object.hasOwn(state, name) ? missingFields(state[name], inner).map((path) => `${name}.${path}`) : [name],
+  );
 }

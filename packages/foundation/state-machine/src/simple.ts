@@ -3,8 +3,8 @@ import {
   type Fields,
   fieldsOf,
   foreignFields,
+  missingFields,
   noFields,
-  presumedFields,
   unionOf,
 } from "./fields.ts";
 import { asResultFailure, isThenable } from "./results.ts";
@@ -85,6 +85,8 @@ class Simple<State extends object, Command, Result, Query, Answer>
   #known: Fields;
   #foreign: Fields = noFields;
   #hasAddedFields = false;
+  #hashes: { readonly initialFields: number; readonly knownFields: number };
+  #onFields: ((paths: readonly string[], areAdded: boolean) => void) | undefined;
   #state: State;
   #lastCommand: Command | undefined;
   #lastIndex: number | undefined;
@@ -110,8 +112,10 @@ class Simple<State extends object, Command, Result, Query, Answer>
     this.#state = values<State>().decode(this.#initial);
     this.#fields = fieldsOf(this.#state);
     this.#known = this.#fields;
+    const initialFields = textHash(noteOf(this.#fields));
+    this.#hashes = { initialFields, knownFields: initialFields };
     if (digest) return;
-    const release = `${hashFormat} ${version} ${textHash(noteOf(this.#fields))}`;
+    const release = `${hashFormat} ${version} ${initialFields}`;
     this.defaultDigest = (sampleAt) => this.#hash(release, sampleAt);
   }
 
@@ -166,6 +170,14 @@ class Simple<State extends object, Command, Result, Query, Answer>
     return this.#hasAddedFields;
   }
 
+  fieldHashes(): { readonly initialFields: number; readonly knownFields: number } {
+    return this.#hashes;
+  }
+
+  watchFields(listener: (paths: readonly string[], areAdded: boolean) => void): void {
+    this.#onFields = listener;
+  }
+
   snapshot(): Uint8Array[] {
     return writeState(this.#state, this.#known);
   }
@@ -178,14 +190,18 @@ class Simple<State extends object, Command, Result, Query, Answer>
     const noted = notedFields(snapshot);
     // A state without keys is stored as JSON, which has no objects without a prototype.
     if (noted && Object.getPrototypeOf(initial) === null) Object.setPrototypeOf(state, null);
-    const stored = noted ?? presumedFields(state, initial, this.#fields, this.version);
-    addNewFields(state, initial, this.#fields, stored);
-    this.#hasAddedFields = foreignFields(this.#fields, stored).size > 0;
+    // Without a note, a missing field may be new or deleted, and deleted data must not return.
+    const paths = noted
+      ? addNewFields(state, initial, this.#fields, noted)
+      : missingFields(state, this.#fields);
+    this.#hasAddedFields = noted !== undefined && foreignFields(this.#fields, noted).size > 0;
     this.#state = state;
     this.#known = unionOf(this.#fields, noted);
     this.#foreign = foreignFields(this.#known, this.#fields);
     this.#lastIndex = undefined;
     this.#applied = Number.POSITIVE_INFINITY;
+    this.#hashes = { ...this.#hashes, knownFields: textHash(noteOf(this.#known)) };
+    if (paths.length > 0) this.#onFields?.(paths, noted !== undefined);
   }
 }
 

@@ -103,6 +103,16 @@ export interface StateMachine<Command, Result, Query = never, Answer = never>
    */
   hasAddedFields?(): boolean;
   /**
+   * Hashes of the names in this release's `initial`, and in those of all releases that the state has passed through.
+   * @internal
+   */
+  fieldHashes?(): { readonly initialFields: number; readonly knownFields: number };
+  /**
+   * Sets the listener for the fields that a `restore` has added, or has left out because they may have been deleted.
+   * @internal
+   */
+  watchFields?(listener: (paths: readonly string[], areAdded: boolean) => void): void;
+  /**
    * Returns the state at the time of the call, in chunks of any size (64 KiB to 1 MiB works well). Further commands are applied
    * while the chunks are read, and must not change the chunks' content.
    */

@@ -55,11 +55,21 @@ test("a rollback keeps a later release's fields and deletions, and its digest ig
   t.deepEqual((await restored(saved(back), { ...second, a: 9 })).query(), { a: 1, kept: 2 });
 });
 
-test("a snapshot of release 0.3.0 gets only the fields that are unlikely to have been deleted", async (t) => {
-  const old = values().encode({ accounts: {} });
-  const initial = { accounts: { alice: 0 }, notes: new Map(), count: 0, owner: "a" };
-  t.deepEqual((await restored(old, initial)).query(), { accounts: {}, notes: new Map(), count: 0 });
-  t.deepEqual((await restored(old, initial, 1)).query(), { ...initial, accounts: {} });
+test("a restore names the fields that it adds, and adds none to a snapshot of release 0.3.0", async (t) => {
+  const old = { accounts: {} };
+  const initial = { accounts: { alice: 0 }, count: 0, owner: "a" };
+  const paths = ["accounts.alice", "count", "owner"];
+  for (const version of [0, 1])
+    for (const [bytes, state, areAdded] of [
+      [values().encode(old), old, false],
+      [saved(release(old)), initial, true],
+    ]) {
+      const [machine, said] = [release(initial, version), []];
+      machine.watchFields((names, ...rest) => said.push([names.toSorted(), ...rest]));
+      await machine.restore([bytes]);
+      await machine.restore([saved(machine)]);
+      t.deepEqual([machine.query(), said], [state, [[paths, areAdded]]]);
+    }
 });
 
 test("digests are equal after a restore, also with cycles and shared objects", async (t) => {

@@ -19,6 +19,7 @@ import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
 import { SignalLimits } from "../overload/time-limit.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
+import { warnOfFields } from "../warn.ts";
 import { AskedMembers, type Errand } from "./asked-members.ts";
 import {
   copyStream,
@@ -109,6 +110,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#host = host;
     this.#group = group;
     this.#machine = stateMachine.fresh?.() ?? stateMachine;
+    this.#machine.watchFields?.(warnOfFields(host, group));
     this.#timeoutMs = timeoutMs;
     this.#ownsChannels = channels === undefined;
     this.#channels = channels ?? openFollowChannels(host, group);

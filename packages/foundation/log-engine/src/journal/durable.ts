@@ -67,15 +67,15 @@ export async function openDurable<Command, Result, Query, Answer>(
     const warning = otherVoters(bootstrap, configuration, recovered);
     if (warning !== undefined) host.warn?.(warning);
     if (inbox) await GroupSnapshots.useInbox(snapshots, inbox);
-    const { applied, unusable } = replica.isOnDisk
-      ? await openOnDisk(host, protocol, bootstrap.group, replica, { journal, snapshots, recovered })
-      : { applied: await restoreInMemory(host, replica, recovered, snapshots, protocol.errors) };
-    const [{ clock }, { errors, trustsMembers }, { group, witness }] = [host, protocol, bootstrap];
-    const isCofounder = configuration.voters.length > 1;
+    const [{ errors, trustsMembers }, { group, witness }] = [protocol, bootstrap];
+    const [isCofounder, isNew] = [configuration.voters.length > 1, recovered.log.lastIndex === 0];
     const firstState =
       trustsMembers && !witness
-        ? new FirstState({ clock, errors, group, commandBytesMax, isCofounder, replica })
+        ? new FirstState({ host, folder, errors, group, commandBytesMax, isCofounder, isNew, replica })
         : undefined;
+    const { applied, unusable } = replica.isOnDisk
+      ? await openOnDisk(host, protocol, group, replica, { journal, snapshots, recovered, firstState })
+      : { applied: await restoreInMemory(host, replica, recovered, snapshots, errors) };
     if (applied.index === 0 && !unusable) await firstState?.open(snapshots);
     return { journal, snapshots, required, firstState, recovered: { ...recovered, applied }, unusable };
   } catch (error) {

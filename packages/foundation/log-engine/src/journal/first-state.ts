@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/host";
+import type { Host } from "@coterie/host";
 import { concatBytes } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
 import { firstEntryHeadBytes } from "../core/bootstrap.ts";
@@ -6,19 +6,26 @@ import { logStart, type Position, positionOf } from "../core/log.ts";
 import { type Entry, EntryKind, FirstEntry, type SnapshotSum } from "../gen/log.ts";
 import { inTurns } from "../node/pauses.ts";
 import type { LogErrors } from "../protocol.ts";
+import { saveExport } from "../snapshots/exported.ts";
 import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
+import type { ReadableSnapshot } from "../snapshots/sender.ts";
 import { isSameSum, RunningSum } from "../snapshots/sum.ts";
+import { warnOfMachine } from "../warn.ts";
 
 /** A larger state is not part of the first entry. Members that join later get a snapshot instead. */
 const stateBytesMax = 262_144;
 
 export interface FirstStateParts {
-  readonly clock: Clock;
+  readonly host: Pick<Host, "clock" | "disk" | "warn">;
+  /** The group's folder on the host's disk. */
+  readonly folder: string;
   readonly errors: LogErrors;
   readonly group: string;
   readonly commandBytesMax: number;
   /** Whether this node was started as one of several first voters. */
   readonly isCofounder: boolean;
+  /** Whether the log was empty at this start. */
+  readonly isNew: boolean;
   readonly replica: Pick<
     Replica<never, unknown, never, unknown>,
     "snapshot" | "restore" | "store" | "isOnDisk" | "version"
@@ -38,6 +45,7 @@ export class FirstState {
   readonly #parts: FirstStateParts;
   /** Known from the start of a member that has applied nothing, until its state changes. */
   #own: OwnState | undefined;
+  #mustFetch = false;
 
   constructor(parts: FirstStateParts) {
     this.#parts = parts;
@@ -48,7 +56,7 @@ export class FirstState {
    * becomes a snapshot at index 0. Throws the disk's errors.
    */
   async open(snapshots: GroupSnapshots): Promise<void> {
-    const { clock, replica } = this.#parts;
+    const { host, replica } = this.#parts;
     if (snapshots.latest && !replica.isOnDisk) {
       const { bytes, crc32 } = await snapshots.latest.sum();
       this.#own = { bytes, crc32, state: new Uint8Array() };
@@ -59,17 +67,17 @@ export class FirstState {
     await GroupSnapshots.write(
       snapshots,
       { ...logStart, configuration: undefined, configurationIndex: 0 },
-      inTurns(clock, replica.snapshot()),
+      inTurns(host.clock, replica.snapshot()),
     );
     await this.open(snapshots);
   }
 
   async #read(): Promise<void> {
-    const { clock, replica, commandBytesMax } = this.#parts;
+    const { host, replica, commandBytesMax } = this.#parts;
     const sum = new RunningSum();
     const chunks: Uint8Array[] = [];
     try {
-      for await (const chunk of inTurns(clock, replica.snapshot())) {
+      for await (const chunk of inTurns(host.clock, replica.snapshot())) {
         sum.add(chunk);
         if (sum.bytes <= Math.min(stateBytesMax, commandBytesMax)) chunks.push(new Uint8Array(chunk));
         else chunks.length = 0;
@@ -101,26 +109,93 @@ export class FirstState {
     return bytes !== undefined && !(own !== undefined && isSameSum(own, { bytes, crc32 }));
   }
 
-  /** Applies the first entry. Throws `GroupStateError` and the errors of the state machine. */
-  async adopt(entry: Entry): Promise<Position> {
-    const { replica, errors, group, isCofounder } = this.#parts;
+  /** Whether `adopt` has failed only because the entry lacks the state, so that the member may take it from another one. */
+  get mustFetch(): boolean {
+    return this.#mustFetch;
+  }
+
+  /**
+   * Applies the first entry. `isUntouched`: no repair has cleared the state. Throws `GroupStateError`, and the errors of the disk and
+   * the state machine.
+   */
+  async adopt(entry: Entry, isUntouched: boolean = false): Promise<Position> {
+    const { replica, isCofounder } = this.#parts;
     const { bytes = 0, crc32 = 0, state, version, isOnDisk } = FirstEntry.decode(entry.data);
     const position = positionOf(entry);
-    await this.#read();
-    const own = this.#own;
-    this.forget();
+    const own = await this.#measure();
     if (own !== undefined && isSameSum(own, { bytes, crc32 })) {
       await replica.store(position);
       return position;
     }
-    // An election must not decide whether a founder's existing database is deleted.
-    const isComparable = isCofounder && replica.isOnDisk && isOnDisk && version === replica.version;
-    if (state.length === 0 || (isComparable && (own?.bytes ?? 0) > bytes))
-      throw new errors.GroupStateError(
-        `Group ${group} began with another state than this node has (${bytes} and ${own?.bytes ?? "unknown"} bytes). This node's state is unchanged. To replicate it, begin a new group with this node as the only voter, and add the others with addVoter. To discard it, start this node with an empty folder and voters: [], and call addVoter for it.`,
-      );
+    if (state.length === 0 || (isOnDisk && version === replica.version)) this.#refuseLarger(own, bytes);
+    if (state.length === 0 && replica.isOnDisk && !(isCofounder && own)) throw this.#refusal(own, bytes);
+    if (isUntouched && this.#mayHaveData) await this.#save(own, position);
+    if (state.length === 0) {
+      this.#mustFetch = true;
+      throw this.#refusal(own, bytes);
+    }
     await replica.restore(inOneChunk(state), position);
     return position;
+  }
+
+  /**
+   * Called before a snapshot replaces a state that has applied nothing. If the first state is large, a founder that has missed the
+   * election gets a snapshot instead of the first entry. Throws like `adopt`.
+   */
+  async yieldTo(snapshot: ReadableSnapshot): Promise<void> {
+    const { index, term, fileFormat } = snapshot.meta;
+    // Each election adds at most one entry, so a group with more entries is in use.
+    if (!this.#mayHaveData || index > term || fileFormat !== undefined) return;
+    const [own, theirs] = [await this.#measure(), await snapshot.sum()];
+    if (own !== undefined && isSameSum(own, theirs)) return;
+    if (index === 1) this.#refuseLarger(own, theirs.bytes);
+    await this.#save(own, positionOf(snapshot.meta));
+  }
+
+  /** At a later start, a state in memory is only the initial state of that day's release. */
+  get #mayHaveData(): boolean {
+    const { isCofounder, replica, isNew } = this.#parts;
+    return isCofounder && (replica.isOnDisk || isNew);
+  }
+
+  async #measure(): Promise<SnapshotSum | undefined> {
+    await this.#read();
+    const own = this.#own;
+    this.forget();
+    return own;
+  }
+
+  /** An election must not decide whether a founder's existing database is replaced by an emptier one. */
+  #refuseLarger(own: SnapshotSum | undefined, bytes: number): void {
+    const { isCofounder, replica } = this.#parts;
+    if (isCofounder && replica.isOnDisk && (own?.bytes ?? 0) > bytes) throw this.#refusal(own, bytes);
+  }
+
+  #refusal(own: SnapshotSum | undefined, bytes: number): Error {
+    const { errors, group } = this.#parts;
+    return new errors.GroupStateError(
+      `Group ${group} began with another state than this node has (${bytes} and ${own?.bytes ?? "unknown"} bytes). This node's state is unchanged. To replicate it, begin a new group with this node as the only voter, and add the others with addVoter. To discard it, start this node with an empty folder and voters: [], and call addVoter for it.`,
+    );
+  }
+
+  async #save(own: SnapshotSum | undefined, position: Position): Promise<void> {
+    const { host, folder, group, replica } = this.#parts;
+    if (own === undefined)
+      return warnOfMachine(
+        host,
+        `This founder of group ${group} takes the leader's state. It could neither compare nor save its own, because snapshot has failed.`,
+      );
+    // With the checksum in the name, a later start cannot overwrite the file with another state.
+    const name = `own-state-${own.crc32.toString(16)}.snapshot`;
+    // A snapshot that is never read would stay open, so it begins only once the file exists.
+    const chunks = {
+      [Symbol.asyncIterator]: () => inTurns(host.clock, replica.snapshot())[Symbol.asyncIterator](),
+    };
+    const path = await saveExport(host.disk, folder, name, { ...position, version: 0, chunks });
+    warnOfMachine(
+      host,
+      `Group ${group} began with another state than this founder has, so this node takes the leader's. It has saved its own state as ${path} in its folder. If you need that data, pass the file to beginFrom for a new group. Otherwise, delete the file.`,
+    );
   }
 }
 

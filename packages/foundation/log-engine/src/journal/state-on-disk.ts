@@ -10,6 +10,7 @@ import { inPieces, inTurns } from "../node/pauses.ts";
 import type { Protocol } from "../protocol.ts";
 import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import { isInstallable } from "../snapshots/receipts.ts";
+import type { FirstState } from "./first-state.ts";
 import type { GroupJournal } from "./group-journal.ts";
 
 type DiskReplica = Pick<
@@ -21,6 +22,7 @@ interface Stored {
   readonly journal: GroupJournal;
   readonly snapshots: GroupSnapshots;
   readonly recovered: RecoveredLog;
+  readonly firstState?: FirstState | undefined;
 }
 
 interface OpenedState {
@@ -41,7 +43,7 @@ export async function openOnDisk(
   protocol: Protocol,
   group: string,
   replica: DiskReplica,
-  { journal, snapshots, recovered }: Stored,
+  { journal, snapshots, recovered, firstState }: Stored,
 ): Promise<OpenedState> {
   const { log } = recovered;
   const name = `The state machine on disk${replica.path === undefined ? "" : ` (${replica.path})`}`;
@@ -78,6 +80,7 @@ export async function openOnDisk(
   const isReadable = latest !== null && isInstallable(latest.meta, replica.fileFormat);
   if (!isForeign && isReadable && latest.meta.index >= log.base.index)
     try {
+      if (!damage && found.index === 0) await firstState?.yieldTo(latest);
       await replica.restore(inTurns(host.clock, inPieces(latest.read(0))), latest.meta);
       const applied = positionOf(latest.meta);
       // Without damage, the state was in memory until now, or a crash has interrupted a restore.

@@ -11,6 +11,8 @@ export interface AgreementParts {
   /** All other members except the witness, which has no state. */
   readonly others: () => readonly NodeId[];
   readonly send: (to: NodeId, report: MachineWord) => void;
+  /** Whether that member's state has other fields than this member's, because their programs differ. */
+  readonly hasOtherFields?: (report: MachineWord) => boolean;
   /** Called when members with the same applied entries have different states. `isHere`: this member is in the minority. */
   readonly differs: (index: number, members: readonly NodeId[], isHere: boolean) => void;
   /** Called when all members have reported their digests, and no state has a majority. */
@@ -119,11 +121,14 @@ export class Agreement {
   }
 
   /** Called when another member has reported which commands it can apply, possibly with a digest of its state. */
-  reported(from: NodeId, { version, asks, index, digest }: MachineWord): void {
-    const { clock, replica, send } = this.#parts;
+  reported(from: NodeId, report: MachineWord): void {
+    const { version, asks, index, digest } = report;
+    const { clock, replica, send, hasOtherFields } = this.#parts;
     this.#versions.set(from, { version, at: clock.now() });
     if (asks) send(from, { version: replica.version, asks: false, index: 0, digest: "" });
-    if (index > 0) this.#compare(index, from, digest);
+    // Another release may have another digest of a correct state.
+    if (index > 0 && version === replica.version && !hasOtherFields?.(report))
+      this.#compare(index, from, digest);
   }
 
   /** Sends the digest of this member's state at `index` to the other members. */

@@ -3,7 +3,7 @@ import { encodeCommand, isThenable, type LoggedCommand, type Outcome } from "@co
 import { isDiskFull } from "@coterie/storage/errors";
 import type { FetchEffect, LogEffect, OrderingCore } from "../core/ordering-core.ts";
 import { GroupError } from "../errors.ts";
-import type { Entry } from "../gen/log.ts";
+import type { Entry, MachineWord } from "../gen/log.ts";
 import { syncMetrics } from "../journal/durable.ts";
 import { Checks, type ProposeOptions, type ReadOptions } from "../options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "../replicated-log.ts";
@@ -16,6 +16,7 @@ import { ApplyPause, type Pause } from "./apply-pause.ts";
 import { BackPressure } from "./back-pressure.ts";
 import { Commands } from "./commands.ts";
 import { DefaultDigests } from "./default-digests.ts";
+import { InitialFields } from "./initial-fields.ts";
 import type { Opened } from "./open.ts";
 import { Proposer } from "./proposer.ts";
 import { Readers } from "./readers.ts";
@@ -55,6 +56,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
   readonly #proposer: Proposer<Result>;
   readonly #readers: Readers;
   readonly #snapshots: Snapshots;
+  readonly #fields: InitialFields;
   readonly #agreement: Agreement;
   readonly #policy: SnapshotPolicy;
   readonly #repair: Repair;
@@ -134,10 +136,11 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#snapshots = new Snapshots(opened, {
       core,
       touch,
-      reported: (from, report) =>
-        report.defaultDigest
-          ? this.#digests?.reported(from, report.defaultDigest)
-          : this.#agreement.reported(from, report),
+      reported: (from, report) => {
+        this.#fields.reported(from, report);
+        if (report.defaultDigest) this.#digests?.reported(from, report.defaultDigest);
+        else this.#agreement.reported(from, report);
+      },
       latest: () => this.#policy.latest,
       served: () => this.#policy.release(),
       capture: (fileFormat) => this.#policy.capture(fileFormat),
@@ -155,13 +158,30 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
           return this.#repair.makeRoomFor(overflow, () => this.#feed.beginRepair(overflow.error));
         }),
     });
+    const send = (to: NodeId, report: Partial<MachineWord>): void =>
+      this.#snapshots.report(to, {
+        version: replica.version,
+        asks: false,
+        index: 0,
+        digest: "",
+        ...this.#fields.own,
+        ...report,
+      });
+    this.#fields = new InitialFields({
+      host,
+      group: options.group,
+      machine: opened.machineFields,
+      others: () => this.#others(core.inspection.log.lastIndex),
+      ask: (to) => send(to, { asks: true }),
+    });
     this.#agreement = new Agreement({
       clock,
       errors,
       replica,
       stateMachine: options.stateMachine,
       others: () => this.#others(),
-      send: (to, report) => this.#snapshots.report(to, report),
+      send,
+      hasOtherFields: (report) => this.#fields.differFrom(report),
       differs: (index, members, isHere) => {
         events.emit("diverged", { index, members });
         if (isHere) this.#stateChecks.diverged(index, members);
@@ -176,14 +196,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
         applier: this.#applier,
         digest: replica.defaultDigest,
         others: () => this.#others(core.inspection.log.lastIndex),
-        send: (to, defaultDigest) =>
-          this.#snapshots.report(to, {
-            version: replica.version,
-            asks: false,
-            index: 0,
-            digest: "",
-            defaultDigest,
-          }),
+        send: (to, defaultDigest) => send(to, { defaultDigest }),
         differs: (index, member) => events.emit("diverged", { index, members: [member] }),
       });
     this.#commands = new Commands<Command, Result>(opened, {
@@ -458,6 +471,7 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
     this.#pausing.stop();
     this.#stateChecks.stop();
     this.#digests?.stop();
+    this.#fields.stop();
     this.#gate.stop(() => this.#stopped(false));
     this.#repair.stop(() => this.#stopped(false));
     void this.#policy.close();

@@ -8,6 +8,8 @@ import { Checks, type Limits, type LogOptions } from "../options.ts";
 import { ofMembers } from "../outsiders.ts";
 import type { Protocol } from "../protocol.ts";
 import { nothing } from "../snapshots/witness.ts";
+import { warnOfFields } from "../warn.ts";
+import type { MachineFields } from "./initial-fields.ts";
 
 /** A group's opened folder, independent of its command type. */
 export interface OpenedLog {
@@ -31,6 +33,8 @@ export interface OpenedLog {
    * @internal
    */
   readonly usesAddedFields?: () => boolean;
+  /** @internal */
+  readonly machineFields?: MachineFields | undefined;
 }
 
 /** A group's opened folder and channel, from which a protocol creates its core. */
@@ -69,6 +73,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
   if (!isWitness) checks.stateMachine(options.stateMachine);
   const machine = isWitness ? nothing : options.stateMachine;
   const inMemory = machine.isOnDisk ? undefined : (machine.fresh?.() ?? machine);
+  inMemory?.watchFields?.(warnOfFields(host, options.group));
   // The replica must use this instance, instead of creating another one.
   const source = inMemory ? ({ fresh: () => inMemory } as typeof inMemory) : machine;
   const replica = new Replica<Command, Result, Query, Answer>(source, options.sessions);
@@ -99,6 +104,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         channel,
         isWitness,
         usesAddedFields,
+        machineFields: inMemory,
       });
     } catch (error) {
       await replica.close();

@@ -76,12 +76,12 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     pausing.restoring();
     pausing.apply(entries.slice(1));
     applier
-      .replace(() => firstState.adopt(first))
+      .replace(() => firstState.adopt(first, true))
       .then(
         (isDone) => isDone && this.onApplied(first),
         (error: Error) => {
           if (isDamage(error) || repair.outlasts(error)) this.beginRepair(error);
-          else if (error instanceof GroupStateError && !replica.isOnDisk)
+          else if (error instanceof GroupStateError && firstState.mustFetch)
             this.beginRepair(new Error("The group began with another state than this program's."));
           else if (error instanceof GroupStateError || isDiskFull(error)) fail(error);
           else fail(new StateMachineError(options.group, "restored a snapshot up to", first, error));
@@ -136,6 +136,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     let unread: { readonly error: unknown } | undefined;
     const read = async function* (): AsyncIterable<Uint8Array> {
       try {
+        if (applier.position.index === 0) await durable.firstState?.yieldTo(snapshot);
         yield* snapshot.read(0);
       } catch (error) {
         unread = { error };

@@ -1,4 +1,5 @@
 import { SnapshotFormatError, SnapshotReader, withHead } from "@coterie/state-machine";
+import type { Disk } from "@coterie/storage";
 import { SnapshotMeta } from "../gen/log.ts";
 import type { StateCopy } from "../node/apply-pause.ts";
 import { RunningSum } from "./sum.ts";
@@ -7,6 +8,7 @@ import { RunningSum } from "./sum.ts";
 // that many bytes. The first frame has a `SnapshotMeta`, and the others have the state. Numbers are uint32, little endian.
 
 const signature = new TextEncoder().encode("coterie snapshot 1\n");
+const partialName = "export.partial";
 const frameBytesMax = 1_048_576;
 
 /** The bytes of an exported snapshot, in chunks of any size. A file's read stream is such a source. */
@@ -33,6 +35,29 @@ export async function* writeExport({ chunks, ...at }: StateCopy): AsyncIterable<
   const end = new Uint8Array(8);
   new DataView(end.buffer).setUint32(4, sum.crc32, true);
   yield end;
+}
+
+/** Durably writes an export to a file, which appears only when it is complete. Resolves with its path. */
+export async function saveExport(disk: Disk, folder: string, name: string, copy: StateCopy): Promise<string> {
+  const partial = `${folder}/${partialName}`;
+  await disk.createFolder(folder);
+  const file = await disk.open(partial, { create: true });
+  try {
+    await file.truncate(0);
+    let position = 0;
+    for await (const chunk of writeExport(copy)) {
+      const { length } = chunk;
+      await file.write(position, [chunk]);
+      position += length;
+    }
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await disk.rename(partial, `${folder}/${name}`);
+  await disk.syncFolder(folder);
+  // The disk may be a subfolder of the host's.
+  return file.path.slice(0, -partialName.length) + name;
 }
 
 /** Passes the state to `use`, and then closes the source. Throws `SnapshotFormatError`, also while the chunks are read. */

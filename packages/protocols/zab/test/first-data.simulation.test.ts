@@ -1,0 +1,4 @@
+import { testFirstData } from "../../raft/test/first-data.ts";
+import { beginFrom, createZab } from "../src/index.ts";
+
+testFirstData("Zab", createZab, beginFrom);
