@@ -4,6 +4,7 @@ import "./deployment.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./membership/follow.simulation.cases.ts";
 import "./membership/membership-node.simulation.cases.ts";
+import "./membership/new-members.simulation.cases.ts";
 import "./networks.simulation.cases.ts";
 import "./replaced.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";

@@ -1,5 +1,6 @@
 import type { Placement } from "@coterie/hashing";
 import {
+  type Cancel,
   chooseOptions,
   type Driver,
   drive,
@@ -43,6 +44,8 @@ import { type Answer, Query, type QueryOptions } from "./queries.ts";
 import { SeedContacts } from "./seed-contacts.ts";
 
 const readyTimeoutMs = 10_000;
+/** How long `ready` waits for seeds that may be down. The other members already count on this node in the meantime. */
+const searchMs = 1_000;
 const leaveTimeoutMs = 5_000;
 const pollEveryMs = 10;
 /** Changes buffered for each reader. A slower reader loses the oldest ones. */
@@ -102,7 +105,11 @@ class MembershipNode implements ManagedMembership {
   readonly #followers = new Set<PlacementFollower>();
   readonly #peers: MemberPeers;
   #readyCalls = 0;
+  /** The seeds other than this node. */
+  readonly #otherSeeds: readonly string[];
   #isReady: boolean;
+  /** Defined while `ready` waits for the search of the seeds. */
+  #cancelSearchTimer: Cancel | undefined;
 
   constructor(host: Host, core: MembershipCore, settings: MembershipSettings, seeds: readonly string[]) {
     this.#host = host;
@@ -116,12 +123,15 @@ class MembershipNode implements ManagedMembership {
       timeoutMs: settings.healIntervalMs,
       signal: this.#closing.signal,
       isAlone: () => core.states.size === 1,
+      isMember: (id) => core.states.members.get(id) !== undefined,
+      progressed: () => this.#checkReady(),
       found: (id, tookMs) => {
         core.syncWith(id, host.clock.now(), tookMs);
         this.#driver.touch();
       },
     });
-    this.#isReady = seeds.every((address) => address === host.transport.address);
+    this.#otherSeeds = [...new Set(seeds)].filter((address) => address !== host.transport.address);
+    this.#isReady = this.#otherSeeds.length === 0;
     this.#addressBook = new AddressBook(host, () => this.#core.states.members.values());
     this.#driver = drive<Message, never, OwnEffect>(host, {
       name: "membership",
@@ -177,7 +187,10 @@ class MembershipNode implements ManagedMembership {
   }
 
   #changed(type: Change, record: MemberRecord): void {
-    if (type === "joined") this.#isReady = true;
+    if (type === "joined" && !this.#isReady) {
+      this.#isReady = true;
+      this.#searchSeeds();
+    }
     this.#peers.changed(type, record);
     this.#recordChanged(record.id);
     this.#addressBook.changed();
@@ -188,6 +201,21 @@ class MembershipNode implements ManagedMembership {
 
   #recordChanged(id: NodeId): void {
     for (const follower of this.#followers) follower.update(id, this.member(id));
+    this.#checkReady();
+  }
+
+  /** The first member may be as new as this node, and the running cluster may be behind any seed that neither knows. */
+  #searchSeeds(): void {
+    const { clock } = this.#host;
+    const known = new Set([...this.#core.states.members.values()].map(({ record }) => record.address));
+    this.#seeds.search(this.#otherSeeds.filter((address) => !known.has(address)));
+    this.#cancelSearchTimer = clock.wake(clock.now() + searchMs, () => this.#checkReady(true));
+  }
+
+  #checkReady(isOverdue = false): void {
+    if (!this.#isReady || (this.#cancelSearchTimer && !isOverdue && !this.#seeds.hasFoundAll)) return;
+    this.#cancelSearchTimer?.();
+    this.#cancelSearchTimer = undefined;
     for (const [call, holds] of this.#conditions) if (holds()) this.#untilReady.answer(call);
   }
 
@@ -358,7 +386,7 @@ class MembershipNode implements ManagedMembership {
       members === undefined
         ? this.#isReady
         : this.#core.states.members.size + 1 >= members && found() >= members;
-    if (holds()) return;
+    if (holds() && (members === 1 || this.#cancelSearchTimer === undefined)) return;
     const missing = (): string =>
       members === undefined
         ? "No other member was found: check that one of the seeds is up. None replied"
@@ -369,6 +397,9 @@ class MembershipNode implements ManagedMembership {
       await this.#untilReady.wait(call, options, timeoutMs, {
         timedOut: () => new TimeoutError(missing(), timeoutMs),
       });
+    } catch (error) {
+      // A seed that is down must not fail a call with a short timeout.
+      if (!(error instanceof TimeoutError && holds())) throw error;
     } finally {
       this.#conditions.delete(call);
     }
@@ -399,6 +430,7 @@ class MembershipNode implements ManagedMembership {
   #stopped(): void {
     const error = new StoppedError({ cause: this.#host.failed.reason });
     this.#closing.abort(error);
+    this.#cancelSearchTimer?.();
     this.#addressBook.close();
     for (const { answers } of [...this.#queries.values()]) answers.end(error);
     this.#untilReady.refuseAll(() => error);

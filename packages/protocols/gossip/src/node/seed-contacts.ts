@@ -1,4 +1,8 @@
 import { type Host, type NodeId, Patience } from "@coterie/host";
+import { needsLookup } from "./seed-patterns.ts";
+
+/** How many seeds a new member searches, and how many nodes behind a DNS name or a file. */
+const searchedMax = 32;
 
 export interface SeedContactsParts {
   readonly host: Host;
@@ -8,6 +12,9 @@ export interface SeedContactsParts {
   readonly signal: AbortSignal;
   readonly isAlone: () => boolean;
   readonly found: (id: NodeId, tookMs: number) => void;
+  readonly isMember: (id: NodeId) => boolean;
+  /** Called when `hasFoundAll` may have become true. */
+  readonly progressed: () => void;
 }
 
 /** Finds out which nodes listen at the seeds' addresses. */
@@ -18,6 +25,10 @@ export class SeedContacts {
   readonly #patience: Patience;
   /** Configured seeds that have not been reported as invalid yet. */
   readonly #unreported: Set<string>;
+  /** The seeds that `search` still asks. */
+  readonly #searching: Set<string> = new Set();
+  /** The nodes that `search` has found. */
+  readonly #met: Set<NodeId> = new Set();
 
   constructor(parts: SeedContactsParts) {
     this.#parts = parts;
@@ -34,11 +45,46 @@ export class SeedContacts {
     if (await this.#expires(address, ms, this.#contactingLonger)) this.#patience.expired(ms);
   }
 
+  /** Asks these seeds once, and syncs with the nodes that are no members yet. */
+  search(seeds: readonly string[]): void {
+    const { host } = this.#parts;
+    const first = seeds.length > searchedMax ? host.random.fork("seeds").between(0, seeds.length - 1) : 0;
+    for (const seed of [...seeds.slice(first), ...seeds.slice(0, first)].slice(0, searchedMax))
+      void this.#searchAt(seed);
+  }
+
+  /** Whether the search is over, and all nodes that it has found are members. */
+  get hasFoundAll(): boolean {
+    return this.#searching.size === 0 && [...this.#met].every(this.#parts.isMember);
+  }
+
+  async #searchAt(seed: string): Promise<void> {
+    const { timeoutMs, isMember, found, progressed } = this.#parts;
+    const ids = new Set<NodeId>();
+    const meet = (id: NodeId, tookMs: number): void => {
+      ids.add(id);
+      this.#met.add(id);
+      if (!isMember(id)) found(id, tookMs);
+    };
+    this.#searching.add(seed);
+    // A DNS name or a file yields its nodes in turns.
+    const attempts = needsLookup(seed) ? searchedMax : 1;
+    for (let i = 0; i < attempts && ids.size === i; i++)
+      await this.#expires(seed, timeoutMs, new Set(), meet);
+    this.#searching.delete(seed);
+    progressed();
+  }
+
   /** Makes an attempt, unless one is `running`. Resolves with whether it ran out of time. */
-  async #expires(address: string, timeoutMs: number, running: Set<string>): Promise<boolean> {
+  async #expires(
+    address: string,
+    timeoutMs: number,
+    running: Set<string>,
+    found: SeedContactsParts["found"] = this.#parts.found,
+  ): Promise<boolean> {
     if (running.has(address)) return false;
     running.add(address);
-    const { host, signal, found } = this.#parts;
+    const { host, signal } = this.#parts;
     const startedAt = host.clock.now();
     try {
       const id = await host.transport.discover(address, { signal, timeoutMs });
