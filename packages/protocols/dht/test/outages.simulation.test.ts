@@ -184,3 +184,79 @@ test.serial("a loss can be accepted before gossip has noticed it [slow]", async 
   await world.runFor(5_000);
   for (const id of ids(1, 2, 3)) t.is(await read(id), "missing,old");
 });
+
+test("a single node keeps its ranges until the nodes of a younger table have joined its own", (t) => {
+  const { table, act, read } = cores(1);
+  const first = table.core("n1");
+  t.false(first.replica.state.founding);
+  act("fail", ids(1), 0);
+  act("join", ids(2, 3, 4, 5), 5_100);
+  act("join", ids(1), 2_000);
+  t.is(read("n1"), "old");
+});
+
+for (const count of [2, 5])
+  test(`the last of ${count} nodes serves all keys once the others have left, until one returns`, (t) => {
+    const { table, act, read } = cores(count, { canBeReplaced: true });
+    const others = table.members.slice(1);
+    for (const id of others) table.core(id).leave(table.now);
+    t.is(table.put("n1", "k0", "old"), "done");
+    table.run(500);
+    t.deepEqual([read("n1"), read("n2")], ["old", "old"]);
+    act("fail", others, 500);
+    act("start", ids(1), 500);
+    t.is(read("n1"), "old");
+    act("join", ids(2), 1_000);
+    act("fail", ids(2), 1_000);
+    t.is(read("n1"), "timeout");
+    table.core("n1").acceptLoss(table.now);
+    t.is(read("n1"), "old");
+  });
+
+test("a node that has left counts again if it restarts while it is listed, and serves nothing alone", (t) => {
+  const { table, act, read } = cores(2, { repairIntervalMs: 30_000 });
+  act("leave", ids(2), 1_000);
+  act("start", ids(2), 1_000);
+  t.is(table.begin("n1", "k0").call.needed, 2);
+  act("leave", ids(2), 0);
+  act("fail", ids(1), 0);
+  act("start", ids(2), 1_000);
+  t.is(read("n2"), "timeout");
+});
+
+for (const [kind, options] of Object.entries({
+  plain: {},
+  merged: { merge: (one, other) => [one, other].sort()[0] },
+  siblings: { siblings: true },
+}))
+  test.serial(
+    `${kind}: with one copy, writes go on after a loss, and no lost key is called missing`,
+    async (t) => {
+      let members = ids(1, 2, 3);
+      const start = (host) => createDht(host, { members: () => members, copies: 1, ...options });
+      const { act, read, write } = await filled(start, 3);
+      members = ids(1, 2);
+      await act("crash", ids(3), 1_000);
+      t.is(await read("n1"), "error,old");
+      await write("n1", "new");
+      t.is(await read("n2"), "new");
+      members = ids(1, 2, 3);
+      await act("start", ids(3), 2_000);
+      if (!options.siblings) t.is(await read("n3"), "new");
+    },
+  );
+
+test("a node keeps its spare values if their owner leaves during the round that would drop them", (t) => {
+  const { table, act, read } = cores(3, { copies: 1 });
+  const entries = keys.map((key) => table.core(table.holders(key)[0]).replica.get(key));
+  table.core("n1").replica.write(entries);
+  table.cut.add("n1>n3");
+  const rounds = table.metrics("n1").repair_rounds;
+  table.run(5_000, () => table.metrics("n1").repair_rounds > rounds);
+  table.run(5);
+  act("leave", ids(2), 0);
+  table.cut.clear();
+  act("stop", ids(2), 2_000);
+  act("fail", ids(2), 2_000);
+  t.is(read("n1"), "old");
+});

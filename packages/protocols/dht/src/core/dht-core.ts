@@ -51,7 +51,8 @@ export class DhtCore implements TableCore<DhtMessage> {
   readonly #silentUntil = new Map<NodeId, number>();
   #placement: Placement;
   #refreshAt = Number.NEGATIVE_INFINITY;
-  isLeaving = false;
+  /** Whether this node has handed over its values to the current members. */
+  #hasLeft = false;
   /** Whether a call of `acceptLoss` waits. */
   #isAccepting = false;
   /** Other nodes that are leaving at the same time as this one, and therefore cannot take over its values. */
@@ -74,12 +75,14 @@ export class DhtCore implements TableCore<DhtMessage> {
       send: (to, number, kind) => this.#send(to, number, kind),
     });
     this.#rebalancer = new Rebalancer(options, this.replica, this.#placement, this.#requests, {
-      settled: () => this.#effects.push({ type: "settled" }),
+      settled: () => {
+        this.#hasLeft = this.isLeaving;
+        this.#effects.push({ type: "settled" });
+      },
       accepted: () => this.#effects.push({ type: "accepted" }),
       seek: (id) =>
         this.#findRoute(id, (route, now) => this.#rebalancer.learn(route && this.#arcAt(route), now)),
     });
-    this.#recordReplicaCount();
   }
 
   get deadline(): number {
@@ -147,7 +150,7 @@ export class DhtCore implements TableCore<DhtMessage> {
     if (placement === this.#placement) return;
     this.#placement = placement;
     this.#silentUntil.clear();
-    this.#recordReplicaCount();
+    this.#hasLeft = false;
     // A node that is not a member is not authoritative for any range.
     if (placement.arcs.length === 0 && this.replica.state.complete.length > 0)
       this.replica.updateRanges(new RangeSet(), this.replica.held);
@@ -156,11 +159,18 @@ export class DhtCore implements TableCore<DhtMessage> {
     if (this.#isAccepting) this.#announceLoss(now);
   }
 
-  /** Records the largest number of replicas seen, so that an isolated node does not count itself as a majority. */
-  #recordReplicaCount(): void {
-    const { state } = this.replica;
-    const most = Math.max(state.members, this.#placement.holders);
-    if (most !== state.members) this.replica.updateState({ members: most });
+  /** The size of a quorum. A node that has left does not store its smaller one, because it may restart alone. */
+  get #needed(): number {
+    const { self } = this.#options;
+    const hasLeftOne =
+      this.#hasLeft &&
+      this.#placement.members.length === 1 &&
+      this.absent.every((node) => node === self || this.#leavers.has(node));
+    return hasLeftOne ? 1 : majority(Math.max(1, this.replica.state.members));
+  }
+
+  get isLeaving(): boolean {
+    return this.#rebalancer.isLeaving;
   }
 
   get isAlone(): boolean {
@@ -169,7 +179,7 @@ export class DhtCore implements TableCore<DhtMessage> {
 
   /** Hands over all values. The `settled` effect reports when that is done. */
   leave(now: number): void {
-    this.isLeaving = true;
+    this.#rebalancer.isLeaving = true;
     this.#refreshAt = now;
     this.refreshPlacement(now);
   }
@@ -251,20 +261,30 @@ export class DhtCore implements TableCore<DhtMessage> {
     this.#calls.abandon(number);
   }
 
-  call(key: string, content: Content | undefined, now: number, timeoutMs?: number): QuorumCall {
+  call(
+    key: string,
+    content: Content | undefined,
+    now: number,
+    timeoutMs?: number,
+    isForWrite = false,
+  ): QuorumCall {
     const entry = content && this.#calls.entry(key, content);
     this.refreshPlacement(now);
-    const needed = majority(Math.max(1, this.replica.state.members));
+    const needed = this.#needed;
     const width = entry ? Math.max(needed, this.#placement.holders) : needed;
     const call = this.#calls.begin(key, entry, needed, width, now, timeoutMs);
+    call.isForWrite = isForWrite;
     this.#continue(call, now);
     return call;
   }
 
   #continue(call: QuorumCall, now: number): void {
     if (!this.#calls.isOpen(call)) return;
+    call.needed = Math.min(call.needed, this.#needed);
     if (call.isEnough) return this.#settle(call, now);
-    const holders = this.#placement.candidates(call.id) ?? call.holders;
+    const holders = this.#rebalancer.roster.isLast
+      ? [this.#options.self]
+      : (this.#placement.candidates(call.id) ?? call.holders);
     if (holders === undefined)
       return this.#findRoute(call.id, (route, then) => {
         call.holders = route?.owners ?? [];
@@ -298,7 +318,7 @@ export class DhtCore implements TableCore<DhtMessage> {
     const { entry } = call;
     const question: Question = entry
       ? { $case: "write", value: { entries: [entry], status: undefined } }
-      : { $case: "read", value: { keys: [call.key] } };
+      : { $case: "read", value: { keys: [call.key], ...(call.isForWrite && { forWrite: true }) } };
     const end = entry && this.#calls.backlog.add(node, [entry], now);
     this.#requests.ask(node, question, now, (answer, then) => {
       end?.();
@@ -344,8 +364,8 @@ export class DhtCore implements TableCore<DhtMessage> {
         return { $case: "written", value: { newer: [], ...written, full: written === undefined, status } };
       }
       case "read": {
-        const { keys } = question.value;
-        const status = this.#status(keys[0]);
+        const { keys, forWrite } = question.value;
+        const status = this.#status(keys[0], forWrite);
         return { $case: "held", value: { ...replica.read(status.stale ? [] : keys), status } };
       }
       case "compare":
@@ -354,9 +374,16 @@ export class DhtCore implements TableCore<DhtMessage> {
   }
 
   /** Whether this node is authoritative for a key. */
-  #status(key: string | undefined): ReplicaStatus {
-    if (this.#rebalancer.isBehind) return this.replica.status(false);
-    return this.replica.status(key !== undefined && this.replica.complete.has(identifierOf(key)));
+  #status(key: string | undefined, isForWrite = false): ReplicaStatus {
+    if (this.#rebalancer.isBehind || key === undefined) return this.replica.status(false);
+    const id = identifierOf(key);
+    // If the only holder is lost, the next owner takes writes and returns them. It cannot say that a key is missing.
+    const standsIn =
+      this.#options.copies === 1 &&
+      this.#rebalancer.lacksCopiesOf(id) &&
+      (isForWrite || this.replica.store.get(key) !== undefined);
+    const ranges = this.#rebalancer.roster.isLast ? this.replica.held : this.replica.complete;
+    return this.replica.status(standsIn || ranges.has(id));
   }
 
   /** A write is acknowledged once it is on disk. Reads may return it earlier. */

@@ -56,7 +56,13 @@ export interface TableCore<Message> extends Core<Message, DhtRecord, TableEffect
   /** Whether there is no other node that could take over values. */
   readonly isAlone: boolean;
   /** Starts a write, or a read if there is no content. */
-  call(key: string, content: Content | undefined, now: number, timeoutMs?: number): QuorumCall;
+  call(
+    key: string,
+    content: Content | undefined,
+    now: number,
+    timeoutMs?: number,
+    isForWrite?: boolean,
+  ): QuorumCall;
   /** The caller no longer waits for this call or lookup. */
   abandon(number: number): void;
   /** Returns the number that the `found` effect will have. */

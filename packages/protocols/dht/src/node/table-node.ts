@@ -250,7 +250,7 @@ export class TableNode<Value, Message> implements DhtNode<Value> {
   #call(name: string, key: string, content: Content | undefined, wait: Wait): Promise<QuorumCall> {
     this.#check(name, key, wait);
     const limitMs = wait.timeoutMs ?? this.#settings.timeoutMs;
-    const call = this.#core.call(key, content, this.#host.clock.now(), limitMs);
+    const call = this.#core.call(key, content, this.#host.clock.now(), limitMs, name !== "get");
     this.#driver.touch();
     const failures: WaitFailures = {
       timedOut: (number, timeoutMs) => {

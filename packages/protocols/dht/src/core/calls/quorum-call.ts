@@ -16,7 +16,9 @@ export class QuorumCall {
   readonly key: string;
   /** The entry to be written; undefined for a read. */
   entry: Entry | undefined;
-  readonly needed: number;
+  /** Whether this read is part of a write. */
+  isForWrite = false;
+  needed: number;
   /** Number of replicas to ask at a time. */
   readonly width: number;
   /** How long the caller waits, and until when. */

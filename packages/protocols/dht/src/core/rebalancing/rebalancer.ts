@@ -77,8 +77,9 @@ export class Rebalancer {
   readonly roster: Roster;
   /** Whether this node was stopped or cut off, and has not compared its values since. Callers must not count its replies. */
   isBehind: boolean;
-  /** Whether the last round has found too few copies of an arc. */
-  lacksCopies = false;
+  /** The arcs of which the last round has found too few copies. */
+  #lacking: readonly Arc[] = [];
+  isLeaving = false;
   #hasPolled = false;
   #hasNotified = false;
   #accepted: readonly string[] = [];
@@ -97,13 +98,24 @@ export class Rebalancer {
     this.#placement = placement;
     this.#sync = new RangeSync(options, replica, requests);
     this.#callbacks = callbacks;
-    this.roster = new Roster(replica, placement);
     const hasPeers = replica.state.foundedAt > 0 && replica.state.members > 1;
+    this.roster = new Roster(replica, placement);
     this.isBehind = this.roster.isCutOff || (options.canBeReplaced === true && hasPeers);
   }
 
   get deadline(): number {
     return this.#isRunning && !this.#sync.isOver ? this.#sync.deadline : this.#at;
+  }
+
+  get lacksCopies(): boolean {
+    return this.#lacking.length > 0;
+  }
+
+  /** Whether this node owns the identifier, and has searched in vain for its earlier holders. */
+  lacksCopiesOf(id: Identifier): boolean {
+    return (
+      this.#placement.ownedRanges.has(id) && this.#lacking.some(({ after, upTo }) => isUpTo(id, after, upTo))
+    );
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -128,7 +140,7 @@ export class Rebalancer {
     if (this.#accepted.includes(id)) return;
     this.#accepted = [...this.#accepted, id].slice(-acceptedMax);
     if (tellsMembers) this.#announced = id;
-    this.roster.reset();
+    this.roster.acceptLoss();
     this.#replica.updateState({ founding: true });
     this.change(this.#placement, now);
   }
@@ -148,8 +160,13 @@ export class Rebalancer {
       this.#adopt(handoff.foundedAt);
       if (handoff.spans.length > 0 && handoff.foundedAt === replica.state.foundedAt)
         replica.updateRanges(replica.complete, replica.inherited.union(handoff.spans));
-      if (handoff.left) this.roster.remove(from);
-      if (this.lacksCopies) this.#at = Math.min(this.#at, now + this.#options.retryIntervalMs);
+      if (handoff.left) {
+        this.roster.remove(from);
+        // Its earlier replies must not make this round drop what it has just handed over.
+        for (const { isOwned, compared } of this.#comparisons) if (!isOwned) compared.delete(from);
+      }
+      if (this.lacksCopies || this.roster.isLast)
+        this.#at = Math.min(this.#at, now + this.#options.retryIntervalMs);
     }
     const isPartial = question.ranges.some((range) => !this.#hasAll(range));
     return { ...replica.compare(question), table: this.#status(isPartial) };
@@ -220,7 +237,9 @@ export class Rebalancer {
       }
     this.#hasNotified = false;
     this.#hasPolled =
-      this.roster.absent.length > 0 || (this.#isOfAll && this.#replica.state.founding === true);
+      this.roster.absent.length > 0 ||
+      this.roster.isLast ||
+      (this.#isOfAll && this.#replica.state.founding === true);
     if (this.#hasPolled)
       for (const peer of this.#peers.slice(0, polledMax)) if (!byPeer.has(peer)) byPeer.set(peer, []);
     this.#sync.start(byPeer);
@@ -236,12 +255,13 @@ export class Rebalancer {
     const { held, state } = this.#replica;
     const left = !this.#placement.members.includes(this.#placement.self);
     const byPeer = new Map<NodeId, Span[]>(
-      left && held.spans.length > 0 ? this.#peers.map((peer) => [peer, []]) : [],
+      left && (this.isLeaving || held.spans.length > 0) ? this.#peers.map((peer) => [peer, []]) : [],
     );
     for (const { arc, isOwned, compared } of this.#comparisons) {
       const spans = isOwned ? [] : held.within(arc.after, arc.upTo);
       for (const [peer, foundedAt] of compared)
-        if (foundedAt === 0 && spans.length > 0) byPeer.set(peer, [...(byPeer.get(peer) ?? []), ...spans]);
+        if (foundedAt !== state.foundedAt && spans.length > 0)
+          byPeer.set(peer, [...(byPeer.get(peer) ?? []), ...spans]);
     }
     for (const [peer, spans] of byPeer)
       this.#sync.notify(peer, { handoff: { foundedAt: state.foundedAt, spans, left } });
@@ -323,6 +343,8 @@ export class Rebalancer {
       isSame;
     this.#retries = isCalm ? 0 : this.#retries + 1;
     this.#at = isCalm ? this.#allAt : Math.min(this.#allAt, now + retryIntervalMs * 2 ** (this.#retries - 1));
+    // The members do not change if a node that has left returns, but this node is no majority any more.
+    if (this.roster.isLast) this.#at = Math.min(this.#at, now + retryIntervalMs);
     if (this.#learned.length > 0) this.#at = now;
     if (this.#sync.silent.size === 0 && !this.#isSeeking) this.#callbacks.settled();
     if (
@@ -385,7 +407,7 @@ export class Rebalancer {
     const open = this.#comparisons.filter((of) => of.isOwned && !this.#hasAll(of.arc));
     const candidates = open.filter((of) => this.#isCopied(of));
     const copied = this.#withEnoughCopies(candidates);
-    this.lacksCopies = copied.length < candidates.length;
+    this.#lacking = candidates.filter((of) => !copied.includes(of)).map(({ arc }) => arc);
     for (const of of open) {
       const { after, upTo } = of.arc;
       if (copied.includes(of)) this.#intact = this.#intact.without(after, upTo);
@@ -462,6 +484,8 @@ export class Rebalancer {
     if (!others.every((node) => !this.#sync.silent.has(node) && compared.get(node))) return;
     const { store, state, complete, inherited } = this.#replica;
     if (arc.owners.length < state.members) return;
+    // An owner that is complete in a younger table needs this copy when it joins the older one.
+    if (others.some((node) => compared.get(node) !== state.foundedAt)) return;
     const { after, upTo } = arc;
     if (!isOwned && [complete, inherited].some((ranges) => ranges.within(after, upTo).length > 0))
       this.#replica.updateRanges(complete.without(after, upTo), inherited.without(after, upTo));

@@ -34,6 +34,13 @@ export class Roster {
     return this.isInDoubt && this.nodes.length - this.absent.length < this.#replica.state.members;
   }
 
+  /** Whether all other nodes have left, although some are still listed as members. */
+  get isLast(): boolean {
+    const { members, self } = this.#placement;
+    const isOnly = this.#left.size > 0 && members.length === this.#left.size + 1 && members.includes(self);
+    return isOnly && this.#replica.state.members === 1 && this.absent.length === 0;
+  }
+
   /** Whether the absent nodes and this many silent ones are fewer than the copies of a key. */
   tolerates(silent: number): boolean {
     return this.absent.length + silent < Math.max(1, this.#replica.state.members);
@@ -42,6 +49,9 @@ export class Roster {
   change(placement: Placement): void {
     this.#placement = placement;
     this.#left = new Set(placement.members.filter((node) => this.#left.has(node)));
+    // The count does not fall with the members, so that an isolated node does not count itself as a majority.
+    const members = this.isLast ? 1 : placement.holders;
+    if (members > this.#replica.state.members) this.#replica.updateState({ members });
     this.#store(this.nodes);
     // New nodes must not make up for the absent ones.
     if (!this.isInDoubt) this.#store([...this.absent, ...placement.members]);
@@ -52,10 +62,25 @@ export class Roster {
     this.#store(this.#placement.members);
   }
 
+  /** Forgets the absent nodes, which will not return. */
+  acceptLoss(): void {
+    this.reset();
+    this.#continueIfLast();
+  }
+
+  /** Forgets a node that has handed over its values. */
   remove(node: NodeId): void {
+    const wasListed = this.nodes.includes(node);
     this.#left.add(node);
     this.#store(this.nodes);
     this.change(this.#placement);
+    if (wasListed) this.#continueIfLast();
+  }
+
+  /** The last node is a majority by itself. Failures alone never show that a node is the last. */
+  #continueIfLast(): void {
+    if (this.nodes.length === 1 && this.nodes[0] === this.#placement.self)
+      this.#replica.updateState({ members: 1 });
   }
 
   /** A node that had left owns values again. */
