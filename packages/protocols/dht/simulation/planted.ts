@@ -49,7 +49,7 @@ export const planted: readonly PlantedBug[] = [
     "small-side-answers",
     "answers on the small side of a partition, although the other side has replaced its copies",
     "dht-core.ts",
-    { find: "if (this.#rebalancer.isBehind) return this.replica.status(false);", replace: "" },
+    { find: "this.#rebalancer.isBehind || ", replace: "" },
     40,
     "dht-outages",
   ),

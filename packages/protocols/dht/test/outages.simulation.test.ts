@@ -260,3 +260,10 @@ test("a node keeps its spare values if their owner leaves during the round that 
   act("fail", ids(2), 2_000);
   t.is(read("n1"), "old");
 });
+
+test("a node that returns after it has left does not wait for those that left later", (t) => {
+  const { act, read } = cores(5, { canBeReplaced: true });
+  for (const id of ids(2, 3, 4, 5)) for (const what of ["leave", "fail"]) act(what, [id], 500);
+  act("join", ids(2), 2_000);
+  t.is(read("n1"), "old");
+});

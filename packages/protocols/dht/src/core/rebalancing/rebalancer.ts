@@ -383,7 +383,14 @@ export class Rebalancer {
       const current = ready.filter((one) => !one.inDoubt && one.rosterSize <= this.#placement.members.length);
       const doubting = 1 + [...tables.values()].filter((one) => one.inDoubt).length;
       const isOutdated = roster.isCutOff && doubting < members && current.length >= majority(members);
-      if (isOutdated || (isReady && !roster.isCutOff)) roster.reset();
+      // A node that returns after it has left answers for nothing, so it may trust one peer, as a new node does.
+      const beginsAnew = this.#placement.arcs.length > 0 && this.#replica.complete.spans.length === 0;
+      if (
+        isOutdated ||
+        (beginsAnew && roster.isInDoubt && current.length > 0) ||
+        (isReady && !roster.isCutOff)
+      )
+        roster.reset();
       if (founding && isReady && silent.size < majority(members) && ready.length === tables.size)
         this.#replica.updateState({ founding: false });
     }
@@ -485,7 +492,7 @@ export class Rebalancer {
     const { store, state, complete, inherited } = this.#replica;
     if (arc.owners.length < state.members) return;
     // An owner that is complete in a younger table needs this copy when it joins the older one.
-    if (others.some((node) => compared.get(node) !== state.foundedAt)) return;
+    if (others.some((node) => (compared.get(node) ?? 0) > state.foundedAt)) return;
     const { after, upTo } = arc;
     if (!isOwned && [complete, inherited].some((ranges) => ranges.within(after, upTo).length > 0))
       this.#replica.updateRanges(complete.without(after, upTo), inherited.without(after, upTo));
