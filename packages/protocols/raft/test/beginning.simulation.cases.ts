@@ -3,8 +3,10 @@ import { json } from "@coterie/state-machine";
 import test from "ava";
 import { beginFrom, createRaft, createRaftGroups } from "../src/index.ts";
 import { all, list, scene, testBeginning, thrice } from "./beginning.ts";
+import { testSecondGroup } from "./second-group.ts";
 
 testBeginning("Raft", createRaft, beginFrom);
+testSecondGroup("Raft", createRaft, createRaftGroups, beginFrom);
 
 /** A database that has `rows` before its group begins. */
 function database(rows) {

@@ -10,15 +10,17 @@ export interface Batch<Message> {
   messages: { group: string; message: Message | undefined }[];
   /** Set once in each heartbeat interval. Earlier releases do not set it. */
   beat?: true;
+  /** Sent with heartbeats: a random id of the sender's start, because a new disk repeats epochs. Earlier releases do not set it. */
+  start?: number;
 }
 
 /*
  * Batches are encoded like the protocol's own messages. In protobuf:
  *
- *   message Batch { uint64 epoch = 1; repeated GroupMessage messages = 2; bool beat = 3; }
+ *   message Batch { uint64 epoch = 1; repeated GroupMessage messages = 2; bool beat = 3; uint32 start = 4; }
  *   message GroupMessage { string group = 1; Message message = 2; }
  */
-const [first, second, third, firstText] = [0x08, 0x12, 0x18, 0x0a];
+const [first, second, third, fourth, firstText] = [0x08, 0x12, 0x18, 0x20, 0x0a];
 
 export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Message>> {
   return {
@@ -31,6 +33,7 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
         writer.join();
       }
       if (batch.beat) writer.uint32(third).bool(true);
+      if (batch.start) writer.uint32(fourth).uint32(batch.start);
       return writer;
     },
     decode(input, length) {
@@ -39,6 +42,7 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
       fields(reader, length, (tag) => {
         if (tag === first) batch.epoch = counter(reader.uint64());
         else if (tag === second) batch.messages.push(one(reader, messages));
+        else if (tag === fourth) batch.start = reader.uint32();
         else if (tag !== third) return false;
         else if (reader.bool()) batch.beat = true;
         return true;

@@ -4,6 +4,8 @@ import type { Links } from "../links.ts";
 /** A heartbeat between two hosts, with the sender's epoch. */
 export interface HostHeartbeat {
   readonly epoch: number;
+  /** A random id of the sender's start. */
+  readonly start?: number | undefined;
 }
 
 /** The effect for a peer whose process was lost or is back. */
@@ -26,6 +28,9 @@ export interface FailureDetectorOptions {
 interface Peer {
   /** The latest known epoch of the peer. */
   epoch: number;
+  /** The ids of the peer's latest start, and of the one before. */
+  start?: number | undefined;
+  formerStart?: number | undefined;
   /** Since when all messages of the peer have had a lower epoch. */
   lowerSince?: number | undefined;
   heardAt: number;
@@ -91,17 +96,22 @@ export class FailureDetector implements Core<HostHeartbeat, never, PeerChange> {
     if (now >= this.#nextAt) this.#nextAt = nextInstant(now, intervalMs);
   }
 
-  receive(from: NodeId, { epoch }: HostHeartbeat, now: number): void {
+  receive(from: NodeId, { epoch, start }: HostHeartbeat, now: number): void {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
+    const isUnseen = start !== undefined && start !== peer.start && start !== peer.formerStart;
+    const isNewStart = isUnseen && peer.start !== undefined;
+    if (isUnseen) [peer.formerStart, peer.start] = [peer.start, start];
     // A late message from an earlier process proves nothing about the current process. But if only such messages keep arriving,
     // the peer has an empty disk and counts from 1 again.
-    if (epoch < peer.epoch) {
+    if (epoch < peer.epoch && !isNewStart) {
       peer.lowerSince ??= now;
       if (now < peer.lowerSince + this.#options.timeoutMs) return;
     }
     peer.lowerSince = undefined;
-    const restarted = peer.epoch > 0 && epoch > peer.epoch;
+    const restarted = isNewStart || (peer.epoch > 0 && epoch > peer.epoch);
+    // The id of this start is still to come, and must not count as another restart.
+    if (restarted && start === undefined) [peer.formerStart, peer.start] = [peer.start, undefined];
     peer.epoch = epoch;
     peer.heardAt = now;
     if (restarted && peer.isAlive) this.#change(from, peer, false);

@@ -128,6 +128,8 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
   readonly #driver: Driver;
   readonly #unmeasure: (() => void) | undefined;
   readonly #peerGroups: PeerGroups = new PeerGroups();
+  /** The hosts that have shared an open group with this one since its start. */
+  readonly #met: Set<NodeId> = new Set();
   readonly #open: Map<string, Open<Member>> = new Map();
   readonly #destroying: Set<string> = new Set();
   #closing: Promise<void> | null = null;
@@ -152,8 +154,13 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
     this.#control = new SharedChannel({
       errors,
       channel: channels.control,
-      beatArrived: (from) => links.beatArrived(from, clock.now(), intervalMs + timeoutMs / 4),
+      beatArrived: (from) => {
+        links.beatArrived(from, clock.now(), intervalMs + timeoutMs / 4);
+        // The sender counts this host as a member, perhaps of groups that were lost with a disk. The answer wakes these groups.
+        if (!this.#met.has(from)) this.#control.announce(from);
+      },
       epoch,
+      start: host.random.fork(`groups-start/${clock.now()}`).between(1, 2 ** 31 - 1),
       weigh: parts.weigh,
       unknown,
     });
@@ -225,7 +232,10 @@ export class Groups<Message, Options, Member extends GroupMember> implements Asy
 
   #setPeers(group: string, peers: readonly NodeId[]): void {
     const { came, went } = this.#peerGroups.set(group, peers);
-    for (const id of came) this.#detector.watch(id, this.#host.clock.now());
+    for (const id of came) {
+      this.#met.add(id);
+      this.#detector.watch(id, this.#host.clock.now());
+    }
     for (const id of went) this.#detector.unwatch(id);
     if (came.length > 0) this.#driver.touch();
   }

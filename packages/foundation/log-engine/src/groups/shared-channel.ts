@@ -3,6 +3,7 @@ import type { SendOptions } from "@coterie/transport";
 import { urgent } from "../links.ts";
 import type { LogErrors } from "../protocol.ts";
 import type { Batch } from "./batch.ts";
+import type { HostHeartbeat } from "./failure-detector.ts";
 
 /** A batch is sent once it reaches this size. The transport accepts or drops a batch as a whole. */
 const batchBytesMax = 262_144;
@@ -20,6 +21,8 @@ export interface SharedChannelParts<Message> {
   readonly beatArrived?: (from: NodeId) => void;
   /** This host's epoch, which every batch contains. */
   readonly epoch: number;
+  /** A random id of this start, which heartbeats contain. */
+  readonly start?: number;
   /** The size of a message's payload. */
   readonly weigh: (message: Message) => number;
   /** Called for each message for a group that is not open here. */
@@ -55,7 +58,7 @@ interface Counters {
 export class SharedChannel<Message> implements Disposable {
   readonly #parts: SharedChannelParts<Message>;
   readonly #receivers: Map<string, ((from: NodeId, message: Message) => void) | null> = new Map();
-  #onHeartbeat: (from: NodeId, heartbeat: { readonly epoch: number }) => void = () => {};
+  #onHeartbeat: (from: NodeId, heartbeat: HostHeartbeat) => void = () => {};
   readonly #urgent: Queue<Message> = { options: urgent, waiting: new Map() };
   readonly #common: Queue<Message> = { waiting: new Map() };
   /** The queues that have got a batch in this turn. */
@@ -99,10 +102,11 @@ export class SharedChannel<Message> implements Disposable {
    * A channel for heartbeats between hosts. Every batch contains the sender's epoch and so counts as a heartbeat. A separate
    * message is only needed if no group sends anything urgent to the peer in the same turn.
    */
-  heartbeats(): Channel<{ readonly epoch: number }> {
+  heartbeats(): Channel<HostHeartbeat> {
     return {
       name: "heartbeats",
       send: (to) => {
+        this.announce(to);
         this.#batchFor(this.#urgent, to).batch.beat = true;
         return true;
       },
@@ -112,6 +116,12 @@ export class SharedChannel<Message> implements Disposable {
       drained: (to) => this.#parts.channel.drained(to),
       [Symbol.dispose]: () => {},
     };
+  }
+
+  /** Tells a peer that this start of the host is alive. Unlike a heartbeat, this is never answered. */
+  announce(to: NodeId): void {
+    const { start } = this.#parts;
+    if (start !== undefined) this.#batchFor(this.#urgent, to).batch.start = start;
   }
 
   #batchFor(queue: Queue<Message>, to: NodeId): Waiting<Message> {
@@ -150,11 +160,11 @@ export class SharedChannel<Message> implements Disposable {
     return this.#parts.channel.send(to, batch, options);
   }
 
-  #receive(from: NodeId, { epoch, messages, beat }: Batch<Message>): void {
+  #receive(from: NodeId, { epoch, messages, beat, start }: Batch<Message>): void {
     if (beat) this.#parts.beatArrived?.(from);
     this.#counters.batchesReceived++;
     this.#counters.messagesReceived += messages.length;
-    this.#onHeartbeat(from, { epoch });
+    this.#onHeartbeat(from, start === undefined ? { epoch } : { epoch, start });
     for (const { group, message } of messages) {
       const receiver = this.#receivers.get(group);
       if (receiver && message !== undefined) receiver(from, message);

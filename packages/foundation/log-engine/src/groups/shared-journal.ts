@@ -159,12 +159,13 @@ export class SharedJournal implements AsyncDisposable {
     return async (_disk, { replay }) => {
       const part = partOf(this.#parts, group);
       if (part.isEmpty && this.#elsewhere.has(group))
-        await refuseOtherProtocols(
-          this.#host.disk,
-          this.#options.protocol,
-          `Group ${group}`,
-          (name) => `${name}/${group}/journal`,
-        );
+        for (const files of ["journal", "snapshots"])
+          await refuseOtherProtocols(
+            this.#host.disk,
+            this.#options.protocol,
+            `Group ${group}`,
+            (name) => `${name}/${group}/${files}`,
+          );
       const write = (sequence: number, records: readonly Uint8Array[]): Promise<number> =>
         this.#append(part, sequence, records, false);
       if (part.wasOpen) {

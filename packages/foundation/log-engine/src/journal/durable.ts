@@ -10,6 +10,7 @@ import type { LogErrors, Protocol } from "../protocol.ts";
 import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import type { FileInbox } from "../snapshots/receipts.ts";
 import { epochBefore, removeEpoch } from "./destroyed.ts";
+import { refuseCopyElsewhere, unfitVoters } from "./first-opening.ts";
 import { FirstState } from "./first-state.ts";
 import { GroupJournal } from "./group-journal.ts";
 import { refuseOtherProtocols } from "./other-protocols.ts";
@@ -56,7 +57,13 @@ export async function openDurable<Command, Result, Query, Answer>(
   const needed = Math.max(required.version, snapshots.latest?.meta.version ?? 0);
   const refusal = bootstrap.witness ? undefined : tooOld(bootstrap.group, replica.readsVersion, needed);
   if (refusal) throw refusal;
-  const sizes = { segmentBytes, commandBytesMax, writesMax, destroyedEpoch };
+  const refusalIfNew = unfitVoters(host.id, protocol, bootstrap, snapshots.latest?.meta);
+  // A refusal must leave no journal behind, or `beginFrom` could not be repeated.
+  if (open === undefined && (await host.disk.list(`${folder}/journal`)).length === 0) {
+    if (refusalIfNew) throw refusalIfNew;
+    if (!snapshots.latest) await refuseCopyElsewhere(host.disk, protocol, bootstrap.group);
+  }
+  const sizes = { segmentBytes, commandBytesMax, writesMax, destroyedEpoch, refusalIfNew };
   const opened = await GroupJournal.open(host, protocol, bootstrap, sizes, open);
   const { journal, recovery, configuration } = opened;
   try {
@@ -64,7 +71,11 @@ export async function openDurable<Command, Result, Query, Answer>(
     const { meta } = snapshots.latest ?? {};
     const members = meta?.configuration ?? configuration;
     const recovered = recovery.finish(meta ?? logStart, members, meta?.configurationIndex ?? 0);
-    const warning = otherVoters(bootstrap, configuration, recovered);
+    const warning = otherVoters(
+      bootstrap,
+      recovered.configurationIndex === 0 ? recovered.configuration : configuration,
+      recovered,
+    );
     if (warning !== undefined) host.warn?.(warning);
     if (inbox) await GroupSnapshots.useInbox(snapshots, inbox);
     const [{ errors, trustsMembers }, { group, witness }] = [protocol, bootstrap];

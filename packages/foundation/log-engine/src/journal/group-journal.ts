@@ -75,6 +75,8 @@ export class GroupJournal {
       readonly writesMax?: number;
       /** How often the log was opened before it was destroyed. */
       readonly destroyedEpoch?: number;
+      /** Thrown, before anything is written, if the log was never opened. */
+      readonly refusalIfNew?: Error | undefined;
     },
     open?: typeof openJournal,
   ): Promise<{
@@ -134,6 +136,7 @@ export class GroupJournal {
     const record: JournalRecord = { record: { $case: "bootstrap", value } };
     try {
       if (found.bootstrap) checkBootstrap(found.bootstrap, value, errors);
+      else if (sizes.refusalIfNew) throw sizes.refusalIfNew;
       // This must be durable before the log sends anything, so that the count is never reused.
       if (epoch !== undefined || found.bootstrap === undefined)
         await journal.append([JournalRecord.encode(record).finish()]);

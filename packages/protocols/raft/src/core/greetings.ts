@@ -2,6 +2,7 @@ import type { NodeId } from "@coterie/host";
 import { tally, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
 import { lostDiskSeenBy } from "./disk-identity.ts";
+import { foundersIn } from "./fingerprint.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "./replication-state.ts";
 import {
   asksForReports,
@@ -41,6 +42,16 @@ function greetVoter(s: ReplicationState, id: NodeId, mayIgnore = false): void {
   const { firstMembers } = s.members.configuration;
   const restored = asksForReport ? { restored: copies!.restored!.at } : {};
   s.send(id, { $case: "greeting", value: { mark, firstMembers, ...restored } });
+}
+
+/**
+ * Called when a peer's host is back. A single founder that has lost its disk listens for its group only briefly. If no other
+ * member leads, the next election may come too late for that.
+ */
+export function greetFounder(s: ReplicationState, id: NodeId): void {
+  const { firstMembers } = s.members.configuration;
+  if (s.identity?.isConfirmed && (s.leader ?? id) === id && foundersIn(firstMembers) === id)
+    s.send(id, { $case: "greeting", value: { mark: s.identity.mark, firstMembers } });
 }
 
 /** Repeats greetings that are due. */

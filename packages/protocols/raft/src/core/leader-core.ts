@@ -23,7 +23,14 @@ import {
   mustStop,
 } from "./first-members.ts";
 import { type FollowerStatus, followerStatus } from "./follower-status.ts";
-import { askForMarks, greet, greetAgain, onGreetingMessage, tryToConfirm } from "./greetings.ts";
+import {
+  askForMarks,
+  greet,
+  greetAgain,
+  greetFounder,
+  onGreetingMessage,
+  tryToConfirm,
+} from "./greetings.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader } from "./leadership.ts";
 import { advanceTransfer, beginTransfer, onTransferRefused } from "./leadership-transfer.ts";
 import type { MemberState } from "./member-state.ts";
@@ -396,6 +403,7 @@ export abstract class LeaderCore<
   peerChanged(id: NodeId, isAlive: boolean, now: number): void {
     this.s.now = now;
     peerChanged(this.s, id, isAlive);
+    if (isAlive) greetFounder(this.s, id);
   }
 
   membersAt(index: number): Members {

@@ -55,6 +55,8 @@ export interface LeaderOptions extends Required<TuningOptions> {
         readonly firstEntry: Uint8Array | undefined;
         /** Whether a single founder with a new folder first listens for an earlier group of its own. */
         readonly listens: boolean;
+        /** How long it listens. Default: one election timeout. */
+        readonly listensMs?: number | undefined;
       }
     | undefined;
   /** Whether the size of the state replaces a smaller `catchUpBytesMax`. */

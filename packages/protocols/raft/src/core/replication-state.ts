@@ -267,8 +267,8 @@ export abstract class ReplicationState {
     this.history = new MembersHistory(new Members(recovered.configurationIndex, recovered.configuration));
     if (options.founding) {
       const isEmpty = this.log.lastIndex === 0;
-      const listensMs = isEmpty && options.founding.listens ? options.electionTimeoutMs : 0;
-      this.group = new GroupIdentity(recovered.state, now + listensMs);
+      const { listens, listensMs = options.electionTimeoutMs } = options.founding;
+      this.group = new GroupIdentity(recovered.state, isEmpty && listens ? now + listensMs : now);
       this.group.hasJoined ||= isEmpty && this.members.all.length === 0;
       if (this.group.hasJoined && recovered.snapshot.index === 0) this.history.reset(noMembers);
     }

@@ -19,6 +19,7 @@ import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensu
 import { checkHeartbeats } from "../core/leader-options.ts";
 import type { LeaderMessage } from "../core/replication-state.ts";
 import { type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
+import { EarlierGroups } from "./earlier-groups.ts";
 import { LeaderPlacement, type PlacementPolicy } from "./leader-placement.ts";
 import { openConsensus } from "./member.ts";
 import { weighMessage } from "./urgent-messages.ts";
@@ -67,10 +68,13 @@ export function fillLog(
 }
 
 const placements: WeakMap<object, LeaderPlacement> = new WeakMap();
+/** A cluster asks the other nodes before it begins, and records who founds each group. So its founders need not listen. */
+const ofClusters: WeakSet<object> = new WeakSet();
 
-/** Adds a cluster's wishes to the choice of leaders for these groups. */
+/** Marks these groups as a cluster's, and adds its wishes to the choice of leaders. */
 export function placeLeaders(groups: ConsensusGroups, policy: PlacementPolicy): void {
   placements.get(groups)!.follow(policy);
+  ofClusters.add(groups);
 }
 
 /** Options for all groups of a host. Durations are in milliseconds, sizes in bytes. Use the same options on every host. */
@@ -161,11 +165,16 @@ export async function openConsensusGroups<Body extends MessageBody>(
   // Settings that all groups of a host share.
   const common = { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax };
   const placement = new LeaderPlacement(host, protocol.name);
+  const earlier = new EarlierGroups(host, electionTimeoutMs);
   const groups: Groups<LeaderMessage<Body>, AnyOptions, GroupMember> = await openGroups(host, {
     ...settings,
     protocol,
     messages: protocol.messages,
     weigh: weighMessage,
+    onUnknownGroup: (group, from) => {
+      earlier.heard(group);
+      settings.onUnknownGroup(group, from);
+    },
     start: async (groupHost, group, groupOptions, open) => {
       if (groupOptions instanceof Filling) {
         const segmentBytes = settings.journalSegmentBytes;
@@ -178,9 +187,10 @@ export async function openConsensusGroups<Body extends MessageBody>(
         );
       }
       warnOfUnknown("groups.open", groupOptions, consensusOptionNames);
-      if (!groups.stored.includes(group)) await refuseOwnJournal(host, protocol, group);
+      if (!groups.stored.includes(group)) await refuseOwnFolder(host, groupHost, protocol, group);
       const quiescence = { afterMs: quiesceAfterMs, group, announcesCommits: settings.announcesCommits };
-      const shared = { open, placement, destroy: (): Promise<void> => groups.destroy(group) };
+      const listensMs = (): number => (ofClusters.has(groups) ? 0 : earlier.opens(group));
+      const shared = { open, placement, listensMs, destroy: (): Promise<void> => groups.destroy(group) };
       const { leaderPlacement = settings.leaderPlacement } = groupOptions;
       return openConsensus(
         groupHost,
@@ -195,14 +205,23 @@ export async function openConsensusGroups<Body extends MessageBody>(
   return groups as unknown as ConsensusGroupsHandle & GroupCopies;
 }
 
-/** Throws `GroupStateError` if the group has its own journal here: with the shared journal, it would start without data. */
-async function refuseOwnJournal(
+/** Throws `GroupStateError` if the group has its own journal or copy here: with the shared journal, it would start without data. */
+async function refuseOwnFolder(
   { disk }: Host,
+  { disk: shared }: Host,
   { name, errors }: Pick<Protocol, "name" | "errors">,
   group: string,
 ): Promise<void> {
-  if ((await disk.list(`${name}/${group}/journal`)).length === 0) return;
+  const has = async (on: Host["disk"], path: string): Promise<boolean> =>
+    (await on.list(`${name}/${group}${path}`)).length > 0;
+  if (!(await has(disk, ""))) return;
   const create = creatorOf({ name });
+  if (!(await has(disk, "/journal"))) {
+    if (!(await has(disk, "/snapshots")) || (await has(shared, "/snapshots"))) return;
+    throw new errors.GroupStateError(
+      `Group ${group} would start without the copy that the function beginFrom has stored for ${create}. With ${create}Groups, call the method groups.beginFrom instead.`,
+    );
+  }
   throw new errors.GroupStateError(
     `Group ${group} on this node's disk has its own journal, which ${create}Groups does not read. Open it with ${create} on the same host, or give the new group another name.`,
   );

@@ -31,6 +31,7 @@ import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { AddVoterCalls } from "./add-voter.ts";
 import { committedLogs, holders } from "./backup-access.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
+import { hasPeers } from "./earlier-groups.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { Membership, type MembershipParts } from "./member-changes.ts";
@@ -51,6 +52,8 @@ export interface SharedParts {
   readonly open: typeof openJournal;
   readonly destroy: () => Promise<void>;
   readonly placement?: MemberPlacement;
+  /** How long a single founder listens for an earlier group of its own. Default: not at all. */
+  readonly listensMs?: () => number;
 }
 
 /**
@@ -144,8 +147,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       successors: this.#placement.hintsFor(this.#placed),
       founding: {
         firstEntry: durable.firstState?.entryData(drawGroupId(host, group)),
-        // A host with many groups begins them while it runs, and its callers would wait each time.
-        listens: shared === undefined && (host.transport.metrics().peers ?? 0) > 0,
+        listens: shared ? shared.listensMs !== undefined : hasPeers(host),
+        listensMs: shared?.listensMs?.(),
       },
       ...ownOptions,
     };

@@ -1,0 +1,50 @@
+import type { Host } from "@coterie/host";
+
+/** Members without a leader campaign at least once in this many election timeouts. */
+const silentTimeoutsMax = 6;
+const namesMax = 100_000;
+
+export const hasPeers = ({ transport }: Pick<Host, "transport">): boolean =>
+  (transport.metrics().peers ?? 0) > 0;
+
+/**
+ * Decides how long a single founder on a host with many groups listens for an earlier group of its own. Such a host begins groups
+ * while it runs, and its callers must not wait each time. So it listens once for all groups, and notes which ones it hears.
+ */
+export class EarlierGroups {
+  readonly #host: Host;
+  readonly #timeoutMs: number;
+  /** The time of each group's last message, or null once this host has opened the group. */
+  readonly #heardAt: Map<string, number | null> = new Map();
+  #since: number | undefined;
+
+  constructor(host: Host, electionTimeoutMs: number) {
+    this.#host = host;
+    this.#timeoutMs = electionTimeoutMs;
+    if (hasPeers(host)) this.#since = host.clock.now();
+  }
+
+  /** Called for each message to a group that is not open. */
+  heard(group: string): void {
+    if (this.#heardAt.get(group) !== null) this.#note(group, this.#host.clock.now());
+  }
+
+  /** Called when a group opens. Returns how long it listens if this host is about to found it alone. */
+  opens(group: string): number {
+    const now = this.#host.clock.now();
+    const heardAt = this.#heardAt.get(group) ?? Number.NEGATIVE_INFINITY;
+    this.#note(group, null);
+    this.#since ??= now;
+    const forAllMs = this.#since + this.#timeoutMs - now;
+    return Math.max(
+      forAllMs > 0 && hasPeers(this.#host) ? forAllMs : 0,
+      heardAt + silentTimeoutsMax * this.#timeoutMs - now,
+    );
+  }
+
+  #note(group: string, at: number | null): void {
+    // The senders repeat their messages.
+    if (this.#heardAt.size >= namesMax) this.#heardAt.clear();
+    this.#heardAt.set(group, at);
+  }
+}
