@@ -267,3 +267,28 @@ test("a node that returns after it has left does not wait for those that left la
   act("join", ids(2), 2_000);
   t.is(read("n1"), "old");
 });
+
+test("a node outside the table follows it down to one node, but not through a failure or into a new table", (t) => {
+  const { table, act, read } = cores(2);
+  act("start", ids(9), 500);
+  act("fail", ids(2), 500);
+  t.is(read("n9"), "timeout");
+  for (const what of ["join", "leave", "fail"]) act(what, ids(2), 500);
+  t.deepEqual([read("n9"), table.put("n9", "k0", "old")], ["old", "done"]);
+  table.start("n1", []);
+  table.run(1_000);
+  t.is(read("n9"), "timeout");
+});
+
+test("the last node serves its keys once all others have left, also if members omitted them first", (t) => {
+  const { table, act, read } = cores(3);
+  table.cut.add("n2>n1").add("n3>n1");
+  table.members = ids(1);
+  table.run(500);
+  table.cut.delete("n2>n1");
+  act("leave", ids(2), 500);
+  t.is(read("n1"), "timeout");
+  table.cut.clear();
+  act("leave", ids(3), 500);
+  t.is(read("n1"), "old");
+});

@@ -51,8 +51,8 @@ export class DhtCore implements TableCore<DhtMessage> {
   readonly #silentUntil = new Map<NodeId, number>();
   #placement: Placement;
   #refreshAt = Number.NEGATIVE_INFINITY;
-  /** Whether this node has handed over its values to the current members. */
-  #hasLeft = false;
+  /** The founding date of the oldest table that has replied to a call. */
+  #oldestTable = Number.POSITIVE_INFINITY;
   /** Whether a call of `acceptLoss` waits. */
   #isAccepting = false;
   /** Other nodes that are leaving at the same time as this one, and therefore cannot take over its values. */
@@ -75,10 +75,7 @@ export class DhtCore implements TableCore<DhtMessage> {
       send: (to, number, kind) => this.#send(to, number, kind),
     });
     this.#rebalancer = new Rebalancer(options, this.replica, this.#placement, this.#requests, {
-      settled: () => {
-        this.#hasLeft = this.isLeaving;
-        this.#effects.push({ type: "settled" });
-      },
+      settled: () => this.#effects.push({ type: "settled" }),
       accepted: () => this.#effects.push({ type: "accepted" }),
       seek: (id) =>
         this.#findRoute(id, (route, now) => this.#rebalancer.learn(route && this.#arcAt(route), now)),
@@ -150,7 +147,6 @@ export class DhtCore implements TableCore<DhtMessage> {
     if (placement === this.#placement) return;
     this.#placement = placement;
     this.#silentUntil.clear();
-    this.#hasLeft = false;
     // A node that is not a member is not authoritative for any range.
     if (placement.arcs.length === 0 && this.replica.state.complete.length > 0)
       this.replica.updateRanges(new RangeSet(), this.replica.held);
@@ -159,14 +155,19 @@ export class DhtCore implements TableCore<DhtMessage> {
     if (this.#isAccepting) this.#announceLoss(now);
   }
 
-  /** The size of a quorum. A node that has left does not store its smaller one, because it may restart alone. */
+  /** The size of a quorum. */
   get #needed(): number {
-    const { self } = this.#options;
-    const hasLeftOne =
-      this.#hasLeft &&
-      this.#placement.members.length === 1 &&
-      this.absent.every((node) => node === self || this.#leavers.has(node));
-    return hasLeftOne ? 1 : majority(Math.max(1, this.replica.state.members));
+    return majority(Math.max(1, this.replica.state.members));
+  }
+
+  /** A node outside the table learns from the only member that it is the last, unless that one has begun a new table. */
+  #learnQuorum(call: QuorumCall, from: NodeId, status: ReplicaStatus | undefined): void {
+    if (!status?.foundedAt) return;
+    const { foundedAt, alone } = status;
+    this.#oldestTable = Math.min(this.#oldestTable, foundedAt, this.replica.state.foundedAt || foundedAt);
+    const { members } = this.#placement;
+    if (alone && members.length === 1 && members[0] === from && foundedAt === this.#oldestTable)
+      call.needed = 1;
   }
 
   get isLeaving(): boolean {
@@ -324,6 +325,7 @@ export class DhtCore implements TableCore<DhtMessage> {
       end?.();
       // Ignore replies to the write's first attempt, which had an earlier timestamp.
       if (call.entry !== entry) return;
+      if (answer && answer.$case !== "compared") this.#learnQuorum(call, node, answer.value.status);
       if (answer?.$case === "written" && !answer.value.full)
         call.answered(node, answer.value.status, { entry, newer: answer.value.newer[0] });
       else if (answer?.$case === "held")
@@ -383,7 +385,8 @@ export class DhtCore implements TableCore<DhtMessage> {
       this.#rebalancer.lacksCopiesOf(id) &&
       (isForWrite || this.replica.store.get(key) !== undefined);
     const ranges = this.#rebalancer.roster.isLast ? this.replica.held : this.replica.complete;
-    return this.replica.status(standsIn || ranges.has(id));
+    const status = this.replica.status(standsIn || ranges.has(id));
+    return this.#needed === 1 ? { ...status, alone: true } : status;
   }
 
   /** A write is acknowledged once it is on disk. Reads may return it earlier. */

@@ -11,6 +11,8 @@ export class Roster {
   #placement: Placement;
   /** Nodes that have handed over their values, but are still listed as members. */
   #left: Set<NodeId> = new Set();
+  /** The nodes that this one forgot when it became the only member. They may still hand over their values. */
+  #forgotten: Set<NodeId> = new Set();
   /** The nodes of the roster that are not members. */
   absent: readonly NodeId[] = [];
 
@@ -49,6 +51,7 @@ export class Roster {
   change(placement: Placement): void {
     this.#placement = placement;
     this.#left = new Set(placement.members.filter((node) => this.#left.has(node)));
+    if (placement.members.length > 1) this.#forgotten.clear();
     // The count does not fall with the members, so that an isolated node does not count itself as a majority.
     const members = this.isLast ? 1 : placement.holders;
     if (members > this.#replica.state.members) this.#replica.updateState({ members });
@@ -59,6 +62,8 @@ export class Roster {
 
   /** Forgets the absent nodes. */
   reset(): void {
+    if (this.#placement.members.length === 1 && this.absent.length > 0)
+      this.#forgotten = new Set(this.absent);
     this.#store(this.#placement.members);
   }
 
@@ -70,11 +75,11 @@ export class Roster {
 
   /** Forgets a node that has handed over its values. */
   remove(node: NodeId): void {
-    const wasListed = this.nodes.includes(node);
+    const wasListed = this.nodes.includes(node) || this.#forgotten.delete(node);
     this.#left.add(node);
     this.#store(this.nodes);
     this.change(this.#placement);
-    if (wasListed) this.#continueIfLast();
+    if (wasListed && this.#forgotten.size === 0) this.#continueIfLast();
   }
 
   /** The last node is a majority by itself. Failures alone never show that a node is the last. */
