@@ -102,6 +102,20 @@ test("a waiting answer ends with an abort, with its absent caller's timeout, and
   t.is(server.metrics().serving, 0);
 });
 
+test("a server that stops gracefully refuses a new call, but not the repeat of a running one", async (t) => {
+  const { server, call, pass } = pair(t);
+  const result = Promise.withResolvers();
+  const served = server.serve(method, () => result.promise);
+  const running = call(0, { retryMs: 100 });
+  await turns();
+  served[Symbol.dispose]();
+  const outcomes = outcomesOf([running, call(1, { retryMs: 100 })]);
+  await pass(1_000);
+  result.resolve("done");
+  await turns();
+  t.deepEqual(outcomes, ["done", "ERR_UNKNOWN_METHOD"]);
+});
+
 test("no answer waits for a closed transport", async (t) => {
   const { b, server, call } = pair(t);
   server.serve(method, () => b.transport[Symbol.asyncDispose]().then(() => t.pass()));
@@ -111,27 +125,37 @@ test("no answer waits for a closed transport", async (t) => {
   t.is(server.metrics().serving, 0);
 });
 
-test.serial("waiting answers have a limit, beyond which new calls are not executed [slow]", async (t) => {
+test.serial("waiting answers have a limit, which fails only calls without retryMs [slow]", async (t) => {
   const { server, call, link, pass } = pair(t, {});
   const bytes = new Uint8Array(8 * 1024 * 1024);
   const response = { encode: (text, writer) => method.response.encode(text, writer).uint32(18).bytes(bytes) };
   let runs = 0;
-  server.serve({ ...method, response }, async () => {
-    runs++;
-    return "sent";
-  });
+  server.serve(
+    { ...method, response },
+    async () => {
+      runs++;
+      return "sent";
+    },
+    { once: true },
+  );
   link.isFull = true;
   const abort = new AbortController();
+  const repeated = { retryMs: 500 };
   const burst = outcomesOf(
-    range(65).map((i) => call(i, i < 48 ? { signal: AbortSignal.any([abort.signal]) } : {})),
+    range(66).map((i) =>
+      call(i, i < 48 ? { signal: AbortSignal.any([abort.signal]) } : i === 65 ? repeated : {}),
+    ),
   );
   await turns();
   abort.abort();
-  const late = outcomesOf([call(0)]);
+  const late = outcomesOf([call(0), call(0, repeated)]);
   await turns();
   link.isFull = false;
-  for (let i = 0; i < 20; i++) await pass(100);
-  t.deepEqual([...burst.slice(63), ...late, runs], ["sent", "ERR_TOO_LARGE", "ERR_OVERLOADED", 65]);
+  for (let i = 0; i < 20; i++) await pass(400);
+  t.deepEqual(
+    [...burst.slice(63), ...late, runs],
+    ["sent", "ERR_TOO_LARGE", "sent", "ERR_OVERLOADED", "sent", 67],
+  );
 });
 
 test("a burst of results reaches the pusher", async (t) => {

@@ -65,20 +65,15 @@ export class Answers {
     return queue !== undefined && (queue.bytes >= callerBytesMax || this.#bytes >= bytesMax);
   }
 
-  /** Throws if the answer's codec does. `hasRun` is false for a refusal or a repeat, which is dropped at the limit. */
-  send(to: NodeId, request: Envelope, answer: Envelope, hasRun = true): void {
-    if (this.has(to, request)) return;
+  /** Throws if the answer's codec does. Returns false if the answer neither fits nor may wait. */
+  send(to: NodeId, request: Envelope, answer: Envelope): boolean {
+    if (this.has(to, request)) return true;
     this.#flush(to);
-    if (this.#offer(to, answer)) return;
+    if (this.#offer(to, answer)) return true;
     if (this.#excess) this.#replace(to, request, answer, this.#excess);
-    else if (this.#bytes < bytesMax || answer.code === "ERR_TOO_LARGE") this.#hold(to, request, answer);
-    else if (hasRun)
-      this.#replace(
-        to,
-        request,
-        answer,
-        `too large, because ${bytesMax} bytes of answers already wait. Make fewer calls at once, or raise outboxBytesMax`,
-      );
+    else if (this.#bytes < bytesMax) this.#hold(to, request, answer);
+    else return false;
+    return true;
   }
 
   delete(to: NodeId, call: Envelope): void {

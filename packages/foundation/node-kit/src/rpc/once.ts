@@ -23,6 +23,10 @@ export class Once {
     return "new";
   }
 
+  get(from: NodeId, request: Envelope): Envelope | "underway" | undefined {
+    return this.#answers.get(keyOf(from, request));
+  }
+
   keep(from: NodeId, request: Envelope, answer: Envelope): void {
     const key = keyOf(from, request);
     if (this.#answers.has(key)) this.#answers.set(key, answer);

@@ -7,6 +7,9 @@ import { failureOf } from "./failure.ts";
 import { type Handler, type IncomingCall, type Method, methodId, type ServeOptions } from "./method.ts";
 import { Once } from "./once.ts";
 
+/** As many as one caller may have pending by default. */
+const excusesMax = 65_536;
+
 interface Served {
   readonly method: Method<unknown, unknown>;
   readonly handler: Handler<unknown, unknown>;
@@ -69,6 +72,8 @@ export class Server {
   readonly #callers = new Map<NodeId, Caller>();
   readonly #once: Once;
   readonly #answers: Answers;
+  /** Failures for lack of room. Only a probe gets them, because a caller that repeats its call sends none, and can still succeed. */
+  readonly #excuses: Once = new Once(excusesMax);
   #serving = 0;
 
   constructor(channel: Channel<Envelope>, clock: Clock, max: number, answersMax: number) {
@@ -106,13 +111,17 @@ export class Server {
     if (this.#answers.has(from, request)) return;
     const served = this.#methods.get(request.method);
     if (served === undefined) {
-      this.#fail(from, request, "ERR_UNKNOWN_METHOD", "no such method is served here", false);
+      this.#refuse(from, request, "ERR_UNKNOWN_METHOD", "no such method is served here");
+      return;
+    }
+    if (this.#answers.isFull(from)) {
+      this.#excuse(from, request, "ERR_OVERLOADED", "too many answers wait for this caller");
       return;
     }
     if (served.once) {
       const answer = this.#once.begin(from, request);
       if (answer !== "new") {
-        if (answer !== "underway") this.#answers.send(from, request, answer, false);
+        if (answer !== "underway") this.#send(from, request, answer);
         return;
       }
     }
@@ -120,15 +129,11 @@ export class Server {
     try {
       message = readBody(request, served.method.request);
     } catch (error) {
-      this.#fail(from, request, "ERR_BAD_REQUEST", failureOf(error).message, false);
+      this.#fail(from, request, "ERR_BAD_REQUEST", failureOf(error).message);
       return;
     }
     if (this.#serving >= this.#max) {
-      this.#fail(from, request, "ERR_OVERLOADED", `${this.#max} calls are already being answered`, false);
-      return;
-    }
-    if (this.#answers.isFull(from)) {
-      this.#fail(from, request, "ERR_OVERLOADED", "too many answers wait for this caller", false);
+      this.#refuse(from, request, "ERR_OVERLOADED", `${this.#max} calls are already being answered`);
       return;
     }
     const { timeoutMs, trace } = request;
@@ -153,17 +158,14 @@ export class Server {
 
   cancel(from: NodeId, call: Envelope): void {
     this.#answers.delete(from, call);
-    const { incarnation, id } = call;
-    const caller = this.#callers.get(from);
-    if (caller?.incarnation === incarnation) caller.calls.get(id)?.abort();
+    this.#running(from, call)?.abort();
   }
 
   probe(from: NodeId, call: Envelope): void {
-    if (this.#answers.has(from, call)) return;
-    const { incarnation, id } = call;
-    const caller = this.#callers.get(from);
-    if (caller?.incarnation !== incarnation || !caller.calls.has(id))
-      this.#channel.send(from, envelope(kinds.unknown, incarnation, id));
+    if (this.#answers.has(from, call) || this.#running(from, call)) return;
+    const excuse = this.#excuses.get(from, call);
+    if (typeof excuse === "object") this.#answers.send(from, call, excuse);
+    else this.#channel.send(from, envelope(kinds.unknown, call.incarnation, call.id));
   }
 
   close(): void {
@@ -175,6 +177,11 @@ export class Server {
         serving.abort();
       }
     this.#callers.clear();
+  }
+
+  #running(from: NodeId, { incarnation, id }: Envelope): Serving | undefined {
+    const caller = this.#callers.get(from);
+    return caller?.incarnation === incarnation ? caller.calls.get(id) : undefined;
   }
 
   #wait(from: NodeId, request: Envelope, served: Served, serving: Serving, result: Promise<unknown>): void {
@@ -222,12 +229,12 @@ export class Server {
       const body = { codec: method.response, message: response };
       const answer = envelope(kinds.response, request.incarnation, request.id, { body });
       if (once) this.#once.keep(from, request, answer);
-      this.#answers.send(from, request, answer);
+      this.#send(from, request, answer);
     } catch (error) {
       if (response === undefined && error instanceof UnencodableMessageError) {
         const answer = envelope(kinds.response, request.incarnation, request.id, { code: nothing });
         if (once) this.#once.keep(from, request, answer);
-        this.#answers.send(from, request, answer);
+        this.#send(from, request, answer);
       } else
         this.#fail(
           from,
@@ -238,14 +245,35 @@ export class Server {
     }
   }
 
+  #send(from: NodeId, request: Envelope, answer: Envelope): void {
+    if (this.#answers.send(from, request, answer)) return;
+    const message =
+      "it may have been executed, but too many answers wait. Make fewer calls at once, or raise outboxBytesMax";
+    this.#excuse(from, request, "ERR_TOO_LARGE", message);
+  }
+
+  #excuse(from: NodeId, request: Envelope, code: string, message: string): void {
+    this.#excuses.begin(from, request);
+    this.#excuses.keep(
+      from,
+      request,
+      envelope(kinds.failure, request.incarnation, request.id, { code, message }),
+    );
+  }
+
+  /** A refusal says that the call was not executed, so the repeat of a running call gets none. */
+  #refuse(from: NodeId, request: Envelope, code: string, message: string): void {
+    if (this.#running(from, request)?.aborted !== false) this.#fail(from, request, code, message);
+  }
+
   #failWith(from: NodeId, request: Envelope, error: unknown): void {
     const { code, message } = failureOf(error);
     this.#fail(from, request, code, message);
   }
 
-  #fail(from: NodeId, request: Envelope, code: string, message: string, hasRun = true): void {
+  #fail(from: NodeId, request: Envelope, code: string, message: string): void {
     const answer = envelope(kinds.failure, request.incarnation, request.id, { code, message });
     if (this.#methods.get(request.method)?.once) this.#once.keep(from, request, answer);
-    this.#answers.send(from, request, answer, hasRun);
+    this.#send(from, request, answer);
   }
 }
