@@ -125,6 +125,12 @@ export class ClusterGuard implements Greeting {
     else this.#configured.delete(peer);
   }
 
+  /** Introduces this node to the configured peers that it has not met. The new link ends their pause before reconnecting. */
+  contactPeers(): void {
+    const unmet = [...this.#configured].filter((peer) => !this.#met.has(peer));
+    this.#parts.announce(unmet, this.#introduction());
+  }
+
   /**
    * Call this when a majority of `electors` has committed a decision together with this node. The cluster's identity is fixed
    * once this node has also met all its configured peers: other groups in the cluster may also make decisions.

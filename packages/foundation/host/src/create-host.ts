@@ -277,6 +277,11 @@ class RealHost implements Host {
     return this.#guard.found(founders);
   }
 
+  /** For a founder that listens for its former group. It is not part of the public `Host`. */
+  contactPeers(): void {
+    this.#guard.contactPeers();
+  }
+
   founderMarks(): readonly string[] {
     return this.#guard.lineage.founders;
   }

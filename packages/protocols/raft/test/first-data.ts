@@ -83,9 +83,9 @@ export function testFirstData(name, create, beginFrom) {
   }
 
   test(`${name}: members report different rows in initial, unless their versions differ [slow]`, async (t) => {
-    for (const version of [0, 1]) {
+    for (const [version, more] of [[0], [0, { digest }], [1, { digest }], [1]]) {
       const g = scene(create, {
-        machine: ({ id }) => (id === "n1" ? sum({ ann: 1 }) : sum({}, { version })),
+        machine: ({ id }) => (id === "n1" ? sum({ ann: 1 }, more) : sum({}, { ...more, version })),
       });
       await g.grow();
       await g.world.runFor(35_000);

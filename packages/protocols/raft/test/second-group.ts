@@ -74,6 +74,30 @@ export function testSecondGroup(name, create, createGroups, beginFrom) {
     t.is(await write("n1", 300), 1);
   });
 
+  test(`${name}: the first founder listens as long as its peers may not have reconnected`, async (t) => {
+    const { world, open } = hosts();
+    for (const [id, afterMs, begins] of [
+      ["n1", 1_200, false],
+      ["n2", 3_000, true],
+    ]) {
+      await world.runFor(afterMs);
+      await open(id, [id]);
+      t.is(await world.until(() => world.node(id).member.status().role === "leader", 500), begins);
+    }
+  });
+
+  test(`${name}: a group that was destroyed without being opened begins again at once`, async (t) => {
+    const { world, open } = hosts();
+    for (const id of all) await open(id, all);
+    await world.call("n1", ({ member }) => member.propose("one"));
+    world.crash("n1");
+    world.start("n1");
+    await world.runFor(4_000);
+    for (const id of all) await world.call(id, ({ groups }) => groups.destroy("g"));
+    await open("n1", ["n1"]);
+    t.is(await world.call("n1", ({ member }) => member.propose("new", { timeoutMs: 300 })), 1);
+  });
+
   test(`${name}: a first opening that does not fit the copy is refused, and can be corrected`, async (t) => {
     const { world, open } = hosts();
     await open("n1", ["n1"]);

@@ -40,6 +40,12 @@ export class InitialFields {
     return initialFields !== own.initialFields && knownFields !== own.knownFields;
   }
 
+  /** Exchanges reports with the other members. */
+  compare(): void {
+    const { others, ask } = this.#parts;
+    if (this.own.initialFields !== undefined) for (const member of others()) ask(member);
+  }
+
   reported(from: NodeId, { version, initialFields }: MachineWord): void {
     const { host, group, machine, others, ask } = this.#parts;
     const own = this.own.initialFields;

@@ -226,7 +226,11 @@ export class LogNode<Message, Own extends { readonly type: string }, Command, Re
       agreement: this.#agreement,
       digests: this.#digests,
       pressure: this.#pressure,
-      applied: (entry) => ordering.applied?.(entry),
+      applied: (entry) => {
+        ordering.applied?.(entry);
+        // A program's own digests are too rare to carry the fields, so each election and change of members does.
+        if (!this.#digests && protocol.trustsMembers) this.#fields.compare();
+      },
       isClosed: () => this.#isClosed,
       fail: (error) => this.fail(error),
     });

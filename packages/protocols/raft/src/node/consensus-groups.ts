@@ -189,7 +189,8 @@ export async function openConsensusGroups<Body extends MessageBody>(
       warnOfUnknown("groups.open", groupOptions, consensusOptionNames);
       if (!groups.stored.includes(group)) await refuseOwnFolder(host, groupHost, protocol, group);
       const quiescence = { afterMs: quiesceAfterMs, group, announcesCommits: settings.announcesCommits };
-      const listensMs = (): number => (ofClusters.has(groups) ? 0 : earlier.opens(group));
+      const listensMs = (isFounder: boolean): number =>
+        ofClusters.has(groups) ? 0 : earlier.opens(group, isFounder);
       const shared = { open, placement, listensMs, destroy: (): Promise<void> => groups.destroy(group) };
       const { leaderPlacement = settings.leaderPlacement } = groupOptions;
       return openConsensus(
@@ -200,6 +201,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
       );
     },
   });
+  for (const group of groups.stored) earlier.ignore(group);
   placements.set(groups, placement);
   // Each group has its own command type, which its caller knows.
   return groups as unknown as ConsensusGroupsHandle & GroupCopies;

@@ -2,10 +2,16 @@ import type { Host } from "@coterie/host";
 
 /** Members without a leader campaign at least once in this many election timeouts. */
 const silentTimeoutsMax = 6;
+/** By default, the peers have reconnected to a host by themselves this long after its start. */
+const reconnectedMs = 3_000;
 const namesMax = 100_000;
 
 export const hasPeers = ({ transport }: Pick<Host, "transport">): boolean =>
   (transport.metrics().peers ?? 0) > 0;
+
+/** Peers may pause for longer than a founder listens before they reconnect, unless the founder dials them. */
+export const contactPeers = (host: Pick<Host, "id"> & { contactPeers?(): void }): void =>
+  host.contactPeers?.();
 
 /**
  * Decides how long a single founder on a host with many groups listens for an earlier group of its own. Such a host begins groups
@@ -14,9 +20,10 @@ export const hasPeers = ({ transport }: Pick<Host, "transport">): boolean =>
 export class EarlierGroups {
   readonly #host: Host;
   readonly #timeoutMs: number;
-  /** The time of each group's last message, or null once this host has opened the group. */
+  /** The time of each group's last message, or null if its messages are ignored. */
   readonly #heardAt: Map<string, number | null> = new Map();
   #since: number | undefined;
+  #hasContacted = false;
 
   constructor(host: Host, electionTimeoutMs: number) {
     this.#host = host;
@@ -29,12 +36,22 @@ export class EarlierGroups {
     if (this.#heardAt.get(group) !== null) this.#note(group, this.#host.clock.now());
   }
 
+  /** Messages to a group that this disk has or had are no sign of a lost disk. */
+  ignore(group: string): void {
+    this.#note(group, null);
+  }
+
   /** Called when a group opens. Returns how long it listens if this host is about to found it alone. */
-  opens(group: string): number {
+  opens(group: string, isFounder: boolean): number {
     const now = this.#host.clock.now();
     const heardAt = this.#heardAt.get(group) ?? Number.NEGATIVE_INFINITY;
-    this.#note(group, null);
+    this.ignore(group);
     this.#since ??= now;
+    if (isFounder && !this.#hasContacted && now < this.#since + reconnectedMs && hasPeers(this.#host)) {
+      this.#hasContacted = true;
+      this.#since = now;
+      contactPeers(this.#host);
+    }
     const forAllMs = this.#since + this.#timeoutMs - now;
     return Math.max(
       forAllMs > 0 && hasPeers(this.#host) ? forAllMs : 0,

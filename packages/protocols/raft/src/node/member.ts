@@ -31,7 +31,7 @@ import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { AddVoterCalls } from "./add-voter.ts";
 import { committedLogs, holders } from "./backup-access.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
-import { hasPeers } from "./earlier-groups.ts";
+import { contactPeers, hasPeers } from "./earlier-groups.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { Membership, type MembershipParts } from "./member-changes.ts";
@@ -53,7 +53,7 @@ export interface SharedParts {
   readonly destroy: () => Promise<void>;
   readonly placement?: MemberPlacement;
   /** How long a single founder listens for an earlier group of its own. Default: not at all. */
-  readonly listensMs?: () => number;
+  readonly listensMs?: (isFounder: boolean) => number;
 }
 
 /**
@@ -138,6 +138,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       transfer: async (to) => this.#transfer(to, {}, placingMsMax),
       journal: () => durable.journal.metrics(),
     };
+    const { log, configuration } = durable.recovered;
+    const { voters } = configuration;
+    const isFounder = log.lastIndex === 0 && voters.length === 1 && voters[0]!.id === id;
+    if (isFounder && !shared) contactPeers(host);
     const coreOptions = {
       ...defaultLeaderOptions,
       ...given(options),
@@ -148,7 +152,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       founding: {
         firstEntry: durable.firstState?.entryData(drawGroupId(host, group)),
         listens: shared ? shared.listensMs !== undefined : hasPeers(host),
-        listensMs: shared?.listensMs?.(),
+        listensMs: shared?.listensMs?.(isFounder),
       },
       ...ownOptions,
     };

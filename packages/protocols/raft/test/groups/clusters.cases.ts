@@ -93,3 +93,21 @@ test("a group that createRaft has stored is refused by createRaftGroups instead 
     await using again = await createRaft(host, { ...smallJournal, ...options, group: "totals" });
     t.is(await again.propose({ add: 1 }), 6);
   }));
+
+for (const kind of ["createRaft", "createRaftGroups"])
+  test(`${kind}: only a single founder dials its peers, which ends their pause before reconnecting [slow]`, (t) =>
+    folder(async (directory) => {
+      const hostOf = (id: string, peers = {}): Promise<Host> =>
+        createHost({ id, listen: "tcp://127.0.0.1:*", directory: join(directory, id), peers });
+      await using peer = await hostOf("peer");
+      for (const voters of [[], ["founder"]]) {
+        await using host = await hostOf(voters[0] ?? "joiner", { peer: peer.transport.address });
+        await using groups = kind === "createRaft" ? undefined : await createRaftGroups(host, smallJournal);
+        const options = { voters, stateMachine: totals };
+        await using member = await (groups?.open("g", options) ??
+          createRaft(host, { ...smallJournal, ...options, group: "g" }));
+        if (voters.length > 0) await member.propose({ add: 1 }, { timeoutMs: 30_000 });
+      }
+      t.regex(peer.founderMarks!().join(), /founder/);
+      t.notRegex(peer.founderMarks!().join(), /joiner/);
+    }));
