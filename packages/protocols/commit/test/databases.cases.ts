@@ -102,6 +102,21 @@ for (const [name, Server] of Object.entries({ PostgreSQL: FakePostgres, MySQL: F
     t.deepEqual([server.commits, server.open, server.inUse, server.mistakes], [1, [], 0, []]);
   });
 
+  test(`${name}: a prepared transaction under another name gives one warning, unless its participant finishes it`, async (t) => {
+    for (const isFinished of [false, true]) {
+      const [server, warnings] = [new Server(), []];
+      const [former, participant] = [open(server, "former"), open(server)];
+      await recover(server, former);
+      await former.perform(id(1), { text: "UPDATE" });
+      await former.prepare(id(1), []);
+      for (let i = 0; i < 6; i++, server.clock.time += 1_000) {
+        await recover(server, participant, (warning) => warnings.push(warning));
+        if (isFinished && i === 0) await former.commit(id(1));
+      }
+      t.is(warnings.filter((warning) => warning.includes("former name")).length, isFinished ? 0 : 1);
+    }
+  });
+
   test(`${name}: a search finds only the participant's own transactions, and none that end while it runs`, async (t) => {
     const server = new Server();
     const { clock } = server;
@@ -325,3 +340,11 @@ for (const Fake of [FakePostgres, FakeMysql])
       await idle();
       t.deepEqual([server.mistakes, server.inUse], [[], 0]);
     });
+
+test("PostgreSQL: only a pooler gives a warning about its connections", async (t) => {
+  for (const hasPooler of [false, true]) {
+    const [server, warnings] = [Object.assign(new FakePostgres(), { hasPooler }), []];
+    await recover(server, open(server), (warning) => warnings.push(warning));
+    t.is(/pooler/.test(warnings), hasPooler);
+  }
+});

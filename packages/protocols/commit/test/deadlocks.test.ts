@@ -1,8 +1,11 @@
 // These tests run one after another, because they share servers.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { needs, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
-import { mysql, postgres } from "../src/index.ts";
+import oldestMysql from "oldest-mysql2/promise";
+import oldestPg from "oldest-pg";
+import { asPgPool, keyValues, mysql, postgres, via } from "../src/index.ts";
 import { hasMariadb, MariadbServer } from "./support/mariadb-server.ts";
 import { postgresPrograms, sharedServers, stopSharedServers } from "./support/postgres-server.ts";
 import { createAccounts, openTransfers } from "./support/transfers.ts";
@@ -29,6 +32,8 @@ const kinds = [
     participant: postgres,
     pools: async (size) => (await sharedServers()).map((server) => server.pool(size)),
     connect: (pool) => pool.connect(),
+    oldest: async () => (await sharedServers()).map(({ address }) => new oldestPg.Pool(address)),
+    slow: "SELECT pg_sleep(0.5)",
     prepared: async (pool) => (await pool.query("SELECT gid FROM pg_prepared_xacts")).rows,
   },
   {
@@ -36,8 +41,15 @@ const kinds = [
     isInstalled: hasMariadb,
     participant: mysql,
     pools: async (size) =>
-      ["db0", "db1"].map((database) => mariadb.pool({ database, connectionLimit: size })),
+      ["db0", "db1"].map((database) =>
+        mariadb.pool({ database, connectionLimit: size, namedPlaceholders: true }),
+      ),
     connect: (pool) => pool.getConnection(),
+    oldest: async () =>
+      ["db0", "db1"].map((database) =>
+        oldestMysql.createPool({ ...mariadb.address, database, namedPlaceholders: true }),
+      ),
+    slow: "BEGIN NOT ATOMIC DECLARE t DATETIME(6) DEFAULT SYSDATE(6) + INTERVAL 0.5 SECOND; WHILE SYSDATE(6) < t DO DO BENCHMARK(10000, MD5(t)); END WHILE; END",
     prepared: async (pool) => (await pool.query("XA RECOVER"))[0],
   },
 ];
@@ -45,7 +57,22 @@ const times = (length, act) => Promise.all(Array.from({ length }, (_, i) => act(
 const failed = (outcomes) =>
   outcomes.filter(({ status }) => status !== "committed").map(({ reason }) => reason);
 
-for (const { kind, isInstalled, participant, pools, connect, prepared } of kinds) {
+const update = (row) => `UPDATE transfer SET money = money + 1 WHERE id = ${row}`;
+
+/** Runs two steps in opposite orders, so that they deadlock. Returns the reasons of the failures. */
+async function cross(coordinators, steps, options = { attemptsMax: 1 }) {
+  let calls = 0;
+  const work = (i) => async (tx) => {
+    await steps[i](tx, i);
+    calls++;
+    await until(() => calls > 1);
+    await steps[1 - i](tx, i);
+  };
+  return failed(await times(2, (i) => coordinators.at(-i).transaction(work(i), options)));
+}
+const updates = (targets) => targets.map((target) => (tx) => tx.on(target).query(update(0)));
+
+for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, slow } of kinds) {
   const check = (title, run) => needs(kind, isInstalled, test.serial)(`${kind}: ${title} [slow]`, run);
   const open = (t, id, own) =>
     openTransfers(
@@ -107,6 +134,103 @@ for (const { kind, isInstalled, participant, pools, connect, prepared } of kinds
     await other.query("ROLLBACK");
     other.release();
     t.deepEqual(failed(await outcomes), []);
+  });
+
+  for (const [version, poolsOf] of Object.entries({ latest: pools, oldest }))
+    check(
+      `the ${version} driver keeps its features with two participants, and shows a deadlock`,
+      async (t) => {
+        const own = await poolsOf(10);
+        if (version === "oldest") t.teardown(() => Promise.all(own.map((pool) => pool.end())));
+        await using a = await open(t, "a", own);
+        await using b = await open(t, "b", own);
+        const [west, east] = a.participants;
+        const read = (session) =>
+          participant === postgres
+            ? asPgPool(session).query({
+                name: "read",
+                text: "SELECT $1::int AS a, $2::int AS b",
+                values: [1, 2],
+              })
+            : session.query("SELECT :a AS a, :b AS b;", { a: 1, b: 2 });
+        for (let i = 0; i < 2; i++) {
+          const outcome = await a.coordinator.transaction(async (tx) => {
+            await tx.on(west).query(update(0));
+            await tx.on(east).query(slow);
+            if (participant === mysql)
+              t.like((await tx.on(west).query("SELECT ROW_COUNT() AS n")).rows, [{ n: 1 }]);
+            return (await read(tx.on(west))).rows;
+          });
+          t.like(outcome, { status: "committed", result: [{ a: 1, b: 2 }] });
+        }
+        t.deepEqual(await cross([a.coordinator, b.coordinator], updates(a.participants)), ["conflict"]);
+      },
+    );
+
+  check("each tenant gets the connection that it has requested, also in a replay", async (t) => {
+    const tenant = new AsyncLocalStorage();
+    const [set, get] =
+      participant === postgres
+        ? ["SET app.tenant =", "SELECT current_setting('app.tenant') AS name"]
+        : ["SET @tenant =", "SELECT @tenant AS name"];
+    const wrap = (pool) => {
+      const prepare = async () => {
+        const connection = await connect(pool);
+        await connection.query(`${set} '${tenant.getStore()}'`);
+        return connection;
+      };
+      return { connect: prepare, getConnection: prepare };
+    };
+    await using node = await open(t, "a", (await pools(3)).map(wrap));
+    const steps = node.participants.map(
+      (target) =>
+        (tx, i, row = 0) =>
+          tenant.run(`t${i}`, async () => {
+            await tx.on(target).query(update(row));
+            t.is((await tx.on(target).query(get)).rows[0].name, `t${i}`);
+          }),
+    );
+    const inOrder = (i) =>
+      node.coordinator.transaction((tx) => steps[0](tx, i, i).then(() => steps[1](tx, i, i)));
+    t.deepEqual(failed(await times(30, inOrder)), []);
+    t.deepEqual(await cross([node.coordinator], steps, {}), []);
+    t.true(node.coordinator.metrics().aborted_total > 0);
+  });
+
+  check("a slow statement is no deadlock, although an older transaction waits elsewhere", async (t) => {
+    await using node = await open(t, "a", await pools(10));
+    const [west, east] = node.participants;
+    const taken = Promise.withResolvers();
+    const checkout = (i) => async (tx) => {
+      await tx.on(west).query(update(i));
+      if (i === 0) await taken.promise;
+      await tx.on(east).query(update(0));
+      taken.resolve();
+      await tx.on(west).query(slow);
+    };
+    t.deepEqual(
+      failed(await times(2, (i) => node.coordinator.transaction(checkout(i), { attemptsMax: 1 }))),
+      [],
+    );
+  });
+
+  check("a deadlock with a key-value store ends, also through another node", async (t) => {
+    const [database, store] = [
+      participant({ name: "db", pool: (await pools(1))[0] }),
+      keyValues({ name: "store" }),
+    ];
+    await using a = await openTransfers("a", [database, store], temporaryFolder(t));
+    await using b = await openTransfers("b", [], temporaryFolder(t), { a: a.address });
+    const remote = ({ name, session }) => ({ node: "a", name, session });
+    for (const [node, reach] of [
+      [a, remote],
+      [b, remote],
+      [b, (target) => via("a", target)],
+    ]) {
+      // The older transaction holds the key, so the store lets the younger one wait.
+      const steps = [(tx) => tx.on(reach(store)).put("key", 1), ...updates([reach(database)])];
+      t.deepEqual(await cross([node.coordinator], steps), ["conflict"]);
+    }
   });
 
   check("closing under load leaves nothing prepared", async (t) => {

@@ -17,3 +17,4 @@ import "./search.cases.ts";
 import "./secrets.cases.ts";
 import "./sqlite.cases.ts";
 import "./store.cases.ts";
+import "./wait-for-graph.cases.ts";

@@ -192,3 +192,17 @@ test("a result or an error that comes from an earlier attempt does not reach the
     t.deepEqual(await second, ["new", "new"]);
   }
 });
+
+test("a replay visits the participants in the program's order", async (t) => {
+  const visits = [];
+  const operate = async ({ name }) => {
+    if (visits.push(name) === 2) throw new ConflictError(name);
+    return { rows: [] };
+  };
+  const work = new ReplayedWork(async (tx) => {
+    for (const name of ["west", "east"]) await tx.on({ ...target, name })("update");
+  });
+  await t.throwsAsync(work.run(new RunningTransaction(id(1), operate)), { instanceOf: ConflictError });
+  await work.run(new RunningTransaction(id(2), operate));
+  t.deepEqual(visits, ["west", "east", "west", "east"]);
+});

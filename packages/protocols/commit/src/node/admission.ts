@@ -7,7 +7,10 @@ import { reporterOf } from "../participants/waits.ts";
 
 interface Pool {
   readonly size: number;
-  participants: number;
+  /** The connections that a transaction is expected to need: two if several participants share the pool. */
+  need: number;
+  /** Whether any transaction that began here has used a second connection. Undefined until one has done so or ended. */
+  leadsOn?: boolean;
   /** Connections that admitted transactions have or wait for. */
   used: number;
   changedAt: number;
@@ -21,6 +24,7 @@ interface Entry {
   readonly startedAt: number;
   /** The participants that the transaction uses. */
   readonly names: Set<string>;
+  spans?: boolean;
   waiting?: (PromiseWithResolvers<void> & { readonly pool: Pool }) | undefined;
 }
 
@@ -49,12 +53,12 @@ export class Admission {
       const { size } = connections;
       const pool = getOrCreate(pools, connections, () => ({
         size,
-        participants: 0,
+        need: 0,
         used: 0,
         changedAt: 0,
         queue: [],
       }));
-      pool.participants++;
+      pool.need = Math.min(2, pool.need + 1);
       this.#poolOf.set(participant.name, pool);
     }
     this.#pools = [...pools.values()];
@@ -66,11 +70,13 @@ export class Admission {
     if (pool === undefined) return undefined;
     const entry = getOrCreate(this.#entries, id, (): Entry => ({ startedAt: startOf(id), names: new Set() }));
     const { names } = entry;
+    entry.spans ||= spans;
     if (names.has(name)) return entry.waiting?.promise;
     if ([...names].filter((other) => this.#poolOf.get(other) === pool).length >= pool.size)
       throw new OptionError(
         `The transaction needs a connection for ${name}, but its other participants hold the whole pool of ${pool.size}. Use a larger pool, or one for each participant.`,
       );
+    for (const earlier of names) this.#poolOf.get(earlier)!.leadsOn = true;
     names.add(name);
     if (names.size === 1 && !spans) {
       entry.waiting = { ...Promise.withResolvers<void>(), pool };
@@ -101,6 +107,7 @@ export class Admission {
     const entry = this.#entries.get(id);
     if (!entry?.names.has(name)) return;
     this.#admit(entry);
+    if (!entry.spans) this.#poolOf.get(name)!.leadsOn ??= false;
     entry.names.delete(name);
     if (entry.names.size === 0) this.#entries.delete(id);
     this.#count(name, -1);
@@ -131,9 +138,10 @@ export class Admission {
       const until = yieldsTo.waiting.pool.changedAt + stalledMs;
       if (until > this.#clock.now()) return until;
     }
-    if (free > pool.participants) return Number.NEGATIVE_INFINITY;
+    if (free > pool.need) return Number.NEGATIVE_INFINITY;
     const tight = this.#pools.filter(
-      ({ size, used, participants }) => used > 0 && size - used < participants,
+      ({ size, used, need, leadsOn }) =>
+        used > 0 && size - used < need && (leadsOn !== false || pool.leadsOn === true),
     );
     const spareUntil = pool.size > 2 && pool.used > 0 ? pool.changedAt + spareMs : Number.NEGATIVE_INFINITY;
     return Math.max(spareUntil, ...tight.map(({ changedAt }) => changedAt + stalledMs));

@@ -64,6 +64,7 @@ export class CoordinatorNode implements Coordinator {
   /** Results of the first calls to participants; undefined once the node has started. */
   #firstAttempts: Promise<void>[] | undefined = [];
   readonly #operations: Operations;
+  readonly #deadlocks: DeadlockWatch;
   readonly #driver: Driver;
   readonly #events: Events<CoordinatorEvents> = new Events();
   /** Open transactions with a key. A second call with the same key waits for the same outcome. */
@@ -100,7 +101,7 @@ export class CoordinatorNode implements Coordinator {
       now: () => host.clock.now(),
       operate: (id, target, operation, spans) =>
         this.#operations.perform(id, target, operation, host.clock.now() + options.timeoutMs, spans),
-      waitsOf: (id, isOverdue) => this.#operations.waitsOf(id, undefined, isOverdue),
+      waitsOf: (request) => this.#operations.waitsOf(request),
       validateReads: (id) => this.#operations.validateReads(id, host.clock.now() + options.timeoutMs),
       touch: () => this.#driver.touch(),
       promises: log.promises.values(),
@@ -125,6 +126,7 @@ export class CoordinatorNode implements Coordinator {
       lastErrorOf: (name) => this.#tasks.lastErrors.get(name),
       touch: () => this.#driver.touch(),
     });
+    this.#deadlocks = new DeadlockWatch(host, this.#operations);
     this.#driver = drive<Message, LogRecord, OwnEffect>(host, {
       name: "commit",
       core,
@@ -204,16 +206,13 @@ export class CoordinatorNode implements Coordinator {
       );
     const id = coordinator.begin(key, startedAt, clock.now());
     const operations = this.#operations;
-    const deadlocks = new DeadlockWatch({
-      clock,
-      id,
-      deadline,
-      isAtRisk: () => operations.mayDeadlock(id),
-      retriesEasily: () => running.retriesEasily(),
-      ask: (only, isOverdue) => operations.waitsOf(id, only, isOverdue),
-    });
     const running: RunningTransaction = new RunningTransaction(id, (target, operation) =>
-      deadlocks.watch(operations.siteOf(target), operations.perform(id, target, operation, deadline)),
+      this.#deadlocks.watch(
+        running,
+        operations.siteOf(target),
+        deadline,
+        operations.perform(id, target, operation, deadline),
+      ),
     );
     let ending: Ending | undefined;
     const giveUp = (reason: AbortReason, error: Error): Error => {
@@ -408,6 +407,7 @@ export class CoordinatorNode implements Coordinator {
     this.#doubts.stop();
     this.#retries.stop();
     this.#tasks.stop();
+    this.#deadlocks.stop();
     this.#operations[Symbol.dispose]();
     this.#waiting.refuseAll(() => error);
   }

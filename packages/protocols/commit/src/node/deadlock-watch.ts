@@ -1,90 +1,148 @@
-import type { Clock } from "@coterie/host";
-import { isOlder, type Site, type TransactionId } from "../core/transaction-id.ts";
+import type { Host } from "@coterie/host";
+import { type Site, siteKey, siteOf, startOf } from "../core/transaction-id.ts";
+import { closesCycle, type Edge, stuckEdges } from "../core/wait-for-graph.ts";
 import { ConflictError } from "../errors.ts";
-import type { Waits } from "../participants/waits.ts";
-
-export interface DeadlockWatchParts {
-  readonly clock: Clock;
-  readonly id: TransactionId;
-  readonly deadline: number;
-  /** Whether the transaction has several participants, of which one reports waits. */
-  readonly isAtRisk: () => boolean;
-  /** Whether another attempt would follow a conflict, and would probably succeed. */
-  readonly retriesEasily: () => boolean;
-  /** Asks the participants. Waits within `only`, the one participant with pending operations, are left to its server. */
-  readonly ask: (only: Site | undefined, isOverdue: boolean) => Promise<Waits>;
-}
+import { resourceOf } from "../participants/waits.ts";
+import type { Located, Operations } from "./operations.ts";
+import type { RunningTransaction } from "./running-transaction.ts";
 
 interface Pending {
+  readonly attempt: RunningTransaction;
   readonly site: Site;
   readonly since: number;
+  readonly deadline: number;
   readonly reject: (error: unknown) => void;
+  /** From the latest check. */
+  edges: Edge[];
+  /** The number of checks in a row that have confirmed a wait. */
+  confirmed: number;
 }
 
-const checkAfterMs = 10;
-/** A transaction that a conflict may end for good waits longer, because its operation may only be slow. */
+/** The pause between checks, and the shorter pause during `alertMs` after a deadlock. */
+const [pauseMs, alertPauseMs, alertMs] = [50, 3, 2_000];
+/** Posted after a deadlock, so that the other coordinators check more often too. */
+const alert: Edge = [0, 0, 0];
+/** How long a wait for an unknown blocker is ignored if a conflict may end the transaction for good. */
 const reluctantMs = 150;
-/** Fraction of the remaining time after which a transaction gives way on weaker evidence. */
-const overdueShare = 1 / 8;
 
-/**
- * Breaks deadlocks across participants. A transaction gives way if it waits at one participant while an older transaction waits
- * for it at another. That applies to the youngest transaction of each cycle, and never to the oldest.
- */
+/** Breaks deadlocks across participants. The youngest transaction in a cycle of waits gives way. */
 export class DeadlockWatch {
-  readonly #parts: DeadlockWatchParts;
+  readonly #host: Host;
+  readonly #operations: Operations;
   readonly #pending: Set<Pending> = new Set();
+  #pools: readonly Edge[] = [];
+  #gaveWayAt = Number.NEGATIVE_INFINITY;
+  #alertedAt = Number.NEGATIVE_INFINITY;
   /** Set from the scheduling of a check until its end. */
   #cancel: (() => void) | undefined;
 
-  constructor(parts: DeadlockWatchParts) {
-    this.#parts = parts;
+  constructor(host: Host, operations: Operations) {
+    this.#host = host;
+    this.#operations = operations;
   }
 
   /** Settles like `operation`, or rejects with `ConflictError` if the transaction gives way. */
-  watch(site: Site, operation: Promise<unknown>): Promise<unknown> {
+  watch(
+    attempt: RunningTransaction,
+    site: Site,
+    deadline: number,
+    operation: Promise<unknown>,
+  ): Promise<unknown> {
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-    const pending: Pending = { site, since: this.#parts.clock.now(), reject };
+    const pending: Pending = {
+      attempt,
+      site,
+      since: this.#host.clock.now(),
+      deadline,
+      reject,
+      edges: [],
+      confirmed: 0,
+    };
     const end = (): void => {
       this.#pending.delete(pending);
-      if (this.#pending.size > 0) return this.#schedule();
-      this.#cancel?.();
-      this.#cancel = undefined;
+      // The response may show that the participant is a database.
+      if (this.#pending.size > 0 && this.#operations.mayDeadlock(attempt.id)) this.#schedule();
     };
     this.#pending.add(pending);
-    operation.then(end, end);
+    promise.then(end, end);
     operation.then(resolve, reject);
-    this.#schedule();
+    if (this.#operations.mayDeadlock(attempt.id)) this.#schedule();
     return promise;
   }
 
-  #schedule(): void {
-    const { clock, isAtRisk, retriesEasily } = this.#parts;
-    const [longest] = this.#pending;
-    if (longest === undefined || this.#cancel !== undefined || !isAtRisk()) return;
-    const now = clock.now();
-    const pauseMs = Math.max(retriesEasily() ? checkAfterMs : reluctantMs, (now - longest.since) / 2);
-    const cancel = clock.wake(now + pauseMs, async () => {
-      if (await this.#mustGiveWay(longest)) return longest.reject(new ConflictError(longest.site.name, true));
-      if (this.#cancel === cancel) this.#cancel = undefined;
-      this.#schedule();
-    });
-    this.#cancel = cancel;
+  get #isAlert(): boolean {
+    return this.#host.clock.now() < this.#alertedAt + alertMs;
   }
 
-  async #mustGiveWay(pending: Pending): Promise<boolean> {
-    const { clock, id, deadline, ask, retriesEasily } = this.#parts;
-    const { site, since } = pending;
-    const isOverdue = clock.now() - since >= (deadline - since) * overdueShare;
-    const isOnly = [...this.#pending].every(
-      (other) => other.site.node === site.node && other.site.name === site.name,
-    );
-    const { waiters, blocks, needsConnection } = await ask(isOnly ? site : undefined, isOverdue);
-    if (!this.#pending.has(pending)) return false;
-    if (waiters.some((waiter) => waiter !== "" && isOlder(waiter, id))) return true;
-    // The younger transaction may not see the cycle, for example if it leads through the application's use of a pool.
-    return (
-      isOverdue && (waiters.length > 0 || (needsConnection === true && (blocks === true || retriesEasily())))
-    );
+  #atRisk(): Pending[] {
+    return [...this.#pending].filter(({ attempt }) => this.#operations.mayDeadlock(attempt.id));
   }
+
+  #schedule(): void {
+    const began = this.#host.clock.now();
+    this.#cancel ??= this.#host.clock.wake(began + (this.#isAlert ? alertPauseMs : pauseMs), async () => {
+      const waiting = this.#atRisk();
+      if (waiting.some(({ since }) => since <= began)) await this.#check(waiting);
+      this.#cancel = undefined;
+      if (this.#atRisk().length > 0) this.#schedule();
+    });
+  }
+
+  async #check(waiting: readonly Pending[]): Promise<void> {
+    const now = this.#host.clock.now();
+    const own = (): Edge[] => [...this.#pools, ...waiting.flatMap(({ edges }) => edges)];
+    const ids = [...new Set(waiting.map(({ attempt }) => attempt.id))];
+    const post = now < this.#gaveWayAt + alertMs ? [alert, ...own()] : own();
+    const { positions, pools, posted } = await this.#operations.waitsOf({
+      from: this.#host.id,
+      ids,
+      posted: post,
+    });
+    if (posted.some(([held]) => held === alert[0])) this.#alertedAt = now;
+    const byId = Map.groupBy(positions, ({ id }) => id);
+    const busy = new Set(waiting.map(({ attempt, site }) => `${attempt.id} ${siteKey(site)}`));
+    const waits = ({ id, site, awaits }: Located): boolean => awaits.length > 0 && busy.has(`${id} ${site}`);
+    for (const one of waiting) {
+      // A wait counts only if its operation was pending during the whole check.
+      const all = (this.#pending.has(one) && byId.get(one.attempt.id)) || [];
+      const here = all.filter((at) => waits(at) && at.site === siteKey(one.site));
+      const elsewhere = all.filter((at) => !waits(at));
+      one.confirmed = here.some(({ evidence }) => evidence !== "none") ? one.confirmed + 1 : 0;
+      one.edges = here.filter((at) => this.#counts(one, at)).flatMap((at) => edgesOf(at, elsewhere));
+    }
+    const awaited = new Set(waiting.flatMap(({ edges }) => edges.map((edge) => edge[1])));
+    this.#pools = pools.filter(([pool]) => awaited.has(pool));
+    let stuck = stuckEdges([...own(), ...posted]);
+    for (const one of waiting.toSorted((a, b) => startOf(b.attempt.id) - startOf(a.attempt.id))) {
+      if (!one.edges.some((edge) => stuck.includes(edge) && closesCycle(edge, stuck))) continue;
+      one.attempt.gaveWay = true;
+      one.reject(new ConflictError(one.site.name, true));
+      stuck = stuckEdges(stuck.filter((edge) => !one.edges.includes(edge)));
+      this.#gaveWayAt = this.#alertedAt = now;
+    }
+  }
+
+  #counts({ attempt, since, deadline, confirmed }: Pending, { evidence }: Located): boolean {
+    const waitedMs = this.#host.clock.now() - since;
+    if (evidence === "blocker" || waitedMs >= (deadline - since) / 2) return true;
+    // A single count of waits can mislead, because statements begin and end while it is taken.
+    return confirmed >= (this.#isAlert ? 1 : 3) && (attempt.retriesEasily() || waitedMs >= reluctantMs);
+  }
+
+  stop(): void {
+    this.#cancel?.();
+  }
+}
+
+function edgesOf({ id, site, awaits }: Located, elsewhere: readonly Located[]): Edge[] {
+  const rank = startOf(id) >>> 0;
+  return elsewhere.flatMap((other) =>
+    other.holds.flatMap((held) => {
+      // If two participants share a database of MySQL, their names tell them apart.
+      const part = (key: string): number => resourceOf(held, siteOf(key).name);
+      return awaits.map(
+        (one): Edge => (one === held ? [part(other.site), part(site), rank] : [held, one, rank]),
+      );
+    }),
+  );
 }

@@ -1,10 +1,17 @@
 import { type Host, jsonCodec, OptionError, within } from "@coterie/host";
 import { createRpc, type Method, type Rpc } from "@coterie/transport";
 import type { CommitCore } from "../core/commit-core.ts";
-import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
+import { type Site, siteKey, siteOf, type TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError, UnavailableError } from "../errors.ts";
 import type { Participant, Target } from "../participants/participant.ts";
-import { reporterOf, type Spans, type Waits } from "../participants/waits.ts";
+import {
+  type Position,
+  plainWaits,
+  reporterOf,
+  type Spans,
+  type Waits,
+  type WaitsRequest,
+} from "../participants/waits.ts";
 import { Admission } from "./admission.ts";
 import { subordinateName } from "./subordinate.ts";
 
@@ -30,11 +37,13 @@ interface Response {
   readonly reportsWaits?: boolean;
 }
 
-type WaitsRequest = Pick<Request, "transaction" | "participant"> & { readonly isOverdue: boolean };
+type Inquiry = WaitsRequest & Pick<Request, "participant">;
+/** `site` is a `siteKey`. */
+export type Located = Position & { readonly id: TransactionId; readonly site: string };
 
-const waitsMethod: Method<WaitsRequest, Waits> = {
-  name: "commit/waits",
-  request: jsonCodec<WaitsRequest>(),
+const waitsMethod: Method<Inquiry, Waits> = {
+  name: "commit/positions",
+  request: jsonCodec<Inquiry>(),
   response: jsonCodec<Waits>(),
 };
 
@@ -153,38 +162,33 @@ export class Operations implements Disposable {
     return !this.#stopped && spans && sites.some((site) => this.#reportsWaits(site));
   }
 
-  /** Combines the reports of the transaction's participants, without the waiters at `except`. Never rejects. */
-  async waitsOf(transaction: TransactionId, except: Site | undefined, isOverdue: boolean): Promise<Waits> {
+  /** Combines the reports of the transactions' participants. Never rejects. */
+  async waitsOf({ from, ids, posted }: WaitsRequest): Promise<Waits<Located>> {
     const { host, core } = this.#parts;
-    const ask = async ({ node, name }: Site): Promise<Waits> => {
-      const isExcepted = node === except?.node && name === except.name;
-      // A subordinate stands for several participants.
-      const counts = !isExcepted || name === subordinateName;
-      if (!counts && !isOverdue) return { waiters: [] };
-      const request: WaitsRequest = { transaction, participant: name, isOverdue: isOverdue && !isExcepted };
+    const uses = ids.flatMap((id) => core.coordinator.sitesAtWork(id).map((site) => ({ id, site })));
+    const asked = [...Map.groupBy(uses, ({ site }) => siteKey(site))].map(async ([site, users]) => {
+      const { node, name } = siteOf(site);
+      const request: Inquiry = { participant: name, from, ids: users.map(({ id }) => id), posted };
       const limit = { timeoutMs: reportMs };
-      const waits = await (node === host.id
-        ? within(host.clock, this.#reportWaits(request), limit, () => new UnavailableError(name))
-        : this.#rpc.call(node, waitsMethod, request, limit));
-      return counts ? waits : { ...waits, waiters: [] };
-    };
-    const sites = core.coordinator.sitesAtWork(transaction).filter((site) => this.#reportsWaits(site));
-    // A participant that does not respond is asked again at the next check.
-    const reports = await Promise.all(sites.map((site) => ask(site).catch((): Waits => ({ waiters: [] }))));
-    const lacking = reports.filter(({ needsConnection }) => needsConnection).length;
+      const report =
+        node === host.id
+          ? within(host.clock, this.#reportWaits(request), limit, () => new UnavailableError(name))
+          : this.#rpc.call(node, waitsMethod, request, limit);
+      const waits = await report.catch(() => plainWaits(site, request.ids));
+      return { ...waits, positions: waits.positions.map((position) => ({ ...position, site })) };
+    });
+    const reports = await Promise.all(asked);
     return {
-      waiters: reports.flatMap(({ waiters }) => waiters).filter((waiter) => waiter !== transaction),
-      blocks: reports.some(({ blocks }) => blocks),
-      // A transaction without any connection would free none by giving way.
-      needsConnection: lacking > 0 && lacking < reports.length,
+      positions: reports.flatMap((report) => report.positions),
+      pools: reports.flatMap((report) => report.pools),
+      posted: reports.flatMap((report) => report.posted),
     };
   }
 
-  async #reportWaits({ transaction, participant: name, isOverdue }: WaitsRequest): Promise<Waits> {
-    const { core, participants } = this.#parts;
-    const reporter = reporterOf(participants.get(name));
-    if (reporter === undefined || !core.participants.isWorking(name, transaction)) return { waiters: [] };
-    return reporter.reportWaits(transaction, isOverdue);
+  async #reportWaits({ participant: name, ...request }: Inquiry): Promise<Waits> {
+    const participant = this.#parts.participants.get(name);
+    const site = siteKey({ node: this.#parts.host.id, name });
+    return reporterOf(participant)?.reportWaits(request) ?? plainWaits(site, request.ids, participant);
   }
 
   #isShared(name: string): boolean {
@@ -251,6 +255,7 @@ export class Operations implements Disposable {
   [Symbol.dispose](): void {
     this.#stopped = true;
     this.admission.stop();
+    for (const one of this.#parts.participants.values()) reporterOf(one)?.connections?.observer.close();
     this.#rpc[Symbol.dispose]();
   }
 }

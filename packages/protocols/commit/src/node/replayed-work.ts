@@ -19,12 +19,12 @@ interface Step {
   readonly sent: string | undefined;
   /** Fingerprint of the result, once the work function has received it. */
   seen?: string | undefined;
+  /** The caller's asynchronous context, from which a pool may choose the tenant. */
+  readonly context: { runInAsyncScope<Result>(act: () => Result): Result } | undefined;
   readonly result: PromiseWithResolvers<unknown>;
 }
 
-function byParticipant({ target: a }: Step, { target: b }: Step): number {
-  return Number(a.name > b.name) - Number(a.name < b.name);
-}
+const hooks = globalThis.process?.getBuiltinModule?.("node:async_hooks");
 
 /** Maximum size of the fingerprints of one transaction, in characters. Larger transactions are not replayed. */
 const recordedMax = 256 * 1_024;
@@ -110,7 +110,8 @@ export class ReplayedWork<Result> {
   #perform(target: Target<unknown>, operation: unknown): Promise<unknown> {
     if (this.#hasEnded) return this.#latest!.perform(target, operation);
     if (!this.canReplay && this.#live !== undefined) return this.#live.perform(target, operation);
-    const step: Step = { target, operation, sent: this.#record(operation), result: Promise.withResolvers() };
+    const [sent, context] = [this.#record(operation), hooks && new hooks.AsyncResource("CoterieOperation")];
+    const step: Step = { target, operation, sent, context, result: Promise.withResolvers() };
     // The work function may ignore the result.
     step.result.promise.catch(() => {});
     this.#steps.push(step);
@@ -144,25 +145,20 @@ export class ReplayedWork<Result> {
   }
 
   #deliver(step: Step, result: unknown): void {
-    this.#hasSeenData ||= (result as { rows?: unknown[] } | undefined)?.rows?.length !== 0;
+    const { rows, insertId } = (result ?? {}) as { rows?: unknown[]; insertId?: unknown };
+    this.#hasSeenData ||= rows?.length !== 0 || Boolean(insertId);
     step.seen = this.#record(result);
     step.result.resolve(result);
   }
 
-  /** Repeats each participant's operations in their order, including those that the work function adds in the meantime. */
+  /** Repeats the operations in the program's order, including those that the work function adds in the meantime. */
   async #catchUp(attempt: RunningTransaction): Promise<void> {
-    const repeat = async ({ target, operation, sent, seen }: Step): Promise<unknown> => {
-      if (sent === undefined || fingerprint(operation, recordedMax) !== sent) this.#giveUp(attempt, target);
-      const result = await attempt.perform(target, operation);
-      if (seen !== undefined && fingerprint(result, recordedMax) !== seen) this.#giveUp(attempt, target);
-      return result;
-    };
-    const results = new Map<Step, unknown>();
-    // Replays that visit the participants in the same order cannot deadlock with each other across servers.
-    if (this.isBlind && this.#steps.some(({ seen }) => seen !== undefined))
-      for (const step of this.#steps.toSorted(byParticipant)) results.set(step, await repeat(step));
     for (const step of this.#steps) {
-      const result = results.has(step) ? results.get(step) : await repeat(step);
+      const { target, operation, sent, seen, context } = step;
+      if (sent === undefined || fingerprint(operation, recordedMax) !== sent) this.#giveUp(attempt, target);
+      const perform = (): Promise<unknown> => attempt.perform(target, operation);
+      const result = await (context?.runInAsyncScope(perform) ?? perform());
+      if (seen !== undefined && fingerprint(result, recordedMax) !== seen) this.#giveUp(attempt, target);
       if (step.seen === undefined) this.#deliver(step, result);
     }
     this.#live = attempt;

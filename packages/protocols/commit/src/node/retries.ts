@@ -43,8 +43,10 @@ export class Retries {
     // Only a caller that passes `attemptsMax` or a `key` expects its work function to be called again.
     const replayed = limits.attemptsMax === undefined && key === "" ? new ReplayedWork(work) : undefined;
     let conflicts = 0;
+    let latest: RunningTransaction | undefined;
     const next = () =>
       attempt((running) => {
+        latest = running;
         running.retriesEasily = () => conflicts + 1 < attemptsMax && replayed?.isBlind !== false;
         return replayed === undefined ? work(running) : replayed.run(running);
       });
@@ -53,7 +55,9 @@ export class Retries {
     let outcome = await next();
     while (outcome.status === "aborted" && outcome.reason === "conflict") {
       if (++conflicts >= attemptsMax || !mayRetry()) break;
-      const turn = conflicts < conflictsBeforeTurns ? undefined : this.#queue(outcome.participant);
+      // The victims of deadlocks share one queue, because their retries would meet in opposite orders again.
+      const site = latest?.gaveWay ? undefined : outcome.participant;
+      const turn = latest?.gaveWay || conflicts >= conflictsBeforeTurns ? this.#queue(site) : undefined;
       try {
         // Half of the remaining time is left for the attempt.
         if (turn?.before) await this.#wait(turn.before, (this.#clock.now() + deadline) / 2, signal);

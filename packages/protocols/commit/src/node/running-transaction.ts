@@ -42,6 +42,8 @@ export class RunningTransaction implements Transaction {
   lastChecks: (() => void)[] | undefined;
   /** Whether another attempt would follow a conflict, and would probably succeed. */
   retriesEasily: () => boolean = () => false;
+  /** The transaction was in a deadlock across participants. */
+  gaveWay = false;
   /** The first failed operation. The transaction can then only be aborted. */
   failure: { readonly target: Target<unknown>; readonly error: unknown } | undefined;
 

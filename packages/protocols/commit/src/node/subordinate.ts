@@ -6,7 +6,7 @@ import { EndedError } from "../errors.ts";
 import type { Commit } from "../gen/commit.ts";
 import { beforeVoteOf, withBeforeVote } from "../participants/before-vote.ts";
 import type { Participant, Perform, Promised, Target } from "../participants/participant.ts";
-import type { Spans, Waits } from "../participants/waits.ts";
+import type { Spans, Waits, WaitsRequest } from "../participants/waits.ts";
 import { isConflict } from "./task-runner.ts";
 
 /** The name under which a coordinator takes part in another coordinator's transaction. Invalid for other participants. */
@@ -48,7 +48,7 @@ export interface SubordinateParts {
     operation: unknown,
     spans?: Spans,
   ) => Promise<unknown>;
-  readonly waitsOf: (id: TransactionId, isOverdue: boolean) => Promise<Waits>;
+  readonly waitsOf: (request: WaitsRequest) => Promise<Waits>;
   /** Resolves with a failure unless all participants confirm the reads of one of this node's transactions. */
   readonly validateReads: (id: TransactionId) => Promise<{ readonly error: unknown } | undefined>;
   /** Must be called after each change to the core. */
@@ -104,9 +104,10 @@ export class Subordinate implements Participant<unknown> {
     return operate(id, { ...target, session: this.session }, operation, spans);
   }
 
-  async reportWaits(superior: TransactionId, isOverdue: boolean): Promise<Waits> {
-    const id = this.#localOf.get(superior);
-    return id === undefined ? { waiters: [] } : this.#parts.waitsOf(id, isOverdue);
+  async reportWaits(request: WaitsRequest): Promise<Waits> {
+    const superiorOf = new Map(request.ids.map((superior) => [this.#localOf.get(superior) ?? "", superior]));
+    const waits = await this.#parts.waitsOf({ ...request, ids: [...superiorOf.keys()] });
+    return { ...waits, positions: waits.positions.map((one) => ({ ...one, id: superiorOf.get(one.id)! })) };
   }
 
   async validateReads(superior: TransactionId): Promise<boolean> {

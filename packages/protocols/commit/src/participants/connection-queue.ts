@@ -1,23 +1,27 @@
-import { isOlder, startOf, type TransactionId } from "../core/transaction-id.ts";
+import { startOf, type TransactionId } from "../core/transaction-id.ts";
+import { type OpenView, PoolObserver } from "./pool-observer.ts";
 import type { Spans } from "./waits.ts";
 
 /** A transaction's request for a connection, and then its use of that connection. */
 export interface Claim {
   readonly id: TransactionId;
+  readonly participant: object;
   readonly spans: Spans;
   readonly admitted: Promise<void> | undefined;
-  isWithdrawn?: boolean;
+  /** The pending request to the pool. */
+  request?: Promise<unknown> | undefined;
+  connection?: object;
+  /** Identifies the session on the server, once the transaction has begun there. */
+  session?: string;
 }
 
-interface Waiter<Connection> extends PromiseWithResolvers<Connection> {
-  /** Undefined for the participant's own statements. */
-  readonly claim: Claim | undefined;
+/** The pool of a driver. A wrapped pool may hide its size and its queue. */
+export interface DriverPool<Connection> {
+  readonly size: unknown;
+  queued(): unknown;
+  connect(): Promise<Connection>;
+  readonly openView: OpenView;
 }
-
-/** Time without a free connection after which a pool counts as stuck. */
-const stuckMs = 20;
-/** Replaces `stuckMs` while a transaction has its second connection from the pool, and so can probably finish. */
-const stuckMsLong = 300;
 
 /** A transaction does not overtake one that is older by this time, so that none starves. */
 export const overtakeMs = 1_000;
@@ -25,100 +29,68 @@ export const overtakeMs = 1_000;
 const queues: WeakMap<object, unknown> = new WeakMap();
 
 /**
- * Decides who gets a pool's next connection. The participant's own statements go first, because they may release the locks for
- * which the whole pool waits. Transactions that already use another participant follow, from the oldest, and then new ones.
+ * Shares a pool between transactions and the participant's own statements. These go first, because they may release the locks
+ * for which the whole pool waits. A transaction takes only a connection that it has requested: `connect` may prepare it.
  */
 export class ConnectionQueue<Connection extends { release(): void }> {
   /** Infinite if the pool does not show its size. */
   readonly size: number;
-  readonly #connect: () => Promise<Connection>;
-  /** Each of these has one request in the pool's queue, but may take the connection that arrives for any request. */
-  readonly #waiters: Set<Waiter<Connection>> = new Set();
-  /** The holders that used another participant before they got their connection. */
-  readonly #advanced: Set<Claim> = new Set();
-  #unchangedSince: number | undefined;
-  #requests = 0;
+  readonly observer: PoolObserver;
+  readonly #pool: DriverPool<Connection>;
+  readonly #claims: Set<Claim> = new Set();
+  /** Each of these has one request in the pool's queue, but takes the first connection that arrives for any request. */
+  readonly #urgent: Set<(connection: Connection) => void> = new Set();
+  /** A transaction has ended without its connection. From then on, new transactions let the running ones go first. */
+  #isContended = false;
 
-  static of<Connection extends { release(): void }>(
-    pool: object,
-    size: unknown,
-    connect: () => Promise<Connection>,
-  ): ConnectionQueue<Connection> {
-    if (!queues.has(pool)) queues.set(pool, new ConnectionQueue(Number(size), connect));
-    return queues.get(pool) as ConnectionQueue<Connection>;
+  static of<One extends { release(): void }>(key: object, pool: DriverPool<One>): ConnectionQueue<One> {
+    if (!queues.has(key)) queues.set(key, new ConnectionQueue(pool));
+    return queues.get(key) as ConnectionQueue<One>;
   }
 
-  private constructor(size: number, connect: () => Promise<Connection>) {
-    this.size = size >= 1 ? size : Number.POSITIVE_INFINITY;
-    this.#connect = connect;
+  private constructor(pool: DriverPool<Connection>) {
+    this.size = Number(pool.size) || Number.POSITIVE_INFINITY;
+    this.#pool = pool;
+    this.observer = new PoolObserver(this.#claims, this.size, pool);
   }
 
   async forTransaction(claim: Claim): Promise<Connection> {
+    const goesFirst = ({ request, spans, id }: Claim): boolean =>
+      request !== undefined && spans() && startOf(id) < startOf(claim.id) + overtakeMs;
+    this.#claims.add(claim);
     if (claim.admitted !== undefined) await claim.admitted;
-    if (claim.isWithdrawn) throw new Error("The transaction has ended.");
-    return this.#request(claim);
+    while (this.#claims.has(claim)) {
+      const request = this.#pool.connect();
+      claim.request = request;
+      const connection = await request.finally(() => (claim.request = undefined));
+      if (this.#handOver(connection)) continue;
+      const ahead = this.#isContended && !claim.spans() ? [...this.#claims].filter(goesFirst) : [];
+      if (ahead.length === 0) return Object.assign(claim, { connection }).connection;
+      connection.release();
+      await Promise.allSettled(ahead.map((other) => other.request));
+    }
+    throw new Error("The transaction has ended.");
   }
 
-  first(): Promise<Connection> {
-    return this.#request(undefined);
+  async first(): Promise<Connection> {
+    const { promise, resolve, reject } = Promise.withResolvers<Connection>();
+    this.#pool.connect().then(
+      (connection) => this.#handOver(connection) || connection.release(),
+      (error: unknown) => this.#urgent.delete(resolve) && reject(error),
+    );
+    this.#urgent.add(resolve);
+    return promise;
   }
 
   /** Called when the transaction has ended. */
   withdraw(claim: Claim): void {
-    claim.isWithdrawn = true;
-    if (this.#advanced.delete(claim)) this.#unchangedSince = undefined;
-    for (const waiter of this.#waiters)
-      if (waiter.claim === claim) this.#reject(waiter, new Error("The transaction has ended."));
+    this.#isContended ||= this.#claims.has(claim) && claim.request !== undefined;
+    this.#claims.delete(claim);
   }
 
-  /** Returns the waiting transactions with several participants, if repeated calls find that the pool makes no progress. */
-  stuck(now: number): TransactionId[] {
-    const waiting = [...this.#waiters].flatMap(({ claim }) => (claim?.spans() ? claim.id : []));
-    if (waiting.length === 0) return [];
-    this.#unchangedSince ??= now;
-    return now - this.#unchangedSince < (this.#advanced.size > 0 ? stuckMsLong : stuckMs) ? [] : waiting;
+  #handOver(connection: Connection): boolean {
+    const [next] = this.#urgent;
+    next?.(connection);
+    return next !== undefined && this.#urgent.delete(next);
   }
-
-  async #request(claim: Claim | undefined): Promise<Connection> {
-    const request = this.#connect();
-    const waiter: Waiter<Connection> = { ...Promise.withResolvers<Connection>(), claim };
-    this.#waiters.add(waiter);
-    request.then(
-      (connection) => this.#handOver(connection),
-      (error: unknown) => {
-        // If this waiter has taken the connection of another request, another waiter now lacks a request.
-        const [longest] = this.#waiters;
-        if (this.#waiters.size > --this.#requests)
-          this.#reject(this.#waiters.has(waiter) ? waiter : longest!, error);
-      },
-    );
-    this.#requests++;
-    return waiter.promise;
-  }
-
-  #reject(waiter: Waiter<Connection>, error: unknown): void {
-    this.#waiters.delete(waiter);
-    waiter.reject(error);
-  }
-
-  #handOver(connection: Connection): void {
-    this.#requests--;
-    this.#unchangedSince = undefined;
-    let next: Waiter<Connection> | undefined;
-    for (const waiter of this.#waiters)
-      if (next === undefined || overtakes(waiter.claim, next.claim)) next = waiter;
-    if (next === undefined) return connection.release();
-    this.#waiters.delete(next);
-    if (next.claim?.spans()) this.#advanced.add(next.claim);
-    next.resolve(connection);
-  }
-}
-
-function overtakes(later: Claim | undefined, earlier: Claim | undefined): boolean {
-  if (earlier === undefined) return false;
-  if (later === undefined) return true;
-  if (!later.spans()) return false;
-  return earlier.spans()
-    ? isOlder(later.id, earlier.id)
-    : startOf(later.id) < startOf(earlier.id) + overtakeMs;
 }

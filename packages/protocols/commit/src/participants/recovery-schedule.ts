@@ -1,6 +1,6 @@
 import type { Host } from "@coterie/host";
 import { originOf, type TransactionId } from "../core/transaction-id.ts";
-import type { PreparedTransaction } from "./participant.ts";
+import type { ParticipantHost, PreparedTransaction } from "./participant.ts";
 
 const intervalMsMin = 1_000;
 /** Maximum time from the start of a transaction to the next search. */
@@ -18,6 +18,9 @@ export class RecoverySchedule {
   #searchAt = Number.NEGATIVE_INFINITY;
   /** Transactions that ended during the current search. Its result may still include them. */
   #ended: Set<TransactionId> | undefined;
+
+  /** The transactions under other names that the first search has found. */
+  #others: { readonly since: number; names: readonly string[] } | undefined;
 
   constructor(clock: Host["clock"]) {
     this.#clock = clock;
@@ -45,6 +48,17 @@ export class RecoverySchedule {
     }
   }
 
+  /** Warns of the transactions under other names that the node's other participants have not finished after the start. */
+  sawOthers(host: ParticipantHost, participant: string, names: readonly string[]): void {
+    this.#others ??= { since: this.#clock.now(), names };
+    const left = this.#others.names.filter((name) => names.includes(name));
+    if (left.length === 0 || this.#clock.now() < this.#others.since + 2 * intervalMsMin) return;
+    this.#others.names = [];
+    host.warn?.(
+      `The server of ${participant} has prepared transactions of node ${host.id} under another participant's name, such as ${left[0]}. They hold their locks. If you have renamed or removed a participant, start the node once with the former name too.`,
+    );
+  }
+
   /** Called when a connection was lost. */
   searchSoon(): void {
     this.#unsureSince = this.#clock.now();
@@ -64,4 +78,9 @@ export class RecoverySchedule {
     this.#searchAt =
       this.#searchAt === Number.NEGATIVE_INFINITY ? now + ms : Math.min(this.#searchAt, now + ms);
   }
+}
+
+export function idsOf(names: readonly string[], prefix: string): TransactionId[] {
+  const ids = names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+  return ids.filter((id) => originOf(id) !== undefined);
 }

@@ -1,44 +1,59 @@
-// What database participants tell their node about waiting transactions, so that it can break deadlocks across servers.
+// What participants tell coordinators about waiting transactions. Field names are part of the wire format.
+import type { NodeId } from "@coterie/host";
+import { crc32 } from "@coterie/storage";
 import type { TransactionId } from "../core/transaction-id.ts";
+import { type Edge, type Resource, rootsOf } from "../core/wait-for-graph.ts";
 import type { Participant } from "./participant.ts";
 
-/** Returns whether the transaction also uses another participant. Only then can it be part of such a deadlock. */
+/** Returns whether the transaction also uses another participant. Only then can it be in a deadlock across servers. */
 export type Spans = () => boolean;
 
-/** One participant's view of a transaction. Field names are part of the wire format. */
-export interface Waits {
-  /** The transactions with several participants that wait for its locks or its connection. Empty strings are hidden ids. */
-  readonly waiters: readonly TransactionId[];
-  /** Some session waits for its locks. */
-  readonly blocks?: boolean;
-  readonly needsConnection?: boolean;
+/** What a transaction holds at one participant, and what its pending operation there waits for. */
+export interface Position {
+  readonly holds: readonly Resource[];
+  readonly awaits: readonly Resource[];
+  /** What is known: the blocker, only that the operation waits, or not even that. */
+  readonly evidence: "blocker" | "wait" | "none";
+}
+
+export interface WaitsRequest {
+  readonly from: NodeId;
+  readonly ids: readonly TransactionId[];
+  /** The sender's edges, for the other coordinators that use the participant's server. */
+  readonly posted: readonly Edge[];
+}
+
+export interface Waits<At = Position & { readonly id: TransactionId }> {
+  readonly positions: readonly At[];
+  /** The edges from exhausted pools to their holders. */
+  readonly pools: readonly Edge[];
+  /** The edges of other coordinators. */
+  readonly posted: readonly Edge[];
 }
 
 export interface ReportsWaits {
   /** The same object for all participants that share a pool. */
-  readonly connections?: { readonly size: number };
+  readonly connections?: { readonly size: number; readonly observer: { close(): void } };
   /** The transaction asks for a connection only once `admitted` has resolved. */
-  perform(
-    transaction: TransactionId,
-    operation: unknown,
-    spans?: Spans,
-    admitted?: Promise<void>,
-  ): Promise<unknown>;
-  /** With `isOverdue`, the participant takes another connection if that of the transaction is busy. */
-  reportWaits(transaction: TransactionId, isOverdue: boolean): Promise<Waits>;
+  perform(id: TransactionId, operation: unknown, spans?: Spans, admitted?: Promise<void>): Promise<unknown>;
+  reportWaits(request: WaitsRequest): Promise<Waits>;
 }
 
 export function reporterOf(participant: Participant | undefined): ReportsWaits | undefined {
   return participant && "reportWaits" in participant ? (participant as ReportsWaits) : undefined;
 }
 
-/** Names the transaction in a comment, which other processes see in the server's list of running statements. */
-export function labeled(text: string, id: TransactionId): string {
-  const label = `/* coterie ${id.replace(/[^\w.:-]/g, "")} */`;
-  // A label at the end keeps the positions in error messages, but servers show only the start of a long statement.
-  return text.length > 256 || text.includes(";") ? `${label} ${text}` : `${text}\n${label}`;
+/** The waits of a participant without a server. Unless it shows its locks, any operation may wait for any transaction. */
+export function plainWaits(site: string, ids: readonly TransactionId[], participant: object = {}): Waits {
+  const blockersOf = (participant as { blockersOf?(id: string): string[] }).blockersOf?.bind(participant);
+  const lockOf = (id: string): Resource => resourceOf(site, id);
+  const positionOf = (id: TransactionId): Position =>
+    blockersOf
+      ? { holds: [lockOf(id)], awaits: rootsOf(id, blockersOf).map(lockOf), evidence: "blocker" }
+      : { holds: [lockOf("")], awaits: [lockOf("")], evidence: "none" };
+  return { positions: ids.map((id) => ({ id, ...positionOf(id) })), pools: [], posted: [] };
 }
 
-export function labelsIn(statements: readonly unknown[]): TransactionId[] {
-  return statements.flatMap((text) => /\/\* coterie (\S+) \*\//.exec(String(text))?.[1] ?? []);
+export function resourceOf(...names: readonly unknown[]): Resource {
+  return (crc32(names.join(" ")) & ~1) >>> 0;
 }

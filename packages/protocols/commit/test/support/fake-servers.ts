@@ -161,7 +161,7 @@ export class FakePostgres extends FakeServer {
     else if (text.startsWith("PREPARE")) {
       this.prepared.set(gid, { work });
       session.work = undefined;
-    } else if (text.startsWith("SELECT pid")) return answer({ pid: session.pid, started: "1" });
+    } else if (/^SELECT (pid|pg_backend_pid)/.test(text)) return answer({ pid: session.pid, started: "1" });
     else if (text.startsWith("SELECT txid_current"))
       return answer({ xid: work.hasChanges ? `${work.xid}` : null, position: null });
     else if (text.startsWith("SELECT txid_status")) return answer({ status: this.#outcomes[values[0]] });

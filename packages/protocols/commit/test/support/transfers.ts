@@ -3,11 +3,19 @@ import { createCoordinator, type Participant, type TransactionOptions } from "..
 
 type Database = Participant<{ query(text: string): Promise<unknown> }>;
 
-/** A node that moves money between the tables `transfer` of two databases. It is not connected to other nodes. */
-export async function openTransfers(id: string, participants: readonly Database[], directory: string) {
-  const host = await createHost({ id, listen: "tcp://127.0.0.1:*", directory });
+/** A node that moves money between the tables `transfer` of two databases. */
+export async function openTransfers(
+  id: string,
+  participants: readonly Database[],
+  directory: string,
+  peers = {},
+) {
+  const host = await createHost({ id, listen: "tcp://127.0.0.1:*", directory, peers });
   const coordinator = await createCoordinator(host, { participants });
   return {
+    coordinator,
+    participants,
+    address: host.transport.address,
     move: (row: number, from: number, between?: () => unknown, options?: TransactionOptions) =>
       coordinator.transaction(async (tx) => {
         await tx.on(participants[from]!).query(`UPDATE transfer SET money = money - 1 WHERE id = ${row}`);

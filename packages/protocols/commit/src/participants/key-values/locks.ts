@@ -56,13 +56,13 @@ export class Locks {
 
   #breakCycles(owner: TransactionId): void {
     for (;;) {
-      const cycle = cycleThrough(owner, (waiting) => this.#blockersOf(waiting));
+      const cycle = cycleThrough(owner, (waiting) => this.blockersOf(waiting));
       if (cycle === undefined || !this.#wound(youngest(cycle))) return;
     }
   }
 
   /** The transactions that `owner` waits for: conflicting holders, and conflicting requests ahead in the queue. */
-  *#blockersOf(owner: TransactionId): Iterable<TransactionId> {
+  *blockersOf(owner: TransactionId): Iterable<TransactionId> {
     for (const key of this.#heldBy.get(owner) ?? []) {
       const { holders, queue } = this.#lock(key);
       const place = queue.findIndex((request) => request.owner === owner);

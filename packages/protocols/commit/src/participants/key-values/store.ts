@@ -115,6 +115,10 @@ export class Store implements KeyValues {
     this.#locks.release(id, new ConflictError(this.name));
   }
 
+  blockersOf(id: TransactionId): TransactionId[] {
+    return [...this.#locks.blockersOf(id)];
+  }
+
   /** Reads are valid as long as the transaction has its locks. */
   async validateReads(id: TransactionId): Promise<boolean> {
     return this.#works.get(id)?.wounded === false;

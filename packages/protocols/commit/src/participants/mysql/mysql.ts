@@ -1,20 +1,21 @@
 import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
-import { originOf, type TransactionId } from "../../core/transaction-id.ts";
+import type { TransactionId } from "../../core/transaction-id.ts";
 import { type Claim, ConnectionQueue } from "../connection-queue.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import { ignore } from "../database-server.ts";
 import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
-import { RecoverySchedule } from "../recovery-schedule.ts";
-import { labelsIn, type ReportsWaits, type Spans, type Waits } from "../waits.ts";
+import { idsOf, RecoverySchedule } from "../recovery-schedule.ts";
+import type { ReportsWaits, Spans, Waits, WaitsRequest } from "../waits.ts";
 import { mysqlOptionsOf, plainMysqlResult } from "./as-mysql-pool.ts";
 import type { MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
+import { mysqlView } from "./view.ts";
 import { XaBranch } from "./xa-branch.ts";
-import { listWaiting, XaServer } from "./xa-server.ts";
-import { databasePrefixOf, namesOf, prefixOf } from "./xid.ts";
+import { XaServer } from "./xa-server.ts";
+import { databasePrefixOf, namesOf, prefixOf, sessionLock } from "./xid.ts";
 
 export interface MysqlOptions {
   /** The participant's name on its node: 1 to 64 characters of `[A-Za-z0-9._-]`. Must never change for a database. */
@@ -22,6 +23,8 @@ export interface MysqlOptions {
   /** A `Pool` of npm's `mysql2`, with promises or callbacks. Each transaction holds one connection until it has ended. */
   readonly pool: MysqlPool | MysqlCallbackPool;
 }
+
+type InnerPool = Partial<MysqlCallbackPool & { config: { connectionLimit: number }; _connectionQueue: [] }>;
 
 const table: OptionTable<MysqlOptions> = {
   name: { is: [isNodeId, "be 1 to 64 characters of [A-Za-z0-9._-]"] },
@@ -40,10 +43,9 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
   readonly name: string;
   readonly session: typeof mysqlSession = mysqlSession;
   readonly recoversAgain = true;
-  readonly #pool: ConnectionQueue<MysqlConnection>;
+  readonly connections: ConnectionQueue<MysqlConnection>;
   readonly #branches: Map<TransactionId, XaBranch> = new Map();
-  #node = "";
-  #clock: ParticipantHost["clock"] | undefined;
+  #host: ParticipantHost | undefined;
   /** Empty until the server has named the database. */
   #prefix = "";
   /** Whether the operator was told about transactions of an earlier release. */
@@ -53,38 +55,48 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
 
   constructor(name: string, pool: MysqlPool) {
     this.name = name;
-    // Each call of `promise()` returns another wrapper of the same pool.
-    const inner = (pool as { pool?: { config?: { connectionLimit?: unknown } } }).pool;
-    const size = inner?.config?.connectionLimit;
-    this.#pool = ConnectionQueue.of(size === undefined ? pool : inner!, size, () => pool.getConnection());
-  }
-
-  get connections(): { readonly size: number } {
-    return this.#pool;
+    // Each call of `promise()` returns another wrapper of the same pool. A wrapper of the user's is not shared.
+    const inner = (pool as { pool?: InnerPool }).pool;
+    this.connections = ConnectionQueue.of(
+      inner?.promise?.().getConnection === pool.getConnection ? inner : pool,
+      {
+        size: inner?.config?.connectionLimit,
+        queued: () => inner?._connectionQueue?.length,
+        connect: () => pool.getConnection(),
+        openView: mysqlView,
+      },
+    );
   }
 
   recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {
-    this.#node = host.id;
-    this.#clock = host.clock;
-    this.#server ??= new XaServer(this.name, this.#pool, host.clock);
+    this.#host = host;
+    this.#server ??= new XaServer(this.name, this.connections, host.clock);
     this.#schedule ??= new RecoverySchedule(host.clock);
     const server = this.#server;
     return this.#schedule.search(async (isFirst) => {
       const prefix = await this.#ownPrefix();
       const names = await server.prepared();
       if (isFirst) for (const warning of await server.inspect()) host.warn?.(warning);
+      const others = names.filter(
+        (name) => !name.startsWith(prefix) && !name.startsWith(this.#earlierPrefix),
+      );
+      this.#schedule!.sawOthers(
+        host,
+        this.name,
+        others.filter((name) => name.split(":")[1] === host.id),
+      );
       return [...idsOf(names, prefix), ...(await this.#ofEarlierRelease(names, host))];
     });
   }
 
   /** `XA RECOVER` lists the whole server, where another deployment may use the same node id and participant name. */
   async #ownPrefix(): Promise<string> {
-    this.#prefix ||= databasePrefixOf(this.#node, this.name, await this.#server!.database());
+    this.#prefix ||= databasePrefixOf(this.#host!.id, this.name, await this.#server!.database());
     return this.#prefix;
   }
 
   get #earlierPrefix(): string {
-    return prefixOf(this.#node, this.name);
+    return prefixOf(this.#host!.id, this.name);
   }
 
   /** The ids of earlier releases do not name their database. Only a session that is still connected shows it. */
@@ -111,11 +123,12 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
     spans: Spans = () => false,
     admitted?: Promise<void>,
   ): Promise<unknown> {
+    const claim: Claim = { id, participant: this, spans, admitted };
     if (isDriverOperation(operation))
       return serveDriverQuery(operation, async (query) =>
-        plainMysqlResult(await this.#query({ id, spans, admitted }, query, mysqlOptionsOf(query.options))),
+        plainMysqlResult(await this.#query(claim, query, mysqlOptionsOf(query.options))),
       );
-    const [result] = await this.#query({ id, spans, admitted }, operation);
+    const [result] = await this.#query(claim, operation);
     if (Array.isArray(result)) return { rows: result, rowCount: result.length };
     const { affectedRows, insertId } = result as { affectedRows: number; insertId: number | string };
     return { rows: [], rowCount: affectedRows, insertId };
@@ -127,31 +140,16 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
       throw new OptionError("A query must not be an XA statement. The participant sends these itself.");
     this.#schedule!.began();
     const { id } = claim;
-    const begin = (): XaBranch => new XaBranch(this.#pool, claim, namesOf(this.#prefix, id), text);
+    const begin = (): XaBranch => new XaBranch(this.connections, claim, namesOf(this.#prefix, id), text);
     return getOrCreate(this.#branches, id, begin).query(text, values, options);
   }
 
-  async reportWaits(id: TransactionId, isOverdue: boolean): Promise<Waits> {
-    const branch = this.#branches.get(id);
-    if (!branch?.hasSession) return { waiters: [], needsConnection: true };
-    let statements: string[] | undefined;
-    if (branch.isUsable) {
-      const search = listWaiting((sql) => branch.run(sql));
-      branch.search = search.catch(ignore);
-      statements = await search;
-    } else if (isOverdue) statements = await this.#server!.waiting();
-    // A statement counts as waiting once two searches in a row have found it.
-    const waiting = labelsIn(branch.seen.filter((text) => statements?.includes(text)));
-    branch.seen = statements ?? [];
-    return {
-      waiters: [...waiting, ...this.#pool.stuck(this.#clock!.now())],
-      blocks: statements !== undefined,
-    };
+  reportWaits(request: WaitsRequest): Promise<Waits> {
+    return this.connections.observer.report(this.#host!, this, request);
   }
 
   async prepare(id: TransactionId): Promise<"yes" | "read-only"> {
     const branch = this.#branches.get(id);
-    if (branch?.search) await this.#server!.within(branch.search);
     if (branch?.failure !== undefined) throw branch.failure;
     if (!branch?.isUsable) throw new Error(`The connection to ${this.name} was lost.`);
     const server = this.#server!;
@@ -203,7 +201,9 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
   }
 
   async #release(id: TransactionId, branch: XaBranch): Promise<void> {
-    await this.#server!.within(branch.run(`DO RELEASE_LOCK(${branch.names.lock})`)).then(
+    await this.#server!.within(
+      branch.run(`DO RELEASE_LOCK(${branch.names.lock}), RELEASE_LOCK(${sessionLock()})`),
+    ).then(
       () => branch.release(),
       () => branch.close(),
     );
@@ -214,9 +214,4 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
     this.#branches.delete(id);
     this.#schedule!.ended(id);
   }
-}
-
-function idsOf(names: readonly string[], prefix: string): TransactionId[] {
-  const ids = names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
-  return ids.filter((id) => originOf(id) !== undefined);
 }

@@ -1,9 +1,8 @@
 import type { Claim, ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
-import { labeled } from "../waits.ts";
 import { errorNumberOf, type MysqlConnection, run } from "./mysql-pool.ts";
-import type { Names } from "./xid.ts";
+import { type Names, sessionLock } from "./xid.ts";
 
 /** One XA transaction, with the connection that it holds from its first query until it has ended. */
 export class XaBranch {
@@ -22,10 +21,6 @@ export class XaBranch {
   failure: unknown;
   /** Whether XA END was sent. */
   hasEnded = false;
-  /** The latest search for waiting transactions on this connection. Never rejects. */
-  search: Promise<unknown> | undefined;
-  /** The labeled statements that the latest search has found. */
-  seen: readonly string[] = [];
   #latest: Promise<unknown> | undefined;
   readonly #pool: ConnectionQueue<MysqlConnection>;
   readonly #claim: Claim;
@@ -45,9 +40,10 @@ export class XaBranch {
       throw new Error("The transaction has ended.");
     }
     this.#connection = connection;
-    await run(connection, `DO GET_LOCK(${this.names.lock}, 0)`);
+    await run(connection, `DO GET_LOCK(${this.names.lock}, 0), GET_LOCK(${sessionLock()}, 0)`);
     if (!writing.test(firstQuery)) this.#countersAtStart = String(await run(connection, counters));
     await run(connection, `XA START ${this.names.xid}`);
+    this.#claim.session = this.names.lock;
     return connection;
   }
 
@@ -62,7 +58,7 @@ export class XaBranch {
 
   /** Settles when the statements that the server is running have ended. */
   get running(): Promise<unknown> | undefined {
-    return this.#busy > 0 && this.hasSession ? Promise.allSettled([this.#latest, this.search]) : undefined;
+    return this.#busy > 0 && this.hasSession ? this.#latest : undefined;
   }
 
   async #use<Result>(act: (connection: MysqlConnection) => Promise<Result>): Promise<Result> {
@@ -89,10 +85,7 @@ export class XaBranch {
     options?: DriverOptions,
   ): Promise<[result: unknown, fields: unknown]> {
     try {
-      const { id, spans } = this.#claim;
-      const sent = this.#use((connection) =>
-        connection.query({ ...options, sql: spans() ? labeled(sql, id) : sql }, values),
-      );
+      const sent = this.#use((connection) => connection.query({ ...options, sql }, values));
       this.#latest = sent;
       const result = await sent;
       if (writing.test(sql)) this.#countersAtStart = undefined;

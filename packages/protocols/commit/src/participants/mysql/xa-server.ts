@@ -74,10 +74,6 @@ export class XaServer extends DatabaseServer {
     return this.#connected(listPrepared);
   }
 
-  waiting(): Promise<string[] | undefined> {
-    return this.#connected(listWaiting);
-  }
-
   /** Returns the pool's default database; empty if it has none. */
   database(): Promise<string> {
     return this.#connected(async (ask) => (await ask("SELECT DATABASE()"))[0]![0] ?? "");
@@ -135,19 +131,6 @@ export class XaServer extends DatabaseServer {
   #stillConnected(): Error {
     return new Error(`${this.#name} still has the session of an ended transaction. This will be retried.`);
   }
-}
-
-/**
- * Returns the labeled statements that run in this database, or undefined if no statement waits for a row. InnoDB's exact list of
- * waits needs a privilege, and is not refreshed while it is read often.
- */
-export async function listWaiting(ask: Ask): Promise<string[] | undefined> {
-  if ((await ask("SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'"))[0]?.[1] === "0")
-    return undefined;
-  const rows = await ask(
-    "SELECT LEFT(info, 1024) FROM information_schema.processlist WHERE id <> CONNECTION_ID() AND db <=> DATABASE() AND info LIKE '%/* coterie %'",
-  );
-  return rows.map(([info]) => info!);
 }
 
 async function listPrepared(ask: Ask): Promise<string[]> {

@@ -39,6 +39,9 @@ export function namesOf(prefix: string, id: TransactionId): Names {
   };
 }
 
+/** Names a user-level lock that a session holds during any transaction of this package. */
+export const sessionLock = (session: string = "CONNECTION_ID()"): string => `CONCAT('coterie #', ${session})`;
+
 /** FNV-1a with 64 bits. Servers store the result, so it must never change. */
 function hash(text: string): string {
   let value = 0xcbf29ce484222325n;

@@ -1,7 +1,6 @@
 import type { Claim, ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
-import { labeled } from "../waits.ts";
 import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark } from "./server.ts";
 
@@ -32,8 +31,6 @@ export class Connection {
   prepareSent = false;
   /** Undefined until the transaction has begun. */
   backend: Backend | undefined;
-  /** A statement other than SET has run. An earlier query of the participant would fix the isolation level. */
-  mayHoldLocks = false;
   readonly #pool: ConnectionQueue<PostgresClient>;
   readonly #claim: Claim;
 
@@ -64,6 +61,7 @@ export class Connection {
       await client.query(`SET LOCAL application_name = '${applicationName}'`);
       this.backend = { pid: null, startedAt: null, applicationName };
     }
+    this.#claim.session = this.backend.applicationName ?? String(this.backend.pid);
     return client;
   }
 
@@ -71,21 +69,12 @@ export class Connection {
     return this.#busy > 0;
   }
 
-  get hasClient(): boolean {
-    return this.#client !== undefined;
-  }
-
   /** Resolves when the queries that the server is running have ended. */
   get running(): Promise<void> | undefined {
-    return this.isBusy && this.hasClient ? this.#lastQuery : undefined;
+    return this.isBusy && this.#client ? this.#lastQuery : undefined;
   }
 
-  async query(
-    statement: string,
-    values?: readonly unknown[],
-    options?: DriverOptions,
-    isWork = false,
-  ): Promise<PostgresResult> {
+  async query(text: string, values?: readonly unknown[], options?: DriverOptions): Promise<PostgresResult> {
     const before = this.isBusy ? this.#lastQuery : undefined;
     const ended = Promise.withResolvers<void>();
     this.#lastQuery = ended.promise;
@@ -97,7 +86,6 @@ export class Connection {
         await before;
         if (this.#released) throw new Error("The transaction has ended.");
       }
-      const text = isWork && this.#claim.spans() ? labeled(statement, this.#claim.id) : statement;
       // `pg` also accepts an object. `PostgresClient` does not require that, because only `asPgPool` needs it.
       const query = options === undefined ? text : ({ ...options, text } as unknown as string);
       return await client.query(query, copied);

@@ -8,8 +8,8 @@ import { ignore } from "../database-server.ts";
 import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
 import { checkQuery } from "../query.ts";
-import { RecoverySchedule } from "../recovery-schedule.ts";
-import { labelsIn, type ReportsWaits, type Spans, type Waits } from "../waits.ts";
+import { idsOf, RecoverySchedule } from "../recovery-schedule.ts";
+import type { ReportsWaits, Spans, Waits, WaitsRequest } from "../waits.ts";
 import { pgOptionsOf, plainPgResult } from "./as-pg-pool.ts";
 import { Connection } from "./connection.ts";
 import {
@@ -19,9 +19,10 @@ import {
   type PostgresResult,
 } from "./postgres-pool.ts";
 import { type PostgresSession, postgresSession } from "./postgres-session.ts";
-import { type Backend, type Mark, Server, waitersQuery } from "./server.ts";
+import { type Backend, type Mark, Server } from "./server.ts";
 import { warningsAbout } from "./settings.ts";
 import { calledNames, checkStatements } from "./statements.ts";
+import { postgresView } from "./view.ts";
 
 export interface PostgresOptions {
   /** The participant's name on its node: 1 to 64 characters of `[A-Za-z0-9._-]`. Must never change for a database. */
@@ -57,7 +58,7 @@ class Postgres implements Participant<PostgresSession>, ReportsWaits {
   readonly session: typeof postgresSession = postgresSession;
   /** The server completes a PREPARE TRANSACTION even if the client has disconnected, possibly after `recover` has run. */
   readonly recoversAgain = true;
-  readonly #pool: ConnectionQueue<PostgresClient>;
+  readonly connections: ConnectionQueue<PostgresClient>;
   readonly #connections: Map<TransactionId, Connection> = new Map();
   #host: ParticipantHost | undefined;
   #server: Server | undefined;
@@ -65,9 +66,13 @@ class Postgres implements Participant<PostgresSession>, ReportsWaits {
 
   constructor(name: string, pool: PostgresPool) {
     this.name = name;
-    this.#pool = ConnectionQueue.of(pool, (pool as { options?: { max?: unknown } }).options?.max, () =>
-      pool.connect(),
-    );
+    const shown = pool as { options?: { max?: unknown }; waitingCount?: unknown; Client?: unknown };
+    this.connections = ConnectionQueue.of(pool, {
+      size: shown.options?.max,
+      queued: () => shown.waitingCount,
+      connect: () => pool.connect(),
+      openView: (client) => postgresView(client, shown.Client ? shown.options : undefined),
+    });
   }
 
   /** Prefix of the names of this participant's prepared transactions. Several nodes may share one database. */
@@ -85,13 +90,9 @@ class Postgres implements Participant<PostgresSession>, ReportsWaits {
     return `'${gid}'`;
   }
 
-  get connections(): { readonly size: number } {
-    return this.#pool;
-  }
-
   recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]> {
     this.#host = host;
-    this.#server ??= new Server(this.name, this.#pool, host.clock);
+    this.#server ??= new Server(this.name, this.connections, host.clock);
     this.#schedule ??= new RecoverySchedule(host.clock);
     const server = this.#server;
     const prefix = this.#prefix;
@@ -107,9 +108,15 @@ class Postgres implements Participant<PostgresSession>, ReportsWaits {
       }
       const { rows } = await server.ask(
         "SELECT gid FROM pg_prepared_xacts WHERE database = current_database() AND left(gid, length($1)) = $1",
-        [prefix],
+        [`coterie:${host.id}:`],
       );
-      return rows.map(({ gid }) => (gid as string).slice(prefix.length));
+      const names: string[] = rows.map(({ gid }) => gid);
+      this.#schedule!.sawOthers(
+        host,
+        this.name,
+        names.filter((name) => !name.startsWith(prefix)),
+      );
+      return idsOf(names, prefix);
     });
   }
 
@@ -119,14 +126,12 @@ class Postgres implements Participant<PostgresSession>, ReportsWaits {
     spans: Spans = () => false,
     admitted?: Promise<void>,
   ): Promise<unknown> {
+    const claim: Claim = { id, participant: this, spans, admitted };
     if (isDriverOperation(operation))
       return serveDriverQuery(operation, async (query, isRemote) =>
-        plainPgResult(
-          await this.#query({ id, spans, admitted }, query, pgOptionsOf(query.options)),
-          isRemote,
-        ),
+        plainPgResult(await this.#query(claim, query, pgOptionsOf(query.options)), isRemote),
       );
-    const { rows, rowCount } = (await this.#query({ id, spans, admitted }, operation)).at(-1)!;
+    const { rows, rowCount } = (await this.#query(claim, operation)).at(-1)!;
     return { rows, rowCount };
   }
 
@@ -134,34 +139,20 @@ class Postgres implements Participant<PostgresSession>, ReportsWaits {
     const { text, values } = checkQuery(operation);
     checkStatements(text);
     this.#schedule!.began();
-    const connection = getOrCreate(this.#connections, claim.id, () => new Connection(this.#pool, claim));
+    const connection = getOrCreate(
+      this.#connections,
+      claim.id,
+      () => new Connection(this.connections, claim),
+    );
     // For a text with several statements, `pg` returns a list of results.
-    const results = [await connection.query(text, values, options, true)].flat();
-    connection.mayHoldLocks ||= results.some(({ command }) => command !== "SET");
+    const results = [await connection.query(text, values, options)].flat();
     connection.mayNotify ||= results.some(({ command }) => notifying.has(command));
     for (const name of calledNames(text)) connection.called.add(name);
     return results;
   }
 
-  async reportWaits(id: TransactionId, isOverdue: boolean): Promise<Waits> {
-    const connection = this.#connections.get(id);
-    if (!connection?.hasClient) return { waiters: [], needsConnection: true };
-    const statements =
-      [await this.#askForWaiters(connection, isOverdue)]
-        .flat()
-        .at(-1)
-        ?.rows.map(({ query }) => query) ?? [];
-    const hidden = statements.includes("<insufficient privilege>") ? [""] : [];
-    const stuck = this.#pool.stuck(this.#host!.clock.now());
-    return { waiters: [...labelsIn(statements), ...hidden, ...stuck], blocks: statements.length > 0 };
-  }
-
-  async #askForWaiters(connection: Connection, isOverdue: boolean): Promise<PostgresResult | undefined> {
-    if (connection.isLost) return undefined;
-    if (!connection.isBusy)
-      return connection.mayHoldLocks ? connection.query(waitersQuery("pg_backend_pid()")) : undefined;
-    const pid = connection.backend?.pid;
-    return isOverdue && pid ? this.#server!.ask(waitersQuery(String(pid))) : undefined;
+  reportWaits(request: WaitsRequest): Promise<Waits> {
+    return this.connections.observer.report(this.#host!, this, request);
   }
 
   /** Sends a query that may take a long time. Rejects if there is no result and the server is not working on the query. */

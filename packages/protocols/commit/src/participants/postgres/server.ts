@@ -24,19 +24,6 @@ export interface Mark {
   readonly recoveredTo: string | null;
 }
 
-/** Lists the statements that wait for a session's locks, directly or behind others. `pid` is an SQL expression. */
-export function waitersQuery(pid: string): string {
-  // The server would otherwise keep showing a transaction the sessions that it saw first.
-  return `SELECT pg_stat_clear_snapshot();
-    WITH RECURSIVE waiting AS (
-      SELECT pid, query, pg_blocking_pids(pid) AS blockers FROM pg_stat_get_activity(NULL)
-      WHERE wait_event_type = 'Lock' OR state IS NULL AND datid IS NOT NULL
-    ), behind AS (
-      SELECT ${pid} AS pid, NULL::text AS query
-      UNION SELECT waiting.pid, waiting.query FROM waiting JOIN behind ON behind.pid = ANY(blockers)
-    ) SELECT query FROM behind WHERE pid <> ${pid}`;
-}
-
 type Ask = (text: string, values?: unknown[]) => Promise<PostgresResult>;
 
 const pauseMsMax = 5_000;
@@ -79,6 +66,14 @@ export class Server extends DatabaseServer {
       CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'local', true) END`;
   }
 
+  /** A pooler gives its clients process ids of its own. */
+  hasPooler(): Promise<boolean> {
+    return this.#connected(async (ask, { processID }) => {
+      const { rows } = await ask("SELECT pg_backend_pid() AS pid");
+      return typeof processID === "number" && processID !== Number(rows[0].pid);
+    });
+  }
+
   ask(text: string, values?: unknown[]): Promise<PostgresResult> {
     return this.#connected((ask) => ask(text, values));
   }
@@ -87,13 +82,13 @@ export class Server extends DatabaseServer {
    * Keeps one connection for all steps, because a transaction that waits for a lock may take a returned one. Closes it if it does
    * not respond, so that the next attempt gets another.
    */
-  async #connected<Result>(act: (ask: Ask) => Promise<Result>): Promise<Result> {
+  async #connected<Result>(act: (ask: Ask, client: PostgresClient) => Promise<Result>): Promise<Result> {
     const client = await this.within(this.#pool.first(), connectMs, (late) => late.release());
     // A broken connection rejects the query and also emits an event, which would end the process if unhandled.
     client.on("error", ignore);
     let isLost = false;
     try {
-      return await act((text, values) => this.within(client.query(text, values)));
+      return await act((text, values) => this.within(client.query(text, values)), client);
     } catch (error) {
       isLost = !isServerError(error);
       throw error;

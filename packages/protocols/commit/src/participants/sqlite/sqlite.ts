@@ -141,6 +141,10 @@ class Sqlite implements Participant<PostgresSession> {
     });
   }
 
+  blockersOf(id: TransactionId): TransactionId[] {
+    return [...this.#locks.blockersOf(id)];
+  }
+
   async validateReads(id: TransactionId): Promise<boolean> {
     const work = this.#works.get(id);
     return work !== undefined && work.failure === undefined;

@@ -1,0 +1,113 @@
+import { type NodeId, TimeoutError, within } from "@coterie/host";
+import type { Edge } from "../core/wait-for-graph.ts";
+import type { Claim, DriverPool } from "./connection-queue.ts";
+import type { ParticipantHost } from "./participant.ts";
+import { type Position, resourceOf, type Waits, type WaitsRequest } from "./waits.ts";
+
+/** One look at a server. A post is a list of edges as numbers. */
+export interface Sight {
+  readonly positions: ReadonlyMap<Claim, Position | undefined>;
+  readonly posts: readonly (readonly number[])[];
+}
+
+/** A connection outside the pool, because the pool may be exhausted and the transactions' sessions belong to the user. */
+export interface View {
+  /** Replaces this connection's post, and reads the waits and the other posts. */
+  look(claims: readonly Claim[], post: readonly number[]): Promise<Sight>;
+  close(): void;
+}
+
+/** Connects with the settings of one of the pool's connections. */
+export type OpenView = (connection: object) => View;
+
+/** The view and each post last this long after their last use. */
+const idleMs = 1_000;
+const lookMs = 5_000;
+const postedMax = 128;
+
+/** Reports what the transactions of one pool hold and wait for. */
+export class PoolObserver {
+  readonly #claims: ReadonlySet<Claim>;
+  readonly #size: number;
+  readonly #pool: DriverPool<unknown>;
+  readonly #posts: Map<NodeId, { readonly at: number; readonly edges: readonly Edge[] }> = new Map();
+  #view: View | undefined;
+  #sight: Promise<Sight | undefined> | undefined;
+  #cancel: (() => void) | undefined;
+  #failedAt: number | undefined;
+
+  constructor(claims: ReadonlySet<Claim>, size: number, pool: DriverPool<unknown>) {
+    this.#claims = claims;
+    this.#size = size;
+    this.#pool = pool;
+  }
+
+  async report(host: ParticipantHost, participant: { name: string }, request: WaitsRequest): Promise<Waits> {
+    const { name } = participant;
+    const now = host.clock.now();
+    this.#posts.set(request.from, { at: now, edges: request.posted });
+    for (const [node, { at }] of this.#posts) if (at + idleMs < now) this.#posts.delete(node);
+    this.#sight ??= this.#look(host, name).finally(() => (this.#sight = undefined));
+    const sight = await this.#sight;
+    const holders = [...this.#claims].filter(({ connection }) => connection);
+    const isFull = holders.length >= this.#size;
+    const isExhausted = holders.length < this.#claims.size && (isFull || this.#pool.queued() !== 0);
+    // Other holders make another resource, so that an outdated post cannot close a cycle.
+    const pool = resourceOf(host.id, name, ...holders.map(({ id }) => id)) + 1;
+    const site = [resourceOf(host.id, name)];
+    const positionOf = (claim: Claim): Position => {
+      if (!claim.connection)
+        return { holds: [], awaits: isExhausted ? [pool] : [], evidence: isFull ? "blocker" : "wait" };
+      const locks = sight?.positions.get(claim) ?? {
+        holds: site,
+        awaits: sight ? [] : site,
+        evidence: "wait",
+      };
+      return isExhausted ? { ...locks, holds: [...locks.holds, resourceOf(claim.id)] } : locks;
+    };
+    const pools = (isExhausted ? holders : []).flatMap((claim) => {
+      const { awaits = [] } = sight?.positions.get(claim) ?? {};
+      return (awaits.length > 0 ? awaits : [resourceOf(claim.id)]).map((awaited): Edge => [pool, awaited, 0]);
+    });
+    const posted = [...this.#posts].flatMap(([node, { edges }]) => (node === request.from ? [] : edges));
+    for (const post of sight?.posts ?? [])
+      for (let i = 0; i + 2 < post.length; i += 3) posted.push([post[i]!, post[i + 1]!, post[i + 2]!]);
+    const ids = new Set(request.ids);
+    const asked = [...this.#claims].filter((claim) => claim.participant === participant && ids.has(claim.id));
+    return { positions: asked.map((claim) => ({ id: claim.id, ...positionOf(claim) })), pools, posted };
+  }
+
+  async #look(host: ParticipantHost, name: string): Promise<Sight | undefined> {
+    const { clock } = host;
+    if (this.#failedAt !== undefined && clock.now() < this.#failedAt + idleMs) return undefined;
+    const begun = [...this.#claims].filter(({ session }) => session);
+    if (this.#view === undefined && begun.length === 0) return { positions: new Map(), posts: [] };
+    const edges = [...this.#posts.values()].flatMap((post) => post.edges).slice(0, postedMax);
+    // The numbers may come from another node, and become part of a statement.
+    const post = edges.flat().map((number) => number >>> 0);
+    this.#cancel?.();
+    try {
+      this.#view ??= this.#pool.openView(begun[0]!.connection!);
+      const late = (): Error => new TimeoutError("The server does not respond.");
+      const sight = await within(clock, this.#view.look(begun, post), { timeoutMs: lookMs }, late);
+      this.#cancel = clock.wake(clock.now() + idleMs, () => this.close());
+      return sight;
+    } catch (error) {
+      if (this.#failedAt === undefined)
+        host.warn?.(
+          `${name} cannot ask its server for lock waits (${error}). It may miss a deadlock, or take a slow statement for one. Allow two connections more than the pool's size, and let the pool return the driver's own connections.`,
+        );
+      this.#failedAt = clock.now();
+      this.close();
+      return undefined;
+    }
+  }
+
+  /** A later report opens the view again. */
+  close(): void {
+    if (this.#sight !== undefined) return void this.#sight.then(() => this.close());
+    this.#cancel?.();
+    this.#view?.close();
+    this.#view = undefined;
+  }
+}

@@ -1,0 +1,55 @@
+import { type Resource, rootsOf } from "../../core/wait-for-graph.ts";
+import type { Claim } from "../connection-queue.ts";
+import { ignore } from "../database-server.ts";
+import type { View } from "../pool-observer.ts";
+import { type Position, resourceOf } from "../waits.ts";
+import type { PostgresClient } from "./postgres-pool.ts";
+
+type Client = PostgresClient & {
+  connect(): Promise<unknown>;
+  end(): Promise<void>;
+  connectionParameters: object;
+};
+
+/** A post is a row of advisory locks, which all roles can read. Their keys are this tag, an index and a number. */
+const tag = 0x636f7;
+
+const lookQuery = (post: readonly number[]): string => `ROLLBACK; BEGIN ISOLATION LEVEL READ COMMITTED;
+  SELECT count(pg_try_advisory_xact_lock_shared(((${tag << 12} + i) << 32) + n))
+  FROM unnest('{${[post.length, ...post]}}'::bigint[]) WITH ORDINALITY AS post(n, i);
+  SELECT pid::text, application_name AS label,
+    concat_ws(' ', pid, virtualtransaction, extract(epoch FROM pg_postmaster_start_time())) AS name,
+    CASE WHEN NOT bool_and(granted) THEN nullif(array_to_string(pg_blocking_pids(pid), ' '), '') END AS blockers,
+    string_agg(objid::text, ' ' ORDER BY classid) FILTER (WHERE locktype = 'advisory' AND classid::bigint >> 12 = ${tag}) AS post
+  FROM pg_locks JOIN pg_stat_get_activity(NULL) USING (pid)
+  WHERE pid <> pg_backend_pid() GROUP BY pid, virtualtransaction, application_name`;
+
+/** Shows which transaction blocks which. `options` are those of the pool, unless it is wrapped. */
+export function postgresView(model: object, options: object | undefined): View {
+  const settings = options ?? (model as Client).connectionParameters;
+  if (!("connectionParameters" in model)) throw new Error("The connection is not a client of pg.");
+  const client = new (model.constructor as new (settings: object) => Client)(settings);
+  client.on("error", ignore);
+  const begun = client.connect().then(() => client.query("BEGIN"));
+  return {
+    close: () => void client.end().catch(ignore),
+    async look(claims, post) {
+      await begun;
+      const { rows } = [await client.query(lookQuery(post))].flat().at(-1)!;
+      const sessions = new Map(rows.map((row) => [row.pid as string, row]));
+      // A prepared transaction has no session, and waits for nothing.
+      const resource = (pid: string): Resource => resourceOf(sessions.get(pid)?.name);
+      const positionOf = ({ session }: Claim): Position | undefined => {
+        const pid = (sessions.get(session!) ?? rows.find(({ label }) => label === session))?.pid;
+        const roots = rootsOf(pid, (one) => sessions.get(one)?.blockers?.split(" ") ?? []);
+        return pid && { holds: [resource(pid)], awaits: roots.map(resource), evidence: "blocker" };
+      };
+      const posts: number[][] = rows.map((row) => row.post?.split(" ").map(Number) ?? []);
+      return {
+        positions: new Map(claims.map((claim) => [claim, positionOf(claim)])),
+        // A post begins with its length, because a reader may see only some of its locks.
+        posts: posts.map(([length, ...numbers]) => (numbers.length === length ? numbers : [])),
+      };
+    },
+  };
+}
