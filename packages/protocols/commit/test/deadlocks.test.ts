@@ -7,6 +7,7 @@ import oldestMysql from "oldest-mysql2/promise";
 import oldestPg from "oldest-pg";
 import { asPgPool, keyValues, mysql, postgres, via } from "../src/index.ts";
 import { hasMariadb, MariadbServer } from "./support/mariadb-server.ts";
+import { pgbouncer, startPgbouncer } from "./support/pgbouncer.ts";
 import { postgresPrograms, sharedServers, stopSharedServers } from "./support/postgres-server.ts";
 import { createAccounts, openTransfers } from "./support/transfers.ts";
 
@@ -33,6 +34,13 @@ const kinds = [
     pools: async (size) => (await sharedServers()).map((server) => server.pool(size)),
     connect: (pool) => pool.connect(),
     oldest: async () => (await sharedServers()).map(({ address }) => new oldestPg.Pool(address)),
+    async limited(t) {
+      const [server] = await sharedServers();
+      await server.pool().query("CREATE ROLE limited LOGIN CONNECTION LIMIT 3");
+      const pool = new oldestPg.Pool({ ...server.address, user: "limited", max: 3 });
+      t.teardown(() => pool.end());
+      return pool;
+    },
     slow: "SELECT pg_sleep(0.5)",
     prepared: async (pool) => (await pool.query("SELECT gid FROM pg_prepared_xacts")).rows,
   },
@@ -49,6 +57,11 @@ const kinds = [
       ["db0", "db1"].map((database) =>
         oldestMysql.createPool({ ...mariadb.address, database, namedPlaceholders: true }),
       ),
+    async limited() {
+      await mariadb.pool().query("CREATE USER limited@localhost WITH MAX_USER_CONNECTIONS 3");
+      await mariadb.pool().query("GRANT ALL ON db0.* TO limited@localhost");
+      return mariadb.pool({ database: "db0", user: "limited", connectionLimit: 3 });
+    },
     slow: "BEGIN NOT ATOMIC DECLARE t DATETIME(6) DEFAULT SYSDATE(6) + INTERVAL 0.5 SECOND; WHILE SYSDATE(6) < t DO DO BENCHMARK(10000, MD5(t)); END WHILE; END",
     prepared: async (pool) => (await pool.query("XA RECOVER"))[0],
   },
@@ -72,7 +85,7 @@ async function cross(coordinators, steps, options = { attemptsMax: 1 }) {
 }
 const updates = (targets) => targets.map((target) => (tx) => tx.on(target).query(update(0)));
 
-for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, slow } of kinds) {
+for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, limited, slow } of kinds) {
   const check = (title, run) => needs(kind, isInstalled, test.serial)(`${kind}: ${title} [slow]`, run);
   const open = (t, id, own) =>
     openTransfers(
@@ -233,6 +246,50 @@ for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, s
     }
   });
 
+  check("a query that lacks a connection rejects when its transaction ends", async (t) => {
+    const own = await pools(1);
+    await using node = await open(t, "a", own);
+    const held = await connect(own[0]);
+    let query: Promise<unknown> | undefined;
+    const work = (tx) => (query = tx.on(node.participants[0]).query("SELECT 1"));
+    t.like(await node.coordinator.transaction(work, { timeoutMs: 100 }), { reason: "timeout" });
+    await t.throwsAsync(query);
+    held.release();
+    t.like(await node.move(0, 0), { status: "committed" });
+  });
+
+  check("the pool gets all connections that the server allows", async (t) => {
+    await using node = await open(t, "a", [await limited(t), (await pools(10))[1]]);
+    const [west, east] = node.participants;
+    const work = async (tx) => {
+      await tx.on(west).query("SELECT 1");
+      await tx.on(east).query(slow);
+    };
+    for (const callers of [1, 3])
+      t.deepEqual(failed(await times(callers, () => node.coordinator.transaction(work))), []);
+  });
+
+  check("a wait is no cycle if participants on other nodes share a database", async (t) => {
+    const [pool] = await pools(10);
+    await using a = await open(t, "a", [pool, pool]);
+    const local = participant({ name: "db0", pool: (await pools(10))[0] });
+    await using b = await openTransfers("b", [local], temporaryFolder(t), { a: a.address });
+    const namesakes = [{ node: "a", name: "db0", session: local.session }, local];
+    for (const targets of [namesakes, a.participants.map((one) => via("a", one))]) {
+      const other = await connect(pool);
+      await other.query("BEGIN");
+      await other.query(update(1));
+      const work = async (tx) => {
+        for (const [row, target] of targets.entries()) await tx.on(target).query(update(row));
+      };
+      const outcome = b.coordinator.transaction(work, { attemptsMax: 1 });
+      await sleep(600);
+      await other.query("ROLLBACK");
+      other.release();
+      t.like(await outcome, { status: "committed" });
+    }
+  });
+
   check("closing under load leaves nothing prepared", async (t) => {
     const own = await pools(10);
     const node = await open(t, "closing", own);
@@ -241,3 +298,14 @@ for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, s
     t.deepEqual((await Promise.all(own.map(prepared))).flat(), []);
   });
 }
+
+const withPooler = needs("PgBouncer", postgresPrograms && pgbouncer, test.serial);
+withPooler("a deadlock ends between two participants on one server behind a pooler [slow]", async (t) => {
+  const { pool, stop } = await startPgbouncer((await sharedServers())[0]);
+  t.teardown(() => pool.end().finally(stop));
+  await until(() => pool.query("SELECT 1").catch(() => false));
+  const targets = ["west", "east"].map((name) => postgres({ name, pool }));
+  await using node = await openTransfers("a", targets, temporaryFolder(t));
+  const steps = targets.map((target, row) => (tx) => tx.on(target).query(update(row)));
+  t.deepEqual(await cross([node.coordinator], steps), ["conflict"]);
+});

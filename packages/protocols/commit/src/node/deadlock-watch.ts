@@ -134,14 +134,15 @@ export class DeadlockWatch {
   }
 }
 
-function edgesOf({ id, site, awaits }: Located, elsewhere: readonly Located[]): Edge[] {
+function edgesOf({ id, origin, awaits }: Located, elsewhere: readonly Located[]): Edge[] {
   const rank = startOf(id) >>> 0;
   return elsewhere.flatMap((other) =>
     other.holds.flatMap((held) => {
-      // If two participants share a database of MySQL, their names tell them apart.
-      const part = (key: string): number => resourceOf(held, siteOf(key).name);
+      // If two participants share a database of MySQL, their names tell them apart, or else their nodes.
+      const isNamesake = siteOf(origin).name === siteOf(other.origin).name;
+      const part = (key: string): number => resourceOf(held, isNamesake ? key : siteOf(key).name);
       return awaits.map(
-        (one): Edge => (one === held ? [part(other.site), part(site), rank] : [held, one, rank]),
+        (one): Edge => (one === held ? [part(other.origin), part(origin), rank] : [held, one, rank]),
       );
     }),
   );

@@ -38,8 +38,12 @@ interface Response {
 }
 
 type Inquiry = WaitsRequest & Pick<Request, "participant">;
-/** `site` is a `siteKey`. */
-export type Located = Position & { readonly id: TransactionId; readonly site: string };
+/** `site` and `origin` are results of `siteKey`. They differ for a participant behind a subordinate. */
+export type Located = Position & {
+  readonly id: TransactionId;
+  readonly site: string;
+  readonly origin: string;
+};
 
 const waitsMethod: Method<Inquiry, Waits> = {
   name: "commit/positions",
@@ -175,7 +179,7 @@ export class Operations implements Disposable {
           ? within(host.clock, this.#reportWaits(request), limit, () => new UnavailableError(name))
           : this.#rpc.call(node, waitsMethod, request, limit);
       const waits = await report.catch(() => plainWaits(site, request.ids));
-      return { ...waits, positions: waits.positions.map((position) => ({ ...position, site })) };
+      return { ...waits, positions: waits.positions.map((one) => ({ origin: site, ...one, site })) };
     });
     const reports = await Promise.all(asked);
     return {

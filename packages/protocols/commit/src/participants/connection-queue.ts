@@ -10,6 +10,7 @@ export interface Claim {
   readonly admitted: Promise<void> | undefined;
   /** The pending request to the pool. */
   request?: Promise<unknown> | undefined;
+  reject?: (error: Error) => void;
   connection?: object;
   /** Identifies the session on the server, once the transaction has begun there. */
   session?: string;
@@ -54,27 +55,39 @@ export class ConnectionQueue<Connection extends { release(): void }> {
     this.observer = new PoolObserver(this.#claims, this.size, pool);
   }
 
-  async forTransaction(claim: Claim): Promise<Connection> {
+  /** Rejects as soon as the claim is withdrawn, although the pool may answer much later. */
+  forTransaction(claim: Claim): Promise<Connection> {
+    return new Promise((resolve, reject) => {
+      claim.reject = reject;
+      this.#request(claim, resolve).catch(reject);
+    });
+  }
+
+  async #request(claim: Claim, grant: (connection: Connection) => void): Promise<void> {
     const goesFirst = ({ request, spans, id }: Claim): boolean =>
       request !== undefined && spans() && startOf(id) < startOf(claim.id) + overtakeMs;
     this.#claims.add(claim);
     if (claim.admitted !== undefined) await claim.admitted;
     while (this.#claims.has(claim)) {
-      const request = this.#pool.connect();
+      const request = this.#connect();
       claim.request = request;
       const connection = await request.finally(() => (claim.request = undefined));
       if (this.#handOver(connection)) continue;
+      if (!this.#claims.has(claim)) return connection.release();
       const ahead = this.#isContended && !claim.spans() ? [...this.#claims].filter(goesFirst) : [];
-      if (ahead.length === 0) return Object.assign(claim, { connection }).connection;
+      if (ahead.length === 0) return grant(Object.assign(claim, { connection }).connection);
       connection.release();
       await Promise.allSettled(ahead.map((other) => other.request));
     }
-    throw new Error("The transaction has ended.");
+  }
+
+  #connect(): Promise<Connection> {
+    return this.#pool.connect().catch((error) => this.observer.makeRoom(error).then(() => this.#connect()));
   }
 
   async first(): Promise<Connection> {
     const { promise, resolve, reject } = Promise.withResolvers<Connection>();
-    this.#pool.connect().then(
+    this.#connect().then(
       (connection) => this.#handOver(connection) || connection.release(),
       (error: unknown) => this.#urgent.delete(resolve) && reject(error),
     );
@@ -86,6 +99,7 @@ export class ConnectionQueue<Connection extends { release(): void }> {
   withdraw(claim: Claim): void {
     this.#isContended ||= this.#claims.has(claim) && claim.request !== undefined;
     this.#claims.delete(claim);
+    if (!claim.connection) claim.reject?.(new Error("The transaction has ended."));
   }
 
   #handOver(connection: Connection): boolean {

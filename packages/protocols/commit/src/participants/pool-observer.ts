@@ -1,6 +1,7 @@
-import { type NodeId, TimeoutError, within } from "@coterie/host";
+import { type NodeId, sleep, TimeoutError, within } from "@coterie/host";
 import type { Edge } from "../core/wait-for-graph.ts";
 import type { Claim, DriverPool } from "./connection-queue.ts";
+import { pauseMs } from "./database-server.ts";
 import type { ParticipantHost } from "./participant.ts";
 import { type Position, resourceOf, type Waits, type WaitsRequest } from "./waits.ts";
 
@@ -24,6 +25,8 @@ export type OpenView = (connection: object) => View;
 const idleMs = 1_000;
 const lookMs = 5_000;
 const postedMax = 128;
+/** The codes of PostgreSQL and MySQL for a limit on connections. */
+const limitCodes = ["53300", "ER_CON_COUNT_ERROR", "ER_TOO_MANY_USER_CONNECTIONS", "ER_USER_LIMIT_REACHED"];
 
 /** Reports what the transactions of one pool hold and wait for. */
 export class PoolObserver {
@@ -35,6 +38,9 @@ export class PoolObserver {
   #sight: Promise<Sight | undefined> | undefined;
   #cancel: (() => void) | undefined;
   #failedAt: number | undefined;
+  /** The participant that has last used the view. */
+  #user: { readonly host: ParticipantHost; readonly name: string } | undefined;
+  #makingRoom: Promise<void> | undefined;
 
   constructor(claims: ReadonlySet<Claim>, size: number, pool: DriverPool<unknown>) {
     this.#claims = claims;
@@ -79,6 +85,7 @@ export class PoolObserver {
 
   async #look(host: ParticipantHost, name: string): Promise<Sight | undefined> {
     const { clock } = host;
+    this.#user = { host, name };
     if (this.#failedAt !== undefined && clock.now() < this.#failedAt + idleMs) return undefined;
     const begun = [...this.#claims].filter(({ session }) => session);
     if (this.#view === undefined && begun.length === 0) return { positions: new Map(), posts: [] };
@@ -93,14 +100,29 @@ export class PoolObserver {
       this.#cancel = clock.wake(clock.now() + idleMs, () => this.close());
       return sight;
     } catch (error) {
-      if (this.#failedAt === undefined)
-        host.warn?.(
-          `${name} cannot ask its server for lock waits (${error}). It may miss a deadlock, or take a slow statement for one. Allow two connections more than the pool's size, and let the pool return the driver's own connections.`,
-        );
-      this.#failedAt = clock.now();
-      this.close();
+      this.#fail(error);
       return undefined;
     }
+  }
+
+  #fail(error: unknown): void {
+    const { host, name } = this.#user!;
+    if (this.#failedAt === undefined)
+      host.warn?.(
+        `${name} cannot ask its server for lock waits (${error}). It may miss a deadlock, or take a slow statement for one. Allow two connections more than the pool's size, and let the pool return the driver's own connections.`,
+      );
+    this.#failedAt = host.clock.now();
+    this.close();
+  }
+
+  /** Closes the view if the server has no connection left for the pool. Otherwise, rejects with the pool's error. */
+  async makeRoom(error: { code: string }): Promise<void> {
+    if (!limitCodes.includes(error?.code) || !(this.#view || this.#makingRoom)) throw error;
+    this.#fail(error);
+    // The server needs a moment to end the sessions.
+    this.#makingRoom ??= Promise.resolve(this.#sight).then(() => sleep(this.#user!.host.clock, pauseMs));
+    await this.#makingRoom;
+    this.#makingRoom = undefined;
   }
 
   /** A later report opens the view again. */

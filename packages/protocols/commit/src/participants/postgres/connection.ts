@@ -1,6 +1,7 @@
 import type { Claim, ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
+import { resourceOf } from "../waits.ts";
 import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark } from "./server.ts";
 
@@ -34,14 +35,14 @@ export class Connection {
   readonly #pool: ConnectionQueue<PostgresClient>;
   readonly #claim: Claim;
 
-  constructor(pool: ConnectionQueue<PostgresClient>, claim: Claim) {
+  constructor(pool: ConnectionQueue<PostgresClient>, claim: Claim, prefix: string) {
     this.#pool = pool;
     this.#claim = claim;
-    this.#begun = this.#begin();
+    this.#begun = this.#begin(prefix);
     this.#begun.catch(ignore);
   }
 
-  async #begin(): Promise<PostgresClient> {
+  async #begin(prefix: string): Promise<PostgresClient> {
     const { id } = this.#claim;
     const client = await this.#pool.forTransaction(this.#claim);
     if (this.#released) {
@@ -56,8 +57,10 @@ export class Connection {
     await client.query("BEGIN");
     if (backend !== undefined) this.backend = backend;
     else {
+      // The transaction may have several participants on one server, which keeps 63 characters of the name.
+      const owner = resourceOf(prefix).toString(36);
+      const applicationName = `coterie ${id.slice(-47)} ${owner}`.replace(/[^\w.: -]/g, "");
       // Not set with a SELECT, because SET TRANSACTION must come before any query.
-      const applicationName = `coterie ${id.slice(-50)}`.replace(/[^\w.: -]/g, "");
       await client.query(`SET LOCAL application_name = '${applicationName}'`);
       this.backend = { pid: null, startedAt: null, applicationName };
     }

@@ -142,7 +142,7 @@ class Postgres implements Participant<PostgresSession>, ReportsWaits {
     const connection = getOrCreate(
       this.#connections,
       claim.id,
-      () => new Connection(this.connections, claim),
+      () => new Connection(this.connections, claim, this.#prefix),
     );
     // For a text with several statements, `pg` returns a list of results.
     const results = [await connection.query(text, values, options)].flat();
