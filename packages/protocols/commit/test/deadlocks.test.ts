@@ -290,6 +290,30 @@ for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, l
     }
   });
 
+  check("a return to the first database is a deadlock only if its blocker waits too", async (t) => {
+    await using node = await open(t, "a", await pools(10));
+    const [west, east] = node.participants;
+    const checkout = (i) => async (tx) => {
+      await tx.on(west).query(update(10 + i));
+      await sleep(i * 50);
+      await tx.on(east).query(update(Math.min(i, 1)));
+      await tx.on(west).query(update(0));
+      if (i === 0) await sleep(800);
+    };
+    t.deepEqual(
+      failed(await times(3, (i) => node.coordinator.transaction(checkout(i), { attemptsMax: 1 }))),
+      [],
+    );
+    const steps = updates([west, east]).map((step) => async (tx) => {
+      for (const target of [west, east]) await tx.on(target).query("SELECT 1");
+      await step(tx);
+    });
+    // Half of this time would exceed the test's own limit.
+    t.deepEqual(await cross([node.coordinator], steps, { attemptsMax: 1, timeoutMs: 3_600_000 }), [
+      "conflict",
+    ]);
+  });
+
   check("closing under load leaves nothing prepared", async (t) => {
     const own = await pools(10);
     const node = await open(t, "closing", own);

@@ -1,7 +1,7 @@
-/** The hash of a session, a database or a pool. Only the hashes of pools are odd. */
+/** The hash of a session, a database, or a group such as the holders of a pool. Only the hashes of groups are odd. */
 export type Resource = number;
 
-/** `held` stays taken until `awaited` is free. `rank` is the start of the waiting transaction, or 0 for a pool. */
+/** `held` stays taken until `awaited` is free. `rank` is the start of the waiting transaction, or 0 for a group. */
 export type Edge = readonly [held: Resource, awaited: Resource, rank: number];
 
 /** Returns `start` and all that it leads to. */
@@ -16,7 +16,7 @@ export function rootsOf<Item>(waiting: Item, blockersOf: (item: Item) => readonl
   return [...reachable(blockersOf(waiting), blockersOf)].filter((item) => blockersOf(item).length === 0);
 }
 
-/** Removes the waits that end by themselves. A wait for a pool ends as soon as any of its holders can go on. */
+/** Removes the waits that end by themselves. A wait for a group is not stuck while any of its members can go on. */
 export function stuckEdges(edges: readonly Edge[]): readonly Edge[] {
   const waiting = new Set(edges.map(([held]) => held));
   for (const [held, awaited] of edges) if (held % 2 === 1 && !waiting.has(awaited)) waiting.delete(held);

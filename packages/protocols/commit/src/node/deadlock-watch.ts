@@ -1,6 +1,6 @@
 import type { Host } from "@coterie/host";
 import { type Site, siteKey, siteOf, startOf } from "../core/transaction-id.ts";
-import { closesCycle, type Edge, stuckEdges } from "../core/wait-for-graph.ts";
+import { closesCycle, type Edge, type Resource, stuckEdges } from "../core/wait-for-graph.ts";
 import { ConflictError } from "../errors.ts";
 import { resourceOf } from "../participants/waits.ts";
 import type { Located, Operations } from "./operations.ts";
@@ -9,6 +9,7 @@ import type { RunningTransaction } from "./running-transaction.ts";
 interface Pending {
   readonly attempt: RunningTransaction;
   readonly site: Site;
+  readonly isReturn: boolean;
   readonly since: number;
   readonly deadline: number;
   readonly reject: (error: unknown) => void;
@@ -30,7 +31,7 @@ export class DeadlockWatch {
   readonly #host: Host;
   readonly #operations: Operations;
   readonly #pending: Set<Pending> = new Set();
-  #pools: readonly Edge[] = [];
+  #groups: readonly Edge[] = [];
   #gaveWayAt = Number.NEGATIVE_INFINITY;
   #alertedAt = Number.NEGATIVE_INFINITY;
   /** Set from the scheduling of a check until its end. */
@@ -52,6 +53,7 @@ export class DeadlockWatch {
     const pending: Pending = {
       attempt,
       site,
+      isReturn: this.#operations.returnsTo(attempt.id, site),
       since: this.#host.clock.now(),
       deadline,
       reject,
@@ -90,10 +92,10 @@ export class DeadlockWatch {
 
   async #check(waiting: readonly Pending[]): Promise<void> {
     const now = this.#host.clock.now();
-    const own = (): Edge[] => [...this.#pools, ...waiting.flatMap(({ edges }) => edges)];
+    const own = (): Edge[] => [...this.#groups, ...waiting.flatMap(({ edges }) => edges)];
     const ids = [...new Set(waiting.map(({ attempt }) => attempt.id))];
     const post = now < this.#gaveWayAt + alertMs ? [alert, ...own()] : own();
-    const { positions, pools, posted } = await this.#operations.waitsOf({
+    const { positions, groups, posted } = await this.#operations.waitsOf({
       from: this.#host.id,
       ids,
       posted: post,
@@ -108,10 +110,10 @@ export class DeadlockWatch {
       const here = all.filter((at) => waits(at) && at.site === siteKey(one.site));
       const elsewhere = all.filter((at) => !waits(at));
       one.confirmed = here.some(({ evidence }) => evidence !== "none") ? one.confirmed + 1 : 0;
-      one.edges = here.filter((at) => this.#counts(one, at)).flatMap((at) => edgesOf(at, elsewhere));
+      one.edges = here.flatMap((at) => edgesOf({ ...at, awaits: this.#awaited(one, at) }, elsewhere));
     }
     const awaited = new Set(waiting.flatMap(({ edges }) => edges.map((edge) => edge[1])));
-    this.#pools = pools.filter(([pool]) => awaited.has(pool));
+    this.#groups = groups.filter(([pool]) => awaited.has(pool));
     let stuck = stuckEdges([...own(), ...posted]);
     for (const one of waiting.toSorted((a, b) => startOf(b.attempt.id) - startOf(a.attempt.id))) {
       if (!one.edges.some((edge) => stuck.includes(edge) && closesCycle(edge, stuck))) continue;
@@ -122,11 +124,16 @@ export class DeadlockWatch {
     }
   }
 
-  #counts({ attempt, since, deadline, confirmed }: Pending, { evidence }: Located): boolean {
+  /** Returns what the operation waits for, as far as the evidence suffices. */
+  #awaited(pending: Pending, { evidence, awaits, suspects = [] }: Located): readonly Resource[] {
+    const { attempt, since, deadline, confirmed, isReturn } = pending;
     const waitedMs = this.#host.clock.now() - since;
-    if (evidence === "blocker" || waitedMs >= (deadline - since) / 2) return true;
+    if (evidence === "blocker" || waitedMs >= (deadline - since) / 2) return awaits;
     // A single count of waits can mislead, because statements begin and end while it is taken.
-    return confirmed >= (this.#isAlert ? 1 : 3) && (attempt.retriesEasily() || waitedMs >= reluctantMs);
+    if (confirmed < (this.#isAlert ? 1 : 3) || (waitedMs < reluctantMs && !attempt.retriesEasily()))
+      return [];
+    // A program that locks in one order may return to a database too. So all that could block it there must be stuck.
+    return isReturn ? suspects : awaits;
   }
 
   stop(): void {

@@ -166,6 +166,12 @@ export class Operations implements Disposable {
     return !this.#stopped && spans && sites.some((site) => this.#reportsWaits(site));
   }
 
+  /** Whether the transaction has gone on to a new participant since its first use of this one. */
+  returnsTo(id: TransactionId, { node, name }: Site): boolean {
+    const last = this.#parts.core.coordinator.sitesAtWork(id).at(-1);
+    return last?.node !== node || last.name !== name;
+  }
+
   /** Combines the reports of the transactions' participants. Never rejects. */
   async waitsOf({ from, ids, posted }: WaitsRequest): Promise<Waits<Located>> {
     const { host, core } = this.#parts;
@@ -184,7 +190,7 @@ export class Operations implements Disposable {
     const reports = await Promise.all(asked);
     return {
       positions: reports.flatMap((report) => report.positions),
-      pools: reports.flatMap((report) => report.pools),
+      groups: reports.flatMap((report) => report.groups),
       posted: reports.flatMap((report) => report.posted),
     };
   }

@@ -14,6 +14,7 @@ export interface Claim {
   connection?: object;
   /** Identifies the session on the server, once the transaction has begun there. */
   session?: string;
+  isBusy?: () => boolean;
 }
 
 /** The pool of a driver. A wrapped pool may hide its size and its queue. */

@@ -8,6 +8,7 @@ import { type Position, resourceOf, type Waits, type WaitsRequest } from "./wait
 /** One look at a server. A post is a list of edges as numbers. */
 export interface Sight {
   readonly positions: ReadonlyMap<Claim, Position | undefined>;
+  readonly groups?: readonly Edge[];
   readonly posts: readonly (readonly number[])[];
 }
 
@@ -27,6 +28,9 @@ const lookMs = 5_000;
 const postedMax = 128;
 /** The codes of PostgreSQL and MySQL for a limit on connections. */
 const limitCodes = ["53300", "ER_CON_COUNT_ERROR", "ER_TOO_MANY_USER_CONNECTIONS", "ER_USER_LIMIT_REACHED"];
+const isLimit = (error: unknown): boolean => limitCodes.includes((error as { code: string })?.code);
+/** After such an error, the view leaves the server's connections to the pools for this time. */
+const limitedMs = 30_000;
 
 /** Reports what the transactions of one pool hold and wait for. */
 export class PoolObserver {
@@ -37,7 +41,7 @@ export class PoolObserver {
   #view: View | undefined;
   #sight: Promise<Sight | undefined> | undefined;
   #cancel: (() => void) | undefined;
-  #failedAt: number | undefined;
+  #retryAt: number | undefined;
   /** The participant that has last used the view. */
   #user: { readonly host: ParticipantHost; readonly name: string } | undefined;
   #makingRoom: Promise<void> | undefined;
@@ -66,27 +70,28 @@ export class PoolObserver {
         return { holds: [], awaits: isExhausted ? [pool] : [], evidence: isFull ? "blocker" : "wait" };
       const locks = sight?.positions.get(claim) ?? {
         holds: site,
-        awaits: sight ? [] : site,
+        awaits: !sight && claim.isBusy?.() ? site : [],
         evidence: "wait",
       };
       return isExhausted ? { ...locks, holds: [...locks.holds, resourceOf(claim.id)] } : locks;
     };
-    const pools = (isExhausted ? holders : []).flatMap((claim) => {
-      const { awaits = [] } = sight?.positions.get(claim) ?? {};
+    const groups = (isExhausted ? holders : []).flatMap((claim) => {
+      const { awaits } = positionOf(claim);
       return (awaits.length > 0 ? awaits : [resourceOf(claim.id)]).map((awaited): Edge => [pool, awaited, 0]);
     });
+    groups.push(...(sight?.groups ?? []));
     const posted = [...this.#posts].flatMap(([node, { edges }]) => (node === request.from ? [] : edges));
     for (const post of sight?.posts ?? [])
       for (let i = 0; i + 2 < post.length; i += 3) posted.push([post[i]!, post[i + 1]!, post[i + 2]!]);
     const ids = new Set(request.ids);
     const asked = [...this.#claims].filter((claim) => claim.participant === participant && ids.has(claim.id));
-    return { positions: asked.map((claim) => ({ id: claim.id, ...positionOf(claim) })), pools, posted };
+    return { positions: asked.map((claim) => ({ id: claim.id, ...positionOf(claim) })), groups, posted };
   }
 
   async #look(host: ParticipantHost, name: string): Promise<Sight | undefined> {
     const { clock } = host;
     this.#user = { host, name };
-    if (this.#failedAt !== undefined && clock.now() < this.#failedAt + idleMs) return undefined;
+    if (this.#retryAt !== undefined && clock.now() < this.#retryAt) return undefined;
     const begun = [...this.#claims].filter(({ session }) => session);
     if (this.#view === undefined && begun.length === 0) return { positions: new Map(), posts: [] };
     const edges = [...this.#posts.values()].flatMap((post) => post.edges).slice(0, postedMax);
@@ -107,17 +112,17 @@ export class PoolObserver {
 
   #fail(error: unknown): void {
     const { host, name } = this.#user!;
-    if (this.#failedAt === undefined)
+    if (this.#retryAt === undefined)
       host.warn?.(
         `${name} cannot ask its server for lock waits (${error}). It may miss a deadlock, or take a slow statement for one. Allow two connections more than the pool's size, and let the pool return the driver's own connections.`,
       );
-    this.#failedAt = host.clock.now();
+    this.#retryAt = host.clock.now() + (isLimit(error) ? limitedMs : idleMs);
     this.close();
   }
 
   /** Closes the view if the server has no connection left for the pool. Otherwise, rejects with the pool's error. */
-  async makeRoom(error: { code: string }): Promise<void> {
-    if (!limitCodes.includes(error?.code) || !(this.#view || this.#makingRoom)) throw error;
+  async makeRoom(error: unknown): Promise<void> {
+    if (!isLimit(error) || !(this.#view || this.#makingRoom)) throw error;
     this.#fail(error);
     // The server needs a moment to end the sessions.
     this.#makingRoom ??= Promise.resolve(this.#sight).then(() => sleep(this.#user!.host.clock, pauseMs));

@@ -14,6 +14,8 @@ export interface Position {
   readonly awaits: readonly Resource[];
   /** What is known: the blocker, only that the operation waits, or not even that. */
   readonly evidence: "blocker" | "wait" | "none";
+  /** If the blocker is unknown: a group of all sessions that could be it. */
+  readonly suspects?: readonly Resource[];
 }
 
 export interface WaitsRequest {
@@ -25,8 +27,8 @@ export interface WaitsRequest {
 
 export interface Waits<At = Position & { readonly id: TransactionId }> {
   readonly positions: readonly At[];
-  /** The edges from exhausted pools to their holders. */
-  readonly pools: readonly Edge[];
+  /** The edges from each group to its members: the holders of an exhausted pool, or suspects. */
+  readonly groups: readonly Edge[];
   /** The edges of other coordinators. */
   readonly posted: readonly Edge[];
 }
@@ -51,7 +53,7 @@ export function plainWaits(site: string, ids: readonly TransactionId[], particip
     blockersOf
       ? { holds: [lockOf(id)], awaits: rootsOf(id, blockersOf).map(lockOf), evidence: "blocker" }
       : { holds: [lockOf("")], awaits: [lockOf("")], evidence: "none" };
-  return { positions: ids.map((id) => ({ id, ...positionOf(id) })), pools: [], posted: [] };
+  return { positions: ids.map((id) => ({ id, ...positionOf(id) })), groups: [], posted: [] };
 }
 
 export function resourceOf(...names: readonly unknown[]): Resource {

@@ -5,11 +5,12 @@ import { type Position, resourceOf } from "../waits.ts";
 import { type MysqlCallbackPool, run } from "./mysql-pool.ts";
 import { sessionLock } from "./xid.ts";
 
-/** Lists the posts, and the running statements of all coordinators' transactions with their place in `claims`. */
+/** Lists the posts, and the sessions of all coordinators' transactions with their place in `claims`. */
 const lookQuery = (claims: readonly Claim[]): string => `
-  SELECT IF(info LIKE 'DO /* coterie %', info, NULL) AS post, state, IS_USED_LOCK(${sessionLock("id")}) AS held,
+  SELECT IF(info LIKE 'DO /* coterie %', info, NULL) AS post, IS_USED_LOCK(${sessionLock("id")}) AS held,
+    (info NOT LIKE 'XA %' AND NOT (state <=> 'User sleep')) + 0, (db <=> DATABASE()) + 0,
     FIELD(id, ${[...claims.map(({ session }) => `IS_USED_LOCK(${session})`), 0]})
-  FROM information_schema.processlist WHERE info NOT LIKE 'XA %' HAVING post IS NOT NULL OR held IS NOT NULL`;
+  FROM information_schema.processlist HAVING post IS NOT NULL OR held IS NOT NULL`;
 
 /**
  * InnoDB's list of waits needs a privilege, and is not refreshed while it is read often. So this view takes the whole database
@@ -30,7 +31,7 @@ export function mysqlView(model: object): View {
     close: () => void Promise.allSettled(connections.map(async (one) => (await one).destroy())),
     async look(claims, post) {
       const [session, ...database] = (await identity)[0]!;
-      const holds = [resourceOf(database)];
+      const whole = resourceOf(database);
       // Other sessions see a statement only while it runs. So the second connection waits for a lock of the first.
       if (shown.text !== String(post)) {
         const next = { text: String(post), serial: shown.serial + 1 };
@@ -42,17 +43,32 @@ export function mysqlView(model: object): View {
       }
       const waits = Number((await ask("SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'"))[0]?.[1]);
       const rows = await ask(lookQuery(claims));
-      const running = waits > 0 ? rows.filter(([text, state]) => !text && state !== "User sleep") : [];
-      const own = running.flatMap((row) => claims[Number(row[3]) - 1] ?? []);
-      // At least one of these waits if the other statements are too few to explain the count.
-      const evidence = running.length - own.filter(({ spans }) => spans()).length < waits ? "wait" : "none";
-      const positionOf = (claim: Claim): Position => ({
-        holds,
-        awaits: own.includes(claim) ? holds : [],
-        evidence,
-      });
+      const sessions = rows
+        .filter(([text]) => !text)
+        .map(([, id, runs, isHere, place]) => ({
+          resource: resourceOf(database, id),
+          mayWait: waits > 0 && runs === "1",
+          isHere: isHere === "1",
+          claim: claims[Number(place) - 1],
+        }));
+      const running = sessions.filter(({ mayWait }) => mayWait);
+      // One of this pool's transactions with several participants waits if the others are too few to explain the count.
+      const evidence = running.filter(({ claim }) => !claim?.spans()).length < waits ? "wait" : "none";
+      const members = sessions.filter((one) => one.isHere && !one.mayWait).map((one) => one.resource);
+      const group = resourceOf(session, members) + 1;
+      const suspects = running.length <= waits ? [group] : [];
+      const positions = new Map<Claim, Position>();
+      for (const { claim, resource, mayWait } of sessions)
+        if (claim)
+          positions.set(claim, {
+            holds: [whole, resource],
+            awaits: mayWait ? [whole] : [],
+            evidence,
+            suspects,
+          });
       return {
-        positions: new Map(claims.map((claim) => [claim, positionOf(claim)])),
+        positions,
+        groups: members.map((member) => [group, member, 0]),
         posts: rows.map(([text]) => text?.split(" ")[3]?.split(",").map(Number) ?? []),
       };
     },

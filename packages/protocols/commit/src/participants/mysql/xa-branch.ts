@@ -28,6 +28,7 @@ export class XaBranch {
   constructor(pool: ConnectionQueue<MysqlConnection>, claim: Claim, names: Names, firstQuery: string) {
     this.#pool = pool;
     this.#claim = claim;
+    claim.isBusy = () => this.#busy > 0;
     this.names = names;
     this.#begun = this.#begin(pool, firstQuery);
     this.#begun.catch(ignore);

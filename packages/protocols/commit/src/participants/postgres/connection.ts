@@ -38,6 +38,7 @@ export class Connection {
   constructor(pool: ConnectionQueue<PostgresClient>, claim: Claim, prefix: string) {
     this.#pool = pool;
     this.#claim = claim;
+    claim.isBusy = () => this.isBusy;
     this.#begun = this.#begin(prefix);
     this.#begun.catch(ignore);
   }
