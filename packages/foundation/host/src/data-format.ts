@@ -5,7 +5,7 @@ import { NewerDataError } from "./errors.ts";
 export { type DataFormat, formatOf };
 
 /** The newest format that this release can read. See "Changing a format" in docs/formats.md. */
-const latest: DataFormat = { format: 2, release: "0.4.0" };
+const latest: DataFormat = { format: 3, release: "0.5.0" };
 
 /** Whether this release can read data of this format. */
 export function canRead({ format }: DataFormat): boolean {

@@ -15,9 +15,10 @@ export const oldestWritable = 5;
 export const thisRelease: Release = {
   // `npm run release:version` sets the name.
   name: "0.4.0",
-  latest: 6,
+  latest: 7,
   versions: {
     5: { format: 1, release: "0.3.0" },
     6: { format: 2, release: "0.4.0" },
+    7: { format: 3, release: "0.5.0" },
   },
 };

@@ -13,7 +13,7 @@ export const coordinationService: ServiceDescription<Coordination> = {
   ...coordinationOnClients,
   replication: {
     machines: () => new Map([["coordination", coordinationMachine(noListener) as ServiceMachine]]),
-    versions: () => ({ 3: 5, 4: 5, 5: 5, 6: 5 }),
+    versions: () => ({ 3: 5, 4: 5, 5: 5, 6: 5, 7: 5 }),
     upgrade: () => ({ type: "advance", revision: 0 }),
     jump: (to) => ({ type: "advance", revision: to }),
   },

@@ -21,7 +21,7 @@ export const queuesService: ServiceDescription<Queues> = {
       const { folder } = withFolder("queues", queues, stateFolder);
       return new Map([["queues", queuesMachine(host, "queues", folder) as ServiceMachine]]);
     },
-    versions: () => ({ 3: 8, 4: 9, 5: 10, 6: 11 }),
+    versions: () => ({ 3: 8, 4: 9, 5: 10, 6: 11, 7: 12 }),
     upgrade: (version) => (version > 10 ? { type: "upgrade", version } : undefined),
     jump: (to) => ({ type: "jump", version: 8, to }),
   },

@@ -31,7 +31,8 @@ export const storeService: ServiceDescription<Store> = {
       return storeMachines(host, "store", { folder, ...layout }) as Map<string, ServiceMachine>;
     },
     // Odd versions mean shards.
-    versions: (hasShards) => (hasShards ? { 3: 3, 4: 5, 5: 7, 6: 7 } : { 3: 2, 4: 4, 5: 6, 6: 6 }),
+    versions: (hasShards) =>
+      hasShards ? { 3: 3, 4: 5, 5: 7, 6: 7, 7: 7 } : { 3: 2, 4: 4, 5: 6, 6: 6, 7: 6 },
     upgrade: (version) => ({ type: "tick", version }),
     jump: (to) => ({ type: "advance", revision: jumpFactor * to }),
   },

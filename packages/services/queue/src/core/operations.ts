@@ -91,7 +91,9 @@ export type Addition =
   /** Includes version 9. Any other command of version 10 has the same effect. */
   | { readonly type: "upgrade"; readonly version: 10 }
   /** Includes version 10. The other commands of version 11 must follow it. */
-  | { readonly type: "upgrade"; readonly version: 11 };
+  | { readonly type: "upgrade"; readonly version: 11 }
+  /** Includes version 11. Changes the effects of existing commands. */
+  | { readonly type: "upgrade"; readonly version: 12 };
 
 const additions = new Set<string>([
   "upgrade",
@@ -121,7 +123,8 @@ export function* performAddition(state: State, command: Addition, index: number)
       if (command.version === 8) dismissJudges(state);
       if (command.version === 9) beginVersion9(state);
       if (command.version === 6) state.followsQuota = true;
-      if (command.version === 11) state.isVersion11 = true;
+      if (command.version >= 11) state.isVersion11 = true;
+      if (command.version >= 12) state.isVersion12 = true;
       return { values: [] };
     case "forget-ids":
       for (const queue of state.queues.values()) yield* forgetIds(state, queue);

@@ -54,6 +54,7 @@ export class State {
   /** Whether a command of version 10 was applied. See "Versions" in INTERNALS.md. */
   isVersion10 = false;
   isVersion11 = false;
+  isVersion12 = false;
   /** The log time at which a message that crashes its consumers has last failed permanently. */
   solvedAt = 0;
   lastId = 0;

@@ -145,10 +145,11 @@ export class Watchdog {
   }
 
   /** Version 10 includes 5, 7, 8 and 9, which a group needs by themselves only while a member runs an earlier release. */
-  get #missingVersions(): (5 | 6 | 7 | 8 | 9 | 10 | 11)[] {
+  get #missingVersions(): (5 | 6 | 7 | 8 | 9 | 10 | 11 | 12)[] {
     const { hasManyJudges, quota, followsQuota, isVersion7, isVersion8, reserveStart } = this.#machine.state;
-    const missing: (5 | 6 | 7 | 8 | 9 | 11)[] = quota === undefined || followsQuota ? [] : [6];
+    const missing: (5 | 6 | 7 | 8 | 9 | 11 | 12)[] = quota === undefined || followsQuota ? [] : [6];
     if (this.#format >= 2 && !this.#machine.state.isVersion11) missing.push(11);
+    if (this.#format >= 3 && !this.#machine.state.isVersion12) missing.push(12);
     if (this.#machine.state.isVersion10) return missing;
     if (this.#hasOldMembers && !hasManyJudges) missing.push(5);
     if (this.#hasOldMembers && !isVersion7) missing.push(7);
