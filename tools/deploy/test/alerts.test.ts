@@ -116,6 +116,10 @@ const cases = {
   "expired jobs": ["JobsExpired", problem("expired")],
   "a lost worker": ["WorkerLost", problem("worker-lost", 'worker="w"')],
   "a stranded alarm": ["AlarmsStuck", problem("stranded", 'workflow="timer"')],
+  "the retries of one job in a quiet queue": [
+    "",
+    { [jobs("failed_attempts_total")]: "0x39 1 2x1 3x3 4x7 5x5", [jobs("completed_total")]: 7 },
+  ],
   "failing attempts": ["ManyAttemptsFail", { [jobs("failed_attempts_total")]: "0+50x60" }],
   "a failed run": ["RunsFailed", { [runs("failed")]: "2x55 3x5" }],
   "more failed runs than a node counts": ["RunsFailed", { [runs("failed")]: 1_000 }],

@@ -203,6 +203,7 @@ groups:
         expr: >-
           max by (job, queue) (rate(coterie_jobs_failed_attempts_total[10m]) /
           (rate(coterie_jobs_failed_attempts_total[10m]) + rate(coterie_jobs_completed_total[10m]))) > 0.25
+          and max by (job, queue) (increase(coterie_jobs_failed_attempts_total[10m])) > 5
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -2,7 +2,7 @@ import { sleep } from "@coterie/host";
 import test from "ava";
 import { listedQueues } from "../src/gateway/listed-queues.ts";
 import { defineTask, defineWorkflow } from "../src/index.ts";
-import { namesPerKindMax } from "../src/metrics/work-problems.ts";
+import { namesPerKindMax, WorkProblems } from "../src/metrics/work-problems.ts";
 import { VoterLog } from "../src/problems/voter-log.ts";
 import { testCluster } from "../src/testing/index.ts";
 
@@ -18,6 +18,10 @@ async function setUp(t) {
   const problems = () => cluster.status().problems ?? [];
   return {
     ...{ cluster, tasks, warnings, release, problems },
+    listed: async () =>
+      (await cluster.inspector.problems())
+        .map(({ kind, name, isMinor }) => `${isMinor ? "minor" : "major"} ${kind} ${name}`)
+        .sort(),
     hangs: () => hang,
     takes: (ms) => () => Promise.race([hang, sleep(cluster.host.clock, ms)]),
     add: (task, count, options = {}) =>
@@ -77,7 +81,7 @@ test("work problems: a key behind a job that hangs or fails, while workers are f
   const [one, two, fails] = [
     defineTask("one"),
     defineTask("two", { keyConcurrencyMax: 2 }),
-    defineTask("fails"),
+    defineTask("fails", { attemptsMax: Number.POSITIVE_INFINITY }),
   ];
   for (const task of [one, two]) await tasks.work(task, hangs, { concurrency: 5 });
   await tasks.work(fails, ({ input, attempt }) => input + attempt > 1 || Promise.reject(new Error("down")), {
@@ -162,8 +166,8 @@ test("work problems: a silent attempt and endless retries, but no declared or re
   await expectAfter(1);
 });
 
-test("work problems: delayed jobs and parents of removed code, until they are purged [slow]", async (t) => {
-  const { cluster, tasks, expectAfter } = await setUp(t);
+test("work problems: delayed jobs and parents without a worker are minor, until they are purged [slow]", async (t) => {
+  const { cluster, tasks, listed, warnings, expectAfter } = await setUp(t);
   const later = { delayMs: 1_000 * minute };
   const names = ["parent", "trial"];
   const workers = await Promise.all(names.map((name) => tasks.work(name, () => {})));
@@ -171,9 +175,84 @@ test("work problems: delayed jobs and parents of removed code, until they are pu
   await expectAfter(1);
   for (const worker of workers) await worker.close();
   await expectAfter(9);
-  await expectAfter(2, "no-worker parent", "no-worker trial");
+  await expectAfter(2);
+  t.deepEqual(await listed(), ["minor no-worker parent", "minor no-worker trial"]);
   for (const name of names) await (await cluster.queues()).existing(name).purge();
   await expectAfter(1);
+  t.deepEqual([await listed(), warnings], [[], []]);
+});
+
+const fail = () => Promise.reject(new Error("down"));
+
+test("work problems: work within its limits is not stuck, nor is what waits for it [slow]", async (t) => {
+  const { cluster, tasks, add, hangs, takes, expectAfter, listed, warnings } = await setUp(t);
+  const [retried, limited] = [{ attemptsMax: 12, backoffMs: minute }, { holdMsMax: 600 * minute }];
+  const reports = async ({ progress }) => {
+    for (let i = 0; i < 25; i++) await takes(4 * minute)().then(() => progress(i));
+  };
+  for (const [task, handler, options] of [
+    [defineTask("key", limited), hangs, { key: "k" }],
+    [defineTask("line", limited), hangs],
+    [defineTask("polls"), ({ postpone }) => postpone(20 * minute), { key: "k" }],
+    [defineTask("reports"), reports],
+    [defineTask("retried"), fail, { key: "k", attemptsMax: 20 }],
+  ]) {
+    await tasks.work(task, handler, { onError() {} });
+    await add(task, 2, options);
+  }
+  await tasks.work("sweep", reports);
+  tasks.every("sweep", "*/5 * * * *", null, { overlap: "skip" });
+  const flow = defineWorkflow({
+    recoveryMs: 5 * minute,
+    run: (run) => (run.id === "long" ? run.step("call", hangs, limited) : run.step("call", fail, retried)),
+  });
+  const objects = await cluster.objects({ flow });
+  for (const id of ["long", "retried"]) await objects.get("flow", id).start();
+  await expectAfter(80);
+  t.deepEqual(await listed(), [
+    ...["key", "line", "polls", "reports", "retried"].map((name) => `minor backlog ${name}`),
+    "minor skipped-runs sweep",
+  ]);
+  t.notRegex(warnings.join(), /stuck|waiting|still retried/);
+});
+
+test("work problems: too many long jobs are a backlog, and a job that stops reporting is stuck [slow]", async (t) => {
+  const { tasks, add, hangs, takes, expectAfter, listed } = await setUp(t);
+  const video = defineTask("video", { holdMsMax: 60 * minute });
+  await tasks.work(video, takes(30 * minute));
+  await add(video, 5);
+  await tasks.work("sweep", ({ progress }) =>
+    takes(minute)()
+      .then(() => progress(1))
+      .then(hangs),
+  );
+  tasks.every("sweep", "*/5 * * * *", null, { overlap: "skip" });
+  await expectAfter(80, "backlog video", "stuck sweep");
+  t.deepEqual(await listed(), ["major skipped-runs sweep", "major stuck sweep", "minor backlog video"]);
+});
+
+test("work problems: each cause in a queue is listed, and logged at once [slow]", async (t) => {
+  const { cluster, tasks, hangs, expectAfter, problems, warnings } = await setUp(t);
+  const validate = (value) => (value === "new" ? { issues: [{ message: "Unknown" }] } : { value });
+  const input = { "~standard": { version: 1, vendor: "test", validate } };
+  const hook = defineTask("hook", { input, attemptsMax: Number.POSITIVE_INFINITY });
+  await tasks.work(hook, ({ input }) => (input === "hangs" ? hangs() : fail()), { concurrency: 5 });
+  for (let i = 0; i < 2; i++) await tasks.add(hook, "down", { key: "k" });
+  await tasks.add("hook", "new");
+  await cluster.advance(10 * minute);
+  await tasks.add(hook, "hangs");
+  await expectAfter(61, "stuck hook");
+  for (const text of [problems()[0].text, warnings.join()])
+    for (const cause of [/the key "k"/, /no progress/, /have refused/, /still retried/]) t.regex(text, cause);
+});
+
+test("work problems: blocked runs hide no stuck ones, and only due runs warn of a missing worker", (t) => {
+  const warnings = [];
+  const problems = new WorkProblems({ clock: { now: () => 0 }, warn: (text) => warnings.push(text) });
+  const counts = { workflow: "order", isWorkflow: true, failed: 0, blocked: 0, stranded: 0 };
+  for (const found of [{ orphaned: 1 }, { stranded: 1 }, { blocked: 1, stuck: { count: 2, reason: "" } }])
+    problems.update(undefined, [{ ...counts, ...found }]);
+  t.regex(warnings.join("\n"), /^1 run of order is due.*\n1 run .* blocked.* 2 runs .* stuck/);
 });
 
 test("work problems: expired jobs are listed for an hour, and the list is bounded", async (t) => {

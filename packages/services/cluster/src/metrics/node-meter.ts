@@ -122,6 +122,10 @@ export class NodeMeter {
     return this.#problems.list;
   }
 
+  get plannedWaits(): readonly WorkProblem[] {
+    return this.#problems.planned;
+  }
+
   /** The internal queue that a problem is about, if any. */
   placeOf(kind: string, name: string): string | undefined {
     return this.#problems.places.get(`${kind} ${name}`);

@@ -4,6 +4,14 @@ import type { WorkProblem } from "../cluster.ts";
 import { strandedAdvice } from "../problems/run-problems.ts";
 import type { RunCount } from "./run-counts.ts";
 
+/** One cause of a problem. */
+export interface Finding extends WorkProblem {
+  /** Tells apart the findings of one kind and name. */
+  readonly cause?: string | undefined;
+  /** Whether it gives no warning. */
+  readonly isQuiet?: boolean;
+}
+
 const counted = (count: number, one: string, many = `${one}s`): string =>
   `${count} ${count === 1 ? one : many}`;
 
@@ -12,7 +20,8 @@ function timeText(ms: number): string {
   return minutes < 120 ? counted(minutes, "minute") : counted(Math.floor(minutes / 60), "hour");
 }
 
-function adviceFor({ kind, key, blocker, isOutgoing }: LongWait): string {
+function adviceFor({ kind, key, blocker, isOutgoing, isPlanned }: LongWait): string {
+  if (isPlanned) return "Earlier jobs are running or being retried within their limits.";
   if (isOutgoing) return "Check that the other cluster is up, and accepts them.";
   if (kind === "backlog")
     return `Add workers, or raise their concurrency or ${key === undefined ? "the queue's limits" : "keyConcurrencyMax"}.`;
@@ -78,18 +87,24 @@ export function workerProblem(name: string, count: number): WorkProblem {
   return { kind: "worker-lost", name, count, text };
 }
 
-export function runProblems(counts: RunCount): WorkProblem[] {
+export function runProblems(counts: RunCount): Finding[] {
   const { workflow: name, isWorkflow, stranded, blocked, stuck, orphaned = 0 } = counts;
   const some = (count: number): string =>
     `${counted(count, isWorkflow ? "run" : "alarm")} of ${name} ${count === 1 ? "is" : "are"}`;
-  const problems: WorkProblem[] = [
+  const problems: Finding[] = [
     {
-      ...{ kind: "stranded", name, count: stranded || orphaned },
+      ...{ kind: "stranded", name, count: stranded || orphaned, isQuiet: stranded === 0 },
       text: `${some(stranded || orphaned)} ${stranded ? "due" : "open"}, but no running process defines ${name} in a version that is new enough. ${strandedAdvice(isWorkflow)}`,
     },
-    stuck && blocked === 0
-      ? { kind: "blocked", name, count: stuck.count, text: `${some(stuck.count)} stuck. ${stuck.reason}` }
-      : { kind: "blocked", name, count: blocked, text: `${some(blocked)} blocked. The console shows why.` },
+    { kind: "blocked", name, count: blocked, text: `${some(blocked)} blocked. The console shows why.` },
   ];
+  if (stuck)
+    problems.push({
+      kind: "blocked",
+      name,
+      count: stuck.count,
+      text: `${some(stuck.count)} stuck. ${stuck.reason}`,
+      cause: "step",
+    });
   return problems.filter(({ count }) => count > 0);
 }

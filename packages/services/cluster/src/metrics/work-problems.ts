@@ -1,10 +1,17 @@
 import type { Host } from "@coterie/host";
-import type { JobWatch } from "@coterie/queue/remote";
+import type { JobWatch, LongWait } from "@coterie/queue/remote";
 import { workSubjects } from "@coterie/server-shell/internal";
 import { type InternalQueue, internalQueueOf } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
 import { isReserved } from "../gateway/reserved-queues.ts";
-import { expiryProblem, ownerProblem, runProblems, waitProblem, workerProblem } from "./problem-texts.ts";
+import {
+  expiryProblem,
+  type Finding,
+  ownerProblem,
+  runProblems,
+  waitProblem,
+  workerProblem,
+} from "./problem-texts.ts";
 import type { RunCount } from "./run-counts.ts";
 import { otherName } from "./samples.ts";
 
@@ -51,33 +58,24 @@ function shortened(problems: readonly WorkProblem[]): WorkProblem[] {
 export const internalIn = (timing: JobWatch | undefined, queue: string): InternalQueue | undefined =>
   internalQueueOf(queue, (name) => timing?.failureQueueOf?.(name));
 
-/** A wait in an internal queue counts for its job or workflow. The metrics allow one entry for each kind and name. */
-function waitProblems(
-  timing: JobWatch | undefined,
-  places: Map<string, string>,
-  assignsJobs: boolean,
-): WorkProblem[] {
-  const problems = (timing?.longWaits() ?? []).flatMap((wait) => {
-    const internal = internalIn(timing, wait.queue);
-    // An assigned worker is unknown to its queue until a job is ready. Runs have a check of their own.
-    if (wait.cause === "not-due" && (assignsJobs || internal)) return [];
-    if (internal === undefined) return waitProblem(wait);
-    if (internal.owner) places.set(`${wait.kind} ${internal.owner.name}`, wait.queue);
-    return internal.owner ? ownerProblem(wait, internal.owner) : [];
-  });
-  return Array.from(Map.groupBy(problems, ({ kind, name }) => `${kind} ${name}`).values(), (same) =>
-    same.reduce((a, b) => ({
-      kind: a.kind,
-      name: a.name,
-      count: a.count + b.count,
-      text: `${a.text} ${b.text}`,
-    })),
-  );
+const idOf = ({ kind, name }: WorkProblem): string => `${kind} ${name}`;
+
+/** The metrics allow one entry for each kind and name. */
+function entriesOf(findings: readonly Finding[]): WorkProblem[] {
+  const merged = Array.from(Map.groupBy(findings, idOf).values(), (same) => ({
+    kind: same[0]!.kind,
+    name: same[0]!.name,
+    count: same.reduce((sum, { count }) => sum + count, 0),
+    text: same.map(({ text }) => text).join(" "),
+  }));
+  return [...Map.groupBy(merged, ({ kind }) => kind).values()].flatMap(shortened);
 }
 
 /** The list of work that is stuck or lost. The log, the metrics and the console all show this list. */
 export class WorkProblems {
   list: readonly WorkProblem[] = [];
+  /** The waits that the program's own delays and limits explain. Only the list of problems shows them, as minor. */
+  planned: readonly WorkProblem[] = [];
   /** The internal queue in which the work waits, by the kind and the name of its problem. */
   readonly places: Map<string, string> = new Map();
   readonly #host: Host;
@@ -107,24 +105,40 @@ export class WorkProblems {
     const isWorkerOver = (name: string, ms: number): boolean =>
       ms >= workerLostMs || !!timing?.hasSession(name);
     this.places.clear();
-    const all = [
-      ...waitProblems(timing, this.places, this.#assignsJobs),
+    const waits = timing?.longWaits() ?? [];
+    this.planned = entriesOf(waits.flatMap((wait) => (wait.isPlanned ? this.#ofWait(wait, timing) : [])));
+    const all: Finding[] = [
+      ...waits.flatMap((wait) => (wait.isPlanned ? [] : this.#ofWait(wait, timing))),
       ...runs.flatMap(runProblems),
       ...this.#expired.list(now, (_, ms) => ms >= expiredMs).map((loss) => expiryProblem(...loss)),
       ...this.#workers.list(now, isWorkerOver).map((loss) => workerProblem(...loss)),
     ];
-    this.list = [...Map.groupBy(all, ({ kind }) => kind).values()].flatMap(shortened);
-    for (const problem of this.list) this.#warn(problem, now);
+    this.list = entriesOf(all);
+    const findings = Map.groupBy(all, idOf);
+    for (const problem of this.list) this.#warn(problem, findings.get(idOf(problem)) ?? [problem], now);
     for (const [id, { seenAt }] of this.#warned) if (now - seenAt >= returnMs) this.#warned.delete(id);
   }
 
-  #warn({ kind, name, text }: WorkProblem, now: number): void {
+  /** A wait in an internal queue counts for its job or workflow. */
+  #ofWait(wait: LongWait, timing: JobWatch | undefined): Finding[] {
+    const internal = internalIn(timing, wait.queue);
+    // An assigned worker is unknown to its queue until a job is ready. Runs have a check of their own.
+    if (wait.cause === "not-due" && (this.#assignsJobs || internal)) return [];
+    if (internal === undefined) return [{ ...waitProblem(wait), cause: wait.cause }];
+    if (!internal.owner) return [];
+    this.places.set(`${wait.kind} ${internal.owner.name}`, wait.queue);
+    return [{ ...ownerProblem(wait, internal.owner), cause: wait.queue }];
+  }
+
+  /** A new cause gets its warning at once. */
+  #warn({ kind, name, text }: WorkProblem, findings: readonly Finding[], now: number): void {
     const subject = workSubjects[kind]!;
     const id = `${subject} ${name}`;
     const times = this.#warned.get(id)?.times ?? new Map<string, number>();
     this.#warned.set(id, { seenAt: now, times });
-    if (now - (times.get(kind) ?? Number.NEGATIVE_INFINITY) < repeatMs) return;
-    times.set(kind, now);
+    const causes = findings.flatMap(({ cause = "", isQuiet }) => (isQuiet ? [] : `${kind} ${cause}`));
+    if (causes.every((cause) => now - (times.get(cause) ?? Number.NEGATIVE_INFINITY) < repeatMs)) return;
+    for (const cause of causes) times.set(cause, now);
     this.#host.warn?.(text, { kind, [subject === "workflow" ? "objectType" : subject]: name });
   }
 }

@@ -3,6 +3,7 @@ import type { Views } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
 import { Scheduler } from "@coterie/tasks/remote";
+import type { WorkProblem } from "../cluster.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { NodeInspector } from "../node/node-inspector.ts";
 import type { OpenServices } from "../node/open-services.ts";
@@ -22,15 +23,26 @@ interface SourceParts {
 export function problemSources({ clock, services, meter, inspector }: SourceParts): ProblemSource[] {
   const ofTypes = (types: readonly Views.TypeHealth[]): ListedProblem[] =>
     types.flatMap((type) => [...typeProblems(type, clock.wall())]);
-  const stuck = (): ListedProblem[] =>
-    meter.problems
-      // The source of runs has these too, with their errors.
-      .filter(({ kind }) => kind !== "blocked" && kind !== "stranded")
-      .map((problem) => ({ ...listedWork(problem), target: meter.placeOf(problem.kind, problem.name) }));
+  const placed = (problem: WorkProblem): ListedProblem => ({
+    ...listedWork(problem),
+    target: meter.placeOf(problem.kind, problem.name),
+  });
+  const stuck = (): ListedProblem[] => [
+    // The source of runs has these too, with their errors.
+    ...meter.problems.filter(({ kind }) => kind !== "blocked" && kind !== "stranded").map(placed),
+    ...meter.plannedWaits.map((wait) => ({ ...placed(wait), isMinor: true })),
+  ];
+  const standsStill = (queue: string): boolean =>
+    meter.problems.some(({ kind, name }) => name === queue && (kind === "stuck" || kind === "no-worker"));
   const ofSchedules = (): ListedProblem[] => {
     const queues = services.get<Queues>("queues");
     return queues
-      ? Scheduler.problems(schedulerOf(queues)).map((problem) => ({ ...problem, about: "queue" }))
+      ? Scheduler.problems(schedulerOf(queues)).map((problem) => ({
+          ...problem,
+          about: "queue",
+          // The program has asked to skip runs while a job is at work.
+          ...(problem.kind === "skipped-runs" && !standsStill(problem.name) && { isMinor: true }),
+        }))
       : [];
   };
   return [

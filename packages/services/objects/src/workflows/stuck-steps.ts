@@ -7,21 +7,24 @@ import type { OpenStep } from "./state.ts";
 
 const unsentMs = 60_000;
 const patienceMs = 600_000;
-/** An attempt with a time limit is expected to take long. */
-const limitedPatienceMs = 3_600_000;
+/** No step reaches this limit, so it stands for Infinity. */
+const endlessAttempts = 1_000_000;
 /** More than a step has by default. */
 const failuresMin = 5;
 
 export function whyStuck(
   step: OpenStep,
-  { at }: Command,
+  command: Command,
   job: Job | undefined,
   now: number,
 ): OpenStep["stuck"] {
+  const { at } = command;
   if (step.state === "sending") return step.error && now - at >= unsentMs ? "unsent" : undefined;
-  if ((step.failures ?? 0) >= failuresMin && now - at >= patienceMs) return "failing";
-  const limitMs = step.until === undefined ? patienceMs : limitedPatienceMs;
-  return step.state === "running" && job && now - job.createdAt >= limitMs ? "hanging" : undefined;
+  // A step ends by itself at its limits for time and for attempts.
+  if (step.state === "running" && step.until === undefined && job && now - job.createdAt >= patienceMs)
+    return "hanging";
+  const isEndless = command.kind === "step" && command.options.attemptsMax >= endlessAttempts;
+  return isEndless && (step.failures ?? 0) >= failuresMin && now - at >= patienceMs ? "failing" : undefined;
 }
 
 export function stuckText({ stuck, kind, name, failures, error }: OpenStep): string {

@@ -93,7 +93,7 @@ export class JobTimer implements StateObserver, JobWatch {
   onChange(before: Message | undefined, after: Message | undefined): void {
     const { time, queues } = this.#parts.machine.state;
     const home = before && queues.get(before.queue);
-    if (home) this.#standstillsOf(home).onChange(before, after, time);
+    if (home) this.#standstillsOf(home).onChange(home, before, after, time);
     if (!(isBehind(before) && isBehind(after) && before.queue === after.queue)) {
       if (isBehind(before)) this.#behind.take(before.queue, before.id);
       if (isBehind(after)) this.#behind.add(after.queue, after.id, time);
@@ -156,10 +156,10 @@ export class JobTimer implements StateObserver, JobWatch {
     const shared = { state, now, heldSince, keysMax: keysForEach(queues) };
     return queues.flatMap((queue) => {
       const [ready, behind] = [this.#ready.get(queue.name), this.#behind.get(queue.name)];
-      const look = { ...shared, queue, ready, behind };
+      const standstills = this.#standstillsOf(queue);
+      const look = { ...shared, queue, ready, behind, standstills };
       const inLine = (ready ?? behind) && ifAvailable(() => this.#waitsOf(queue).find(look));
-      const other = ifAvailable(() => this.#standstillsOf(queue).find(look));
-      return (inLine?.kind === "backlog" ? (other ?? inLine) : (inLine ?? other)) ?? [];
+      return [...(inLine ?? []), ...(ifAvailable(() => standstills.find(look)) ?? [])];
     });
   }
 

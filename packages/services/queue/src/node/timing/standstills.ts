@@ -1,4 +1,5 @@
-import type { Message } from "../../core/message.ts";
+import { attemptsMaxOf, type Message } from "../../core/message.ts";
+import type { Queue } from "../../core/queue.ts";
 import { nounOfStored } from "../nouns.ts";
 import type { Look } from "./long-waits.ts";
 import type { LongWait } from "./timing.ts";
@@ -14,10 +15,16 @@ const recoveredMs = 300_000;
 const workerGoneMs = 600_000;
 const firstWorkerMs = 3_600_000;
 const messagesMax = 1_000;
+/** No message reaches this limit. The queues of workflows use it in place of Infinity. */
+const endlessAttempts = 1_000_000;
+
+const isEndless = (message: Message, { settings }: Queue): boolean =>
+  attemptsMaxOf(message, settings) >= endlessAttempts;
+
+type Cause = "declined" | "failing";
 
 /** A message whose attempts keep ending in the same way. */
 interface Repeating {
-  readonly cause: "declined" | "failing";
   readonly since: number;
   readonly failures: number;
   readonly reason: string;
@@ -27,14 +34,14 @@ interface Repeating {
 export class Standstills {
   /** When each held message was delivered, or has last reported progress. */
   readonly #activeAt: Map<number, number> = new Map();
-  readonly #repeating: Map<number, Repeating> = new Map();
+  readonly #repeating: Record<Cause, Map<number, Repeating>> = { declined: new Map(), failing: new Map() };
   /** No attempt has been silent for too long before this time. */
   #searchAt = 0;
   #unservedSince: number | undefined;
   #hadWorker = false;
 
   /** Must be called before the record of a message in this queue is replaced. */
-  onChange(before: Message, after: Message | undefined, time: number): void {
+  onChange(queue: Queue, before: Message, after: Message | undefined, time: number): void {
     const { id } = before;
     if (after?.turn) {
       if (before.turn !== after.turn || before.life !== after.life) this.#activeAt.set(id, time);
@@ -42,26 +49,43 @@ export class Standstills {
       return;
     }
     this.#activeAt.delete(id);
-    if (after?.queue !== before.queue) return void this.#repeating.delete(id);
+    if (after?.queue !== before.queue) return void this.#forget(id);
     if (before.turn === 0) return;
     const { failures, reason, error, availableAt } = after;
     const cause = failures > before.failures ? "failing" : error !== before.error ? "declined" : undefined;
-    const known = this.#repeating.get(id);
     if (cause === undefined) {
       // A handler that postpones its message works as intended.
-      if (availableAt > time) this.#repeating.delete(id);
-    } else if (known || this.#repeating.size < messagesMax)
-      this.#repeating.set(id, {
-        cause,
-        since: known?.cause === cause ? known.since : time,
-        failures,
-        reason,
-      });
+      if (availableAt > time) this.#forget(id);
+      return;
+    }
+    const same = this.#repeating[cause];
+    const isPlanned = cause === "failing" && !isEndless(after, queue);
+    if (isPlanned || !same.has(id)) this.#forget(id);
+    if (!isPlanned && (same.has(id) || same.size < messagesMax))
+      same.set(id, { since: same.get(id)?.since ?? time, failures, reason });
+  }
+
+  #forget(id: number): void {
+    this.#repeating.declined.delete(id);
+    this.#repeating.failing.delete(id);
+  }
+
+  /** Whether an attempt has a time limit or reports progress, or a wait for the next attempt is one that the program has planned. */
+  isWithinLimits(message: Message, { queue, now, heldSince }: Look): boolean {
+    const { id, turn, availableAt, failures } = message;
+    if (turn === 0) return !this.#repeating.declined.has(id) && !(failures > 0 && isEndless(message, queue));
+    const activeAt = this.#activeAt.get(id) ?? 0;
+    return availableAt !== 0 || (activeAt > heldSince(id) && now - activeAt < silentMs);
   }
 
   /** Must be called every few seconds. */
-  find(look: Look): LongWait | undefined {
-    return this.#unserved(look) ?? this.#repeated(look) ?? this.#silent(look);
+  find(look: Look): LongWait[] {
+    return [
+      this.#unserved(look),
+      this.#silent(look),
+      this.#repeated(look, "declined"),
+      this.#repeated(look, "failing"),
+    ].filter((wait) => wait !== undefined);
   }
 
   #unserved({ queue, now }: Look): LongWait | undefined {
@@ -72,14 +96,16 @@ export class Standstills {
     this.#unservedSince = isServed || isPaused || count === 0 ? undefined : (this.#unservedSince ?? now);
     const waitMs = now - (this.#unservedSince ?? now);
     if (waitMs < (this.#hadWorker ? workerGoneMs : firstWorkerMs)) return undefined;
+    // Due messages show the same cause.
+    if (places.ready.size > 0) return undefined;
     // The consumers of plain messages may poll, and are then unknown until a message is ready.
     if (nounOfStored((places.delayed.minKey() ?? places.parent.minKey())!.body) !== "job") return undefined;
-    return { kind: "no-worker", cause: "not-due", queue: name, count, waitMs };
+    return { kind: "no-worker", cause: "not-due", queue: name, count, waitMs, isPlanned: true };
   }
 
-  #repeated({ queue, now, heldSince }: Look): LongWait | undefined {
+  #repeated({ queue, now, heldSince }: Look, cause: Cause): LongWait | undefined {
     if (queue.isPaused) return undefined;
-    const found = [...this.#repeating].filter(([id, { cause, since, failures }]) => {
+    const found = [...this.#repeating[cause]].filter(([id, { since, failures }]) => {
       if (this.#activeAt.has(id) && (cause === "declined" || now - heldSince(id) >= recoveredMs))
         return false;
       return cause === "declined"
@@ -87,8 +113,8 @@ export class Standstills {
         : now - since >= failingMs && failures >= failuresMin;
     });
     if (found.length === 0) return undefined;
-    const [id, { cause, since, reason }] = found[0]!;
-    const count = found.filter(([, other]) => other.cause === cause).length;
+    const [id, { since, reason }] = found[0]!;
+    const count = found.length;
     return { kind: "stuck", cause, queue: queue.name, count, waitMs: now - since, blocker: { id }, reason };
   }
 

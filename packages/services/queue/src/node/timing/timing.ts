@@ -42,6 +42,8 @@ export interface LongWait {
   readonly isOutgoing?: boolean;
   /** Set for messages that are in no waiting line. `blocker` is then one of them. */
   readonly cause?: "silent" | "declined" | "failing" | "not-due";
+  /** Whether the program's own delays and limits explain the wait. */
+  readonly isPlanned?: boolean;
   /** Why the blocker's last attempt has ended. */
   readonly reason?: string;
 }
@@ -54,7 +56,7 @@ export interface JobTiming {
 }
 
 export interface JobWatch extends JobTiming {
-  /** At most one for each queue. Must be called every few seconds, because it also notes which queues are paused. */
+  /** A queue has one for each cause. Must be called every few seconds, because it also notes which queues are paused. */
   longWaits(): LongWait[];
   hasSession(client: string): boolean;
   failureQueueOf?(queue: string): string | null | undefined;
