@@ -60,7 +60,7 @@ test("a folder of a later format is refused with the release that it needs, and 
       await raiseFormat(raised);
     }
     await start();
-    t.true((await readdir(host)).includes("format-2-needs-0.4.0"));
+    t.true((await readdir(host)).includes("format-3-needs-0.5.0"));
     for (const name of ["format-9-needs-1.3.0", "format-10-needs-1.4.0"])
       await writeFile(join(host, name), "");
     const contents = async (): Promise<unknown> =>

@@ -131,7 +131,7 @@ test("a queue shows the settings in force, and counts its jobs like the page Job
   await tasks.configure("hook", { concurrencyMax: 2 });
   for (const delayMs of [0, 0, 600_000]) await tasks.add("hook", null, { key: "k", delayMs });
   t.regex((await user.open("Queues")).rows[0]!, /^hook no worker 2 at a time, 3 per 1.0 s 2 1 0/);
-  t.regex((await user.press("Move hook")).text, /delayed jobs keep their times/);
+  t.regex((await user.press("Move hook")).text, /their expiry, and delayed jobs keep their times/);
   t.regex(
     (await user.open("Messages", { within: "hook" })).text,
     /definition: rateMax 3\. .*configure or open: concurrencyMax 2/,

@@ -147,3 +147,22 @@ test("a message is lost when its lease ends, and a lost acknowledgement is repea
   t.is(scene.waiting().length, 1);
   await node.close();
 });
+
+test("late work: a holder that has seen its lease lapse completes nothing, even if the session survives", async (t) => {
+  const node = new Node();
+  const { scene, clock, queue } = node;
+  const getting = [queue.get(), queue.get()];
+  await idle();
+  for (const text of ["stopped", "finished"]) scene.put(text);
+  const [stopped, finished] = await Promise.all(getting);
+  // Without a majority, log time stands still.
+  Object.defineProperty(scene, "time", { get: () => 0, set() {} });
+  node.onPropose = () => Promise.reject(new TimeoutError("no majority", { mayCommit: true }));
+  await clock.pass(2 * leaseMs);
+  t.true(stopped.signal.aborted);
+  node.onPropose = async () => {};
+  const refused = t.throwsAsync(stopped.acknowledge(), { instanceOf: DeliveryLostError });
+  await Promise.all([refused, finished.acknowledge(), clock.pass(500)]);
+  t.deepEqual(scene.waiting(), ["stopped"]);
+  await node.close();
+});

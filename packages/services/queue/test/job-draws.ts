@@ -174,8 +174,8 @@ export async function drawJobSteps(random, counts) {
   const steps = [];
   for (let [index, time] = [1, 1_000]; index <= 120; index++, time += random.between(0, 2)) {
     const command =
-      index === 60
-        ? { type: "upgrade", version: 11 }
+      index === 60 || index === 90
+        ? { type: "upgrade", version: index === 60 ? 11 : 12 }
         : { ...drawCommand(machine.state, random, index, 1e12 + time), version: 10 };
     const at = { index, time };
     steps.push({ command, at });

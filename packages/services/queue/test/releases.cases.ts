@@ -1,9 +1,10 @@
 import test from "ava";
+import { checkMove } from "../src/node/early-moves.ts";
 import { Scene } from "./scene.ts";
 
-function start(settings = {}) {
+function start(settings = {}, version = 11) {
   const scene = new Scene(settings);
-  scene.do({ type: "upgrade", version: 11 });
+  scene.do({ type: "upgrade", version });
   const late = (queue = "q") =>
     scene.do({
       type: "acknowledge-late",
@@ -65,4 +66,46 @@ test("declarations: a rate for keys holds nothing back after it has left the def
   t.deepEqual(scene.waiting(), ["c", "later"]);
   scene.open("q", { declared: {} });
   t.deepEqual(scene.waiting(), ["later"]);
+});
+
+test("late work: since version 12, it counts only until the permanent failure", async (t) => {
+  const [timely, failed] = [start({ attemptsMax: 1 }, 12), start({ attemptsMax: 1 }, 12)];
+  await failed.scene.restore();
+  failed.scene.pass(100);
+  t.deepEqual([timely.late(), failed.late(), failed.scene.waiting("q.dead")], [[0], [], ["a"]]);
+});
+
+test("declarations: since version 12, an option stays while a running worker declares it", (t) => {
+  const { scene } = start();
+  const limits = { rateMax: 2, attemptsMax: 1, deadLetters: null };
+  const defaults = { rateMax: Number.POSITIVE_INFINITY, attemptsMax: 5, deadLetters: "q.dead" };
+  const [first] = [{ ...limits, backoffMs: 7 }, { backoffMs: 8 }].map((definition, i) => {
+    const session = scene.session(`worker ${i}`);
+    scene.do({ type: "declare", version: 11, session, queue: "q", definitions: [definition] });
+    return session;
+  });
+  scene.open("q", { reset: Object.keys(limits) });
+  const queue = scene.machine.state.queues.get("q");
+  t.like(queue.settings, defaults);
+  scene.do({ type: "upgrade", version: 12 });
+  t.like(queue.settings, { ...limits, backoffMs: 8 });
+  scene.do({ type: "close", session: first });
+  t.like(queue.settings, defaults);
+});
+
+test("early moves: only a time that the program has planned prevents one", (t) => {
+  const scene = new Scene({ backoffMs: 100, backoffMsMax: 1_000, keepMs: 1_000, keyRateMax: 1 });
+  scene.do({ type: "upgrade", version: 10 });
+  scene.open("to");
+  scene.consume(scene.session("worker"), 9);
+  for (const text of ["retried", "rescheduled", "postponed"]) scene.put(text);
+  for (const text of ["first", "limited"]) scene.put(text, { key: "k" });
+  scene.end("first");
+  for (const text of ["retried", "rescheduled"]) scene.end(text, "refused");
+  scene.do({ type: "reschedule", version: 2, queue: "q", ids: [2], delayMs: 1e6 });
+  scene.end("postponed", "refused", { retryAfterMs: 0 });
+  scene.end("postponed", "refused", { retryAfterMs: 100, isPostponed: true });
+  const move = (id) => () => checkMove(scene.machine.state, { queue: "q", to: "to", ids: [id] });
+  for (const id of [1, 5]) t.notThrows(move(id));
+  for (const id of [2, 3]) t.throws(move(id), { message: /would lose its delay/ });
 });

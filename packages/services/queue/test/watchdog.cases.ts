@@ -98,13 +98,14 @@ test("the leader discards outdated ids once all consumers can follow, and pauses
   );
 });
 
-test("version 11 and its field appear only in a folder with format 2", async (t) => {
-  for (const format of [1, 2]) {
+test("version 11 and its field appear only from folder format 2, and version 12 from format 3", async (t) => {
+  for (const format of [1, 2, 3]) {
     const { queue, until, clock, sent, state } = await laggingNodes({}, { format });
     await clock.pass(11_000);
     await until(queue.put(0, { key: "k", delayMs: 500, keyOrder: "due", [keepsTurn]: true }));
     const [put] = sent("put")[0].messages;
-    t.deepEqual([state.isVersion11, "keepsTurn" in put, put.isAside], [format === 2, format === 2, true]);
+    t.deepEqual([state.isVersion11, "keepsTurn" in put, put.isAside], [format >= 2, format >= 2, true]);
+    t.is(state.isVersion12, format === 3);
   }
 });
 

@@ -1,4 +1,4 @@
-// What deployments, renames and blocked processes do to jobs. Folder format 2 brings version 11 of the queues.
+// What deployments, renames and blocked processes do to jobs. Folder format 3 brings version 12 of the queues.
 import { raiseFormat, sleep } from "@coterie/host";
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
@@ -10,7 +10,7 @@ import { createTasks, defineTask } from "../src/index.ts";
 const [day, none] = [86_400_000, Number.POSITIVE_INFINITY];
 
 /** n1 is a node, and the others are its clients. */
-async function start(format = 2) {
+async function start(format = 3) {
   const [warnings, folder] = [[], { format }];
   const world = new World({
     seed: "releases",
@@ -18,7 +18,7 @@ async function start(format = 2) {
     async start(host) {
       host.warn = (text) => warnings.push(text);
       if (host.id !== "n1") return { host, ...connect(host, ["n1"], {}) };
-      if (folder.format === 2) await raiseFormat(host);
+      if (folder.format === 3) await raiseFormat(host);
       const queues = await createQueues(host, { log: createRaft, voters: ["n1"] });
       serve(host, queues);
       return { host, queues, tasks: createTasks(host, queues) };
@@ -76,7 +76,7 @@ for (const [at, role, leaseMs] of [
   ["n1", "a node", 10_000],
   ["n2", "a client", 3_000],
 ])
-  for (const format of [1, 2]) {
+  for (const format of [1, 3]) {
     const check = (title, act) =>
       test.serial(`${role}, format ${format}: ${title} [slow]`, async (t) => act(t, await start(format)));
 
@@ -148,7 +148,7 @@ for (const [at, role, leaseMs] of [
       });
     });
 
-    for (const attemptsMax of format === 2 ? [1, 5] : [5])
+    for (const attemptsMax of format === 3 ? [1, 5] : [5])
       for (const [concurrency, workMs] of [
         [1, 2_000],
         [1, 1.6 * leaseMs],
@@ -171,7 +171,9 @@ for (const [at, role, leaseMs] of [
             await world.runFor(1.3 * leaseMs);
             world.resume(at);
             await world.runFor(20_000);
-            t.deepEqual(seen, ["started", "completed"]);
+            // With a free slot, the retry does not wait for the lost attempt.
+            const retries = concurrency > 1 && attemptsMax > 1 ? ["started"] : [];
+            t.deepEqual(seen, ["started", ...retries, "completed"]);
             t.is(await ask(at, ({ tasks }) => tasks.result(id)), 7);
           },
         );
@@ -183,7 +185,7 @@ test("a queue follows the workers that still run, and a restart shortens no rete
   const kept = { keepMs: 30 * day, failureQueue: "job.failures" };
   const stop = await work("n1", old);
   await work("n2", { rateMax: 1 });
-  t.like(await options(), { ...kept, rateMax: 1, backoffMs: 1_000 });
+  t.like(await options(), { ...kept, rateMax: 1, backoffMs: 7 });
   world.crash("n2");
   await world.runFor(11_000);
   t.like(await options(), { ...kept, rateMax: none, backoffMs: 7 });
@@ -196,20 +198,49 @@ test("a queue follows the workers that still run, and a restart shortens no rete
 });
 
 test("settings of version 10 keep their origins, and an override outlasts a rollback [slow]", async (t) => {
-  const { world, folder, work, configure, options } = await start(1);
+  const { world, folder, warnings, work, configure, options } = await start(1);
   await work("n2", {});
   await (await work("n3", { backoffMs: 7 }))();
   await configure("n1", { rateMax: 50 });
-  folder.format = 2;
+  folder.format = 3;
   world.crash("n1");
   world.start("n1");
   await world.runFor(15_000);
   t.like(await options(), { backoffMs: 1_000, rateMax: 50 });
   const stop = await work("n3", { rateMax: 1 });
   t.like(await options(), { rateMax: 1 });
+  t.notRegex(warnings.join(), /override/);
   await stop();
   t.like(await options(), { rateMax: 50 });
+  t.regex(warnings.join(), /override of job applies again.*rateMax is now 50/);
 });
+
+for (const [what, format, before, after, expected] of [
+  ["stored progress", 1, { progress: 1 }, undefined, 1],
+  ["lost progress", 3, undefined, { progress: 1 }, 2],
+  ["a lost chunk", 3, undefined, { chunks: [1] }, 2],
+  ["a stream that has restarted", 1, { chunks: [1] }, undefined, 2],
+])
+  test(`late work with ${what} takes ${expected} attempts [slow]`, async (t) => {
+    const { world, ask } = await start(format);
+    let starts = 0;
+    await ask("n2", async ({ queues, host }) => {
+      const queue = await queues.open("plain");
+      queue.notify(async ({ report }) => {
+        starts++;
+        if (before) await report(before);
+        await sleep(host.clock, 2_000);
+        if (after) void report(after).catch(() => {});
+      });
+      await queue.put(1);
+    });
+    await world.runFor(500);
+    world.pause("n2");
+    await world.runFor(13_000);
+    world.resume("n2");
+    await world.runFor(5_000);
+    t.is(starts, expected);
+  });
 
 test("a queue's handler that returns after its signal has not succeeded [slow]", async (t) => {
   const { world, ask } = await start();

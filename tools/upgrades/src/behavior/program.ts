@@ -6,11 +6,12 @@ import { serve } from "../serve.ts";
 import { access } from "./access.ts";
 import type { Behavior, Behaviors, Context, Role } from "./behavior.ts";
 import { data } from "./data.ts";
+import { definitions } from "./definitions.ts";
 import { jobs } from "./jobs.ts";
 import { objects } from "./objects.ts";
 import { queues } from "./queues.ts";
 
-const behaviors: Behaviors = { ...jobs, ...queues, ...data, ...objects, ...access };
+const behaviors: Behaviors = { ...jobs, ...queues, ...definitions, ...data, ...objects, ...access };
 
 export const list = (): [title: string, behavior: Omit<Behavior, "run">][] =>
   Object.entries(behaviors).map(([title, { run: _, ...rest }]) => [title, rest]);

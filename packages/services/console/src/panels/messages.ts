@@ -112,7 +112,7 @@ export async function checkTarget(reader: QueueReader, target: string, signal: A
 }
 
 export const moveExplanation =
-  "Jobs keep their ids, and delayed jobs keep their times. Running jobs stay. The workers of the other queue must accept the inputs.";
+  "Jobs keep their ids and their expiry, and delayed jobs keep their times. Running jobs stay. The workers of the other queue must accept the inputs.";
 
 export function moveAction(reader: QueueReader, noun: Noun): Action {
   return {

@@ -3,7 +3,14 @@ import { pagesOf, type Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
 import { applyKeyLimits } from "./dispatch.ts";
 import { limits } from "./limits.ts";
-import { type Change, changedValues, isSame, resolve, runningDefinitions } from "./origins.ts";
+import {
+  type Change,
+  changedValues,
+  isSame,
+  resolve,
+  returningOverrides,
+  runningDefinitions,
+} from "./origins.ts";
 import type { Queue } from "./queue.ts";
 import type { Session } from "./sessions.ts";
 import type { Declared, QueueSettings } from "./settings.ts";
@@ -67,6 +74,8 @@ export function* reviewSettings(state: State): Steps {
 export function* changeSettings(state: State, queue: Queue, change: Change): Steps {
   const resolved = resolve(state, queue, change);
   const { values, declared, overrides } = resolved;
+  for (const option of returningOverrides(queue, resolved))
+    state.returnedOverrides.push({ queue: queue.name, option });
   const before = queue.settings;
   const settings = { ...before, ...changedValues(queue, resolved), ...(declared && { declared }) };
   if (!queue.ages && Number.isFinite(settings.ageingMs)) settings.ageingSince = state.time;

@@ -1,4 +1,5 @@
 // Since version 11, an attempt that was lost with its session can still succeed, until its message is delivered again.
+// Since version 12, a permanent failure ends that time too.
 import type { Ending, Result } from "./commands.ts";
 import { end } from "./deliveries.ts";
 import { homeOf, isDeadLetter } from "./history/life.ts";
@@ -19,7 +20,8 @@ export function acknowledgeLate(state: State, { endings }: AcknowledgeLate): Res
     const { id, attempt, queue } = ending;
     const message = state.messages.get(id);
     if (message?.session !== 0 || message.attempt !== attempt) continue;
-    if (hasDiedOfLoss(message, queue) && isHere(state, queue)) moveMessage(state, message, queue);
+    if (!state.isVersion12 && hasDiedOfLoss(message, queue) && isHere(state, queue))
+      moveMessage(state, message, queue);
     // A message that has replaced the lost one has its number and its attempt, but no losses.
     else if (message.queue !== queue || message.losses === null) continue;
     end(state, state.history.resumeAttempt(state.messages.get(id)!), ending);

@@ -50,6 +50,8 @@ export class QueuesMachine {
   onSuperseded: (message: Message) => void = () => {};
   /** Called when a message has become a dead letter, or was deleted in place of that. */
   onDied: (message: Message, reason: string) => void = () => {};
+  /** Called when an override that a definition had suspended is in force again. */
+  onOverrideReturned: (queue: string, option: string) => void = () => {};
   /** Called when the state was replaced. Deliveries may have ended without a call of `onOverdue`. */
   onRestored: () => void = () => {};
   /** Called after each command, and when the state was replaced. */
@@ -93,6 +95,7 @@ export class QueuesMachine {
     if (state.isVersion7) yield* state.history.archive.trim();
     for (const message of state.overdue) this.onOverdue(message);
     for (const { message, reason } of state.died) this.onDied(message, reason);
+    for (const { queue, option } of state.returnedOverrides.splice(0)) this.onOverrideReturned(queue, option);
     this.#report(state.delivered);
     for (const message of state.cancelled) this.onCancelled(message);
     for (const message of state.superseded) this.onSuperseded(message);

@@ -124,7 +124,7 @@ export function* performAddition(state: State, command: Addition, index: number)
       if (command.version === 9) beginVersion9(state);
       if (command.version === 6) state.followsQuota = true;
       if (command.version >= 11) state.isVersion11 = true;
-      if (command.version >= 12) state.isVersion12 = true;
+      if (command.version >= 12) beginVersion12(state);
       return { values: [] };
     case "forget-ids":
       for (const queue of state.queues.values()) yield* forgetIds(state, queue);
@@ -196,6 +196,12 @@ function beginVersion9(state: State): void {
 export function beginVersion10(state: State): void {
   if (state.reserveStart === undefined) beginVersion9(state);
   state.isVersion10 = true;
+}
+
+function beginVersion12(state: State): void {
+  state.isVersion12 = true;
+  // A queue may have dropped an option that a running worker declares.
+  for (const name of [...state.queues.keys()].sort()) state.toReview.add(name);
 }
 
 function placeReserve(state: State): void {

@@ -78,9 +78,10 @@ export function originsOf(state: State, queue: Queue): Origins {
   );
 }
 
-/** Adds the protective options that the definition lacks, and that other workers may still rely on. */
+/** Adds the options that the definition lacks, and that other workers may still rely on. Before version 12, only protective ones. */
 function withProtection(state: State, queue: Queue, definition: Declared): Declared {
-  const others = runningDefinitions(state, queue);
+  const running = runningDefinitions(state, queue);
+  const others = [...running];
   const hasUnknown = [...queue.sessions.keys()].some(({ declarations }) => !declarations?.has(queue.name));
   if (hasUnknown || state.time < queue.reviewAt) others.push(declaredOf(state, queue));
   const defaults = defaultsOf(queue.name);
@@ -89,6 +90,8 @@ function withProtection(state: State, queue: Queue, definition: Declared): Decla
     for (const { [name]: value } of others)
       if (typeof value === "number" ? value > Number(all[name] ?? defaults[name]) : value && !all[name])
         all[name] = value;
+  if (state.isVersion12)
+    for (const [name, value] of running.flatMap(Object.entries)) if (!(name in all)) all[name] = value;
   return all;
 }
 
@@ -122,6 +125,14 @@ export function resolve(state: State, queue: Queue, change: Change): Resolved {
     declared: isDefined ? declared : undefined,
     overrides: isDefined ? overrides : {},
   };
+}
+
+/** The options whose overrides a definition had suspended, and which this change sets back to them. */
+export function returningOverrides(queue: Queue, resolved: Resolved): string[] {
+  return Object.keys(changedValues(queue, resolved)).filter((name) => {
+    const override = queue.overrides[name];
+    return override === resolved.overrides[name] && holds(override, resolved.declared?.[name]);
+  });
 }
 
 /** The values that differ from the queue's. */

@@ -115,6 +115,8 @@ export class State {
   cancelled: Message[] = [];
   /** Held messages that the current command has superseded, and that their holders should skip. */
   superseded: Message[] = [];
+  /** Overrides that have come back into force during the current command. */
+  readonly returnedOverrides: { readonly queue: string; readonly option: string }[] = [];
   /** Messages that have failed permanently during the current command. */
   died: { readonly message: Message; readonly reason: string }[] = [];
   /** Children whose parents have not been told of their end. Empty between commands. */

@@ -1,6 +1,7 @@
 import type { Cancel } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
 import { type Declare, definitionsMax } from "../core/declarations.ts";
+import { isSame } from "../core/origins.ts";
 import type { Declared } from "../core/settings.ts";
 import type { QueuesLog } from "../options.ts";
 
@@ -49,10 +50,15 @@ export class Declarer {
       version: 11,
       session,
       queue,
-      definitions: definitions?.slice(-definitionsMax) ?? [],
+      definitions: distinct(definitions ?? []).slice(-definitionsMax),
     };
     const result = await this.#log.propose(command as unknown as Command).catch(() => undefined);
     // This command may have overtaken a later one.
     if (!result || result.refused || definitions !== this.#running.get(queue)) this.#unsent.add(queue);
   }
+}
+
+/** Many workers with one definition must not push out another. */
+function distinct(definitions: readonly Declared[]): Declared[] {
+  return definitions.filter((one, i) => definitions.findLastIndex((other) => isSame(one, other)) === i);
 }

@@ -161,7 +161,9 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #isInterrupted = false;
   #isCancelled = false;
   #isSuperseded = false;
-  #mayHaveStopped = false;
+  #isTrusted = false;
+  /** Whether an acknowledgement has requeued the message instead. */
+  #isUnfinished = false;
   /** How many attempts in a row were lost just before this one. */
   readonly #losses: number;
   readonly #acks: AckBatcher;
@@ -348,14 +350,18 @@ export class HeldMessage<Body> implements Delivery<Body> {
 
   /** Only the first call's ending counts. Later calls wait for the same response, or retry if the first call has failed. */
   #settle(ending: Omit<Ending, "id" | "attempt">, wait?: Wait): Promise<void> {
-    if (this.#ending === undefined) this.#settling(this);
-    this.#ending ??= { id: this.id, attempt: this.attempt, ...ending };
+    if (this.#ending === undefined) {
+      this.#isUnfinished = ending.how === "acknowledged" && this.mayHaveStopped;
+      this.#settling(this);
+    }
+    const { id, attempt } = this;
+    this.#ending ??= this.#isUnfinished ? { id, attempt, how: "released" } : { id, attempt, ...ending };
     if (this.#isOverdue || (this.#isInterrupted && ending.how === "acknowledged"))
       return Promise.reject(this.#error());
     this.#settled ??= this.#send(this.#ending, wait).then(
       (answer) => {
         // The group skips the ending of a delivery that it has ended before.
-        if (this.#isOverdue) throw this.#error();
+        if (this.#isOverdue || this.#isUnfinished) throw this.#error();
         if (this.#ending!.how === "acknowledged" && answer !== "cancelled" && !this.#isCancelled)
           this.#onAcknowledged?.();
       },
@@ -386,13 +392,18 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#onAcknowledged = listener;
   }
 
-  /** Must be called before acknowledging for a holder that has only returned. If it has read `signal`, its work may be unfinished. */
-  onReturned(): void {
-    this.#mayHaveStopped = this.#lost?.signal.aborted === true;
+  /** For Coterie's own handlers, which read `signal` for other purposes, and requeue unfinished work by themselves. */
+  trust(): void {
+    this.#isTrusted = true;
+  }
+
+  /** Whether the holder has read `signal`, and the loss of the message has aborted it. */
+  get mayHaveStopped(): boolean {
+    return this.#isLost && this.#lost !== undefined && !this.#isTrusted;
   }
 
   get hasSucceeded(): boolean {
-    return this.#ending?.how === "acknowledged" && !this.#mayHaveStopped && !this.#isOverdue;
+    return this.#ending?.how === "acknowledged" && !this.#isOverdue && this.#reports?.areStored !== false;
   }
 
   /** Whether this message was delivered only because that attempt was lost. */
@@ -405,8 +416,8 @@ export class HeldMessage<Body> implements Delivery<Body> {
     );
   }
 
-  get followsLoss(): boolean {
-    return this.#losses > 0;
+  get hasWritten(): boolean {
+    return this.#reports?.hasChunks === true;
   }
 
   /** Acknowledges the message with the result of an earlier attempt that has succeeded. */
@@ -458,13 +469,15 @@ export class HeldMessage<Body> implements Delivery<Body> {
   }
 }
 
-/** For workers outside this package: resolves when the handler's `work` no longer takes a slot. `work` must not reject. */
+/** For the workers of jobs, which requeue unfinished work by themselves. Resolves when the handler's `work` no longer takes a slot. `work` must not reject. */
 export function occupySlot<Body>(
   message: Delivery<Body>,
   work: Promise<void>,
   isClosing: () => boolean = () => false,
 ): Promise<void> {
-  return message instanceof HeldMessage ? message.occupy(work, isClosing) : work;
+  if (!(message instanceof HeldMessage)) return work;
+  message.trust();
+  return message.occupy(work, isClosing);
 }
 
 /** Calls the listener once the group has counted the acknowledgement of this delivery. The listener must not throw. */

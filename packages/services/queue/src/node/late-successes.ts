@@ -20,7 +20,8 @@ export class LateSuccesses<Body> {
   }
 
   #add(message: HeldMessage<Body>): void {
-    if (message.hasSucceeded) this.#all.set(message.id, message);
+    // The next delivery restarts the stream, so its handler must write the chunks again.
+    if (message.hasSucceeded && !message.hasWritten) this.#all.set(message.id, message);
     if (this.#all.size > this.#countMax) this.#all.delete(this.#all.keys().next().value!);
   }
 

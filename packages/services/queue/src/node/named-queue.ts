@@ -79,13 +79,13 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
     customId: string,
     options?: Wait & { readonly held?: boolean },
   ): Promise<readonly number[]>;
-  /** Moves up to 1,000 messages to another queue, with their times and ids. Only dead letters are reset. Skips and returns ids like `delete`. */
+  /** Moves up to 1,000 messages to another queue, with their due times, expiry and ids. Only dead letters are reset. Skips and returns ids like `delete`. */
   move(ids: readonly number[], to: string, wait?: Wait): Promise<readonly number[]>;
   /** Makes a message due after `delayMs` from now. Returns false if the message is held or not in this queue. */
   reschedule(id: number, delayMs: number, options?: Wait & Pick<PutOptions, "keyOrder">): Promise<boolean>;
   /** Deletes all waiting messages, and returns their number. Messages that consumers hold are not affected. */
   purge(wait?: Wait): Promise<number>;
-  /** Moves all waiting messages to another queue, for instance to retry dead letters, and returns their number. */
+  /** Moves all waiting messages to another queue, for instance to retry dead letters, and returns their number. They keep their expiry, as with `move`. */
   moveTo(queue: string, wait?: Wait): Promise<number>;
   /** Deletes all waiting messages and the queue. Throws `QueueInUseError`. */
   remove(wait?: Wait): Promise<void>;
@@ -194,10 +194,9 @@ export class NamedQueue<Body> implements Queue<Body> {
       const message = (await (loop ?? this).get()) as HeldMessage<Body>;
       try {
         yield message;
-        if (!message.isSettled) message.onReturned();
         // A step that took too long fails its message, not the loop.
         if (!message.isSettled)
-          await message.acknowledge().catch((error) => {
+          await (message.mayHaveStopped ? message.requeue() : message.acknowledge()).catch((error) => {
             if (!message.isOverdue) throw error;
           });
       } finally {

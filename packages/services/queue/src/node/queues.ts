@@ -173,6 +173,7 @@ export class QueuesNode extends BaseQueues {
       this.#watchdog.onDied(message, reason);
       this.#timer?.onDied(message);
     };
+    machine.onOverrideReturned = (queue, option) => this.#watchdog.onOverrideReturned(queue, option);
     machine.onRestored = () => {
       this.#timer?.onRestored();
       inbox.onRestored();

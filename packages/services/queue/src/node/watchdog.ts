@@ -4,6 +4,7 @@ import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Addition } from "../core/operations.ts";
+import { originsOf } from "../core/origins.ts";
 import type { Queue } from "../core/queue.ts";
 import type { QueuesLog } from "../options.ts";
 import type { Inbox } from "./inbox.ts";
@@ -43,6 +44,8 @@ export class Watchdog {
   #idle: Map<string, number> = new Map();
   /** When the command of each version may be proposed again. */
   readonly #retriesAt: Map<number, number> = new Map();
+  /** The planned warnings about overrides. */
+  readonly #returned: Map<string, Cancel> = new Map();
   #cancel: Cancel;
   #isClosed = false;
   #hasOldMembers = false;
@@ -86,6 +89,24 @@ export class Watchdog {
     failures.count++;
     failures.latest = latest;
     failures.isNew ||= this.#inbox.isAlive;
+  }
+
+  /** Waits a moment, because a node that replays its log also meets overrides that have ended since. */
+  onOverrideReturned(name: string, option: string): void {
+    const key = `${option} ${name}`;
+    if (this.#isClosed || this.#returned.has(key)) return;
+    const warn = (): void => {
+      this.#returned.delete(key);
+      const { state } = this.#machine;
+      const queue = state.queues.get(name);
+      const override = queue?.overrides[option];
+      if (!override || originsOf(state, queue)[option] !== "configure") return;
+      this.#host.warn?.(
+        `An earlier override of ${name} applies again, because the definition has changed: ${option} is now ${String(override.value)}. To end the override, call tasks.configure("${name}", { reset: ["${option}"] }).`,
+        { queue: name },
+      );
+    };
+    this.#returned.set(key, this.#after(collectMs, warn));
   }
 
   #warn(queue: string): void {
@@ -196,6 +217,7 @@ export class Watchdog {
   close(): void {
     this.#isClosed = true;
     this.#cancel();
+    for (const cancel of this.#returned.values()) cancel();
     for (const [queue, failures] of this.#failures) {
       failures.cancel();
       // A program that ends right after its first failure must still report it.

@@ -68,7 +68,6 @@ export class Worker<Body> implements Consumer {
   readonly #interrupted = Promise.withResolvers<void>();
   #warned = "";
   readonly #late: LateSuccesses<Body>;
-  /** Coterie's own handlers requeue unfinished work by themselves. */
   readonly #isOwn: boolean;
   readonly #pool: WorkerPool | undefined;
   readonly #member: PoolMember = {
@@ -217,10 +216,6 @@ export class Worker<Body> implements Consumer {
   async #handle(message: HeldMessage<Body>): Promise<void> {
     // The handler must not run while a command is being applied.
     await Promise.resolve();
-    // A lost attempt that still runs here may yet succeed.
-    if (message.followsLoss)
-      for (const [ended, earlier] of [...this.#running])
-        if (message.repeats(earlier) && !earlier.isSettled) await ended;
     if (message.isSettled) return;
     // While the message waited on this node, it may have been redelivered to another node.
     if (message.isLost || !this.#inbox.isAlive) return void message.requeue().catch(() => {});
@@ -229,7 +224,7 @@ export class Worker<Body> implements Consumer {
     try {
       const result = await this.#handler(message);
       if (message.isSettled) return;
-      if (!this.#isOwn) message.onReturned();
+      if (this.#isOwn) message.trust();
       this.#late.watch(message, message.acknowledge({ result }));
     } catch (error) {
       if (this.#isInterrupted) return;

@@ -33,6 +33,7 @@ export class Reports {
   readonly #isLost: () => boolean;
   #chunks = 0;
   #open = 0;
+  #hasDropped = false;
   /** Resolves when all reports so far have been answered, or have failed. */
   sent: Promise<unknown> = Promise.resolve();
 
@@ -48,6 +49,14 @@ export class Reports {
 
   get isBusy(): boolean {
     return this.#open > 0;
+  }
+
+  get areStored(): boolean {
+    return !this.isBusy && !this.#hasDropped;
+  }
+
+  get hasChunks(): boolean {
+    return this.#chunks > 0;
   }
 
   /** Throws `OptionError`, and an error if a value cannot be encoded. */
@@ -71,7 +80,12 @@ export class Reports {
     const deadline = new Deadline(this.#route.clock, wait, this.#route.timeoutMs);
     const stored = this.sent.then(() => this.#send(report, deadline));
     this.#open++;
-    this.sent = stored.catch(() => {}).then(() => this.#open--);
+    this.sent = stored
+      .catch(() => false)
+      .then((isStored) => {
+        this.#hasDropped ||= !isStored;
+        this.#open--;
+      });
     return stored;
   }
 
