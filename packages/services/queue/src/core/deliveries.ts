@@ -3,6 +3,7 @@ import { type Body, bodyOf } from "./body.ts";
 import type { Steps } from "./collections.ts";
 import type { CommandOf, Ending, Result } from "./commands.ts";
 import { addConsumer, dispatch, removeConsumer, settled, updatePool } from "./dispatch.ts";
+import { firstOfKey } from "./key-order.ts";
 import { limits } from "./limits.ts";
 import { attemptsMaxOf, isExpired, type Message, storedLostReason } from "./message.ts";
 import { delayOwner, onOwnerDone } from "./owners.ts";
@@ -58,8 +59,11 @@ export function settle(state: State, session: Session, { endings, tellsLate }: C
   return { values: late, ...(cancelled.length > 0 && { cancelled }) };
 }
 
-export function end(state: State, message: Message, ending: Ending): void {
+export function end(state: State, held: Message, ending: Ending): void {
   const { how, retryAfterMs, reason, error, result, isPostponed } = ending;
+  const isDeclined = how === "refused" && isPostponed && error && state.isVersion12;
+  if (isDeclined) returnRates(state, held);
+  const message = isDeclined ? asDeclined(state, held) : how === "released" ? held : asAccepted(held);
   if (message.isCancelled) return state.requeue(message);
   if (how === "refused" && isPostponed && state.isVersion7 && Number.isFinite(retryAfterMs))
     return error && state.isVersion11
@@ -75,6 +79,28 @@ export function end(state: State, message: Message, ending: Ending): void {
 function decline(state: State, held: Message, delayMs: number, reason: string, error: string): void {
   const shown = { error, reason: reason.slice(0, limits.reasonLengthMax) };
   state.requeue(held, { ...cleared, ...shown, ...state.after(delayMs) });
+}
+
+function asDeclined({ time, lastId }: State, held: Message): Message {
+  return { ...held, declined: { since: held.declined?.since ?? time, upToId: lastId, isOwn: true } };
+}
+
+/** Once a consumer has worked on a declined message, the wait is over for its whole key. */
+function asAccepted(held: Message): Message {
+  return held.declined?.isOwn ? { ...held, declined: null } : held;
+}
+
+/** A declined delivery counts towards neither the rate of its queue nor that of its key. */
+function returnRates(state: State, held: Message): void {
+  const queue = state.queues.get(held.queue)!;
+  const { rate, keyLimits, settings } = queue;
+  rate.remove(held.heldSince);
+  const opensAt = keyLimits.opensAt(held.key, settings);
+  keyLimits.remove(held, state.time, settings);
+  // If a key allows several deliveries at once, its rate may have delayed the next message already.
+  const next = opensAt > state.time ? firstOfKey(state, queue, held.key) : undefined;
+  if (next?.session === 0 && next.availableAt === opensAt && next.dueWall === 0)
+    state.change(next, { ...next, ...state.after(0) });
 }
 
 function postpone(state: State, held: Message, delayMs: number): void {
@@ -105,7 +131,7 @@ export function* endTimers(state: State): Steps {
     if (message.session !== 0) {
       state.overdue.push(message);
       delayOwner(state, message);
-      refuse(state, message, "held for too long", null);
+      refuse(state, asAccepted(message), "held for too long", null);
       settled(state, state.sessions.get(message.session)!, message);
     } else if (isExpired(message, state.time)) state.expire(message);
     else endDelay(state, message);

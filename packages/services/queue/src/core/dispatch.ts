@@ -58,6 +58,11 @@ function deliver(state: State, message: Message, consumer: Consumer): void {
     availableAt: holdMsMax === Number.POSITIVE_INFINITY ? 0 : state.time + holdMsMax,
     isAside: message.isAside || (message.key !== "" && sharesKeys(queue.settings)),
     life: state.history.onDelivery(message, queue),
+    declined: message.declined && {
+      ...message.declined,
+      forMs: state.time - message.declined.since,
+      blocksKey: !sharesKeys(queue.settings) && queue.nextOf(message.key) !== undefined,
+    },
   };
   state.change(message, delivered);
   state.delivered.push(delivered);

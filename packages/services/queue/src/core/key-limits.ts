@@ -77,6 +77,18 @@ export class KeyLimits {
     this.deliveries.add(`count ${key}`, count, time, keyRateWindowOf(settings));
   }
 
+  /** Forgets the delivery of a held message, if it still counts. The key's later deliveries move up. */
+  remove({ key, heldSince }: Message, time: number, settings: QueueSettings): void {
+    const [count, windowMs] = [this.#countOf(key), keyRateWindowOf(settings)];
+    const timeOf = (number: number): number => this.deliveries.get(`${number} ${key}`) ?? -1;
+    const later: number[] = [];
+    let number = count;
+    while (timeOf(number) > heldSince) later.push(timeOf(number--));
+    if (timeOf(number) !== heldSince) return;
+    for (const at of later.reverse()) this.deliveries.add(`${number++} ${key}`, at, time, windowMs);
+    this.deliveries.add(`count ${key}`, count - 1, time, windowMs);
+  }
+
   #countOf(key: string): number {
     return this.deliveries.get(`count ${key}`) ?? 0;
   }

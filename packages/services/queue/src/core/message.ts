@@ -77,6 +77,19 @@ export interface Losses {
   readonly isLast?: true;
 }
 
+/** The wait for a consumer that accepts a message. The messages of a key share it. */
+export interface Declined {
+  /** The log time of the first decline. */
+  readonly since: number;
+  /** The group's last id at the latest decline. Later messages do not share the wait. */
+  readonly upToId: number;
+  /** False if only an earlier message of the key was declined. */
+  readonly isOwn: boolean;
+  /** For the consumer: how long the wait had lasted at the delivery, and whether other messages of the key were waiting. */
+  readonly forMs?: number;
+  readonly blocksKey?: boolean;
+}
+
 /** The fields that decide when it is a ready message's turn, besides its priority and id. */
 export type Turn = Pick<Message, "keyTurn" | "agesFrom">;
 
@@ -159,6 +172,8 @@ export interface Message {
   /** Since version 10: whether a put has replaced this held message, so that this delivery is its last. */
   readonly isSuperseded: boolean;
   readonly replacement: Replacement | null;
+  /** Since version 12. */
+  readonly declined: Declined | null;
   // Earlier releases do not record the following fields, so no command may depend on them.
   /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
@@ -233,6 +248,7 @@ export const usual: Omit<Message, "id" | "queue" | "body"> = {
   yieldsKey: false,
   isSuperseded: false,
   replacement: null,
+  declined: null,
 };
 
 export const optionalFields = Object.keys(usual) as readonly (keyof typeof usual)[];
@@ -350,6 +366,7 @@ export const unrelated = {
   isCancelled: false,
   keyTurn: 0,
   life: null,
+  declined: null,
 } as const;
 
 /** Prepares a message for another cluster. Fields that apply only there, such as the priority, move to `onward`. */

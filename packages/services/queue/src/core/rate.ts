@@ -41,4 +41,14 @@ export class Rate {
     entries.push([time, earlier + 1]);
     this.#count++;
   }
+
+  /** Forgets one delivery of this time, if it still counts. */
+  remove(time: number): void {
+    const at = this.#entries.findLastIndex(([other]) => other <= time);
+    const entry = this.#entries[at];
+    if (entry?.[0] !== time) return;
+    if (entry[1] > 1) this.#entries[at] = [time, entry[1] - 1];
+    else this.#entries.splice(at, 1);
+    this.#count--;
+  }
 }

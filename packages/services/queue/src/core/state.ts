@@ -12,6 +12,7 @@ import {
   asOutgoing,
   cancelledReason,
   customIdOf,
+  type Declined,
   givingUpId,
   holdsKey,
   isExpired,
@@ -204,7 +205,10 @@ export class State {
     this.history.onChange(before, after);
     if (after !== undefined) this.#enter(after);
     else if (before !== undefined) this.messages.delete(before.id);
-    if (before !== undefined && before.key !== "") this.#advance(this.queues.get(before.queue)!, before.key);
+    if (before !== undefined && before.key !== "") {
+      const declined = before.queue === after?.queue ? null : before.declined;
+      this.#advance(this.queues.get(before.queue)!, before.key, declined);
+    }
     if (before?.isSuperseded && !after?.isSuperseded) unblockSuccessor(this, before);
   }
 
@@ -237,7 +241,7 @@ export class State {
   }
 
   /** Makes the next message with this key available, unless an earlier message with the key is not settled yet. */
-  #advance(queue: Queue, key: string): void {
+  #advance(queue: Queue, key: string, declined: Declined | null): void {
     if (queue.isBusy(key)) return;
     const next = queue.nextOf(key);
     if (next === undefined) return;
@@ -245,7 +249,9 @@ export class State {
       keyTurn: this.turn,
       agesFrom: queue.ages ? Math.max(this.time, next.availableAt) : 0,
     };
-    this.change(next, { ...next, isBehind: false, ...endOfLine });
+    const sharesWait = declined && !next.declined && next.id <= declined.upToId;
+    const wait = sharesWait && { declined: { ...declined, isOwn: false } };
+    this.change(next, { ...next, isBehind: false, ...endOfLine, ...wait });
   }
 
   /** Adds a message to a queue, or moves it there. The message waits behind earlier messages with the same key. */
@@ -263,7 +269,8 @@ export class State {
     const isBehind = key !== "" && !staysFirst && !isAside && queue.isBusy(here.key);
     const agesFrom = ages ? Math.max(this.time, here.availableAt) : 0;
     const keyTurn = here.key !== "" && hasKeyLimits(settings) ? this.turn : 0;
-    const placed = { ...here, isAside, isBehind, agesFrom, keyTurn };
+    const declined = before?.queue === here.queue ? here.declined : null;
+    const placed = { ...here, isAside, isBehind, agesFrom, keyTurn, declined };
     if (isAside) this.change(before, placed);
     else joinLine(this, queue, before, placed);
   }
@@ -425,7 +432,9 @@ export class State {
     this.add(undefined, { ...usual, ...copy, ...givingUpId(this, message), id: ++this.lastId, queue: name });
   }
 
+  /** A message that consumers have declined fails instead, so that its error is not lost. */
   expire(message: Message): void {
+    if (message.declined?.isOwn) return this.bury(message, message.reason, message.error);
     this.queues.get(message.queue)!.totals.expired++;
     this.delete(message, expiredReason);
   }

@@ -4,7 +4,7 @@ import { values } from "@coterie/state-machine";
 import { bytesOf, pooledBytesOf } from "../core/body.ts";
 import type { Ending } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
-import { customIdOf, type Death, type Message, type Outcome } from "../core/message.ts";
+import { customIdOf, type Death, type Declined, type Message, type Outcome } from "../core/message.ts";
 import { DeliveryCancelledError, DeliveryLostError } from "../errors.ts";
 import { checkDelay, checkRejection, type RejectOptions, type RequeueOptions } from "../options.ts";
 import type { AckBatcher } from "./ack-batcher.ts";
@@ -117,7 +117,9 @@ export type Delivered = Omit<
   | "life"
   | "heldSince"
   | "losses"
+  | "declined"
 > & {
+  readonly declined?: Pick<Declined, "forMs" | "blocksKey"> | null;
   readonly losses?: { readonly count: number } | null;
   /** Only its presence matters, and that of its field. */
   readonly life?: { readonly awaitedBy?: string } | null;
@@ -147,6 +149,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   #attemptsMax: number = Number.POSITIVE_INFINITY;
   readonly #lostAttempts: number;
   readonly #storedError: string;
+  readonly #declined: Delivered["declined"];
   readonly #parent: number;
   /** Whether the group has a use for a result. */
   #wantsResult: boolean;
@@ -200,6 +203,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#lostAttempts = message.lost;
     this.#losses = message.losses?.count ?? 0;
     this.#storedError = message.error;
+    this.#declined = message.declined;
     this.#parent = message.parent;
     this.#wantsResult = message.parent !== 0 || Boolean(message.life ?? message.children?.owned);
     this.#awaitedBytesMax = message.life?.awaitedBy === undefined ? undefined : limits.awaitedBytesMax;
@@ -233,7 +237,12 @@ export class HeldMessage<Body> implements Delivery<Body> {
     return this.#wantsResult ? encoded(result, this.#awaitedBytesMax).reason : undefined;
   }
 
-  /** Like `requeue`, but the message shows the error. */
+  /** Set if consumers have declined this message, or one for which it has waited. */
+  get declined(): Delivered["declined"] {
+    return this.#declined;
+  }
+
+  /** Like `requeue`, but the message shows the error, and uses up no rate. With an infinite delay, it fails permanently. */
   decline(cause: unknown, retryAfterMs: number): Promise<void> {
     const shown = { reason: reasonOf(cause), error: encodeError(cause) ?? "" };
     return this.#settle({ how: "refused", isPostponed: true, retryAfterMs, ...shown });

@@ -28,6 +28,7 @@ export function rowOf(one: Delivered): DeliveryRow {
     one.putId,
     one.losses,
     one.attemptsMax,
+    one.declined,
   ];
 }
 
@@ -56,5 +57,6 @@ export function fromRow(row: DeliveryRow): Delivered {
     putId: row[20],
     losses: row[21],
     attemptsMax: row[22],
+    declined: row[23],
   } satisfies Record<keyof Delivered, unknown> as Delivered;
 }

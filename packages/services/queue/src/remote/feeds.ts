@@ -221,5 +221,6 @@ function deliveredOf(message: Message): Delivered {
     ...(customIdOf(message) && { putId: customIdOf(message) }),
     ...(message.attemptsMax > 0 && { attemptsMax: message.attemptsMax }),
     ...(losses && { losses: { count: losses.count } }),
+    ...(message.declined && { declined: message.declined }),
   };
 }
