@@ -103,7 +103,7 @@ export function checkMessage(call: string, queue: string, options: MessageOption
   const { key, priority = 0, delayMs = 0, at, ttlMs = 1 } = options;
   if (key !== undefined) checkText("key", key);
   check("priority", priority, Number.isSafeInteger(priority), "a whole number");
-  check("delayMs", delayMs, Number.isFinite(delayMs) && delayMs >= 0, "a number from 0 on");
+  check("delayMs", delayMs, Number.isFinite(delayMs), "a finite number");
   if (at !== undefined) {
     check("at", at, isDate(at) && Number.isFinite(at.getTime()), "a valid Date");
     if (options.delayMs !== undefined) throw new OptionError("Pass either at or delayMs, not both.");

@@ -246,7 +246,7 @@ export interface PutOptions extends Wait {
   readonly key?: string | undefined;
   /** Messages with a higher priority are delivered first. A whole number. Default: 0. */
   readonly priority?: number | undefined;
-  /** How long the message waits before it can be delivered. Default: 0. */
+  /** How long the message waits before it can be delivered. A negative delay means now. Default: 0. */
   readonly delayMs?: number | undefined;
   /** The time at which the message becomes due, as an alternative to `delayMs`. Default: immediately. */
   readonly at?: Date | undefined;
@@ -397,8 +397,8 @@ export function checkId(id: number): void {
 }
 
 export function checkDelay(delayMs: number): void {
-  if (!(Number.isFinite(delayMs) && delayMs >= 0))
-    throw new OptionError(`delayMs must be a number from 0 on, not ${shown(delayMs)}.`);
+  if (!Number.isFinite(delayMs))
+    throw new OptionError(`delayMs must be a finite number, not ${shown(delayMs)}.`);
 }
 
 /** Checks the options of a call that closes something, which must not fail halfway. */

@@ -20,7 +20,7 @@ test.serial("each argument is accepted at its limit, and refused beyond it witho
     [put("key"), names, wrongNames],
     [put("id"), names, wrongNames],
     [put("priority"), [-(2 ** 53 - 1)], [0.5, 2 ** 53, Number.NaN, "1"]],
-    [put("delayMs"), [0], [-1, infinity, Number.NaN]],
+    [put("delayMs"), [0, -1], [-infinity, infinity, Number.NaN]],
     [put("ttlMs"), [0.5, infinity], [0, Number.NaN, "1"]],
     [put("at"), [new Date(0)], [5, new Date(Number.NaN)]],
     [put("whenFull"), ["refuse"], ["drop"]],

@@ -31,7 +31,7 @@ test("a postponed message has no failure, even in a group that has just started"
     await queue.put("x");
     for (let i = 0; i < 3; i++) {
       const message = await queue.get();
-      t.is(await codeOf(message.requeue({ delayMs: -1 })), "COTERIE_OPTION");
+      t.is(await codeOf(message.requeue({ delayMs: Number.NaN })), "COTERIE_OPTION");
       await message.requeue({ delayMs: 5_000 });
       await sleep(4_000);
       t.is(await queue.poll(), null);

@@ -7,11 +7,20 @@ import { access } from "./access.ts";
 import type { Behavior, Behaviors, Context, Role } from "./behavior.ts";
 import { data } from "./data.ts";
 import { definitions } from "./definitions.ts";
+import { delays } from "./delays.ts";
 import { jobs } from "./jobs.ts";
 import { objects } from "./objects.ts";
 import { queues } from "./queues.ts";
 
-const behaviors: Behaviors = { ...jobs, ...queues, ...definitions, ...data, ...objects, ...access };
+const behaviors: Behaviors = {
+  ...jobs,
+  ...queues,
+  ...definitions,
+  ...data,
+  ...delays,
+  ...objects,
+  ...access,
+};
 
 export const list = (): [title: string, behavior: Omit<Behavior, "run">][] =>
   Object.entries(behaviors).map(([title, { run: _, ...rest }]) => [title, rest]);

@@ -42,7 +42,12 @@ export const parameters: Readonly<
     0,
     "How long to wait for the end. After that, or after 54 seconds, the answer has the current status.",
   ),
-  delayMs: bounded(0, 3_650 * dayMs, 0, "How long the job waits before it may start."),
+  delayMs: bounded(
+    Number.MIN_SAFE_INTEGER,
+    3_650 * dayMs,
+    0,
+    "How long the job waits before it may start. A negative delay means now.",
+  ),
   delayMsMax: bounded(
     0,
     3_650 * dayMs,

@@ -98,7 +98,7 @@ export class HttpJobs {
     if (key !== undefined && (key === "" || key.length > keyLengthMax))
       throw malformed(`An idempotency key has 1 to ${keyLengthMax} characters.`);
     const options = {
-      delayMs: numberOf(request, "delayMs"),
+      delayMs: Math.max(0, numberOf(request, "delayMs")),
       priority: numberOf(request, "priority"),
       key: query.key,
       keyOrder: query.keyOrder as PutOptions["keyOrder"],

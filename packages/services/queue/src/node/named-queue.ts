@@ -300,7 +300,7 @@ export class NamedQueue<Body> implements Queue<Body> {
     const deadline = clock.now() + timeoutMs;
     const attempt = keyOrder !== "put" ? upgrade.request() : undefined;
     if (attempt) await endsWithin(clock, attempt, { signal, timeoutMs });
-    const about = { queue: this.name, delayMs, at: Math.round(clock.wall()) };
+    const about = { queue: this.name, delayMs: Math.max(0, delayMs), at: Math.round(clock.wall()) };
     const command: Operation | Addition =
       keyOrder !== "put" && upgrade.isDone
         ? { type: "set-aside", version: 3, id, ...about }

@@ -26,7 +26,8 @@ export function putsOf(all: readonly unknown[], options: PutOptions, wall: numbe
   checkPut(options);
   const { key, priority, at, ttlMs, id, keyOrder, attemptsMax } = options;
   const dueAt = wall === undefined ? at?.getTime() : undefined;
-  const delayMs = at === undefined || wall === undefined ? options.delayMs : Math.max(0, at.getTime() - wall);
+  const dueInMs = at === undefined || wall === undefined ? options.delayMs : at.getTime() - wall;
+  const delayMs = dueInMs && Math.max(0, dueInMs);
   const mayYield = (keyOrder ?? "put") !== "put" && key !== undefined;
   const isAside = mayYield && (delayMs || dueAt || !(keepsTurn in options)) ? true : undefined;
   const about = {
