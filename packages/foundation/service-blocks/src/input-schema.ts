@@ -85,3 +85,6 @@ function issueOf({ path = [], message }: SchemaIssue): InputIssue {
   const keys = Array.from(path, (part) => (typeof part === "object" ? part.key : part));
   return { path: keys.map((key) => (typeof key === "number" ? key : String(key))), message };
 }
+
+/** An option for a job that another process has written: true if no schema has checked its input there. */
+export const rawInput: unique symbol = Symbol.for("coterie.rawInput");

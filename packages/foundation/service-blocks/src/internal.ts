@@ -8,6 +8,7 @@ export {
   InvalidInputError,
   isStandardSchema,
   parseInput,
+  rawInput,
   type StandardSchema,
   validateInput,
 } from "./input-schema.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { type Clock, isError, OptionError, type Wait } from "@coterie/host";
 import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
-import { continuing, keyedBy } from "@coterie/service-blocks/internal";
+import { continuing, keyedBy, rawInput } from "@coterie/service-blocks/internal";
 import { bodyOf, type Row } from "./table.ts";
 
 /** Where a relay delivers to: the result of `cluster.services(["queues", "tasks"])`, for instance. */
@@ -76,7 +76,7 @@ export class Destination {
     }
   }
 
-  #put({ kind, queue, trace, uid }: Row, body: unknown, options: PutOptions): Promise<number> {
+  #put({ kind, queue, trace, isRaw, uid }: Row, body: unknown, options: PutOptions): Promise<number> {
     const { queues, tasks } = this.#services;
     if (kind === "message") return queues.existing(queue).put(body, options);
     if (kind !== "task")
@@ -84,7 +84,12 @@ export class Destination {
     if (tasks === undefined) throw new Error("The row is a job: pass { queues, tasks } to the relay.");
     // A row that is relayed again, for example after a restore, is the same work.
     const key = createHash("sha256").update(uid).digest("hex").slice(0, 32);
-    return tasks.add(queue, body, { ...options, ...keyedBy(key), ...continuing(trace) });
+    return tasks.add(queue, body, {
+      ...options,
+      ...keyedBy(key),
+      ...continuing(trace),
+      ...(isRaw && { [rawInput]: true }),
+    });
   }
 
   #settingsOf(queue: string, left: () => Wait): Promise<Settings> {

@@ -20,6 +20,7 @@ import {
   type FailedRow,
   type Layout,
   type OutboxCounts,
+  type RowContext,
   type Statement,
   Table,
   tagsColumn,
@@ -81,10 +82,10 @@ function taskWrite(
   task: string | OutboxTask,
   input: unknown,
   options: MessageOptions,
-  trace: TraceContext | undefined,
+  context: RowContext | undefined,
 ): Write {
   if (typeof task !== "object" || !task?.defaults)
-    return { statement: layout.insert("task", task as string, input, options, trace) };
+    return { statement: layout.insert("task", task as string, input, options, context) };
   const { name, defaults } = task;
   checkMessage("add", name, options);
   const {
@@ -96,7 +97,7 @@ function taskWrite(
     tags,
   } = options;
   // Like `tasks.add`, this stores the caller's value. The worker parses it again.
-  const statement = layout.insert("task", name, input, { key, priority, ttlMs, delayMs, at, tags }, trace);
+  const statement = layout.insert("task", name, input, { key, priority, ttlMs, delayMs, at, tags }, context);
   const parsed = task.input && parseInput(task.input, input, `The input of ${name}`);
   return { statement, checked: parsed instanceof Promise ? parsed : undefined };
 }
@@ -127,6 +128,8 @@ export async function openOutbox<Client, Done>(
     hasWarned = true;
     return undefined;
   };
+  const contextOf = (task: string | OutboxTask): RowContext | undefined =>
+    hasTraceColumn && !(task as OutboxTask)?.input ? { ...activeTrace(), raw: true } : activeTrace();
   const relays = new Set<TableRelay>();
   const wake = (): void => {
     for (const relay of relays) relay.onWritten();
@@ -134,7 +137,7 @@ export async function openOutbox<Client, Done>(
   return {
     add(client: Client, task: string | OutboxTask, input: unknown, options: MessageOptions = {}) {
       wake();
-      return insert(client, () => taskWrite(layout, task, input, storable(options), activeTrace()));
+      return insert(client, () => taskWrite(layout, task, input, storable(options), contextOf(task)));
     },
     put(client: Client, queue: string, body: unknown, options: MessageOptions = {}) {
       wake();

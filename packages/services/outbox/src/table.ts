@@ -53,7 +53,12 @@ export interface Row {
   readonly triedMs: number;
   /** The span that was active when the row was written. */
   readonly trace: TraceContext | undefined;
+  /** Whether the writer has noted that no schema has checked the input. */
+  readonly isRaw: boolean;
 }
+
+/** The value of `traceColumn`: the fields of a trace context, and `raw`. Earlier relays ignore fields that are not text. */
+export type RowContext = Readonly<Record<string, string | true>>;
 
 /** A row that could not be delivered. */
 export interface FailedRow {
@@ -117,7 +122,7 @@ CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until);`;
   }
 
   /** Throws `OptionError`, and an error if the body cannot be encoded. */
-  insert(kind: Kind, queue: string, body: unknown, options: MessageOptions, trace?: TraceContext): Statement {
+  insert(kind: Kind, queue: string, body: unknown, options: MessageOptions, context?: RowContext): Statement {
     checkMessage(kind === "task" ? "add" : "put", queue, options);
     const { key = null, priority = 0, delayMs = 0, at, ttlMs = null } = options;
     // A date is stored as the delay from `created_at`, so both must come from the database's clock.
@@ -133,7 +138,7 @@ CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.name} (held_until);`;
       Buffer.from(buffer, byteOffset, length),
     ];
     const optional = Object.entries({
-      ...(trace && { [traceColumn]: trace }),
+      ...(context && { [traceColumn]: context }),
       ...(options.tags?.length && { [tagsColumn]: options.tags }),
     });
     const [column, mark] = [optional.map(([name]) => `, ${name}`).join(""), ", ?".repeat(optional.length)];
@@ -370,16 +375,17 @@ function rowOf(row: Rows[number], attempts: number): Row {
     },
     attempts,
     triedMs: now - Number(row.tried_at),
-    trace: traceOf(row[traceColumn]),
+    ...contextOf(row[traceColumn]),
   };
 }
 
 /** A damaged context must not keep its row from being delivered. */
-function traceOf(text: unknown): TraceContext | undefined {
+function contextOf(text: unknown): Pick<Row, "trace" | "isRaw"> {
   try {
-    return typeof text === "string" ? validTraceContext(JSON.parse(text)) : undefined;
+    const context: RowContext | null = typeof text === "string" ? JSON.parse(text) : null;
+    return { trace: validTraceContext(context), isRaw: context?.raw === true };
   } catch {
-    return undefined;
+    return { trace: undefined, isRaw: false };
   }
 }
 

@@ -105,6 +105,24 @@ export function contract(kind, database) {
     t.is(warnings.filter((text) => text.includes("ADD COLUMN trace_context")).length, 1);
   });
 
+  it("a job is raw only if its writer has noted that it had no schema", async (t, {
+    name,
+    outbox,
+    relay,
+  }) => {
+    const checked = { name, defaults: {}, input: { "~standard": { validate: (value) => ({ value }) } } };
+    for (const task of [name, name, { name, defaults: {} }, checked])
+      await database.transaction((client) => outbox.add(client, task, 0));
+    await database.run(`UPDATE ${name} SET trace_context = NULL WHERE id = 1`);
+    relay();
+    await until(async () => (await outbox.counts()).waiting === 0);
+    const { messages } = await services.queues.existing(name).list();
+    t.deepEqual(
+      messages.map(({ body }) => body.raw),
+      [undefined, true, true, undefined],
+    );
+  });
+
   it("a job gets its tags, and only its id is remembered in a queue that frees ids", async (t, {
     name,
     outbox,

@@ -127,10 +127,11 @@ export class Attempts {
     task: string | AnyTaskDefinition,
     replies: Replies,
     isOwn: boolean,
-    retryAfterMs?: RetryAfter,
+    retryAfterMs: RetryAfter,
+    isAwaited: (id: number) => boolean,
   ) {
     this.#retryAfterMs = retryAfterMs;
-    this.#refused = new RefusedInputs(host.random);
+    this.#refused = new RefusedInputs(host.random, isAwaited);
     this.#isOwn = isOwn;
     this.#host = host;
     this.name = nameOf(task);
@@ -173,17 +174,18 @@ export class Attempts {
   }
 
   /** Leaves the job to other workers, or throws the error if the attempt fails. */
-  #refuseInput(error: unknown, message: HeldMessage<unknown>, call: AttemptCall): void {
+  #refuseInput(error: unknown, message: HeldMessage<TaskMessage<unknown>>, call: AttemptCall): void {
     if (!(error instanceof InvalidInputError)) {
       call.report(error);
       throw error;
     }
     const refusal = this.#refused.add(message, error);
     if (refusal !== "repeated") call.report(error, refusal === "last");
-    if (refusal === "last") failPermanently(message, error);
+    if (refusal === "last") throw error;
+    const sooner = message.body.raw ? ", or ten minutes if others wait for it" : "";
     if (refusal === "first")
       this.warn(
-        `A job waits for a worker that accepts its input, and fails if there is none within about three hours. ${error.message}`,
+        `A job waits for a worker that accepts its input, and fails if there is none within about three hours${sooner}. ${error.message}`,
       );
   }
 

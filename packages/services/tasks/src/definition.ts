@@ -136,6 +136,10 @@ export function withScheduleDefaults(
   return Object.keys(defaults).length > 0 ? { ...setOptions(defaults), ...setOptions(own ?? {}) } : own;
 }
 
+export function hasInputSchema(task: string | AnyTaskDefinition | undefined): boolean {
+  return isDefinition(task) && task.input !== undefined;
+}
+
 /** Throws `InvalidInputError`. Returns a promise only for an asynchronous schema, so that other calls keep their order. */
 export function checkInput(task: string | AnyTaskDefinition, input: unknown): Promise<unknown> | undefined {
   if (!isDefinition(task) || task.input === undefined) return undefined;

@@ -8,7 +8,7 @@ import {
   ownerOption,
   traceOption,
 } from "@coterie/service-blocks/internal";
-import { checkInput, type DefinedTask, type NewTask } from "./definition.ts";
+import { checkInput, type DefinedTask, hasInputSchema, type NewTask } from "./definition.ts";
 import { knownOptions } from "./known-options.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
 
@@ -73,6 +73,7 @@ export function flowsOf(tasks: readonly NewTask[], isTraced: boolean, random?: R
       const idempotencyKey = keyOption(task) ?? (random && drawKey(random));
       const body: TaskMessage<unknown> =
         onChildFailure === "fail" ? { input, idempotencyKey } : { input, idempotencyKey, onChildFailure };
+      if (!hasInputSchema(definition)) Object.assign(body, { raw: true });
       if (run) Object.assign(body, { run });
       if (isTraced && traceOption(task) !== false) traced.push({ name, body });
       return {

@@ -158,6 +158,7 @@ export class QueuedTasks implements TasksHandle {
         this.#replies,
         traceOption(options) === false,
         own.retryAfterMs,
+        this.#outcomes.isAwaited,
       );
       const run = typeof handler === "function" ? handler : threads!.run;
       const handle = ownHandler((message: Delivery<TaskMessage<never>>) => {

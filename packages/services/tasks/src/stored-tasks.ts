@@ -20,6 +20,10 @@ export interface TaskMessage<Input> {
   readonly input: Input;
   /** Earlier releases do not store one. */
   readonly idempotencyKey?: string | undefined;
+  /** No caller's schema has accepted the input. Releases up to 0.4.0 do not store this. */
+  readonly raw?: true;
+  /** The job's schedule skips its runs until this job has ended. Stored only with `raw`. */
+  readonly blocksRuns?: true;
   readonly replyTo?: ReplyTo;
   readonly scheduledAt?: Date;
   readonly onChildFailure?: "continue";

@@ -4,10 +4,18 @@ import {
   activeTracer,
   drawKey,
   keyOption,
+  rawInput,
   type Span,
   type TraceContext,
 } from "@coterie/service-blocks/internal";
-import { type AnyTaskDefinition, checkInput, type NewTask, nameOf, withDefaults } from "./definition.ts";
+import {
+  type AnyTaskDefinition,
+  checkInput,
+  hasInputSchema,
+  type NewTask,
+  nameOf,
+  withDefaults,
+} from "./definition.ts";
 import { type AddedTask, addedTasksOf, type Converted, flowsOf, orderOf } from "./flows.ts";
 import { type Adding, JobLine } from "./job-line.ts";
 import type { TaskMessage } from "./stored-tasks.ts";
@@ -134,6 +142,9 @@ function tracedFlowsOf(
 /** Throws `InvalidInputError`. */
 function oneJob(task: string | AnyTaskDefinition, body: TaskMessage<unknown>, own: PutOptions): Adding {
   const [queue, check, options] = [nameOf(task), checkInput(task, body.input), withDefaults(task, own)];
+  // A relay adds all jobs by name, so only their writers know of a schema.
+  const isRaw = keyOption(own) === undefined ? !hasInputSchema(task) : Reflect.get(own, rawInput);
+  if (isRaw) Object.assign(body, { raw: true });
   const job = {
     ...options,
     keep: options.keep ?? true,
