@@ -11,9 +11,11 @@ import { delays } from "./delays.ts";
 import { jobs } from "./jobs.ts";
 import { objects } from "./objects.ts";
 import { queues } from "./queues.ts";
+import { refusedInputs } from "./refused-inputs.ts";
 
 const behaviors: Behaviors = {
   ...jobs,
+  ...refusedInputs,
   ...queues,
   ...definitions,
   ...data,
