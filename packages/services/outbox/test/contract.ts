@@ -395,7 +395,7 @@ export function contract(kind, database) {
       { key: "" },
       { key: "\0" },
       { priority: 0.5 },
-      { delayMs: -1 },
+      { delayMs: Number.NEGATIVE_INFINITY },
       { at: 5 },
       { at: new Date(Number.NaN) },
       { at: new Date(), delayMs: 1 },

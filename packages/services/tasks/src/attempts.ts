@@ -323,7 +323,7 @@ export const timestampMin = 1e12;
 
 function delayOf(due: number | Date, wall: number): number {
   if (isDate(due) && Number.isFinite(due.getTime())) return due.getTime() - wall;
-  if (typeof due === "number" && due >= 0 && due < timestampMin) return due;
+  if (typeof due === "number" && Number.isFinite(due) && due < timestampMin) return due;
   throw new OptionError(
     `postpone takes a Date or a delay in milliseconds, not ${String(due)}. For a timestamp, pass new Date(timestamp).`,
   );

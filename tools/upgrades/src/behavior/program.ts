@@ -7,7 +7,7 @@ import { access } from "./access.ts";
 import type { Behavior, Behaviors, Context, Role } from "./behavior.ts";
 import { data } from "./data.ts";
 import { definitions } from "./definitions.ts";
-import { delays } from "./delays.ts";
+import { delays, delays } from "./delays.ts";
 import { jobs } from "./jobs.ts";
 import { objects } from "./objects.ts";
 import { queues } from "./queues.ts";
@@ -18,7 +18,7 @@ const behaviors: Behaviors = {
   ...refusedInputs,
   ...queues,
   ...definitions,
-  ...data,
+  ...data, ...delays,
   ...delays,
   ...objects,
   ...access,
