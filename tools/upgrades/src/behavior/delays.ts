@@ -1,0 +1,25 @@
+// Delays whose time has passed.
+import { type Behaviors, codeOf } from "./behavior.ts";
+
+export const delays: Behaviors = {
+  "a negative delay means now": {
+    promised: ["ok", "ok", 201, 0, "ok", "ok"],
+    change: {
+      was: ["COTERIE_OPTION", "COTERIE_OPTION", 400, 1, "COTERIE_OPTION", "failed"],
+      harm: "A job was refused once its computed delay had passed, although a past date ran at once.",
+    },
+    async run({ tasks, queues, http }) {
+      const queue = await queues.open("notes");
+      await queue.put(1);
+      await tasks.work("poll", ({ attempt, postpone }) => (attempt === 1 ? postpone(-5) : "ok"));
+      return [
+        await codeOf(tasks.add("remind", 1, { delayMs: -5 })),
+        await codeOf(tasks.reschedule(await tasks.add("remind", 2, { delayMs: 60_000 }), -5)),
+        (await http("POST", "/jobs/remind?delayMs=-5", "3")).status,
+        (await tasks.counts("remind")).delayed,
+        await codeOf((await queue.get()).requeue({ delayMs: -5 })),
+        await tasks.run("poll", null, { attemptsMax: 1 }).catch(() => "failed"),
+      ];
+    },
+  },
+};
