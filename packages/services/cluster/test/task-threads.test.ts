@@ -196,3 +196,25 @@ test.serial("threads load the application's code with the loader from --import [
   const flags = [...process.execArgv, "--import", urlOf(loader), "--input-type=module", "-e", program];
   t.is((await promisify(execFile)(process.execPath, flags)).stdout, "7\n");
 });
+
+test.serial("the error of a thread names --import if such a module may have stopped it [slow]", async (t) => {
+  const urlOf = (code) => `data:text/javascript,${encodeURIComponent(code)}`;
+  const preload = `const { FAULT } = process.env;
+    const fail = () => { throw new Error("taken"); };
+    if (FAULT === "throw") fail();
+    if (FAULT === "exit") process.exit(1);
+    if (FAULT === "late") process.on("job", () => setTimeout(fail));`;
+  const handler = `if (process.env.FAULT === "module") throw new Error("own");
+    export default () => new Promise(() => process.emit("job") || setTimeout(() => { throw new Error("own"); }));`;
+  const program = `import { openCluster } from "${new URL("../src/index.ts", import.meta.url)}";
+    await using cluster = await openCluster({ inMemory: true });
+    const tasks = await cluster.tasks();
+    for (const name of ["throw", "exit", "late", "module", "handler"]) {
+      process.env.FAULT = name;
+      await tasks.work(name, new URL("${urlOf(handler)}"))
+        .then(() => tasks.run(name, null, { attemptsMax: 1 }))
+        .catch(({ message }) => /--import.*isMainThread/.test(message) && console.log(name));
+    }`;
+  const flags = [...process.execArgv, "--import", urlOf(preload), "--input-type=module", "-e", program];
+  t.is((await promisify(execFile)(process.execPath, flags)).stdout, "throw\nexit\nlate\n");
+});

@@ -115,6 +115,23 @@ const program = `(load) => {
 /** A thread with `eval: true` would skip `--import`, and so the application's loader. The URL is short, because stacks show it. */
 const entry = `data:text/javascript,const get = process.getBuiltinModule; get("node:vm").runInThisContext(get("node:worker_threads").workerData.program)((url) => import(url))`;
 
+const importAdvice =
+  "A module from --import may have stopped the thread, because each thread runs these modules again. In a module that must run only once, check isMainThread of node:worker_threads.";
+
+/** Node.js does not tell which module has started the work that fails, such as listening on a port. */
+function withImportAdvice(thrown: unknown): unknown {
+  if (![...process.execArgv, process.env.NODE_OPTIONS].join(" ").includes("--import")) return thrown;
+  const error = thrown instanceof Error ? thrown : new Error(errorText(thrown));
+  const message = `${error.message}\n${importAdvice}`;
+  Reflect.set(
+    error,
+    "stack",
+    error.stack?.replace(error.message, () => message),
+  );
+  Reflect.set(error, "message", message);
+  return error;
+}
+
 type Report =
   | { readonly type: "output" | "progress" | "write"; readonly value: unknown }
   | { readonly type: "postpone"; readonly value: number | Date }
@@ -148,11 +165,14 @@ class HandlerThread {
       this.#receive({ type, value: unpackFromThread(packed) }),
     );
     this.#worker.on("messageerror", (error) => void this.end(error));
-    this.#worker.on("error", (error) => void this.end(error));
-    this.#worker.on(
-      "exit",
-      (code) => void this.end(new Error(`The thread of ${name} has exited with code ${code}.`)),
-    );
+    this.#worker.on("error", (error) => {
+      const isFromHandler = error instanceof Error && String(error.stack).includes(url);
+      void this.end(isFromHandler ? error : withImportAdvice(error));
+    });
+    this.#worker.on("exit", (code) => {
+      const error = new Error(`The thread of ${name} has exited with code ${code}.`);
+      void this.end(this.#task ? error : withImportAdvice(error));
+    });
   }
 
   get hasEnded(): boolean {
@@ -267,8 +287,12 @@ export class HandlerThreads {
 
   #failLoading(thread: HandlerThread, cause: unknown): never {
     void thread.end(cause);
+    const reason = errorText(cause);
+    const advice = reason.includes(importAdvice)
+      ? ""
+      : "\nThe URL must name a file that Node.js can import, with the handler as its default export.";
     throw new OptionError(
-      `A thread cannot load the handler of ${this.#name} from ${this.#url}: ${errorText(cause)}\nThe URL must name a file that Node.js can import, with the handler as its default export.`,
+      `A thread cannot load the handler of ${this.#name} from ${this.#url}: ${reason}${advice}`,
       { cause },
     );
   }
