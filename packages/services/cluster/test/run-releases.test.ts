@@ -1,6 +1,14 @@
 // Runs across the releases of an application, and the rules that they share with jobs.
+import { createObjects } from "@coterie/objects";
 import test from "ava";
-import { connectTasks, defineObject, defineTask, defineWorkflow, NonRetryableError } from "../src/index.ts";
+import {
+  connectTasks,
+  defineObject,
+  defineTask,
+  defineWorkflow,
+  NonRetryableError,
+  runsOf,
+} from "../src/index.ts";
 import { testCluster } from "../src/testing/index.ts";
 import { sleep } from "./nodes.ts";
 import { withClients } from "./token-clients.ts";
@@ -107,26 +115,67 @@ test("a failed run stays with its cancelled child, unless keepMs is set [slow]",
   );
 });
 
-test("a job frees its run's slot until its retry, which waits for a slot [slow]", async (t) => {
+test("a start replaces a failed run once a completed one would be gone [slow]", async (t) => {
+  const { cluster, deploy } = await open(t);
+  const bill = async (_, input) => fail(new Error(input));
+  const definitions = { bill: flow(bill), long: flow(bill, { keepMs: 30 * day }) };
+  const objects = await deploy(definitions);
+  const start = (from, input) =>
+    Promise.all(["bill", "long"].map((type) => from.get(type, "1").start(input, { tags: [input] })));
+  await start(objects, "first");
+  await cluster.advance(6 * day);
+  t.deepEqual(await start(objects, "early"), [false, false]);
+  await cluster.advance(2 * day);
+  t.deepEqual(await start(objects, "second"), [true, false]);
+  t.like((await runsOf(objects).search({ tags: ["second"] })).runs, [{ error: { message: "second" } }]);
+  await cluster.advance(8 * day);
+  await deploy({ other: flow(bill) });
+  const web = await createObjects(cluster.host, await cluster.store(), definitions, { runs: false });
+  t.deepEqual((await Promise.all([start(web, "third"), cluster.advance(5_000)]))[0], [true, false]);
+  await close(web);
+});
+
+for (const [title, limits, options, expected] of [
+  ["a retry keeps its time, and frees its run's slot until then", {}, {}, "a1 b1 a2 / c1"],
+  ["a retry keeps its place in its key", {}, { key: "k" }, "a1 a2 / b1 c1"],
+  ["a retry uses up no rate of its workflow", { rateMax: 3, rateWindowMs: day }, {}, "a1 b1 a2 / c1"],
+])
+  test(`${title} [slow]`, async (t) => {
+    const log = await callsOf(t, limits, options, async (cluster, { input, attempt }) =>
+      input === "a" && attempt === 1 ? fail() : sleep(cluster, 2 * minute),
+    );
+    t.is(log, expected);
+  });
+
+test("a postponed job keeps its run's slot, also after a failure [slow]", async (t) => {
+  for (const failures of [0, 1]) {
+    const log = await callsOf(t, {}, {}, (_, { input, attempt, postpone }) => {
+      if (input === "a" && attempt <= failures) fail();
+      if (input === "a" && attempt < 3) postpone(3 * minute);
+    });
+    t.is(log, failures ? "a1 b1 a2 / a3 c1" : "a1 / a2 a3 b1 c1");
+  }
+});
+
+/** Three runs share one slot, and each has one job. The last one starts after the first retry. Returns the attempts, with "/" for that start. */
+async function callsOf(t, limits, options, work) {
   const { cluster, deploy } = await open(t);
   const tasks = await cluster.tasks();
   const log = [];
   const call = defineTask("call", { backoffMs: minute });
-  const work = async ({ input, attempt }) => {
-    if (input === "slow") await sleep(cluster, 5 * minute);
-    log.push(`${input} ${attempt}`);
-    if (input === "dead" && attempt === 1) fail();
-  };
-  await tasks.work(call, work, { concurrency: 2 });
-  const objects = await deploy({ notify: flow((run) => run.task(call, run.id), { concurrencyMax: 1 }) });
+  await tasks.work(call, (job) => log.push(job.input + job.attempt) && work(cluster, job), {
+    concurrency: 3,
+  });
+  const notify = flow((run) => run.task(call, run.id, options), { concurrencyMax: 1, ...limits });
+  const objects = await deploy({ notify });
   await connectTasks(objects, tasks);
-  for (const id of ["dead", "slow"]) {
+  for (const [id, ms] of Object.entries({ a: 1_000, b: 100_000, c: 8 * minute })) {
+    if (id === "c") log.push("/");
     await objects.get("notify", id).start();
-    await cluster.advance(1_000);
+    await cluster.advance(ms);
   }
-  await cluster.advance(5 * minute + 5_000);
-  t.deepEqual(log, ["dead 1", "slow 1", "dead 2"]);
-});
+  return log.join(" ");
+}
 
 test("middleware sees each failure of a step and of a run once [slow]", async (t) => {
   const seen = [];
@@ -202,6 +251,7 @@ test("a client's release lists the runs that it breaks, until the rollback [slow
       if (steps === 0) await startAll(objects);
       await sleep(node, 5_000);
       t.like(await node.inspector.health(), [{ blocked }]);
+      if (blocked) t.is(objects.metrics().objects_awake, 0);
       await close(objects);
     }
     t.is(steps, 1);
@@ -229,6 +279,20 @@ test("without the code, a node deletes ended runs, and an operator ends open one
     t.is(await statusOf(objects, "parent"), "completed");
     t.like(await node.inspector.health(), [{ stranded: 0 }]);
     t.false((await runs()).some(({ name }) => name === "open"));
+  }));
+
+test("a valid start replaces a run that is blocked on its input, and keeps its events [slow]", (t) =>
+  withClients(async ({ node, client }) => {
+    const release = (...plans) => ({
+      bill: flow(async (run, plan) => [plan, await run.waitForEvent("paid")], { input: oneOf(...plans) }),
+    });
+    await openIn(client, release("pro"));
+    const run = (await openIn(client, release("free", "pro"), { runs: false })).get("bill", "1");
+    t.deepEqual([await run.start("free"), await run.start("free")], [true, false]);
+    await run.send("paid", 7);
+    t.deepEqual([await run.start("pro"), await run.start("pro")], [true, false]);
+    await sleep(node, 1_000);
+    t.deepEqual((await run.inspect()).result, ["pro", 7]);
   }));
 
 test("an old worker fails no start, child or call that the new code accepts [slow]", (t) =>

@@ -41,6 +41,20 @@ export const objects: Behaviors = {
       return [await call("a"), await call("a"), await call("b")];
     },
   },
+  "a postponed job keeps the slot of its run": {
+    promised: ["a", "a", "b"],
+    change: { was: ["a", "b", "a"], harm: "More runs had work open than the workflow's limit allowed." },
+    async run({ cluster, tasks }) {
+      const seen: unknown[] = [];
+      await tasks.work("poll", ({ input, postpone }) => seen.push(input) === 1 && postpone(12_000));
+      const flow = defineWorkflow({ concurrencyMax: 1, run: (run) => run.task("poll", run.id) });
+      const objects = await cluster.objects({ flow });
+      await connectTasks(objects, tasks);
+      for (const id of "ab") await objects.get("flow", id).start();
+      while (seen.length < 3) await sleep(100);
+      return seen;
+    },
+  },
   "a run starts once, and takes events in order until it ends": {
     promised: ["WORKFLOW_NOT_FOUND", true, false, [1, 2], false],
     async run({ cluster }) {

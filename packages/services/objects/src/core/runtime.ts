@@ -55,6 +55,8 @@ export interface WorkflowHooks {
   readonly starts: readonly string[];
   /** The schema of the input. */
   readonly input?: StandardSchema | null;
+  /** The option of the workflow, if it is set. */
+  readonly keepMs?: number | undefined;
   /** Runs instead of `onAlarm` once too many attempts of the alarm were lost. */
   onAlarmLost(object: ObjectContext, lostAttempts: number): unknown;
 }
@@ -80,6 +82,10 @@ export async function accepts(hooks: WorkflowHooks | undefined, value: unknown):
  */
 export const awaitsEnd = (method: string, values: readonly string[]): boolean =>
   method === "_summary" && values[2] === "true";
+
+/** Whether a call is a worker's check of a run against its code. `values` are the caller and the arguments. */
+export const onlyReplays = (method: string, values: readonly string[]): boolean =>
+  method === "inspect" && values[1] === '{"before":0}';
 
 /** Lets a run look at the work that has ended. A repeated call does no harm, so the record keeps no outcome for it. */
 export const resumeMethod = "_resume";

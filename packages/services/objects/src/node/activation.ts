@@ -16,7 +16,7 @@ import type { ObjectKeys } from "../core/keys.ts";
 import type { Request, Verdict } from "../core/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../core/outcome.ts";
 import { alarmDue, dueAt, parked, postponed } from "../core/record.ts";
-import { awaitsEnd, type Runtime, resumeMethod } from "../core/runtime.ts";
+import { awaitsEnd, onlyReplays, type Runtime, resumeMethod } from "../core/runtime.ts";
 import { shareOf } from "../core/shares.ts";
 import type { ObjectType } from "../core/types.ts";
 import { ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
@@ -84,7 +84,7 @@ export class Activation {
   readonly keys: ObjectKeys;
   idleSince = 0;
   isBusy = false;
-  /** Whether a run has completed here, and its waiting callers have the result. Further calls are unlikely. */
+  /** Further calls are unlikely: a run has completed and its waiting callers have the result, or only a check has woken it. */
   isDone = false;
   readonly #parts: ActivationParts;
   readonly #type: ObjectType;
@@ -148,7 +148,9 @@ export class Activation {
 
   add(job: Job): void {
     const { request } = job;
-    this.isDone = false;
+    const isUnused = this.isDone || !(this.#hasRead || this.isBusy);
+    this.isDone =
+      isUnused && !!this.#type.workflow && !!request && onlyReplays(request.method, request.values);
     if (request && !request.isRetry && !this.isIdle && awaitsEnd(request.method, request.values)) {
       this.#waiters ??= new EndWaiters(this.#parts.host.clock, (held) => this.#enqueue(held));
       if (this.#waiters.hold(job)) return;

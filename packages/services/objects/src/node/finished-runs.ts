@@ -6,6 +6,7 @@ import { Draft } from "../core/draft.ts";
 import { ObjectKeys } from "../core/keys.ts";
 import { decodeRecord } from "../core/record.ts";
 import { type IndexedRun, oldestFinishedRuns } from "../workflows/oldest-runs.ts";
+import { idFreeAt } from "../workflows/retention.ts";
 import { entriesOf, runIn } from "../workflows/run-index.ts";
 import { hasEnded } from "../workflows/state.ts";
 import { type DeletionParts, deleteRun } from "./delete-run.ts";
@@ -114,8 +115,11 @@ export class FinishedRuns {
     // The outbox has the result until the parent has stored it.
     if (!run || !hasEnded(run) || run.outbox.length > 0 || run.hook) return "none";
     if (isRecent(run.endedAt!)) return "soon";
-    // The alarm is at the end of `keepMs`. Only its parent starts a child, and with the same idempotency keys each time.
-    const takenUntil = run.parent ? null : draft.record.alarm;
+    // The alarm is at the end of `keepMs`, unless a failed run has stayed beyond it.
+    const keepMs = this.#parts.types.get(type)?.workflow?.keepMs;
+    const freeAt = run.status === "failed" ? idFreeAt(run, keepMs) : draft.record.alarm;
+    // Only its parent starts a child, and with the same idempotency keys each time.
+    const takenUntil = run.parent ? null : freeAt;
     if (!(await deleteRun(this.#parts, draft, entriesOf(options.prefix, type, id, run), takenUntil)))
       return "soon";
     this.#awaited.delete(keys.record);

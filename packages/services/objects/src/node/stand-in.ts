@@ -58,6 +58,9 @@ export class AnyWorkflow extends Map<string, ObjectType> {
 
 /** Version 0 in a record lets any worker take the run, and store its own version. */
 export const standInType = (type: string, known?: ObjectType): ObjectType => ({
-  ...typeOf(type, storingWorkflow(known?.version ?? 1, known?.workflow?.input ?? null)),
+  ...typeOf(
+    type,
+    storingWorkflow(known?.version ?? 1, known?.workflow?.input ?? null, known?.workflow?.keepMs),
+  ),
   version: 0,
 });

@@ -15,7 +15,7 @@ import { decode, encode } from "../core/json.ts";
 import { numberOf } from "../core/keys.ts";
 import { callBytesMax, callEntriesMax, stateBytesMax, timeMax, valueBytesMax } from "../core/limits.ts";
 import type { Request } from "../core/messages.ts";
-import { type Runtime, runtimeKey } from "../core/runtime.ts";
+import { type Runtime, runtimeKey, startAccepted, startWithOptions } from "../core/runtime.ts";
 import type { ObjectType } from "../core/types.ts";
 import type { Item, ItemPageOptions, Items, MethodContext, ObjectContext } from "../definition.ts";
 import { ObjectLimitError, ObjectOptionError, ObjectValueError } from "../errors.ts";
@@ -130,11 +130,17 @@ export class Turn {
     return state === encode(definition.migrate(decode(stored), from), "The state");
   }
 
+  /** A run keeps its version, unless a start has stored the input of a run that replaces it. */
+  get #keepsVersion(): boolean {
+    const isStart = ["start", startWithOptions, startAccepted].includes(this.#request?.method ?? "");
+    return this.#own.isRun() && !(isStart && this.#items.length > 0);
+  }
+
   /** Returns undefined if the turn has changed nothing. Throws `ObjectValueError` and `ObjectLimitError`. */
   changes(): Changes | undefined {
     const before = this.#before;
     const { initial } = this.#type;
-    const version = (before.state !== null && this.#own.isRun() && before.version) || this.#type.version;
+    const version = (before.state !== null && this.#keepsVersion && before.version) || this.#type.version;
     const state = this.#state
       ? encode(this.#state.value, "The state", stateBytesMax)
       : (before.state ?? initial);

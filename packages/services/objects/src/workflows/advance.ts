@@ -12,7 +12,7 @@ import {
 import { type Command, Execution, labelOf, openStepOf, spoken } from "./execution.ts";
 import { continueFailureHook } from "./failure-hook.ts";
 import { executionOf, outcomeAt, turnsOf } from "./history.ts";
-import { isRetryDue, watchJobs } from "./job-retries.ts";
+import { isJobWorking, watchJobs } from "./job-retries.ts";
 import { infoOf, isInvalidInput, shortened, storable } from "./limits.ts";
 import { dropOldItems, renew } from "./renewal.ts";
 import { expire, expiryOf, mayBeRetried } from "./retention.ts";
@@ -32,7 +32,7 @@ import {
 import { reportFailedRun } from "./step-middleware.ts";
 import { describeStep, isWait, Steps } from "./steps.ts";
 import { jobsStopBy, reviewStopping } from "./stopping.ts";
-import { isLimited, limitsConcurrency, type Workflow } from "./workflow.ts";
+import { isLimited, limitsConcurrency, limitsRate, type Workflow } from "./workflow.ts";
 
 // One call is one transaction, so it adds only this much to the history. Another call continues.
 const turnsPerCallMax = 32;
@@ -150,7 +150,9 @@ class Advance {
     const isHeld = run.slot?.status === "held";
     // A call that has reached its limit has not seen the next steps yet.
     const goesOn = run.slot !== undefined && this.#hasMore && run.turns > 0;
-    const retries = run.status === "running" && run.open.some((step) => isRetryDue(step, steps.now));
+    // A job's retry runs with or without a slot, so it must not use up a rate.
+    const retries =
+      run.status === "running" && !limitsRate(this.#workflow, run.limitKey) && run.open.some(isJobWorking);
     const isNeeded = steps.hasDueWork || retries || goesOn || (isHeld && steps.isWorking);
     if (isNeeded && !hasEnded(run) && isLimited(this.#workflow, run.limitKey)) steps.messages.wantSlot();
     else steps.messages.releaseSlot();

@@ -65,12 +65,14 @@ export function defineWorkflow<
   const driver: Driver = {
     version: workflow.version,
     input: workflow.input,
+    keepMs: workflow.keepMs,
     advance: (object, cancelNow) => advance(object, workflow, cancelNow),
     needsReplay: (object) => !isReplayed(object),
   };
   const hooks: WorkflowHooks = {
     starts,
     input: workflow.input,
+    keepMs: workflow.keepMs,
     onAlarmLost: asRunMethod((object, lostAttempts: number) => {
       const { run } = object.state;
       if (run && !hasEnded(run))

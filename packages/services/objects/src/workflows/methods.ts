@@ -2,6 +2,7 @@
 
 import { chooseOptions, OptionError } from "@coterie/host";
 import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-blocks/internal";
+import { encode } from "../core/json.ts";
 import {
   hooksKey,
   limiterName,
@@ -12,7 +13,9 @@ import {
 } from "../core/runtime.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
+import { outcomeAt } from "./history.ts";
 import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
+import { idFreeAt } from "./retention.ts";
 import { asRunMethod, asRunMethods } from "./run-index.ts";
 import {
   type Address,
@@ -30,7 +33,7 @@ import { endWithoutCode, expireWithoutCode } from "./without-code.ts";
 
 /** The methods of a run's object. */
 export type WorkflowMethods<Input, Result> = {
-  /** Starts the run, and returns true. Returns false, and does nothing, if a run with this id exists. */
+  /** Starts the run, and returns true. Returns false, and does nothing, if the id is taken. */
   start(
     object: RunObject,
     ...input: undefined extends Input ? [input?: Input] : [input: Input]
@@ -63,7 +66,7 @@ export type RunControls<Input, Result, Events = AnyEvents> = Omit<
 > & {
   /** Stores an event until the run waits for it. Returns false if the run has ended. */
   send(object: RunObject, ...args: EventArguments<Events>): Promise<boolean>;
-  /** Starts the run, and returns true. Returns false, and does nothing, if a run with this id exists. */
+  /** Starts the run, and returns true. Returns false, and does nothing, if the id is taken. */
   start(object: RunObject, ...args: InputArguments<Input, StartOptions>): Promise<boolean>;
   /** Continues a failed or blocked run from its failed step, or from the step `from`. Returns false for any other run. */
   retry(object: RunObject, options?: RetryOptions): Promise<boolean>;
@@ -73,6 +76,7 @@ export type RunControls<Input, Result, Events = AnyEvents> = Omit<
 export interface Driver {
   readonly version: number;
   readonly input: StandardSchema | null;
+  readonly keepMs: number | undefined;
   advance(object: RunObject, cancelNow?: string): Promise<void>;
   needsReplay(object: RunObject): boolean;
 }
@@ -84,11 +88,12 @@ export const orphanedText = "The parent no longer waits for this run.";
 const inspectedStepsMax = 50;
 
 /** A workflow without code. It stores each change, and sets the alarm, so that a worker continues the run. */
-export function storingWorkflow(version: number, input: Driver["input"]): AnyDefinition {
+export function storingWorkflow(version: number, input: Driver["input"], keepMs?: number): AnyDefinition {
   const hooks: WorkflowHooks = { starts, onAlarmLost() {} };
   const driver: Driver = {
     version,
     input,
+    keepMs,
     advance: async (object, cancelNow) =>
       cancelNow === undefined ? object.setAlarm({ afterMs: 0 }) : endWithoutCode(object, cancelNow),
     needsReplay: () => false,
@@ -245,11 +250,39 @@ export async function start(
   given: Start,
   parent?: Address,
 ): Promise<boolean> {
-  if (object.state.run !== null || object.now < runtimeOf(object).takenUntil) return false;
+  const { run: old } = object.state;
+  const isFree = old
+    ? !parent && (await givesWay(object, driver, given))
+    : object.now >= runtimeOf(object).takenUntil;
+  if (!isFree) return false;
   create(object, driver, given, parent);
+  const run = object.state.run!;
+  // A run that has not begun passes on the events that it has accepted, and the readers of its stream.
+  if (old?.status === "blocked") Object.assign(run, { key: old.key, events: old.events });
+  else if (old) object.items.delete({ before: run.inputItem });
   await driver.advance(object);
   return true;
 }
+
+/** Whether this start replaces the existing run. */
+async function givesWay(object: RunObject, driver: Driver, { value, isChecked }: Start): Promise<boolean> {
+  const run = object.state.run!;
+  if (run.outbox.length > 0 || run.hook) return false;
+  if (run.status === "failed") return object.now >= idFreeAt(run, driver.keepMs);
+  if (!isChecked || run.parent || run.cancellation || !isBlockedOnInput(run)) return false;
+  const refused = await outcomeAt(object, { item: run.inputItem });
+  if (encode([refused.value], "The input") === encode([value], "The input")) return false;
+  // This may be the worker for which the run has waited.
+  await driver.advance(object);
+  return isBlockedOnInput(run);
+}
+
+const isBlockedOnInput = (run: RunState): boolean =>
+  run.status === "blocked" &&
+  run.turns === 0 &&
+  !!run.isInputAccepted &&
+  !run.isInputChecked &&
+  !run.isParked;
 
 export async function cancel(
   object: RunObject,

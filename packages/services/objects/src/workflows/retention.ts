@@ -7,6 +7,10 @@ const keepMsDefault: number = workflowTable.keepMs.default!;
 
 export const expiryOf = ({ endedAt }: RunState, keepMs: number = keepMsDefault): number => endedAt! + keepMs;
 
+/** When `start` may replace a failed run. `keepMs` is undefined in a process that does not know the workflow. */
+export const idFreeAt = (run: RunState, keepMs: number | undefined): number =>
+  expiryOf(run, keepMs ?? Math.max(run.keepMs ?? 0, keepMsDefault));
+
 /** A cancelled child continues if its parent is retried. */
 export const mayBeRetried = ({ status, parent }: RunState): boolean =>
   status === "failed" || (status === "cancelled" && parent !== undefined);

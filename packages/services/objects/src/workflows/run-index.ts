@@ -53,7 +53,8 @@ export function asRunMethod<Args extends unknown[]>(
     if (run) object.state.run = withStoredSteps(run);
     // A caller of an earlier release may have stored the start, without entries.
     const hasBegun = before?.turns === 0 && run !== null && run.turns > 0 && !run.continuations;
-    if (before?.status === run?.status && !hasBegun && !stuck === !stuckStepOf(run)) return result;
+    const isSame = before?.status === run?.status && before?.startedAt === run?.startedAt;
+    if (isSame && !hasBegun && !stuck === !stuckStepOf(run)) return result;
     const { keys } = runtimeOf(object);
     for (const key of entriesOf(objects.prefix, type, name, before)) keys.write(key, null);
     for (const key of entriesOf(objects.prefix, type, name, run)) keys.write(key, "");

@@ -38,6 +38,10 @@ export function isLimited(workflow: Workflow, key: string | undefined): boolean 
   return Number.isFinite(Math.min(concurrencyMax, rateMax, ...(key ? [keyConcurrencyMax, keyRateMax] : [])));
 }
 
+/** Whether each slot of such a run counts towards a rate. */
+export const limitsRate = ({ rateMax, keyRateMax }: Workflow, key: string | undefined): boolean =>
+  Number.isFinite(rateMax) || (!!key && Number.isFinite(keyRateMax));
+
 /** Whether a slot that such a run keeps can hold back other runs. */
 export const limitsConcurrency = (
   { concurrencyMax, keyConcurrencyMax }: Workflow,
