@@ -215,7 +215,7 @@ test("catchUp continues from a record that has no pattern, or a time zone that t
 
 for (const [title, ids, expected] of [
   ["only the new one fires if they have the same id", ["a", "a"], [6, 12]],
-  ["only the new one fires if they have no id", [], [6, 12]],
+  ["both fire, and a common time runs once, if they have no id", [], [4, 6, 8, 12]],
   ["both fire if only one has an id", [undefined, "a"], [4, 6, 8, 12, 12]],
 ])
   test(`of two patterns in two processes, ${title}`, async (t) => {

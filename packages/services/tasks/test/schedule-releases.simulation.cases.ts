@@ -48,7 +48,7 @@ for (const [where, at, options] of [
     t.deepEqual(await runs(), ["a 01:00:00"]);
   });
 
-  for (const more of [{}, { id: "x" }, { catchUp: "all" }, { id: "x", catchUp: "latest" }])
+  for (const more of [{ id: "x" }, { id: "x", catchUp: "latest" }])
     test(`in ${where}, a rollback does not repeat the runs of an edit, with ${JSON.stringify(more)} [slow]`, async (t) => {
       const { world, ask, every, runs, restart } = await start({ clients: 1 });
       for (const [i, [second, input]] of [
@@ -62,6 +62,18 @@ for (const [where, at, options] of [
         await world.run((i + 1) * 20_000);
       }
       t.deepEqual(await runs(), ["a 00:00:10", "b 00:00:32", "a 00:00:50"]);
+    });
+
+  for (const catchUp of [undefined, "all"])
+    test(`in ${where}, a rollback repeats no day of an edit without an id, with catchUp: ${catchUp} [slow]`, async (t) => {
+      const { ask, every, runs, restart, skip } = await start({ clients: 1 });
+      for (const hours of [1, 2, 1]) {
+        await ask(at, ({ tasks }) => tasks.close());
+        await restart(at);
+        await every(at, `0 ${hours} * * *`, "a", { ...options, catchUp });
+        for (const minutes of [11, 11, 24 * 60 - 22]) await skip(minutes * minute);
+      }
+      t.deepEqual(await runs(), ["a 01:00:00", "a 02:00:00", "a 01:00:00"]);
     });
 
   test(`in ${where}, a schedule without code is reported until it is declared or removed, and piles up no jobs [slow]`, async (t) => {
@@ -86,7 +98,7 @@ for (const id of [undefined, "x"]) {
   test(`an edit takes over the run that falls into its restart, with the id ${id}`, async (t) => {
     const { world, every, runs, downFor } = await start({ clients: 0 });
     for (const [ms, pattern, input] of [
-      [0, "0 1", "a"],
+      [0, "0 1", id ? "a" : "b"],
       [hour, "0 1", "b"],
       [24 * hour, "30 0", "b"],
       [0, "30 0", "b"],
@@ -106,21 +118,112 @@ for (const id of [undefined, "x"]) {
     await world.run(90_000);
     await restart("n2");
     await world.run(210_000);
-    t.deepEqual(await runs(), ["new 00:00:25", "new 00:01:25", "old 00:02:20", "old 00:03:20"]);
+    const overlap = id ? [] : ["old 00:00:20", "old 00:01:20"];
+    t.deepEqual((await runs()).sort(), [
+      "new 00:00:25",
+      "new 00:01:25",
+      ...overlap,
+      "old 00:02:20",
+      "old 00:03:20",
+    ]);
   });
 }
 
-for (const stored of [true, false])
-  test(`a schedule that looks edited fires again if it is still declared an hour later, with stored: ${stored}`, async (t) => {
-    const { world, every, runs, skip, warnings } = await start();
-    await every("n2", "5 0 0,2 * * *", "a", { stored });
-    await every("n3", "6 0 0,2 * * *", "a", { stored });
-    await world.runFor(12_000);
-    t.regex(warnings.join(), /give each an id/);
-    for (const ms of [hour, hour - minute]) await skip(ms);
-    await world.run(2 * hour + 10_000);
-    t.deepEqual((await runs()).sort(), ["a 00:00:06", "a 02:00:05", "a 02:00:06"]);
+for (const stored of [true, false]) {
+  for (const [second, input, seconds] of [
+    ["n3", "a", [4, 6, 8, 12]],
+    ["n3", "b", [4, 6, 8, 12, 12]],
+    ["n2", "a", [4, 6, 8, 12, 12]],
+  ])
+    test(`schedules of n2 and ${second} with the inputs a and ${input} run at ${seconds}, with stored: ${stored}`, async (t) => {
+      const { world, every, runs } = await start();
+      await every("n2", "4,8,12 * * * * *", "a", { stored });
+      await every(second, "6,12 * * * * *", input, { stored });
+      await world.run(14_000);
+      t.deepEqual(
+        (await runs()).map((run) => Number(run.slice(-2))),
+        seconds,
+      );
+    });
+
+  test(`two versions that start together run once, and one at most stays, with stored: ${stored}`, async (t) => {
+    const { world, ask, runs } = await start({ voters: 3, clients: 0 });
+    for (const [at, seconds] of [
+      ["n1", "10"],
+      ["n2", "10,50"],
+    ])
+      world.on(at, ({ tasks }) => void tasks.every("job", `${seconds} * * * * *`, "a", { stored }));
+    await world.run(12_000);
+    t.deepEqual(await runs(), ["a 00:00:10"]);
+    t.is((await ask("n1", ({ tasks }) => tasks.storedSchedules())).length, Number(stored));
   });
+}
+
+for (const catchUp of [undefined, "all"])
+  test(`a schedule inherits no run from one with another input, with catchUp: ${catchUp}`, async (t) => {
+    const { world, every, runs, downFor } = await start({ clients: 0 });
+    await every("n1", "0 1 * * *", "ann", { catchUp });
+    await downFor(2 * hour);
+    await every("n1", "0 1 * * *", "bob", { catchUp });
+    await world.runFor(3_000);
+    t.deepEqual(await runs(), []);
+  });
+
+for (const isListed of [true, false])
+  test(`a schedule that returns ${isListed ? "to the code skips its run, and warns" : "after an outage makes up its run"}`, async (t) => {
+    const { every, messages, downFor, skip, warnings, problems } = await start({ clients: 0 });
+    await every("n1", "0 1 * * *", "a", { id: "x" });
+    await downFor(0);
+    await skip(2 * minute);
+    if (isListed) await skip(11 * minute);
+    t.deepEqual(
+      problems().map(({ isMinor }) => isMinor),
+      isListed ? [true] : [],
+    );
+    await downFor(2 * hour);
+    await every("n1", "0 1 * * *", "a", { id: "x" });
+    t.deepEqual(
+      (await messages("job")).map(({ body }) => body.scheduledAt?.getUTCHours()),
+      isListed ? [] : [1],
+    );
+    t.is(/skipped its runs/.test(warnings.join()), isListed);
+  });
+
+test("a schedule with stored: true adds its runs without a worker", async (t) => {
+  const { every, runs, skip } = await start({ clients: 0 });
+  await every("n1", "0 0 * * *", "a", { stored: true });
+  for (let i = 0; i < 4; i++) await skip(24 * hour);
+  t.is((await runs()).length, 4);
+});
+
+test("a removed schedule returns with a warning, and an earlier version of a disposed one does not", async (t) => {
+  const { world, ask, every, runs, warnings } = await start({ clients: 1 });
+  await every("n1", "20 * * * * *", "removed", { id: "x" });
+  await ask("n2", ({ tasks }) => tasks.removeSchedule("job", "x"));
+  await every("n1", "20 * * * * *", "old", { id: "y" });
+  const edited = await every("n1", "21 * * * * *", "new", { id: "y" });
+  await ask("n1", () => edited[Symbol.dispose]());
+  await world.run(22_000);
+  t.deepEqual([await runs(), warnings.length], [["removed 00:00:20"], 1]);
+  t.regex(warnings[0], /comes back/);
+});
+
+test("an edit to a rare pattern makes up no run of the frequent one", async (t) => {
+  const { every, runs, downFor } = await start({ clients: 0 });
+  await every("n1", "* * * * *", "a", { id: "x" });
+  await downFor(2 * minute);
+  await every("n1", "0 0 15 * *", "b", { id: "x" });
+  t.deepEqual(await runs(), []);
+});
+
+test("many schedules with large inputs start without a warning [slow]", async (t) => {
+  const { world, ask, warnings } = await start({ clients: 0 });
+  await ask("n1", ({ tasks }) => {
+    for (let i = 0; i < 100; i++) tasks.every("job", "0 1 * * *", "x".repeat(20_000), { id: `${i}` });
+  });
+  await world.runFor(1_000);
+  t.deepEqual(warnings, []);
+});
 
 test("a schedule that is declared before an older one of its job takes no run from it", async (t) => {
   const { world, every, runs, downFor } = await start({ clients: 0 });
@@ -146,6 +249,7 @@ test("runs that are skipped for an hour are reported, until one is added", async
   const { ask, every, skip, problems } = await start({ clients: 0 });
   await every("n1", "0 * * * *", 1, { overlap: "skip" });
   for (let i = 0; i < 3; i++) await skip(hour);
+  t.true(problems()[0].isMinor);
   t.regex(problems()[0].text, /skipped its runs since 2020-01-01T02:00/);
   await ask("n1", async ({ tasks }) =>
     tasks.cancel((await tasks.storedSchedules({ all: true }))[0].lastRun.job),

@@ -14,6 +14,8 @@ export interface Declaration extends Omit<ChosenSchedule, "stored"> {
   readonly localZone?: string | undefined;
 }
 
+export type Times = Pick<Declaration, "pattern" | "timeZone" | "localZone">;
+
 const texts: Map<string, string> = new Map();
 const textsMax = 1_000;
 
@@ -80,7 +82,7 @@ export function timesOf(declaration: Declaration): string {
 }
 
 /** Undefined: the time zone of this process. */
-export function zoneOf({ timeZone, localZone }: Declaration): string | undefined {
+export function zoneOf({ timeZone, localZone }: Times): string | undefined {
   return timeZone ?? localZone;
 }
 

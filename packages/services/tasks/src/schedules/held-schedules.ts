@@ -8,17 +8,13 @@ import { MultiMap } from "./multi-map.ts";
 import type { Question, Stored } from "./record-kinds.ts";
 import type { Changer, StoredSchedules } from "./stored-schedules.ts";
 
-/** A process with schedules that end with it. */
-export interface Holder extends Changer {
-  readonly warn: (text: string) => void;
-}
-
 /** One call of `every`. */
 export interface Held {
-  readonly by: Holder;
+  readonly by: Changer;
   readonly identity: string;
   readonly version: string;
   readonly declaration: Declaration;
+  readonly bytes: number;
   /** When the schedule was declared, or came back into force. */
   since: number;
 }
@@ -27,7 +23,9 @@ export interface Held {
 const askMs = 15_000;
 /** The same, for a version that has its successor's times, and so keeps firing. */
 const askRarelyMs = 600_000;
-const successorsMax = 10;
+const batchBytes = 256_000;
+const comesBack =
+  "was removed or ended, but comes back because this process still declares it. Dispose of it here too, or declare it with stored: true and call removeSchedule.";
 
 /** Keeps the cluster's records in step with the schedules that end with this process. */
 export class HeldSchedules {
@@ -85,21 +83,16 @@ export class HeldSchedules {
       for (const [by, own] of Map.groupBy(this.#unsent[action], ({ by }) => by))
         while (own.length > 0) {
           // A declaration that the cluster refuses must not hold back the others.
-          const some = own.splice(0, this.#failed.has(own[0]!) ? 1 : 1_000);
+          const bytes = Math.max(256, ...own.slice(0, 1_000).map((held) => held.bytes));
+          const some = own.splice(0, this.#failed.has(own[0]!) ? 1 : Math.ceil(batchBytes / bytes));
           const times = new Map(some.map(({ declaration, since }) => [declaration, since]));
           // A schedule that was disposed of in the meantime ends by itself, and was not edited.
           const isNeeded = (identity: string): boolean =>
             by.isNeeded(identity) || [...this.#unsent.drop].some((held) => held.identity === identity);
           try {
-            for (const old of await this.#stored.change(
-              action,
-              [...times.keys()],
-              { ...by, times, isNeeded },
-              timeOf(),
-            ))
-              by.warn(
-                `A new schedule replaces the ${titleOf(old)}. If both are meant to stay, give each an id.`,
-              );
+            const changer = { ...by, times, isNeeded };
+            for (const old of await this.#stored.change(action, [...times.keys()], changer, timeOf()))
+              by.warn(`A new schedule replaces the ${old}. If both are meant to stay, give each an id.`);
           } catch (error) {
             if (isPassing(error)) return;
             const isFinal = action === "drop" || error instanceof StoppedError;
@@ -115,7 +108,7 @@ export class HeldSchedules {
   }
 
   /** Brings back each schedule whose successor's code has stopped. Returns the questions that find this out. */
-  review(): Question[] {
+  review(warn: (text: () => string) => void): Question[] {
     const [stored, now, wall] = [this.#stored, this.#clock.now(), Math.floor(this.#clock.wall())];
     const questions: Question[] = [];
     for (const identity of this.#doubted) {
@@ -123,12 +116,13 @@ export class HeldSchedules {
       if (this.#unsent.hold.has(held)) continue;
       const own = stored.all.get(identity);
       const ended = own && stored.retirementOf(own);
-      const rival = this.#inForce(own);
+      const rival = ended ? stored.current(ended.body.successor ?? identity) : own;
       const firing = own && !ended ? this.of(own) : undefined;
       const asked = rival && stored.questionOf(rival);
       if (firing && firing.version === own!.body.version) this.#doubted.delete(identity);
       else if (rival === undefined || (ended && now - ended.readAt > overlapMsMax)) {
         held.since = rival || ended?.body.successor ? wall : Math.max(held.since, ended?.body.at ?? wall);
+        if (!this.#unsent.resume.has(held)) warn(() => `The ${titleOf(held.declaration)} ${comesBack}`);
         this.#unsent.resume.add(held);
       } else if (rival.body.kind !== "held") continue;
       else if (asked?.body.kind === "question") {
@@ -143,13 +137,5 @@ export class HeldSchedules {
         questions.push({ kind: "question", identity: rival.body.identity, record: rival.id, at: wall });
     }
     return questions;
-  }
-
-  /** The record itself, or the edited version that fires in its place. */
-  #inForce(record: Stored | undefined, depth = 0): Stored | undefined {
-    const ended = record && this.#stored.retirementOf(record);
-    if (ended === undefined) return record;
-    if (ended.body.successor === undefined || depth === successorsMax) return undefined;
-    return this.#inForce(this.#stored.all.get(ended.body.successor), depth + 1);
   }
 }

@@ -9,8 +9,6 @@ export interface Previous extends Pick<Declaration, "id" | "pattern"> {
   readonly missed: readonly number[];
   /** The runs up to this time keep its ids, because it may add some before it learns of the edit. */
   readonly until: number;
-  /** The version whose ids it has used itself. */
-  readonly before?: Previous | undefined;
 }
 
 /** The latest record of each identity counts. */
@@ -25,6 +23,10 @@ export interface ScheduleRecord {
   /** If the record continues the times of earlier records: the number and the time of the first. */
   readonly first?: { readonly id: number; readonly at: number } | undefined;
   readonly previous?: Previous | undefined;
+  /** Without an `id`: the siblings that a process has declared together with it. Undefined up to release 0.4.0. */
+  readonly beside?: readonly string[] | undefined;
+  /** Orders siblings by age. Default: the number of the message. */
+  readonly rank?: number | undefined;
 }
 
 /**
@@ -37,7 +39,7 @@ export interface Retirement {
   readonly identity: string;
   readonly record: number;
   readonly at: number;
-  /** The identity of the edited version, which fires in its place. */
+  /** The same schedule with an `id`, which fires in its place. */
   readonly successor?: string | undefined;
   /** The process that has disposed of a held schedule without `catchUp`. */
   readonly process?: string | undefined;
@@ -67,25 +69,20 @@ export interface Question {
   readonly identity: string;
   readonly record: number;
   readonly at: number;
+  /** When a running leader gave up waiting for the answer. */
+  readonly listedAt?: number;
 }
 
-/** This node's own process has declared a schedule without an `id`. */
-interface Origin {
-  readonly kind: "origin";
-  readonly identity: string;
-  readonly node: string;
-}
-
-export type Body = ScheduleRecord | Retirement | Checkpoint | Progress | Question | Origin;
+export type Body = ScheduleRecord | Retirement | Checkpoint | Progress | Question;
 export type Stored = Entry<ScheduleRecord>;
 
 export function keyOf(body: Body): string | undefined {
   if (isSchedule(body)) return body.identity;
   if (isRetirement(body)) return `retired ${body.record}`;
   if (body.kind === "question" || body.kind === "answer") return `question ${body.identity}`;
-  if (body.kind === "progress") return `progress ${body.identity}`;
-  if (body.kind === "origin") return `origin ${body.identity} ${body.node}`;
-  return body.kind === "checkpoint" ? body.kind : undefined;
+  // Release 0.4.0 also writes the kind `origin`, which is deleted with its schedule.
+  if (body.kind === "checkpoint") return body.kind;
+  return body.identity && `${body.kind} ${body.identity}${"node" in body ? ` ${body.node}` : ""}`;
 }
 
 export function isSchedule(body: Body): body is ScheduleRecord {
@@ -98,9 +95,19 @@ export function isRetirement(body: Body): body is Retirement {
 
 export function compactRecord(body: Body): Body {
   if (!isSchedule(body)) return body;
-  const { identity, version, at, first, previous } = body;
+  const { identity, version, at, first, previous, beside, rank } = body;
   const kind = body.kind === "held" ? "held" : "schedule";
-  return { kind, identity, version, declaration: compact(body.declaration), at, first, previous };
+  return {
+    kind,
+    identity,
+    version,
+    declaration: compact(body.declaration),
+    at,
+    first,
+    previous,
+    beside,
+    rank,
+  };
 }
 
 export function firstOf({ id, body }: Stored): { readonly id: number; readonly at: number } {

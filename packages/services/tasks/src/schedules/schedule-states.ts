@@ -9,10 +9,11 @@ export interface ScheduleProblem {
   readonly kind: "undeclared-schedule" | "skipped-runs";
   readonly name: string;
   readonly text: string;
+  readonly isMinor: boolean;
 }
 
 /** The time between two questions about a schedule, for every thousand schedules. Also how long an answer may take. */
-const askMs = 600_000;
+export const askMs = 600_000;
 /** Skipping is a problem once it has lasted this long. */
 const skippingMs = 3_600_000;
 
@@ -64,9 +65,13 @@ export class ScheduleStates {
       const stored = this.#stored.current(identity);
       if (!stored?.body.declaration.needsCode) continue;
       const about = { identity, record: stored.id, at: Math.floor(this.#clock.wall()) };
-      const isOpen = this.#stored.questionOf(stored)?.body.kind === "question";
+      const asked = this.#stored.questionOf(stored);
+      const isOpen = asked?.body.kind === "question";
+      const overdueMs = isOpen ? Math.floor(this.#clock.now() - asked.readAt - askMs) : 0;
       if (isOpen && isDeclared(stored)) records.push({ kind: "answer", ...about });
       else if (asks && !isOpen && !isDeclared(stored)) records.push({ kind: "question", ...about });
+      else if (isLeader && isOpen && !asked.body.listedAt && overdueMs > 0)
+        records.push({ ...asked.body, listedAt: about.at - overdueMs });
     }
     return records;
   }
@@ -93,13 +98,13 @@ export class ScheduleStates {
       const effect =
         stored.body.kind === "held"
           ? "It adds no jobs until its program runs again."
-          : "It still fires. To keep it without a running program, declare it with stored: true.";
+          : "It still fires, unless its jobs have waited an hour without a worker. To keep it without a running program, declare it with stored: true.";
       const what =
         undeclared === undefined
           ? `The ${titleOf(declaration)} has skipped its runs since ${since}, because an earlier job has not finished. Check the workers, or cancel that job.`
           : `No process has declared the ${titleOf(declaration)} since ${since}. ${effect}`;
       const text = `${what} If its code is gone, remove it on the console's page Schedules, or call tasks.removeSchedule(${JSON.stringify(name)}, ${JSON.stringify(id)}).`;
-      problems.set(`${kind} ${name}`, { kind, name, text });
+      problems.set(`${kind} ${name}`, { kind, name, text, isMinor: true });
     }
     return [...problems.values()];
   }

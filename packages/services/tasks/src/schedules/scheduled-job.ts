@@ -16,10 +16,11 @@ export function addJob(
   random: Random,
   source: Source,
   { at, ...options }: Wait & { readonly at: number; readonly id?: string; readonly rememberMs?: number },
+  isMadeUp = false,
 ): Promise<number> {
   const { input, catchUp, priority, ttlMs, tags } = source.declaration;
   const span = startSend(queue.name, null);
-  const about = catchUp === "none" ? {} : { scheduledAt: new Date(at) };
+  const about = catchUp === "none" && !isMadeUp ? {} : { scheduledAt: new Date(at) };
   const body = withTrace({ input, idempotencyKey: drawKey(random), ...about }, span?.context);
   return endSend(
     span,

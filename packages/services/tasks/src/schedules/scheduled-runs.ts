@@ -1,18 +1,19 @@
-import { BusyError, type Clock, type Host, type Random, StoppedError, TimeoutError } from "@coterie/host";
+import { BusyError, type Clock, type Random, StoppedError, TimeoutError } from "@coterie/host";
 import { type MessageInfo, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { stale } from "../queue-tail.ts";
 import { CronTimes } from "../schedule.ts";
-import { Turns } from "../turns.ts";
+import type { Turns } from "../turns.ts";
 import { type Declaration, titleOf, zoneOf } from "./declaration.ts";
-import { type Due, DueRuns } from "./due-runs.ts";
+import type { Due, DueRuns } from "./due-runs.ts";
+import { areApart, sharing, timeAfter } from "./edits.ts";
 import { fingerprintOf } from "./identity.ts";
 import { dayMs } from "./plain-pattern.ts";
-import type { Previous } from "./record-kinds.ts";
-import { type LastRun, ScheduleRecords, skewMsMax } from "./records.ts";
+import { firstOf, type Previous, type Stored } from "./record-kinds.ts";
+import { type LastRun, type ScheduleRecords, skewMsMax } from "./records.ts";
 import type { ScheduleStates } from "./schedule-states.ts";
 import { addJob, keyOfJobs } from "./scheduled-job.ts";
 import type { StoredSchedules } from "./stored-schedules.ts";
-import { type Timed, Timetable } from "./timetable.ts";
+import type { Timed, Timetable } from "./timetable.ts";
 
 /** What the schedules of a scheduler share. */
 export interface ScheduleParts {
@@ -33,25 +34,6 @@ export interface ScheduleParts {
 /** How many schedules start, or begin to add a run, in one turn of the event loop. */
 export const runsPerTurn = 50;
 const warningsPerMinute = 10;
-
-export function scheduleParts(
-  { clock, random }: Host,
-  queues: Queues,
-  warn: (text: string) => void,
-  own: Pick<ScheduleParts, "stored" | "states" | "confirm">,
-): ScheduleParts {
-  return {
-    clock,
-    random,
-    queues,
-    records: new ScheduleRecords(clock, queues),
-    turns: new Turns(clock, runsPerTurn),
-    timetable: new Timetable(clock),
-    due: new DueRuns(),
-    warn: limitWarnings(clock, warn),
-    ...own,
-  };
-}
 
 /** Several processes add each run, so its id must outlast its job, whatever the queue's `rememberMs`. */
 const runIdMs = 600_000;
@@ -174,16 +156,14 @@ export class ScheduledRuns implements Timed, Due {
   async #awaitDeclarations(): Promise<void> {
     if (this.#hasWaited || this.#due! > this.#startedAt) return;
     this.#hasWaited = true;
-    if (
-      !this.#parts.stored.current((this.#previous ?? this).identity) ||
-      !this.#parts.stored.current(this.identity)
-    )
-      await this.#pause(declaringMs);
+    const isOwn = (this.#previous ?? this).identity === this.identity;
+    if (!(isOwn && this.#parts.stored.current(this.identity))) await this.#pause(declaringMs);
   }
 
   /** False if an earlier version has turned out to be a schedule of its own. */
   #replaces({ identity }: Previous): boolean {
-    return identity === this.identity || !this.#parts.stored.current(identity);
+    const [own, old] = [this.#parts.stored.all.get(this.identity), this.#parts.stored.current(identity)];
+    return !old || old === own || (own?.body.beside !== undefined && !areApart(own, old));
   }
 
   #advance(reached: number): void {
@@ -305,18 +285,20 @@ export class ScheduledRuns implements Timed, Due {
    * had missed a run by then.
    */
   async #catchUpFrom(own: LastRun | undefined): Promise<number> {
-    const { records, stored } = this.#parts;
+    const { records } = this.#parts;
     // If all records are from the future, it is unknown which runs were added.
     const reached =
       !own && records.knows(this.identity) ? Math.max(this.#reached, this.#startedAt) : this.#reached;
     const other = this.#previous && (await records.lastRunOf(this.#previous.identity));
-    const isTakenOver = other && (own ? other.at > own.at : !stored.current(other.schedule));
-    const last = isTakenOver ? other : own;
+    // The other version may go on. Only its runs before this one's declaration count.
+    const taken = other && { ...other, at: Math.min(other.at, this.#declaredAt) };
+    const last = taken && taken.at > (own?.at ?? 0) && this.#replaces(this.#previous!) ? taken : own;
     if (last === undefined) await records.recordStart(this.#recordOf(reached, reached));
     if (last === undefined) return reached;
     // The clock may have been ahead at the declaration.
     const since = Math.min(this.#declaredAt, reached);
-    return since <= last.at || mayHaveMissedRun(last, since) ? last.at : since;
+    const { at, pattern, timeZone } = last;
+    return since > at && pattern !== undefined && timeAfter({ pattern, timeZone }, at) > since ? since : at;
   }
 
   #recordOf(at: number, steadySince: number): LastRun {
@@ -326,12 +308,20 @@ export class ScheduledRuns implements Timed, Due {
   }
 
   async #add(queue: Queue<unknown>, id: string, at: number): Promise<void> {
-    const { random, states } = this.#parts;
+    const { clock, random, states } = this.#parts;
+    // The queue may have forgotten the id under which a sibling has added this run.
+    for (const one of this.#sharing(this.identity, at)) {
+      const last =
+        one.body.identity === this.identity ? undefined : states.progressOf(one.body.identity)?.lastRun;
+      if (last?.at === at) return states.onRun(this.identity, at, last.job);
+      if (last && one.body.declaration.catchUp === "all" && firstOf(one).at < at && at < last.at) return;
+    }
     const blocking = await this.#blockingJob(queue);
     // Another process may have added this very run.
     if (blocking) return states.onRun(this.identity, at, blocking.customId === id ? blocking.id : undefined);
     const rememberMs = Math.max(runIdMs, (await queue.options(stale)).rememberMs);
-    states.onRun(this.identity, at, await addJob(queue, random, this, { at, id, rememberMs }));
+    const isMadeUp = at <= this.#startedAt || clock.wall() - at > gapMs;
+    states.onRun(this.identity, at, await addJob(queue, random, this, { at, id, rememberMs }, isMadeUp));
   }
 
   /** The unfinished job because of which a run is skipped. Without its code and its workers, a schedule piles up no jobs. */
@@ -339,11 +329,11 @@ export class ScheduledRuns implements Timed, Due {
     const { queues, stored, states } = this.#parts;
     const { overlap, catchUp, needsCode } = this.declaration;
     if (overlap === "skip") return (await queue.list({ key: keyOfJobs(this), limit: 1 })).messages[0];
-    const [record, last] = [stored.all.get(this.identity), states.progressOf(this.identity)?.lastRun];
+    const [record, last] = [stored.current(this.identity), states.progressOf(this.identity)?.lastRun];
     if (record?.body.kind !== "schedule" || catchUp === "all" || !last) return undefined;
-    if (needsCode && states.undeclaredSince(record) === undefined) return undefined;
+    if (!needsCode || states.undeclaredSince(record) === undefined) return undefined;
     const { consumers, held, isPaused, oldestAgeMs = 0 } = await queue.counts(stale);
-    if (consumers + held > 0 || isPaused || oldestAgeMs < (needsCode ? unservedMs : dayMs)) return undefined;
+    if (consumers + held > 0 || isPaused || oldestAgeMs < unservedMs) return undefined;
     const job = await queues.inspect(last.job, stale);
     return job?.queue === queue.name ? job : undefined;
   }
@@ -353,23 +343,28 @@ export class ScheduledRuns implements Timed, Due {
    * that its jobs are added once while processes of both releases run.
    */
   async #idOf(at: number): Promise<string> {
-    let previous: Previous | undefined;
-    for (
-      let older = this.#previous;
-      older && this.#replaces(older) && at <= older.until;
-      older = older.before
-    )
-      previous = older;
-    const { pattern, id } = previous ?? this.declaration;
-    const { identity } = previous ?? this;
-    let isOwner = previous ? undefined : this.#isOwner;
+    const old = this.#previous;
+    const previous =
+      old && this.#replaces(old) && (at <= old.until || old.missed.includes(at)) ? old : undefined;
+    const oldest = this.#sharing((previous ?? this).identity, at)[0]?.body;
+    const { pattern, id } = oldest?.declaration ?? previous ?? this.declaration;
+    const { identity } = oldest ?? previous ?? this;
+    let isOwner = identity === this.identity ? this.#isOwner : undefined;
     isOwner ??=
       id === undefined &&
       pattern.length <= patternLengthMax &&
       (await this.#parts.records.ownerOf(fingerprintOf([this.declaration.name, pattern]), identity)) ===
         identity;
-    if (!previous) this.#isOwner = isOwner;
+    if (identity === this.identity) this.#isOwner = isOwner;
     return `every ${isOwner ? pattern : identity} ${iso(at)}`;
+  }
+
+  #sharing(identity: string, at: number): Stored[] {
+    const { stored } = this.#parts;
+    const own = stored.all.get(identity);
+    if (!own || own.body.declaration.id !== undefined) return [];
+    const others = stored.siblingsOf(own.body).filter((one) => !stored.wasAway(one, at));
+    return sharing(own, others, at);
   }
 
   #warn(what: string): void {
@@ -391,23 +386,12 @@ export class ScheduledRuns implements Timed, Due {
 const lostAdvice =
   "Unless another process has added a run, the run is lost. To add missed runs, pass catchUp to every.";
 
-/** Whether the pattern of the record has a time after the record, up to `until`. True if the pattern is unknown. */
-function mayHaveMissedRun({ at, pattern, timeZone }: LastRun, until: number): boolean {
-  if (pattern === undefined) return true;
-  try {
-    return (new CronTimes(pattern, timeZone).after(at) ?? Number.POSITIVE_INFINITY) <= until;
-  } catch {
-    // Another version of Node.js may know other time zones.
-    return true;
-  }
-}
-
 function iso(time: number): string {
   return new Date(time).toISOString();
 }
 
 /** Limits the warnings about runs, because thousands of schedules may have the same problem. */
-function limitWarnings(clock: Clock, warn: (text: string) => void): (text: () => string) => void {
+export function limitWarnings(clock: Clock, warn: (text: string) => void): (text: () => string) => void {
   let since = Number.NEGATIVE_INFINITY;
   let count = 0;
   return (text) => {

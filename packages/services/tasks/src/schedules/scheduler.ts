@@ -3,29 +3,26 @@ import { type Queues, reasonOf } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { shared, Turns } from "../turns.ts";
 import { titleOf } from "./declaration.ts";
+import { DueRuns } from "./due-runs.ts";
 import { type Held, HeldSchedules } from "./held-schedules.ts";
 import { MultiMap } from "./multi-map.ts";
 import { type Checkpoint, firstOf, type Stored } from "./record-kinds.ts";
+import { ScheduleRecords } from "./records.ts";
 import { cursorOf } from "./schedule-index.ts";
-import { type ScheduleProblem, ScheduleStates } from "./schedule-states.ts";
+import { askMs, type ScheduleProblem, ScheduleStates } from "./schedule-states.ts";
 import type { ListedPage, ListedSchedule, ListQuery, ScheduleStore } from "./schedule-store.ts";
-import { runsPerTurn, ScheduledRuns, type ScheduleParts, scheduleParts } from "./scheduled-runs.ts";
+import { limitWarnings, runsPerTurn, ScheduledRuns, type ScheduleParts } from "./scheduled-runs.ts";
 import { type Search, StoredSchedules } from "./stored-schedules.ts";
+import { Timetable } from "./timetable.ts";
 
 /** A process that uses the stored schedules. */
 export interface Declarer {
   readonly id: string;
-  readonly isNode?: boolean;
   readonly mayRead: (name: string) => boolean;
   readonly mayAdd: (name: string) => boolean;
 }
 
-export const ownProcess = ({ id }: Host): Declarer => ({
-  id,
-  isNode: true,
-  mayRead: () => true,
-  mayAdd: () => true,
-});
+export const ownProcess = ({ id }: Host): Declarer => ({ id, mayRead: () => true, mayAdd: () => true });
 
 interface Declared {
   readonly by: Declarer;
@@ -75,6 +72,7 @@ export class Scheduler implements Disposable {
   #tidiedAt: number = Number.NEGATIVE_INFINITY;
   #isTidying = false;
   #nextLook: { readonly at: number; readonly cancel: Cancel } | undefined;
+  #cancelAsk: Cancel | undefined;
   #isLooking = false;
   #isClosed = false;
   readonly #send: () => Promise<void> = shared(() => this.#held.send(() => this.#timeOf()));
@@ -95,11 +93,19 @@ export class Scheduler implements Disposable {
     this.#held = new HeldSchedules(clock, this.#stored, (identity) => this.#onChange(identity));
     this.#states = new ScheduleStates(clock, this.#stored);
     this.#cleanedAt = clock.now();
-    this.#parts = scheduleParts(host, queues, (text) => (heldOnly ?? host).warn?.(text), {
+    this.#parts = {
+      clock,
+      random: host.random,
+      queues,
+      records: new ScheduleRecords(clock, queues),
+      turns: new Turns(clock, runsPerTurn),
+      timetable: new Timetable(clock),
+      due: new DueRuns(),
+      warn: limitWarnings(clock, (text) => (heldOnly ?? host).warn?.(text)),
       stored: this.#stored,
       states: this.#states,
       confirm: () => whenReady().then(() => this.#stored.records.catchUp()),
-    });
+    };
     this.#unwatch = heldOnly ? undefined : queues.onChange(() => this.#lookIn(afterChangeMs));
     this.#lookIn(afterChangeMs);
   }
@@ -133,6 +139,11 @@ export class Scheduler implements Disposable {
 
   /** Also waits for the runs that are due, and writes how far the schedules have come. Never rejects. */
   static async flush(scheduler: Scheduler): Promise<void> {
+    // The clock of a test cluster skips idle polls, but must not skip the next question.
+    const { clock } = scheduler.#host;
+    scheduler.#cancelAsk?.();
+    if (!scheduler.#isClosed)
+      scheduler.#cancelAsk = clock.wake(clock.now() + askMs + 1, () => void scheduler.#tidy());
     await Promise.all([scheduler.#send(), scheduler.#parts.due.idle]);
     await scheduler.#stored.put(scheduler.#states.unsaved(), scheduler.#timeOf()).catch(() => {});
   }
@@ -267,7 +278,7 @@ export class Scheduler implements Disposable {
     try {
       const calls = await this.#states.rollCall(isDeclared, this.#isInCharge);
       const progress = this.#states.unsaved();
-      const questions = this.#held.review();
+      const questions = this.#held.review(this.#parts.warn);
       void this.#send();
       await this.#stored.put(
         [...questions, ...calls, ...progress, ...this.#checkpoint(progress.length > 0)],
@@ -301,6 +312,7 @@ export class Scheduler implements Disposable {
   storeFor(by: Declarer = ownProcess(this.#host)): ScheduleStore {
     const searches = new Map<string, Search>();
     const changes = new Set<Promise<unknown>>();
+    const warn = (text: string): void => this.#parts.warn(() => text);
     let changeCount = 0;
     return {
       declare: (identities) => {
@@ -323,11 +335,11 @@ export class Scheduler implements Disposable {
         const change = this.#stored.change(
           action,
           declarations,
-          { isNeeded, searches, node: by.isNode ? by.id : undefined },
+          { isNeeded, searches, warn },
           this.#timeOf(wait),
         );
         changes.add(change);
-        return (await change.finally(() => changes.delete(change))).map(titleOf);
+        return change.finally(() => changes.delete(change));
       },
       list: (name, after, wait, all) => this.#list({ name, after, all }, by, this.#timeOf(wait)),
       remove: (name, id, wait) => {
@@ -369,12 +381,8 @@ export class Scheduler implements Disposable {
       const { identity, declaration, at, kind } = stored.body;
       if (kind === "held" && !all) continue;
       const { lastRun, skippedSince } = this.#states.progressOf(identity) ?? {};
-      const state = {
-        isHeld: kind === "held",
-        lastRun,
-        skippedSince,
-        undeclaredSince: this.#states.undeclaredSince(stored),
-      };
+      const undeclaredSince = this.#states.undeclaredSince(stored);
+      const state = { isHeld: kind === "held", lastRun, skippedSince, undeclaredSince };
       const copy = inputs.encode(declaration.input);
       bytes += copy.length;
       schedules.push({ identity, at, ...state, declaration: { ...declaration, input: inputs.decode(copy) } });
@@ -387,6 +395,7 @@ export class Scheduler implements Disposable {
   [Symbol.dispose](): void {
     this.#isClosed = true;
     this.#unwatch?.();
+    this.#cancelAsk?.();
     this.#nextLook?.cancel();
     for (const { runs } of this.#firing.values()) runs.stop();
     for (const known of [this.#firing, this.#declared, this.#parts.due]) known.clear();

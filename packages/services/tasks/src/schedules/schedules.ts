@@ -13,13 +13,14 @@ import {
   versionOf,
   zoneOf,
 } from "./declaration.ts";
-import type { Held, Holder } from "./held-schedules.ts";
+import type { Held } from "./held-schedules.ts";
 import { MultiMap } from "./multi-map.ts";
 import { ScheduleChanges } from "./schedule-changes.ts";
 import type { ListedSchedule, ListQuery, ScheduleStore } from "./schedule-store.ts";
 import { addJob } from "./scheduled-job.ts";
 import { runsPerTurn } from "./scheduled-runs.ts";
 import { Scheduler } from "./scheduler.ts";
+import type { Changer } from "./stored-schedules.ts";
 
 /** A schedule that this process has declared with `every`. */
 export interface ScheduleInfo {
@@ -64,7 +65,6 @@ export interface Storing {
 }
 
 interface Declared extends Held {
-  readonly bytes: number;
   readonly times: CronTimes;
   readonly isStored: boolean;
 }
@@ -80,11 +80,10 @@ const inputs = values<unknown>();
 export class Schedules {
   readonly #host: Host;
   readonly #queues: Queues;
-  readonly #holder: Holder;
+  readonly #holder: Changer;
   #scheduler: Scheduler | undefined;
   readonly #storing: Storing | undefined;
   readonly #changes: ScheduleChanges | undefined;
-  readonly #warn: (text: string) => void;
   readonly #all: Set<Declared> = new Set();
   readonly #byIdentity: MultiMap<Declared> = new MultiMap();
   readonly #warnedNames: Set<string> = new Set();
@@ -96,13 +95,11 @@ export class Schedules {
     this.#host = host;
     this.#queues = queues;
     this.#holder = {
-      node: storing && !storing.scheduler ? undefined : host.id,
       process: `${host.id} ${host.epoch}`,
       isNeeded: (identity) => this.#byIdentity.has(identity),
       searches: new Map(),
       warn,
     };
-    this.#warn = warn;
     this.#storing = storing;
     this.#changes = storing && new ScheduleChanges(host.clock, storing.store, warn);
   }
@@ -115,7 +112,7 @@ export class Schedules {
   /** Throws `OptionError` and `NotKeptError` now, because there is no caller at the scheduled time. */
   declare(name: string, pattern: string, input: unknown, options: ScheduleOptions | undefined): Schedule {
     const { clock } = this.#host;
-    const warn = this.#warn;
+    const { warn } = this.#holder;
     this.#queues.existing(name);
     const encoded = inputs.encode(input);
     const { stored: isStored = this.#storing?.isDefault ?? false, ...chosen } = chooseScheduleOptions(
@@ -142,7 +139,11 @@ export class Schedules {
         `The input of the ${titleOf(declaration)} looks like options, but has no effect on the schedule. Options are the fourth argument: every(name, pattern, null, options). If the input is correct, pass {} as the options.`,
       );
     }
+    const [earlier] = this.#byIdentity.get(identity);
     this.#enter(declared);
+    // Only the latest version counts, so an earlier one must not return when that ends.
+    for (const other of earlier && earlier.version !== version ? [...this.#byIdentity.get(identity)] : [])
+      if (other !== declared && (chosen.id !== undefined || (isStored && other.isStored))) this.#leave(other);
     const stored = isStored && this.#changes!.add("store", declaration, bytes);
     // An object from a literal with a spread would take more memory.
     const dispose = (): void => this.#release(declared);
@@ -150,11 +151,7 @@ export class Schedules {
   }
 
   #enter(declared: Declared): void {
-    const { identity, version, isStored } = declared;
-    const [earlier] = this.#byIdentity.get(identity);
-    // The cluster keeps only the latest version of a stored schedule.
-    if (isStored && earlier && earlier.version !== version)
-      for (const other of this.#byIdentity.get(identity)) if (other.isStored) this.#leave(other);
+    const { identity, isStored } = declared;
     this.#all.add(declared);
     this.#byIdentity.add(identity, declared);
     this.#changes?.setDeclared(identity, true);

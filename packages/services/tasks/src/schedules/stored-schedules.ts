@@ -1,8 +1,9 @@
 import { asRunningWork, type Clock, type Deadline, OptionError } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { Turns } from "../turns.ts";
-import { type Declaration, identityOf, identityOfId, timesOf, versionOf } from "./declaration.ts";
-import { addSameJob, overlapMsMax, previousOf } from "./edits.ts";
+import { type Declaration, identityOf, identityOfId, timesOf, titleOf, versionOf } from "./declaration.ts";
+import { areApart, jobOf, overlapMsMax, previousOf, rankOf, timeAfter } from "./edits.ts";
+import { MultiMap } from "./multi-map.ts";
 import {
   type Body,
   type Checkpoint,
@@ -38,8 +39,7 @@ export interface Changer {
   readonly isNeeded: (identity: string) => boolean;
   /** By name. Lasts from one change to the next. */
   readonly searches: Map<string, Search>;
-  /** The id of the process, if it is a node, and so keeps its id from one release to the next. */
-  readonly node?: string | undefined;
+  readonly warn: (text: string) => void;
   /** Differs after a restart. */
   readonly process?: string;
   /** When each schedule was declared. Default: now. */
@@ -52,7 +52,7 @@ const putMax = 1_000;
 const returnMs = 60_000;
 /** A retired schedule is deleted after this time, unless a node has renewed its retirement. */
 const retiredMs = 86_400_000;
-/** If a name has more schedules without an `id`, they come from data, and a new one is not an edit. */
+/** More siblings than this come from data, and share no runs. */
 const siblingsMax = 20;
 
 /** A copy of the cluster's schedules, and the rules for changing them. */
@@ -73,6 +73,8 @@ export class StoredSchedules {
   readonly #turns: Turns;
   /** The identity of each retired record. */
   readonly #retired: Map<number, string> = new Map();
+  /** The schedules without an `id`, by their job. Includes retired ones. */
+  readonly #byJob: MultiMap<Stored> = new MultiMap();
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(clock: Clock, queues: Queues, onChange: (identity: string) => void) {
@@ -98,6 +100,10 @@ export class StoredSchedules {
     else if (isRetirement(body)) this.#retired.delete(body.record);
     const stored = this.records.entriesOf(identity).at(-1) as Stored | undefined;
     const before = this.all.get(identity);
+    const { declaration } = (stored ?? before)?.body ?? {};
+    const job = declaration && declaration.id === undefined && jobOf(declaration);
+    if (job && before) this.#byJob.delete(job, before);
+    if (job && stored) this.#byJob.add(job, stored);
     if (before) this.index.delete(before);
     if (stored && !this.isRetired(stored)) this.index.add(stored);
     if (stored) this.all.set(identity, stored);
@@ -165,19 +171,20 @@ export class StoredSchedules {
     return result;
   }
 
-  /** Writes nothing if nothing changes. Returns the schedules without an `id` that the declarations have replaced. */
+  /** Writes nothing if nothing changes. Describes the first schedules without an `id` that were replaced. */
   change(
     action: Change,
     declarations: readonly Declaration[],
     changer: Changer,
     time: Deadline,
-  ): Promise<Declaration[]> {
+  ): Promise<string[]> {
     return this.#inTurn(time, async () => {
-      const { isNeeded, searches, node } = changer;
+      const { isNeeded, searches } = changer;
       const kind = action === "store" ? "schedule" : "held";
       const ends = action === "release" || action === "drop";
       const added: ScheduleRecord[] = [];
-      const origins: Body[] = [];
+      const batch = new MultiMap<Declaration>();
+      const skipping: Declaration[] = [];
       const retired = new Map<Stored, Pick<Retirement, "successor" | "process">>();
       const searched = new Map<string, Search>();
       const latest = new Map<string, Declaration>();
@@ -196,23 +203,35 @@ export class StoredSchedules {
             retired.set(current, declaration.catchUp === "none" ? { process: changer.process } : {});
           continue;
         }
-        const siblings = this.#siblingsOf(declaration.name);
-        if (node && siblings && declaration.id === undefined && !this.#isFrom(node, identity))
-          origins.push({ kind: "origin", identity, node });
-        const others = (action === "resume" ? [] : (siblings ?? [])).filter(
-          (other) => !(retired.get(other)?.successor || latest.has(other.body.identity)),
-        );
-        const edited =
-          action === "replace" ? undefined : this.#editedBy(declaration, identity, others, changer);
-        const standIn = edited ?? this.#standInFor(identity, others, changer);
-        if (isSame && !standIn && covers(current.body, kind, declaration)) continue;
-        if (kind === "held" && current?.body.kind === "schedule") retired.set(current, {});
-        if (edited) retired.set(edited, { successor: identity });
-        if (action !== "replace") {
-          const at = Math.floor(changer.times?.get(declaration) ?? this.#clock.wall());
-          const record = { kind, identity, version, declaration, at } as const;
-          added.push({ ...record, ...this.#pastOf(record, standIn, standIn === edited, changer) });
+        const at = Math.floor(changer.times?.get(declaration) ?? this.#clock.wall());
+        const before = this.all.get(identity);
+        const siblings = this.siblingsOf({ identity, declaration });
+        const own = siblings.filter(({ body }) => isNeeded(body.identity) || latest.has(body.identity));
+        const isBack = current !== undefined && this.wasAway(current, at);
+        const others = siblings.filter((one) => !(own.includes(one) || retired.get(one)?.successor));
+        const mayEdit = (action === "store" || action === "hold") && (!current || isBack);
+        const edited = mayEdit ? this.#editedBy(declaration, before, others, at) : undefined;
+        const skips = isBack && declaration.catchUp === "none";
+        if (skips && declaration.addsLate) skipping.push(declaration);
+        let beside: string[] | undefined;
+        if (declaration.id === undefined) {
+          const known = siblings.filter((one) => own.includes(one) || (before && areApart(before, one)));
+          const job = jobOf(declaration);
+          beside = [...known.map(({ body }) => body.identity), ...few(batch.get(job)).map(identityOf)];
+          batch.add(job, declaration);
         }
+        const place = { beside, rank: before && !isBack ? rankOf(before) : undefined };
+        if (isSame && !edited && !skips && covers(current.body, kind, declaration)) {
+          if (beside && own.some((one) => !areApart(current, one)))
+            added.push({ ...current.body, ...place, first: firstOf(current) });
+          continue;
+        }
+        if (kind === "held" && current?.body.kind === "schedule") retired.set(current, {});
+        if (edited && declaration.id !== undefined) retired.set(edited, { successor: identity });
+        else if (edited?.body.kind === "schedule") retired.set(edited, {});
+        const record = { kind, identity, version, declaration, at, ...place } as const;
+        if (action !== "replace")
+          added.push(skips && !edited ? record : { ...record, ...this.#pastOf(record, edited, changer) });
         if (current || action === "resume" || this.storedCount === 0) continue;
         for (const other of this.#predecessorsOf(declaration, searches, searched)) {
           if (other.body.kind === "schedule" && !retired.has(other) && !isNeeded(other.body.identity))
@@ -227,65 +246,47 @@ export class StoredSchedules {
         throw new OptionError(`At most ${schedulesMax} schedules can be stored. Remove some of them.`);
       // The retirements come first: a caller that tries again after an error finds its schedule still new.
       const retirements = Array.from(retired, ([stored, why]) => ({ ...this.#retire(stored), ...why }));
-      await this.put([...retirements, ...added, ...origins], time);
+      await this.put([...retirements, ...added], time);
+      const raced = added.flatMap((own) => (action === "resume" ? [] : this.#overlookedBy(own, changer)));
+      await this.put(raced.map(this.#retire, this), time);
+      if (skipping.length > 0)
+        changer.warn(
+          `The ${titleOf(skipping[0]!)}${skipping.length > 1 ? `, like ${skipping.length - 1} more,` : ""} has skipped its runs while no process declared it. To add missed runs, pass catchUp to every.`,
+        );
       for (const [name, { upTo, dropped }] of searched) {
         const search = searches.get(name) ?? { upTo, dropped: new Set() };
         searches.set(name, Object.assign(search, { upTo }));
         for (const identity of dropped) search.dropped.delete(identity);
       }
-      const replaced = ends ? [] : [...retired.keys()];
-      return replaced
-        .map(({ body }) => body.declaration)
-        .filter(({ id }) => id === undefined)
-        .slice(0, 3);
+      const replaced = ends ? [] : [...retired.keys(), ...raced].map(({ body }) => body.declaration);
+      return replaced.flatMap((old) => (old.id === undefined ? titleOf(old) : [])).slice(0, 3);
     });
   }
 
-  /** The schedules of a name that have no `id`. Undefined if there are many. */
-  #siblingsOf(name: string): Stored[] | undefined {
-    const all: Stored[] = [];
-    for (let next = this.index.nextWithoutId(name, 0); next; next = this.index.nextWithoutId(name, next.id))
-      if (all.push(next) > siblingsMax) return undefined;
-    return all;
+  siblingsOf({ identity, declaration }: Pick<ScheduleRecord, "identity" | "declaration">): Stored[] {
+    const all = this.#byJob.size === 0 ? [] : few(this.#byJob.get(jobOf(declaration)));
+    return all.filter((one) => one.body.identity !== identity && !this.retirementOf(one)?.body.successor);
   }
 
-  #isFrom(node: string | undefined, identity: string): boolean {
-    return node !== undefined && this.#latest(`origin ${identity} ${node}`) !== undefined;
+  /** The siblings that another process has stored just before a new schedule. */
+  #overlookedBy(own: ScheduleRecord, { isNeeded }: Changer): Stored[] {
+    return (own.beside && own.rank === undefined ? this.siblingsOf(own) : [])
+      .filter(({ id, body }) => body.kind === "schedule" && id < (this.all.get(own.identity)?.id ?? 0))
+      .filter((one) => !(this.isRetired(one) || isNeeded(one.body.identity)));
   }
 
-  /** Which of the schedules that a process does not declare is another version of its new schedule. */
-  #editedBy(
-    declaration: Declaration,
-    identity: string,
-    others: readonly Stored[],
-    { node, isNeeded }: Changer,
-  ): Stored | undefined {
-    if (this.current(identity)) return undefined;
-    const before = this.all.get(identity);
-    const successor = before && this.retirementOf(before)?.body.successor;
-    const alike = others.filter(({ body }) => addSameJob(body.declaration, declaration));
-    const hasSameTimes = ({ body }: Stored): boolean => timesOf(body.declaration) === timesOf(declaration);
-    const own = others.filter(({ body }) => this.#isFrom(node, body.identity));
-    const likeliestFirst =
-      declaration.id === undefined
-        ? [
-            ...others.filter(({ body }) => body.identity === successor),
-            ...alike,
-            ...own.filter(hasSameTimes),
-            ...own,
-          ]
-        : alike.filter(hasSameTimes);
-    return likeliestFirst.find(({ body }) => !isNeeded(body.identity));
+  /** Whether a held schedule was listed as undeclared at one of its times up to `at`. */
+  wasAway(stored: Stored, at: number): boolean {
+    const since = stored.body.kind === "held" && this.questionOf(stored)?.body.listedAt;
+    return since ? timeAfter(stored.body.declaration, since) <= at : false;
   }
 
-  /** After a rollback: the schedule that has appeared when this one stopped, and has added the runs since then. */
-  #standInFor(identity: string, others: readonly Stored[], { node, isNeeded }: Changer): Stored | undefined {
-    const before = this.all.get(identity);
-    if (!before || before.body.declaration.id !== undefined || this.#isFrom(node, identity)) return undefined;
-    const later = others.filter(({ id, body }) => id > before.id && !isNeeded(body.identity));
-    if (before.body.kind === "schedule") return this.isRetired(before) ? later[0] : undefined;
-    const done = this.doneUntil(before);
-    return later.find((other) => firstOf(other).at > done && this.doneUntil(other) > firstOf(other).at);
+  /** The sibling after whose last run a new or returning schedule continues. */
+  #editedBy(next: Declaration, before: Stored | undefined, others: Stored[], at: number): Stored | undefined {
+    return others
+      .filter((one) => !(this.isRetired(one) || this.wasAway(one, at)) && one.id > (before?.id ?? 0))
+      .filter(({ body }) => next.id === undefined || timesOf(body.declaration) === timesOf(next))
+      .sort((a, b) => this.doneUntil(b) - this.doneUntil(a))[0];
   }
 
   /**
@@ -321,7 +322,6 @@ export class StoredSchedules {
   #pastOf(
     record: ScheduleRecord,
     other: Stored | undefined,
-    isEdit: boolean,
     { process }: Changer,
   ): Pick<ScheduleRecord, "first" | "previous"> {
     const { identity, declaration, at } = record;
@@ -332,8 +332,7 @@ export class StoredSchedules {
       const owed = old.body.previous?.missed.find((missed) => missed > added);
       return owed === undefined ? this.doneUntil(old) : owed - 1;
     };
-    if (other && isEdit) return { previous: previousOf(other.body, record, doneBy(other), wall) };
-    if (other) return { previous: { ...previousOf(other.body, record, at, wall), until: 0 } };
+    if (other) return { previous: previousOf(other.body, record, doneBy(other), wall) };
     const before = this.all.get(identity);
     const ended = before && this.retirementOf(before)?.body;
     const catchesUp = declaration.catchUp !== "none" && !ended?.successor;
@@ -386,23 +385,15 @@ export class StoredSchedules {
 
   /** Keeps the retired schedules that are still declared from being deleted, and lets the edited ones fire again. */
   async renewRetired(isDeclared: (stored: Stored) => boolean, time: Deadline): Promise<void> {
-    const old: Stored[] = [];
+    const renewed: Retirement[] = [];
     for (const [record, identity] of this.#retired) {
       const stored = this.all.get(identity);
-      const ageMs = Math.abs(this.#clock.wall() - this.retirementOf({ id: record })!.body.at);
-      if (
-        stored?.id === record &&
-        stored.body.kind === "schedule" &&
-        ageMs > overlapMsMax &&
-        isDeclared(stored)
-      )
-        old.push(stored);
+      const isOld = Math.abs(this.#clock.wall() - this.retirementOf({ id: record })!.body.at) > overlapMsMax;
+      if (isOld && stored?.id === record && stored.body.kind === "schedule" && isDeclared(stored))
+        renewed.push(this.#retire(stored));
       await this.#turns.take();
     }
-    await this.put(
-      old.map((stored) => this.#retire(stored)),
-      time,
-    );
+    await this.put(renewed, time);
   }
 
   /** Deletes the records that have no effect any more, oldest first. A retirement outlasts its schedule. */
@@ -425,6 +416,12 @@ export class StoredSchedules {
       time.left,
     );
   }
+}
+
+function few<Item>(siblings: Iterable<Item>): Item[] {
+  const all: Item[] = [];
+  for (const one of siblings) if (all.push(one) > siblingsMax) return [];
+  return all;
 }
 
 /** Whether a record of the same version makes a new one unnecessary. A stored schedule stays stored. */
