@@ -108,8 +108,8 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "edited-schedule-fires-twice",
     "An edited schedule without an id is a second schedule.",
-    "tasks/src/schedules/stored-schedules.ts",
-    "likeliestFirst.find(",
-    "[].find(",
+    "tasks/src/schedules/edits.ts",
+    "[own, ...due]",
+    "[own]",
   ),
 ];

@@ -7,14 +7,16 @@ import { access } from "./access.ts";
 import type { Behavior, Behaviors, Context, Role } from "./behavior.ts";
 import { data } from "./data.ts";
 import { definitions } from "./definitions.ts";
-import { delays, delays } from "./delays.ts";
+import { delays } from "./delays.ts";
 import { jobs } from "./jobs.ts";
 import { objects } from "./objects.ts";
 import { queues } from "./queues.ts";
 import { refusedInputs } from "./refused-inputs.ts";
+import { schedules } from "./schedules.ts";
 
 const behaviors: Behaviors = {
   ...jobs,
+  ...schedules,
   ...refusedInputs,
   ...queues,
   ...definitions,
