@@ -228,7 +228,7 @@ test("work problems: too many long jobs are a backlog, and a job that stops repo
   );
   tasks.every("sweep", "*/5 * * * *", null, { overlap: "skip" });
   await expectAfter(80, "backlog video", "stuck sweep");
-  t.deepEqual(await listed(), ["major skipped-runs sweep", "major stuck sweep", "minor backlog video"]);
+  t.deepEqual(await listed(), ["major stuck sweep", "minor backlog video", "minor skipped-runs sweep"]);
 });
 
 test("work problems: each cause in a queue is listed, and logged at once [slow]", async (t) => {

@@ -32,17 +32,10 @@ export function problemSources({ clock, services, meter, inspector }: SourcePart
     ...meter.problems.filter(({ kind }) => kind !== "blocked" && kind !== "stranded").map(placed),
     ...meter.plannedWaits.map((wait) => ({ ...placed(wait), isMinor: true })),
   ];
-  const standsStill = (queue: string): boolean =>
-    meter.problems.some(({ kind, name }) => name === queue && (kind === "stuck" || kind === "no-worker"));
   const ofSchedules = (): ListedProblem[] => {
     const queues = services.get<Queues>("queues");
     return queues
-      ? Scheduler.problems(schedulerOf(queues)).map((problem) => ({
-          ...problem,
-          about: "queue",
-          // The program has asked to skip runs while a job is at work.
-          ...(problem.kind === "skipped-runs" && !standsStill(problem.name) && { isMinor: true }),
-        }))
+      ? Scheduler.problems(schedulerOf(queues)).map((problem) => ({ ...problem, about: "queue" }))
       : [];
   };
   return [
