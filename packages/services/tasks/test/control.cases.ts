@@ -34,7 +34,7 @@ test("postponing is no failure, even if the handler catches the error", async (t
       times.push(clock.now());
       if (attempt === 1) postpone(5_000);
       if (attempt === 2) t.throws(() => postpone(new Date(clock.wall() + 7_000)), { code: "TASK_POSTPONED" });
-      for (const due of [clock.wall() + 1e12, -1, "5s"])
+      for (const due of [clock.wall() + 1e12, Number.NEGATIVE_INFINITY, "5s"])
         t.throws(() => postpone(due), { name: "OptionError" });
       return attempt;
     }),

@@ -20,7 +20,7 @@ const behaviors: Behaviors = {
   ...refusedInputs,
   ...queues,
   ...definitions,
-  ...data, ...delays,
+  ...data,
   ...delays,
   ...objects,
   ...access,
