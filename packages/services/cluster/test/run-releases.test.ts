@@ -251,10 +251,23 @@ test("a client's release lists the runs that it breaks, until the rollback [slow
       if (steps === 0) await startAll(objects);
       await sleep(node, 5_000);
       t.like(await node.inspector.health(), [{ blocked }]);
-      if (blocked) t.is(objects.metrics().objects_awake, 0);
       await close(objects);
     }
     t.is(steps, 1);
+  }));
+
+test("the check of a starting worker keeps no run awake, unlike a call [slow]", (t) =>
+  withClients(async ({ node, client }) => {
+    let replays = 0;
+    const chat = flow((run) => ++replays && run.waitForEvent("message"));
+    const old = await openIn(client, { chat });
+    await startAll(old);
+    await close(old);
+    const objects = await openIn(client, { chat });
+    await sleep(node, 5_000);
+    t.deepEqual([replays, objects.metrics().objects_awake], [2, 0]);
+    await statusOf(objects, "chat");
+    t.is(objects.metrics().objects_awake, 1);
   }));
 
 test("without the code, a node deletes ended runs, and an operator ends open ones [slow]", (t) =>
