@@ -189,6 +189,17 @@ for (const isListed of [true, false])
     t.is(/skipped its runs/.test(warnings.join()), isListed);
   });
 
+test("a stored version ends when the version that a node holds is declared again", async (t) => {
+  const { ask, every } = await start();
+  await every("n1", "0 2 * * *", "a");
+  await every("n2", "0 1 * * *", "a");
+  await every("n3", "0 2 * * *", "a");
+  t.deepEqual(
+    (await ask("n1", ({ tasks }) => tasks.storedSchedules())).map(({ pattern }) => pattern),
+    ["0 2 * * *"],
+  );
+});
+
 test("a schedule with stored: true adds its runs without a worker", async (t) => {
   const { every, runs, skip } = await start({ clients: 0 });
   await every("n1", "0 0 * * *", "a", { stored: true });

@@ -92,9 +92,13 @@ function checkSchedules(
   areStored: boolean,
 ): void {
   for (const name of Object.keys(releases[release].schedules)) {
-    const own = firings.filter(
+    const all = firings.filter(
       (one) => one.name === name && one.scheduledAt >= from && one.scheduledAt < until,
     );
+    const isOfReturn = ({ release: input, madeUpAt = 0, scheduledAt }: Firing): boolean =>
+      input === null && madeUpAt > until && scheduledAt % (releases[release].schedules[name]! * 1_000) !== 0;
+    if (all.some(isOfReturn)) except("quick-rollback-is-a-restart");
+    const own = all.filter((one) => !isOfReturn(one));
     const follows = (code: Release): boolean => {
       const periodMs = (releases[code].schedules[name] ?? 0) * 1_000;
       return (

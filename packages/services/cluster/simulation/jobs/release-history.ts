@@ -73,6 +73,8 @@ export interface Firing {
   readonly release: Release | null;
   /** By the wall clock, like the times of a `Rest`. */
   readonly scheduledAt: number;
+  /** When a worker got the run, if it was made up. */
+  readonly madeUpAt: number | undefined;
 }
 
 /** A time in which only one release has run, and nothing has failed. */

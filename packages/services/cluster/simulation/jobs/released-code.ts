@@ -64,6 +64,7 @@ export class ReleasedCode {
             customId: job.customId!,
             release: job.input,
             scheduledAt,
+            madeUpAt: job.scheduledAt && clock.wall(),
           });
         });
       }),

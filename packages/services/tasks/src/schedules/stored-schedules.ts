@@ -220,6 +220,9 @@ export class StoredSchedules {
           beside = [...known.map(({ body }) => body.identity), ...few(batch.get(job)).map(identityOf)];
           batch.add(job, declaration);
         }
+        for (const one of beside && current && action !== "resume" ? others : [])
+          if (one.body.kind === "schedule" && !this.isRetired(one) && !areApart(current!, one))
+            retired.set(one, {});
         const place = { beside, rank: before && !isBack ? rankOf(before) : undefined };
         if (isSame && !edited && !skips && covers(current.body, kind, declaration)) {
           if (beside && own.some((one) => !areApart(current, one)))
@@ -228,7 +231,6 @@ export class StoredSchedules {
         }
         if (kind === "held" && current?.body.kind === "schedule") retired.set(current, {});
         if (edited && declaration.id !== undefined) retired.set(edited, { successor: identity });
-        else if (edited?.body.kind === "schedule") retired.set(edited, {});
         const record = { kind, identity, version, declaration, at, ...place } as const;
         if (action !== "replace")
           added.push(skips && !edited ? record : { ...record, ...this.#pastOf(record, edited, changer) });
