@@ -136,9 +136,10 @@ test("a start replaces a failed run once a completed one would be gone [slow]", 
 });
 
 for (const [title, limits, options, expected] of [
-  ["a retry keeps its time, and frees its run's slot until then", {}, {}, "a1 b1 a2 / c1"],
+  ["a job frees its run's slot until its retry, which exceeds no limit", {}, {}, "a1 b1 / a2 c1"],
+  ["a retry with a time limit keeps its time", {}, { timeoutMs: day }, "a1 a2 / b1 c1"],
   ["a retry keeps its place in its key", {}, { key: "k" }, "a1 a2 / b1 c1"],
-  ["a retry uses up no rate of its workflow", { rateMax: 3, rateWindowMs: day }, {}, "a1 b1 a2 / c1"],
+  ["a retry uses up no rate of its workflow", { rateMax: 3, rateWindowMs: day }, {}, "a1 a2 / b1 c1"],
 ])
   test(`${title} [slow]`, async (t) => {
     const log = await callsOf(t, limits, options, async (cluster, { input, attempt }) =>

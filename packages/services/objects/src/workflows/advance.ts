@@ -12,7 +12,7 @@ import {
 import { type Command, Execution, labelOf, openStepOf, spoken } from "./execution.ts";
 import { continueFailureHook } from "./failure-hook.ts";
 import { executionOf, outcomeAt, turnsOf } from "./history.ts";
-import { isJobWorking, watchJobs } from "./job-retries.ts";
+import { isRetryDue, watchJobs } from "./job-retries.ts";
 import { infoOf, isInvalidInput, shortened, storable } from "./limits.ts";
 import { dropOldItems, renew } from "./renewal.ts";
 import { expire, expiryOf, mayBeRetried } from "./retention.ts";
@@ -105,7 +105,9 @@ class Advance {
     const execution = hasEnded(run) || run.isParked || this.#isInputRefused ? undefined : await this.#load();
     if (execution !== undefined) await this.#continue(execution);
     if (this.#failure) await reportFailedRun(this.#object, this.#failure.thrown);
-    const sharesSlots = limitsConcurrency(this.#workflow, run.limitKey);
+    // A second slot for the same job would count towards the rate.
+    const sharesSlots =
+      limitsConcurrency(this.#workflow, run.limitKey) && !limitsRate(this.#workflow, run.limitKey);
     const watchAt =
       run.status === "running"
         ? watchJobs(this.#object, this.#steps.now, this.#workflow.recoveryMs, sharesSlots)
@@ -150,9 +152,7 @@ class Advance {
     const isHeld = run.slot?.status === "held";
     // A call that has reached its limit has not seen the next steps yet.
     const goesOn = run.slot !== undefined && this.#hasMore && run.turns > 0;
-    // A job's retry runs with or without a slot, so it must not use up a rate.
-    const retries =
-      run.status === "running" && !limitsRate(this.#workflow, run.limitKey) && run.open.some(isJobWorking);
+    const retries = run.status === "running" && run.open.some((step) => isRetryDue(step, steps.now));
     const isNeeded = steps.hasDueWork || retries || goesOn || (isHeld && steps.isWorking);
     if (isNeeded && !hasEnded(run) && isLimited(this.#workflow, run.limitKey)) steps.messages.wantSlot();
     else steps.messages.releaseSlot();

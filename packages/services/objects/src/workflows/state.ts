@@ -94,7 +94,7 @@ export interface JobWatch {
   /** When the run asks the queue again. */
   readonly at: number;
   readonly pauseMs: number;
-  /** The job waits for a retry `at` this time. `dueAt` is later if release 0.4.0 has delayed it. */
+  /** The job waits for a retry `at` this time. `dueAt` is later if the run has delayed it. */
   readonly retry?: { readonly at: number; readonly dueAt: number } | undefined;
 }
 
