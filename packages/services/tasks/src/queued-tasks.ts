@@ -140,6 +140,7 @@ export class QueuedTasks implements TasksHandle {
     if (onCompleted !== undefined && typeof onCompleted !== "function")
       throw new OptionError(`onCompleted must be a function, not ${String(onCompleted)}.`);
     const threads = typeof handler === "function" ? undefined : new HandlerThreads(this.#host, name, handler);
+    let withdraw: (() => void) | undefined;
     try {
       if (threads) await threads.start(timeoutMs);
       const open = (queue: string, settings?: QueueOptions): Promise<Queue<TaskMessage<never>>> =>
@@ -158,7 +159,6 @@ export class QueuedTasks implements TasksHandle {
         this.#replies,
         traceOption(options) === false,
         own.retryAfterMs,
-        this.#outcomes.isAwaited,
       );
       const run = typeof handler === "function" ? handler : threads!.run;
       const handle = ownHandler((message: Delivery<TaskMessage<never>>) => {
@@ -167,10 +167,11 @@ export class QueuedTasks implements TasksHandle {
         return output;
       });
       const { weight: _, ...others } = own;
+      // Another worker may have opened the queue since, so the limits must be declared before the first request for jobs.
+      if (isDefinition(task)) withdraw = NamedQueue.declare(queue, settings);
       const consumers = [this.#assigner?.work(queue, handle, own) ?? queue.notify(handle, others)];
       if (failures)
         consumers.push(consumeFailures(this.#host, failures, onFailure, own.concurrency ?? 1, attempts.warn));
-      const withdraw = isDefinition(task) ? NamedQueue.declare(queue, settings) : undefined;
       const worker: Consumer = new TaskWorker(this.#host, consumers, attempts, async () => {
         withdraw?.();
         if (threads) await threads.close();
@@ -179,6 +180,7 @@ export class QueuedTasks implements TasksHandle {
       this.#consumers.add(worker);
       return worker;
     } catch (error) {
+      withdraw?.();
       void threads?.close();
       throw error;
     }

@@ -18,7 +18,7 @@ async function start(format = 3) {
     async start(host) {
       host.warn = (text) => warnings.push(text);
       if (host.id !== "n1") return { host, ...connect(host, ["n1"], {}) };
-      if (folder.format === 3) await raiseFormat(host);
+      if (folder.format === 3) await raiseFormat(host, { format: 3, release: "0.5.0" });
       const queues = await createQueues(host, { log: createRaft, voters: ["n1"] });
       serve(host, queues);
       return { host, queues, tasks: createTasks(host, queues) };
@@ -282,3 +282,18 @@ test("the retry of a parent retries its failed descendants, or is refused [slow]
   });
   t.regex(warnings.join(), /is not retried, because it needs job/);
 });
+
+for (const at of ["n1", "n2"])
+  test(`workers that start together on ${at} keep the limit that one of them declares [slow]`, async (t) => {
+    const { world, ask, work } = await start();
+    let starts = 0;
+    // The process has a session already.
+    await work(at);
+    await ask(at, async ({ tasks }) => {
+      for (let i = 0; i < 10; i++) await tasks.add("mail", i);
+      const begin = (options) => tasks.work(defineTask("mail", options), () => starts++, { concurrency: 5 });
+      await Promise.all([begin({ rateMax: 2, rateWindowMs: day }), begin({})]);
+    });
+    await world.runFor(2_000);
+    t.is(starts, 2);
+  });
