@@ -58,6 +58,8 @@ test("a folder of a later format is refused with the release that it needs, and 
       await using raised = await createHost({ id: "a", listen, directory });
       t.is(await formatOf(raised.disk), 1);
       await raiseFormat(raised);
+      t.is(await formatOf(raised.disk), 2);
+      await raiseFormat(raised, { format: 3, release: "0.5.0" });
     }
     await start();
     t.true((await readdir(host)).includes("format-3-needs-0.5.0"));
