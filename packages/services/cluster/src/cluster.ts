@@ -258,7 +258,7 @@ export interface ClusterHandle extends Cluster {
   /** Creates, lists and revokes the tokens of clients. */
   readonly tokens: Tokens;
   /** What `@coterie/console` shows of workflows, objects and clients. */
-  readonly inspector: Required<Inspector>;
+  readonly inspector: Inspector;
   /** Background jobs, on the queues. */
   tasks(wait?: Wait): Promise<TasksHandle>;
   /** Opens several services at once: `const { store, tasks } = await cluster.services(["store", "tasks"])`. */

@@ -55,7 +55,7 @@ export interface Inspector {
   clients(query: ClientsQuery, wait?: Wait): Promise<ClientsView>;
 }
 
-export function remoteInspector(link: Link): Required<Inspector> {
+export function remoteInspector(link: Link): Inspector {
   const ask =
     (method: keyof Inspector) =>
     <Result>(query: object | null, { signal, timeoutMs }: Wait = {}): Promise<Result> =>

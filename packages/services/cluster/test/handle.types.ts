@@ -33,3 +33,6 @@ true satisfies Same<Awaited<ReturnType<typeof openCluster>>, ClusterHandle>;
 true satisfies Same<Awaited<ReturnType<typeof startCluster>>, ClusterHandle>;
 
 export const annotated = (handle: ClusterHandle): [Cluster, ClusterWithObjects] => [handle, handle];
+
+declare const inspector: Omit<ClusterHandle["inspector"], "problems">;
+({ inspector }) satisfies Pick<ClusterHandle, "inspector">;

@@ -3,6 +3,8 @@ import { sleep } from "@coterie/host";
 import test from "ava";
 import { connectTasks, defineTask, defineWorkflow } from "../src/index.ts";
 import { testCluster } from "../src/testing/index.ts";
+import { Nodes } from "./nodes.ts";
+import { clientOf, describeTally, listWith } from "./tally.ts";
 
 const minute = 60_000;
 const day = 1_440 * minute;
@@ -119,4 +121,28 @@ test("jobs keep waiting if they were checked, come from an earlier release, or h
   tasks.run(newer, "new").catch(() => {});
   await pass(30);
   t.deepEqual(failed, []);
+});
+
+test("a client's result and a long poll count as callers, also for a worker in another client [slow]", async (t) => {
+  const nodes = new Nodes("refused inputs", ["a"]);
+  await nodes.start("a", { founders: ["a"] });
+  await nodes.up("a");
+  const ids = await nodes.ask("a", async (node) => {
+    const connect = async () => (await clientOf(node, listWith(describeTally()))).tasks();
+    const [worker, caller] = [await connect(), await connect()];
+    await worker.work(newer, () => {}, { onError() {} });
+    const ids = await Promise.all(["a", "b", "c"].map((input) => caller.add("mail", input)));
+    const { history } = await node.queues();
+    void Promise.allSettled([
+      caller.result(ids[0]),
+      history.waitFor(ids[1], { timeoutMs: day }),
+      history.waitFor(ids[2], { timeoutMs: minute }),
+    ]);
+    return ids;
+  });
+  await nodes.world.runFor(11 * minute);
+  const jobs = await nodes.ask("a", (node) =>
+    Promise.all(ids.map(async (id) => (await node.tasks()).get(id))),
+  );
+  t.like(jobs, [{ status: "failed" }, { status: "failed" }, { status: "delayed" }]);
 });

@@ -311,3 +311,16 @@ test("the metric follows failed jobs, although no reader asks for the list", asy
   await cluster.advance(20_000);
   t.notRegex(cluster.prometheus(), /failed-jobs/);
 });
+
+test("work problems: each cause of a workflow's stuck runs is listed and logged [slow]", async (t) => {
+  const { cluster, hangs, expectAfter, problems } = await setUp(t);
+  const order = defineWorkflow({
+    recoveryMs: minute,
+    run: (run, isJob) => (isJob ? run.task("mail") : run.step("call", hangs, { holdMsMax: Infinity })),
+  });
+  const objects = await cluster.objects({ order });
+  await objects.get("order", "a").start(false);
+  await objects.get("order", "b").start(true);
+  await expectAfter(20, "blocked order");
+  t.regex(problems()[0].text, /"call" has been running.*"mail" cannot start/);
+});

@@ -1,6 +1,6 @@
 // biome-ignore lint/suspicious/noTsIgnore: whether the import fails depends on what the user has installed
 /** @ts-ignore The cluster is an optional peer. Only this form of comment is kept in the declaration file. */
-import type { Cluster, ClusterHandle, Inspector } from "@coterie/cluster";
+import type { Cluster, ClusterHandle } from "@coterie/cluster";
 
 /** The members of a cluster that the console uses. */
 export type ConsoleCluster = Pick<
@@ -18,4 +18,4 @@ export type ConsoleCluster = Pick<
   | "backup"
   | "prometheus"
 > &
-  Partial<Pick<ClusterHandle, "metricsHistory" | "tokens">> & { readonly inspector?: Inspector };
+  Partial<Pick<ClusterHandle, "inspector" | "metricsHistory" | "tokens">>;

@@ -127,11 +127,10 @@ export class Attempts {
     task: string | AnyTaskDefinition,
     replies: Replies,
     isOwn: boolean,
-    retryAfterMs: RetryAfter,
-    isAwaited: (id: number) => boolean,
+    retryAfterMs?: RetryAfter,
   ) {
     this.#retryAfterMs = retryAfterMs;
-    this.#refused = new RefusedInputs(host.random, isAwaited);
+    this.#refused = new RefusedInputs(host.random);
     this.#isOwn = isOwn;
     this.#host = host;
     this.name = nameOf(task);

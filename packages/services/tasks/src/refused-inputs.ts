@@ -18,13 +18,10 @@ const storedCount = /^Refusal (\d+) of \d+, in attempt (\d+): /;
 /** A worker cannot know whether another release accepts an input. So it returns the job, until too many refusals follow each other. */
 export class RefusedInputs {
   readonly #random: Random;
-  readonly #isAwaited: (id: number) => boolean;
   /** Counts by job, because a cluster that can still roll back to 0.3.0 does not store the error. */
   readonly #counts: Map<number, number> = new Map();
 
-  /** `isAwaited` tells whether a call of `result` in this process waits for a job. */
-  constructor(random: Random, isAwaited: (id: number) => boolean) {
-    this.#isAwaited = isAwaited;
+  constructor(random: Random) {
     this.#random = random;
   }
 
@@ -51,7 +48,7 @@ export class RefusedInputs {
     return count === 1 ? "first" : "repeated";
   }
 
-  #holdsUpOthers({ id, parent, body, declined }: HeldMessage<TaskMessage<unknown>>): boolean {
-    return Boolean(declined?.blocksKey || parent || body.blocksRuns || body.replyTo) || this.#isAwaited(id);
+  #holdsUpOthers({ parent, body, declined }: HeldMessage<TaskMessage<unknown>>): boolean {
+    return Boolean(declined?.blocksKey || parent || body.blocksRuns || body.replyTo || declined?.isAwaited);
   }
 }

@@ -34,8 +34,6 @@ export class TaskOutcomes {
   readonly #outcomes: Outcomes | undefined;
   readonly #replies: Replies;
   readonly #calls: Waiting<MessageOutcome | null>;
-  /** How many calls wait for each job that they have not added. */
-  readonly #awaited: Map<number, number> = new Map();
   #lastCall = 0;
   #stopped: (() => Error) | undefined;
 
@@ -77,11 +75,8 @@ export class TaskOutcomes {
     return outcome.result;
   }
 
-  readonly isAwaited = (id: number): boolean => this.#awaited.has(id);
-
   /** Waits for a job that any process has added. Resolves with null if its outcome is unknown. */
   async waitFor(name: string, id: number, time: Deadline): Promise<MessageOutcome | null> {
-    this.#awaited.set(id, (this.#awaited.get(id) ?? 0) + 1);
     try {
       const upgrade = this.prepare();
       if (upgrade) await awaitQueues(time, upgrade);
@@ -91,10 +86,6 @@ export class TaskOutcomes {
       throw error instanceof TimeoutError && !time.left.signal?.aborted
         ? new TaskTimeoutError(name, id, time.timeoutMs, false)
         : error;
-    } finally {
-      const left = this.#awaited.get(id)! - 1;
-      if (left > 0) this.#awaited.set(id, left);
-      else this.#awaited.delete(id);
     }
   }
 

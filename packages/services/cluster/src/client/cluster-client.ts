@@ -46,7 +46,7 @@ const nodeCloseMs = 1_500;
 export class ClusterClient implements ClusterHandle {
   readonly host: Host;
   readonly tokens: Tokens;
-  readonly inspector: Required<Inspector>;
+  readonly inspector: Inspector;
   readonly handle: HttpHandler;
   /** A client with a URL serves no other clients, and leaves their requests to the application. */
   readonly upgrade: UpgradeHandler = upgradeHandler((...offer) => this.#local?.upgrade(...offer) ?? false);

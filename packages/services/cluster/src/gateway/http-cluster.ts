@@ -40,7 +40,7 @@ export function clusterRoutes(cluster: ClusterHandle, access: Access): Routes {
     "/health": { GET: needing("read", async () => json(readableBy({ access }, cluster.status()))) },
     "/problems": {
       GET: needing("read", async ({ wait }) => {
-        const attention = readableProblems(access, await cluster.inspector.problems(wait));
+        const attention = readableProblems(access, await cluster.inspector.problems!(wait));
         return json({ ...readableBy({ access }, cluster.status()), attention });
       }),
     },

@@ -7,7 +7,7 @@ import type { RunCount } from "./run-counts.ts";
 /** One cause of a problem. */
 export interface Finding extends WorkProblem {
   /** Tells apart the findings of one kind and name. */
-  readonly cause?: string | undefined;
+  readonly cause?: string | readonly string[] | undefined;
   /** Whether it gives no warning. */
   readonly isQuiet?: boolean;
 }
@@ -104,7 +104,7 @@ export function runProblems(counts: RunCount): Finding[] {
       name,
       count: stuck.count,
       text: `${some(stuck.count)} stuck. ${stuck.reason}`,
-      cause: "step",
+      cause: stuck.causes,
     });
   return problems.filter(({ count }) => count > 0);
 }

@@ -136,7 +136,9 @@ export class WorkProblems {
     const id = `${subject} ${name}`;
     const times = this.#warned.get(id)?.times ?? new Map<string, number>();
     this.#warned.set(id, { seenAt: now, times });
-    const causes = findings.flatMap(({ cause = "", isQuiet }) => (isQuiet ? [] : `${kind} ${cause}`));
+    const causes = findings.flatMap(({ cause = "", isQuiet }) =>
+      isQuiet ? [] : [cause].flat().map((one) => `${kind} ${one}`),
+    );
     if (causes.every((cause) => now - (times.get(cause) ?? Number.NEGATIVE_INFINITY) < repeatMs)) return;
     for (const cause of causes) times.set(cause, now);
     this.#host.warn?.(text, { kind, [subject === "workflow" ? "objectType" : subject]: name });

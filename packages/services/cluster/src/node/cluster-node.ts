@@ -43,7 +43,7 @@ export class ClusterNode implements ClusterHandle {
   readonly host: Host;
   readonly membership: Membership;
   readonly tokens: Tokens;
-  readonly inspector: Required<Inspector>;
+  readonly inspector: Inspector;
   readonly handle: HttpHandler;
   readonly upgrade: UpgradeHandler = upgradeHandler((...offer) => this.gateway.upgrade(...offer));
   readonly gateway: NodeGateway;

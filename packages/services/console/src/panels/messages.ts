@@ -27,7 +27,17 @@ export const nameFor =
   (id: string): string =>
     `${noun} ${partsOf(id)[0] || id}`;
 
-const taskKeys = ["input", "idempotencyKey", "replyTo", "scheduledAt", "onChildFailure", "trace", "run"];
+const taskKeys = [
+  "input",
+  "idempotencyKey",
+  "replyTo",
+  "scheduledAt",
+  "onChildFailure",
+  "trace",
+  "run",
+  "raw",
+  "blocksRuns",
+];
 
 export function isTask(body: unknown): body is { readonly input: unknown } {
   if (typeof body !== "object" || body === null || !("input" in body)) return false;

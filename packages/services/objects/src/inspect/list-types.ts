@@ -2,7 +2,7 @@ import { OptionError } from "@coterie/host";
 import { dataPrefix, dueKey, parseDue, runsPrefix, typePrefix } from "../core/keys.ts";
 import { parkedAt } from "../core/record.ts";
 import { isTypeName } from "../core/types.ts";
-import { idAt, listOf, stuckStepOf } from "../workflows/run-index.ts";
+import { idAt, listOf } from "../workflows/run-index.ts";
 import { stuckText } from "../workflows/stuck-steps.ts";
 import { type Need, needOf } from "../workflows/without-code.ts";
 import { keysAt, type Reading, runIn, runRow } from "./reading.ts";
@@ -10,6 +10,7 @@ import type { RunRow, TypeAddress, TypeHealth, TypeView } from "./views.ts";
 
 const typesMax = 1_000;
 const countMax = 1_000;
+const stepsPerCauseMax = 3;
 /** A process that restarts has this long to come back before its types count as missing. */
 const overdueMs = 10_000;
 
@@ -89,13 +90,22 @@ export async function healthOf(reading: Reading, view: TypeView): Promise<TypeHe
 /** An earlier release does not remove these entries, so the records decide. */
 async function stuckOf(reading: Reading, { prefix, type }: TypeAddress): Promise<TypeHealth["stuck"]> {
   const list = listOf(prefix, type, "stuck", "");
-  let stuck: TypeHealth["stuck"];
+  const names: string[] = [];
+  /** By cause, and then by the name of the step. */
+  const reasons = new Map<string, Map<string, string>>();
   for (const { key } of (await reading.range({ prefix: list }, countMax)).entries) {
     const name = idAt(key.slice(list.length));
-    const step = stuckStepOf((await reading.run({ prefix, type, name }).catch(() => undefined))?.run);
-    if (step) stuck = { count: (stuck?.count ?? 0) + 1, name, reason: stuckText(step) };
+    const run = (await reading.run({ prefix, type, name }).catch(() => undefined))?.run;
+    const steps = run?.status === "running" ? run.open.filter(({ stuck }) => stuck) : [];
+    if (steps.length > 0) names.push(name);
+    for (const step of steps) {
+      const same = reasons.get(step.stuck!) ?? new Map<string, string>();
+      if (same.size < stepsPerCauseMax) reasons.set(step.stuck!, same.set(step.name, stuckText(step)));
+    }
   }
-  return stuck;
+  if (names.length === 0) return undefined;
+  const reason = [...reasons.values()].flatMap((same) => [...same.values()]).join(" ");
+  return { count: names.length, name: names.at(-1)!, reason, causes: [...reasons.keys()] };
 }
 
 async function count(

@@ -31,8 +31,13 @@ export interface TypeHealth extends TypeView {
   readonly parked: number;
   /** Open runs of a workflow that no process defines, while the workers of other types are up. */
   readonly orphaned?: number;
-  /** Runs with a step that cannot start, keeps failing or hangs, and one of them with its reason. */
-  readonly stuck?: { readonly count: number; readonly name: string; readonly reason: string };
+  /** Runs with a step that cannot start, keeps failing or hangs, and one of them. `reason` describes a few steps of each cause. */
+  readonly stuck?: {
+    readonly count: number;
+    readonly name: string;
+    readonly reason: string;
+    readonly causes?: readonly string[];
+  };
   /** Whether there are runs to delete, which no worker will do. */
   readonly hasExpired?: boolean;
   /** False while the index may lack runs of an earlier release. */

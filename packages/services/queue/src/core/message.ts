@@ -88,6 +88,8 @@ export interface Declined {
   /** For the consumer: how long the wait had lasted at the delivery, and whether other messages of the key were waiting. */
   readonly forMs?: number;
   readonly blocksKey?: boolean;
+  /** Not stored: whether a caller waits for the message at the consumer's node. */
+  readonly isAwaited?: boolean;
 }
 
 /** The fields that decide when it is a ready message's turn, besides its priority and id. */

@@ -119,7 +119,7 @@ export type Delivered = Omit<
   | "losses"
   | "declined"
 > & {
-  readonly declined?: Pick<Declined, "forMs" | "blocksKey"> | null;
+  readonly declined?: Pick<Declined, "forMs" | "blocksKey" | "isAwaited"> | null;
   readonly losses?: { readonly count: number } | null;
   /** Only its presence matters, and that of its field. */
   readonly life?: { readonly awaitedBy?: string } | null;

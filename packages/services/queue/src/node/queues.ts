@@ -153,7 +153,7 @@ export class QueuesNode extends BaseQueues {
     this.history = new HistoryReader(this.parts, this.catalog, watchers.wait.bind(watchers));
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);
     machine.onDelivered = (message) => {
-      inbox.onDelivered(message);
+      inbox.onDelivered(watchers.markAwaited(message));
       for (const observer of this.#observers) observer.onDelivered(message);
     };
     machine.onOverdue = (message) => {

@@ -161,7 +161,7 @@ export class Feeds implements Observer {
   }
 
   #take(feed: Feed): News {
-    const { view, machine } = this.#node;
+    const { view, machine, watchers } = this.#node;
     const delivered: Delivered[] = [];
     const settings = new Map<string, QueueSettings>();
     let [count, bytes] = [0, 0];
@@ -172,7 +172,7 @@ export class Feeds implements Observer {
       if (view.holderOf(message.id, message.attempt) !== message.session) continue;
       bytes += sizeOf(message) + message.error.length;
       // The message may have been cancelled since its delivery.
-      delivered.push(deliveredOf(machine.state.messages.get(message.id)!));
+      delivered.push(deliveredOf(watchers.markAwaited(machine.state.messages.get(message.id)!)));
       if (!settings.has(message.queue))
         settings.set(message.queue, sentSettings(view.settingsOf(message.queue)!));
     }

@@ -27,6 +27,8 @@ export function writeMessage(file: SqliteFile, message: Message): number {
   if (furtherFields.some((field) => message[field] !== usual[field])) {
     bits |= 1 << lastBit;
     list.push(...furtherFields.map((field) => message[field]));
+    // Earlier releases do not know the last field.
+    if (message.declined === null) list.pop();
   }
   const encoded = encodePooled(list);
   const record = Buffer.allocUnsafe(headBytes + encoded.length + message.body.length);

@@ -5,6 +5,7 @@ import type { MessageNews } from "../../core/history/life.ts";
 import { hasNews } from "../../core/history/lookup.ts";
 import { findNews } from "../../core/history/outcomes.ts";
 import type { QueuesMachine } from "../../core/machine.ts";
+import type { Message } from "../../core/message.ts";
 import { type NewsListener, NewsListeners } from "./outcomes.ts";
 
 /** Lets callers on this node wait for single messages. A command wakes only the callers whose messages it has changed. */
@@ -49,6 +50,13 @@ export class Watchers {
     if (this.#closed) this.listeners.fail(this.#closed);
     else this.#lookUp(id);
     return () => this.listeners.delete(id, listener);
+  }
+
+  /** Tells the consumer of a declined message whether a caller waits for it. */
+  markAwaited(message: Message): Message {
+    const { id, declined } = message;
+    const isAwaited = declined && (this.#byId.has(id) || this.listeners.byId.has(id));
+    return isAwaited ? { ...message, declined: { ...declined, isAwaited } } : message;
   }
 
   /** Undefined while the state is being repaired. */
