@@ -146,3 +146,13 @@ test("a client's result and a long poll count as callers, also for a worker in a
   );
   t.like(jobs, [{ status: "failed" }, { status: "failed" }, { status: "delayed" }]);
 });
+
+test("a schedule without a schema waits ten minutes for its refused job [slow]", async (t) => {
+  const { tasks, failed, work, pass } = await setUp(t);
+  await work();
+  for (const overlap of ["skip", "allow"])
+    tasks.every("mail", "* * * * *", overlap, { id: overlap, overlap });
+  tasks.every(newer, "* * * * *", "new", { id: "checked", overlap: "skip" });
+  await pass(12);
+  t.deepEqual(failed, ["skip InvalidInputError"]);
+});

@@ -9,6 +9,7 @@ import { reportCompletion } from "./completion-hook.ts";
 import {
   type AnyTaskDefinition,
   checkInput,
+  hasInputSchema,
   isDefinition,
   type NewTask,
   nameOf,
@@ -249,7 +250,13 @@ export class QueuedTasks implements TasksHandle {
     checkInput(task, input)?.catch((error) =>
       this.#warn(`The jobs of the schedule ${JSON.stringify(pattern)} will fail. ${errorText(error)}`),
     );
-    return this.#schedules.declare(name, pattern, input, withScheduleDefaults(task, options));
+    return this.#schedules.declare(
+      name,
+      pattern,
+      input,
+      withScheduleDefaults(task, options),
+      !hasInputSchema(task),
+    );
   }
 
   schedules(): readonly ScheduleInfo[] {

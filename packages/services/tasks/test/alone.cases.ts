@@ -173,7 +173,7 @@ test("a schedule of several declarations adds each task once", async (t) => {
   const peek = () => ask(async ({ queues }) => (await queues.open("tick")).peek());
   const added = await peek();
   t.is(added.length, 5);
-  t.deepEqual(added[0].body, { input: 7, idempotencyKey: added[0].body.idempotencyKey });
+  t.deepEqual(added[0].body, { input: 7, raw: true, idempotencyKey: added[0].body.idempotencyKey });
   world.on("n1", () => schedules[0][Symbol.dispose]());
   await world.runFor(4_000);
   t.is((await peek()).length, 7, "the others continue");

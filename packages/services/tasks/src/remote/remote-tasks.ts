@@ -4,6 +4,7 @@ import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
 import { RemoteReplies } from "../replies.ts";
+import type { Declaration } from "../schedules/declaration.ts";
 import type { ScheduleStore } from "../schedules/schedule-store.ts";
 import type { TasksHandle } from "../tasks-handle.ts";
 
@@ -33,6 +34,12 @@ export function remoteTasks(
   return new QueuedTasks(host, queues, { replies: new RemoteReplies(link), storing });
 }
 
+/** For nodes of the releases 0.4.0 and 0.3.0, which apply their own defaults. */
+const olderForms: readonly ((newer: Declaration) => Declaration)[] = [
+  ({ isRaw: _, ...rest }) => rest,
+  ({ addsLate: _late, needsCode: _code, ...rest }) => rest,
+];
+
 function remoteSchedules(link: Link): ScheduleStore {
   return {
     declare(identities) {
@@ -48,14 +55,16 @@ function remoteSchedules(link: Link): ScheduleStore {
     },
     async change(action, declarations, wait) {
       const options = { ...wait, errors, isChange: true, isBackground: true };
-      try {
-        return await link.call("tasks.change", { action, declarations }, options);
-      } catch (error) {
-        if (!(error instanceof UnsupportedError)) throw error;
-        // A node of release 0.3.0 applies its own defaults.
-        const known = declarations.map(({ addsLate: _late, needsCode: _code, ...rest }) => rest);
-        return link.call("tasks.change", { action, declarations: known }, options);
+      let known = declarations;
+      for (const toOlder of olderForms) {
+        try {
+          return await link.call("tasks.change", { action, declarations: known }, options);
+        } catch (error) {
+          if (!(error instanceof UnsupportedError)) throw error;
+          known = known.map(toOlder);
+        }
       }
+      return link.call("tasks.change", { action, declarations: known }, options);
     },
     list: (name, after, wait, all) => link.call("tasks.schedules", { name, after, all }, wait),
     remove: (name, id, wait) => link.call("tasks.remove", { name, id }, { ...wait, isChange: true }),

@@ -55,17 +55,18 @@ const declarationFields = {
   localZone: optional(name),
   addsLate: optional(flag),
   needsCode: optional(flag),
+  isRaw: optional(flag),
   ...{ timeZone: any, id: any, overlap: any, catchUp: any, key: any, priority: any, ttlMs: any, tags: any },
 };
 
 const declaration: Check<Declaration> = (what, value) => {
-  const { name, pattern, input, localZone, addsLate, needsCode, ...options } = fieldsOf<Declaration>(
+  const { name, pattern, input, localZone, addsLate, needsCode, isRaw, ...options } = fieldsOf<Declaration>(
     what,
     value,
     declarationFields,
   );
   const { stored: _, ...chosen } = chooseScheduleOptions(options);
-  const valid = { ...chosen, name, pattern, input, localZone, addsLate, needsCode };
+  const valid = { ...chosen, name, pattern, input, localZone, addsLate, needsCode, isRaw };
   if (zoneOf(valid) === undefined) throw new OptionError("A stored schedule needs a time zone.");
   new CronTimes(pattern, zoneOf(valid));
   return valid;

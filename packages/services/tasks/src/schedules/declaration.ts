@@ -10,6 +10,8 @@ export interface Declaration extends Omit<ChosenSchedule, "stored"> {
   readonly addsLate?: boolean | undefined;
   /** The program has not set `stored: true`, so a process should declare the schedule. Undefined up to release 0.3.0. */
   readonly needsCode?: boolean | undefined;
+  /** No schema has checked the input. Undefined up to release 0.4.0. */
+  readonly isRaw?: boolean | undefined;
   /** Without `timeZone`: the time zone of the process that has declared it. */
   readonly localZone?: string | undefined;
 }
@@ -47,6 +49,7 @@ export function compact(declaration: Declaration): Declaration {
     ttlMs,
     addsLate: declaration.addsLate,
     needsCode: declaration.needsCode,
+    isRaw: declaration.isRaw,
     ...(declaration.tags && { tags: declaration.tags }),
   };
 }

@@ -18,10 +18,11 @@ export function addJob(
   { at, ...options }: Wait & { readonly at: number; readonly id?: string; readonly rememberMs?: number },
   isMadeUp = false,
 ): Promise<number> {
-  const { input, catchUp, priority, ttlMs, tags } = source.declaration;
+  const { input, catchUp, priority, ttlMs, tags, overlap, isRaw } = source.declaration;
   const span = startSend(queue.name, null);
   const about = catchUp === "none" && !isMadeUp ? {} : { scheduledAt: new Date(at) };
-  const body = withTrace({ input, idempotencyKey: drawKey(random), ...about }, span?.context);
+  const raw = isRaw && { raw: true as const, ...(overlap === "skip" && { blocksRuns: true as const }) };
+  const body = withTrace({ input, idempotencyKey: drawKey(random), ...about, ...raw }, span?.context);
   return endSend(
     span,
     queue.put(body, { ...options, key: keyOfJobs(source), priority, ttlMs, tags, keep: true }),

@@ -110,7 +110,13 @@ export class Schedules {
   }
 
   /** Throws `OptionError` and `NotKeptError` now, because there is no caller at the scheduled time. */
-  declare(name: string, pattern: string, input: unknown, options: ScheduleOptions | undefined): Schedule {
+  declare(
+    name: string,
+    pattern: string,
+    input: unknown,
+    options: ScheduleOptions | undefined,
+    isRaw: boolean,
+  ): Schedule {
     const { clock } = this.#host;
     const { warn } = this.#holder;
     this.#queues.existing(name);
@@ -126,6 +132,7 @@ export class Schedules {
       localZone: chosen.timeZone === undefined ? localZone() : undefined,
       addsLate: options?.catchUp === undefined,
       needsCode: options?.stored !== true,
+      isRaw,
     });
     const [identity, version] = [identityOf(declaration), versionOf(declaration)];
     const times = new CronTimes(pattern, zoneOf(declaration));
@@ -312,7 +319,14 @@ class LazyInfo implements ScheduleInfo {
 
 function infoOf(listed: ListedSchedule, wall: number): StoredScheduleInfo {
   const { identity, declaration, at, isHeld, lastRun, skippedSince, undeclaredSince } = listed;
-  const { id = identity, localZone: _, addsLate: _late, needsCode: _code, ...options } = compact(declaration);
+  const {
+    id = identity,
+    localZone: _,
+    addsLate: _late,
+    needsCode: _code,
+    isRaw: _raw,
+    ...options
+  } = compact(declaration);
   const timeZone = zoneOf(declaration) ?? localZone();
   return {
     ...options,

@@ -429,7 +429,7 @@ function few<Item>(siblings: Iterable<Item>): Item[] {
 /** Whether a record of the same version makes a new one unnecessary. A stored schedule stays stored. */
 function covers(record: ScheduleRecord, kind: ScheduleRecord["kind"], declaration: Declaration): boolean {
   if (record.kind !== kind) return kind === "held";
-  return (["addsLate", "needsCode"] as const).every(
+  return (["addsLate", "needsCode", "isRaw"] as const).every(
     (flag) => declaration[flag] === undefined || declaration[flag] === record.declaration[flag],
   );
 }
