@@ -20,7 +20,7 @@ export const suite: Suite<Process, Story> = {
     "kills-use-all-attempts":
       "A lost attempt counts as a failure. So a job with two attempts fails if both of its workers are killed.",
     "quick-rollback-is-a-restart":
-      "A schedule without an id that returns before it is listed as undeclared makes up its own times. It may be a second program's.",
+      "A schedule that has no id and is not stored makes up its own times if it returns before it is listed as undeclared. It may be a second program's.",
     "stored-schedule-of-a-canary":
       "The latest declaration of a stored schedule counts, even after its process has stopped. It may be a script's edit.",
   },

@@ -32,7 +32,7 @@ export interface Task<Input = unknown> {
   readonly progress: (progress: unknown) => void;
   /** How the children of this job have ended, in the order in which they were given. */
   readonly children: readonly ChildResult[];
-  /** For a job of a schedule with `catchUp`: the time of the pattern that the job was added for. */
+  /** For a made-up run of a schedule, and for all runs with `catchUp`: the time of the pattern that the job was added for. */
   readonly scheduledAt?: Date;
 }
 

@@ -289,3 +289,36 @@ for (const id of [undefined, "x"])
     const all = await runs();
     t.deepEqual([all.length, new Set(all).size], [20, 20]);
   });
+
+test("a node's restart does not end a schedule that another program has stored [slow]", async (t) => {
+  const { ask, every, restart, skip } = await start({ clients: 1 });
+  await every("n1", "0 2 * * *", "a");
+  await every("n2", "0 5 * * *", "a", { stored: true });
+  await skip(70 * minute);
+  await restart("n1");
+  await every("n1", "0 2 * * *", "a");
+  t.is((await ask("n1", ({ tasks }) => tasks.storedSchedules())).length, 1);
+});
+
+test("a schedule that release 0.4.0 took for an edit shares no run with another input", async (t) => {
+  const { world, ask, every, runs, messages } = await start({ clients: 0 });
+  for (const input of ["ann", "bob"]) await every("n1", "10 * * * * *", input);
+  const queue = "coterie.stored-schedules";
+  const [ann, bob] = (await messages(queue)).flatMap(({ body }) => (body.kind === "held" ? body : []));
+  const until = bob.at + 10 * minute;
+  const previous = { identity: ann.identity, pattern: "10 * * * * *", missed: [], until };
+  await ask("n1", ({ queues }) => queues.existing(queue).put({ ...bob, previous }));
+  await world.run(12_000);
+  t.deepEqual((await runs()).sort(), ["ann 00:00:10", "bob 00:00:10"]);
+});
+
+test("a restart makes up its run although another program adds the same job at other times", async (t) => {
+  const { world, every, runs, restart } = await start();
+  await every("n2", "4 * * * * *", "a", { stored: false });
+  await every("n3", "6 * * * * *", "a", { stored: false });
+  await restart("n2");
+  await world.run(20_000);
+  await every("n2", "4 * * * * *", "a", { stored: false });
+  await world.runFor(3_000);
+  t.deepEqual(await runs(), ["a 00:00:06", "a 00:00:04"]);
+});

@@ -33,10 +33,23 @@ export function checkReleases(
         new Date(at),
       );
   }
-  for (const rest of rests) {
+  for (const [i, rest] of rests.entries()) {
     checkSettings(rest, verdict);
-    checkSchedules(rest, [...firings.values()], verdict, clientsStore && workers !== "nodes");
+    const next = clientsStore && workers === "clients" ? undefined : rests[i + 1];
+    const own = [...firings.values()].filter((one) => !(next && isMadeUpByRollback(one, rest, next)));
+    if (own.length < firings.size) verdict.except("quick-rollback-is-a-restart");
+    checkSchedules(rest, own, verdict, clientsStore && workers !== "nodes");
   }
+}
+
+/** Whether a schedule without an id has returned after `rest`, and made up a time of that rest which only it matches. */
+function isMadeUpByRollback(firing: Firing, rest: Rest, next: Rest): boolean {
+  const { name, scheduledAt, madeUpAt = 0 } = firing;
+  const matches = ({ release }: Rest): boolean =>
+    scheduledAt % (releases[release].schedules[name]! * 1_000) === 0;
+  const isOfRest = scheduledAt >= rest.from && scheduledAt < rest.until;
+  const isOfRollback = madeUpAt > rest.until && madeUpAt < next.until;
+  return name === "digest" && isOfRest && isOfRollback && matches(next) && !matches(rest);
 }
 
 function checkWork(work: Work, { expect, reach, except }: Verdict): void {
@@ -92,13 +105,9 @@ function checkSchedules(
   areStored: boolean,
 ): void {
   for (const name of Object.keys(releases[release].schedules)) {
-    const all = firings.filter(
+    const own = firings.filter(
       (one) => one.name === name && one.scheduledAt >= from && one.scheduledAt < until,
     );
-    const isOfReturn = ({ release: input, madeUpAt = 0, scheduledAt }: Firing): boolean =>
-      input === null && madeUpAt > until && scheduledAt % (releases[release].schedules[name]! * 1_000) !== 0;
-    if (all.some(isOfReturn)) except("quick-rollback-is-a-restart");
-    const own = all.filter((one) => !isOfReturn(one));
     const follows = (code: Release): boolean => {
       const periodMs = (releases[code].schedules[name] ?? 0) * 1_000;
       return (

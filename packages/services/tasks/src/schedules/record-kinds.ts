@@ -97,17 +97,8 @@ export function compactRecord(body: Body): Body {
   if (!isSchedule(body)) return body;
   const { identity, version, at, first, previous, beside, rank } = body;
   const kind = body.kind === "held" ? "held" : "schedule";
-  return {
-    kind,
-    identity,
-    version,
-    declaration: compact(body.declaration),
-    at,
-    first,
-    previous,
-    beside,
-    rank,
-  };
+  const declaration = compact(body.declaration);
+  return { kind, identity, version, declaration, at, first, previous, beside, rank };
 }
 
 export function firstOf({ id, body }: Stored): { readonly id: number; readonly at: number } {

@@ -163,7 +163,8 @@ export class ScheduledRuns implements Timed, Due {
   /** False if an earlier version has turned out to be a schedule of its own. */
   #replaces({ identity }: Previous): boolean {
     const [own, old] = [this.#parts.stored.all.get(this.identity), this.#parts.stored.current(identity)];
-    return !old || old === own || (own?.body.beside !== undefined && !areApart(own, old));
+    if (!old || old === own) return true;
+    return !!own?.body.beside && this.#parts.stored.siblingsOf(own.body).includes(old) && !areApart(own, old);
   }
 
   #advance(reached: number): void {

@@ -332,12 +332,8 @@ export class Scheduler implements Disposable {
           action === "release"
             ? this.#isDeclared(this.#stored.all.get(identity)!, by)
             : this.#declares(by, identity, number);
-        const change = this.#stored.change(
-          action,
-          declarations,
-          { isNeeded, searches, warn },
-          this.#timeOf(wait),
-        );
+        const changer = { isNeeded, searches, warn };
+        const change = this.#stored.change(action, declarations, changer, this.#timeOf(wait));
         changes.add(change);
         return change.finally(() => changes.delete(change));
       },

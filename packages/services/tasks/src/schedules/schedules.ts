@@ -147,7 +147,15 @@ export class Schedules {
       );
     }
     const [earlier] = this.#byIdentity.get(identity);
-    this.#enter(declared);
+    this.#all.add(declared);
+    this.#byIdentity.add(identity, declared);
+    this.#changes?.setDeclared(identity, true);
+    if (!isStored) {
+      if (this.#heldCount++ === 0) this.#endKeepAlive = this.#storing?.store.keepAlive?.();
+      this.#scheduler ??=
+        this.#storing?.scheduler ?? new Scheduler(this.#host, this.#queues, undefined, this.#holder);
+      Scheduler.hold(this.#scheduler, declared);
+    }
     // Only the latest version counts, so an earlier one must not return when that ends.
     for (const other of earlier && earlier.version !== version ? [...this.#byIdentity.get(identity)] : [])
       if (other !== declared && (chosen.id !== undefined || (isStored && other.isStored))) this.#leave(other);
@@ -155,18 +163,6 @@ export class Schedules {
     // An object from a literal with a spread would take more memory.
     const dispose = (): void => this.#release(declared);
     return stored ? { stored, [Symbol.dispose]: dispose } : { [Symbol.dispose]: dispose };
-  }
-
-  #enter(declared: Declared): void {
-    const { identity, isStored } = declared;
-    this.#all.add(declared);
-    this.#byIdentity.add(identity, declared);
-    this.#changes?.setDeclared(identity, true);
-    if (isStored) return;
-    if (this.#heldCount++ === 0) this.#endKeepAlive = this.#storing?.store.keepAlive?.();
-    this.#scheduler ??=
-      this.#storing?.scheduler ?? new Scheduler(this.#host, this.#queues, undefined, this.#holder);
-    Scheduler.hold(this.#scheduler, declared);
   }
 
   #leave(declared: Declared): void {
@@ -320,7 +316,7 @@ class LazyInfo implements ScheduleInfo {
 function infoOf(listed: ListedSchedule, wall: number): StoredScheduleInfo {
   const { identity, declaration, at, isHeld, lastRun, skippedSince, undeclaredSince } = listed;
   const {
-    id = identity,
+    id,
     localZone: _,
     addsLate: _late,
     needsCode: _code,
@@ -330,7 +326,7 @@ function infoOf(listed: ListedSchedule, wall: number): StoredScheduleInfo {
   const timeZone = zoneOf(declaration) ?? localZone();
   return {
     ...options,
-    id,
+    id: id ?? identity,
     timeZone,
     nextRun: dateOf(new CronTimes(options.pattern, timeZone).after(wall)),
     storedAt: new Date(at),

@@ -220,7 +220,7 @@ export class StoredSchedules {
           beside = [...known.map(({ body }) => body.identity), ...few(batch.get(job)).map(identityOf)];
           batch.add(job, declaration);
         }
-        for (const one of beside && current && action !== "resume" ? others : [])
+        for (const one of beside && current && action === "store" ? others : [])
           if (one.body.kind === "schedule" && !this.isRetired(one) && !areApart(current!, one))
             retired.set(one, {});
         const place = { beside, rank: before && !isBack ? rankOf(before) : undefined };
