@@ -25,7 +25,7 @@ const askMs = 15_000;
 const askRarelyMs = 600_000;
 const batchBytes = 256_000;
 const comesBack =
-  "was removed or ended, but comes back because this process still declares it. Dispose of it here too, or declare it with stored: true and call removeSchedule.";
+  "was removed or ended, but comes back because this process still declares it. Dispose of it here too. A schedule that is only ever declared with stored: true does not come back.";
 
 /** Keeps the cluster's records in step with the schedules that end with this process. */
 export class HeldSchedules {

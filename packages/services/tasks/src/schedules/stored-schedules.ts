@@ -253,7 +253,7 @@ export class StoredSchedules {
       await this.put(raced.map(this.#retire, this), time);
       if (skipping.length > 0)
         changer.warn(
-          `The ${titleOf(skipping[0]!)}${skipping.length > 1 ? `, like ${skipping.length - 1} more,` : ""} has skipped its runs while no process declared it. To add missed runs, pass catchUp to every.`,
+          `The ${titleOf(skipping[0]!)}${skipping.length > 1 ? `, like ${skipping.length - 1} more,` : ""} has skipped its runs while no process declared it. To add such runs in future, pass catchUp to every.`,
         );
       for (const [name, { upTo, dropped }] of searched) {
         const search = searches.get(name) ?? { upTo, dropped: new Set() };
