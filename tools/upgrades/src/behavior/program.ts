@@ -10,6 +10,7 @@ import { definitions } from "./definitions.ts";
 import { delays } from "./delays.ts";
 import { jobs } from "./jobs.ts";
 import { objects } from "./objects.ts";
+import { problems } from "./problems.ts";
 import { queues } from "./queues.ts";
 import { refusedInputs } from "./refused-inputs.ts";
 import { schedules } from "./schedules.ts";
@@ -24,6 +25,7 @@ const behaviors: Behaviors = {
   ...delays,
   ...objects,
   ...access,
+  ...problems,
 };
 
 export const list = (): [title: string, behavior: Omit<Behavior, "run">][] =>
