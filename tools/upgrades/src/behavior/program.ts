@@ -14,6 +14,7 @@ import { problems } from "./problems.ts";
 import { queues } from "./queues.ts";
 import { refusedInputs } from "./refused-inputs.ts";
 import { schedules } from "./schedules.ts";
+import { watches } from "./watches.ts";
 
 const behaviors: Behaviors = {
   ...jobs,
@@ -25,6 +26,7 @@ const behaviors: Behaviors = {
   ...delays,
   ...objects,
   ...access,
+  ...watches,
   ...problems,
 };
 

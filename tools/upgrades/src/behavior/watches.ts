@@ -1,0 +1,18 @@
+// Watches that start before the store's history.
+import { type Behaviors, codeOf } from "./behavior.ts";
+
+export const watches: Behaviors = {
+  "a watch of an unchanged key outlasts compaction": {
+    promised: ["ok", "STORE_COMPACTED"],
+    change: {
+      was: ["STORE_COMPACTED", "STORE_COMPACTED"],
+      harm: "A program that read a key and watched it from its revision failed once the key was a day old.",
+    },
+    async run({ store }) {
+      const from = (await store.put("settings", "a")) + 1;
+      await store.compact(await store.put("visits", "1"));
+      await store.put("settings", "b");
+      return Promise.all(["settings", "visits"].map((key) => codeOf(store.watch(key, { from }).next())));
+    },
+  },
+};
