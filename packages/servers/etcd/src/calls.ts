@@ -1,5 +1,6 @@
 import type { BinaryReader } from "@bufbuild/protobuf/wire";
 import type { Clock } from "@coterie/host";
+import type { Admission } from "./admission.ts";
 import { EtcdError } from "./errors.ts";
 import * as errors from "./etcd-errors.ts";
 import type { Call } from "./grpc/call.ts";
@@ -55,6 +56,7 @@ export class Calls {
   readonly #codecs: Map<string, Codecs> = new Map();
   readonly #counts: CallCounts;
   readonly #leaderless: LeaderlessTimer;
+  admission: Admission | undefined;
 
   constructor(counts: CallCounts, hasLeader: () => boolean, clock: Clock) {
     this.#leaderless = new LeaderlessTimer(clock, hasLeader);
@@ -128,7 +130,10 @@ export class Calls {
     const begun = this.#counts.begin(path);
     let code = 0;
     try {
-      await handler(call, this.#callerOf(call));
+      // Only calls in JSON arrive before the member has caught up.
+      const starting = this.admission?.waitOf(path);
+      if (starting) await starting;
+      if (!starting || !call.isClosed) await handler(call, this.#callerOf(call));
       call.close();
     } catch (error) {
       code = error instanceof EtcdError ? error.code : statusOf("Internal");

@@ -2,6 +2,7 @@ import { createServer as createHttpServer, type RequestListener } from "node:htt
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
 import type { ListenerCertificates } from "@coterie/server-shell/internal";
+import type { Admission } from "./admission.ts";
 import type { Call } from "./grpc/call.ts";
 import { Connection } from "./grpc/connection.ts";
 import type { TlsOptions } from "./options.ts";
@@ -17,6 +18,8 @@ export interface ListenOptions {
 const http2Start = "PRI ";
 /** How long a client may take to send its first bytes. */
 const firstBytesMs = 10_000;
+/** How long a connection may wait for admission. Its unread bytes hide that the client has left. gRPC gives up at this time too. */
+const heldMs = 20_000;
 
 export interface Listener extends AsyncDisposable {
   readonly port: number;
@@ -30,6 +33,7 @@ export async function listen(
   plain: RequestListener,
   { address, port, tls, requestBytesMax }: ListenOptions,
   certificates: ListenerCertificates,
+  admission?: Admission,
 ): Promise<Listener> {
   const http = createHttpServer(plain);
   const open = new Set<Socket>();
@@ -55,7 +59,14 @@ export async function listen(
       if (serve === null || head.toString("latin1") !== http2Start)
         return void http.emit("connection", socket);
       const certificate = tls?.clientCa ? certificateName(socket as TLSSocket) : undefined;
-      new Connection(socket, { messageBytesMax: requestBytesMax, certificate, serve });
+      // gRPC clients use other members until this one answers their greeting.
+      const admit = (): void => {
+        socket.setTimeout(0);
+        new Connection(socket, { messageBytesMax: requestBytesMax, certificate, serve });
+      };
+      if (admission === undefined) return admit();
+      socket.setTimeout(heldMs);
+      socket.once("close", admission.whenOpen(admit));
     };
     detectProtocol();
   };

@@ -3,6 +3,7 @@ import { networkInterfaces } from "node:os";
 import { chooseOptions, type Host } from "@coterie/host";
 import { ListenerCertificates } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
+import { Admission } from "./admission.ts";
 import { Calls } from "./calls.ts";
 import { EtcdOptionError } from "./errors.ts";
 import { handleJson } from "./gateway.ts";
@@ -96,8 +97,10 @@ export async function openServer(
     for (const at of more.filter(({ isForMetrics }) => isForMetrics))
       forMetrics.push(await listen(null, monitoringHandler(sources, ["/metrics", "/"]), at, certificates));
     await prepare(backend);
+    calls.admission = new Admission(backend);
+    tasks.push(calls.admission);
     for (const at of [settings, ...more.filter(({ isForMetrics }) => !isForMetrics)])
-      listeners.push(await listen(calls.serve, plain, at, certificates));
+      listeners.push(await listen(calls.serve, plain, at, certificates, calls.admission));
     sources.health.isStarted = true;
   } catch (error) {
     await close();

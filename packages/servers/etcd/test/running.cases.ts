@@ -220,3 +220,25 @@ test.serial(
     t.regex(metrics, /^etcd_server_leader_changes_seen_total 1$/m);
   },
 );
+
+test.serial("a member takes calls only once it has caught up, but always answers probes", async (t) => {
+  const { start } = await servers(t);
+  const [urlA, urlB] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const flags = `--initial-cluster=a=${urlA},b=${urlB} --election-timeout=500 --heartbeat-interval=50`;
+  const a = await start("a", `${flags} --listen-peer-urls=${urlA}`);
+  const post = (path, body = {}) =>
+    fetch(`http://${a.address}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
+  const read = () => a.call("KV/Range", { key: Buffer.from("k"), serializable: true });
+  let answers = 0;
+  const early = [read(), post("kv/range", { key: "aw==", serializable: true })].map((call) =>
+    call.then(() => answers++),
+  );
+  t.is((await fetch(`http://${a.address}/livez`)).status, 200);
+  t.is((await fetch(`http://${a.address}/health`)).status, 503);
+  for (const path of ["maintenance/status", "cluster/member/list"]) t.is((await post(path)).status, 200);
+  t.is(answers, 0);
+  const b = await start("b", `${flags} --listen-peer-urls=${urlB}`);
+  await Promise.all(early);
+  await b.stop();
+  await t.notThrowsAsync(read());
+});
