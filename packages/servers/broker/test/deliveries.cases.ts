@@ -57,8 +57,9 @@ test("a queue with a limit in bytes drops its oldest messages", (t) => {
   t.deepEqual(bodiesOf(harness, "q"), []);
 });
 
-test("when a node stops, only its own transient queues are deleted", (t) => {
+test("by version 3 of the rules, when a node stops, only its own transient queues are deleted", (t) => {
   const harness = connected(declareQueue("a", [], { durable: false }));
+  harness.machine.state.rules = 3;
   harness.enter(1, "b");
   harness.apply([declareQueue("b", [], { durable: false }), declareQueue("durable")], "b");
   harness.apply([], "b", 2);

@@ -28,3 +28,4 @@ import "./silence.cases.ts";
 import "./stored.cases.ts";
 import "./streams.cases.ts";
 import "./traffic.cases.ts";
+import "./rules.cases.ts";

@@ -72,13 +72,33 @@ test("a queue with the name of a deleted one belongs neither to its owner nor to
   t.is(vhostOf(harness).queues.get("q").size, 1);
 });
 
-test("a node that stops takes its transient exchanges with it, unless they are bound", (t) => {
+test("transient queues and exchanges outlast their node in a cluster, but not the restart of a single node", (t) => {
+  for (const how of ["restarts", "is lost", "is alone"]) {
+    const durable = false;
+    const harness = connected([
+      exchange("t", { durable }),
+      queue("q", { durable }),
+      queue("own", { durable, exclusive: true }),
+    ]);
+    if (how === "is lost") harness.time = 60_000;
+    if (how !== "is alone") harness.apply([], "other");
+    if (how !== "is lost") harness.apply([], "a", 2);
+    t.deepEqual(
+      [...exchangesOf(harness), ...vhostOf(harness).queues.keys()],
+      how === "is alone" ? [] : ["t", "q"],
+      how,
+    );
+  }
+});
+
+test("by version 3 of the rules, a node that stops takes its transient exchanges with it, unless they are bound", (t) => {
   const harness = connected([
     ...["t", "b"].map((name) => exchange(name, { durable: false })),
     exchange("d"),
     queue("q"),
     call("queue.bind", { queue: "q", exchange: "b", key: "" }),
   ]);
+  harness.machine.state.rules = 3;
   for (const life of [1, 2]) harness.apply([], "other", life);
   t.deepEqual(exchangesOf(harness), ["t", "b", "d"]);
   harness.apply([], "a", 2);

@@ -38,7 +38,7 @@ export interface ExchangeSettings {
 export class Exchange implements BindingTarget {
   readonly name: string;
   readonly settings: ExchangeSettings;
-  /** The node where the exchange was declared. A transient exchange is deleted when that node stops. */
+  /** The node where the exchange was declared. A transient exchange is deleted if that node is the last to stop. */
   readonly node: string;
   /** Bindings from this exchange. */
   readonly bindings: Set<Binding> = new Set();

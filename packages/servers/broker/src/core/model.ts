@@ -147,7 +147,7 @@ export class Queue implements BindingTarget {
   settings: QueueSettings;
   /** The connection that declared the queue as exclusive. */
   readonly owner: Connection | undefined;
-  /** The node where the queue was declared. A transient queue is deleted when that node stops. */
+  /** The node where the queue was declared. A transient queue is deleted if that node is the last to stop. */
   readonly node: string;
   readonly incoming: Set<Binding> = new Set();
   readonly consumers: Set<Consumer> = new Set();

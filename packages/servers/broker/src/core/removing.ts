@@ -102,10 +102,17 @@ export function closeConnection(state: State, connection: Connection): void {
   for (const queue of [...connection.queues]) deleteQueue(state, queue);
 }
 
-/** Ends the connections of a node that has restarted or was lost, and deletes its transient queues and exchanges. */
+/** Ends the connections of a node that has restarted or was lost. */
 export function endNode(state: State, node: Node): void {
   node.isOver = true;
   for (const connection of [...node.connections.values()]) closeConnection(state, connection);
+  // Clients of any other node may use what this node has declared.
+  const hasOthers = [...state.nodes.values()].some(({ isOver }) => !isOver);
+  if (state.rules < 4 || !hasOthers) deleteTransient(state, node);
+  state.output.nodeEnded(node);
+}
+
+function deleteTransient(state: State, node: Node): void {
   for (const vhost of state.vhosts.values()) {
     for (const queue of [...vhost.queues.values()])
       if (queue.node === node.id && !queue.flags.durable) deleteQueue(state, queue);
@@ -113,5 +120,4 @@ export function endNode(state: State, node: Node): void {
       if (exchange.node === node.id && !exchange.settings.durable && exchange.bindings.size === 0)
         deleteExchange(vhost, exchange);
   }
-  state.output.nodeEnded(node);
 }

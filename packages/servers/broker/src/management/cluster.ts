@@ -1,5 +1,6 @@
 import { availableParallelism, totalmem } from "node:os";
 import { delayedType, exchangeTypes, hashType } from "../core/exchange.ts";
+import { latestFlag, latestRules } from "../core/rules.ts";
 import { clusterName, rabbitVersion } from "../node/login.ts";
 import type { Server } from "../node/server.ts";
 import { channelsOf, connectionsOf } from "./clients.ts";
@@ -141,10 +142,18 @@ async function removeNode({ server, params, wait }: Request): Promise<Reply> {
 
 function listFeatureFlags(request: Request): Reply {
   const about = { doc_url: "", state: "enabled", stability: "required", provided_by: "rabbit" };
-  return listed(
-    request,
-    Object.entries(featureFlags).map(([name, desc]) => ({ name, desc, ...about })),
-  );
+  const desc = "Transient queues and exchanges outlast the node that declared them";
+  const state = request.server.machine.state.rules < latestRules ? "disabled" : "enabled";
+  return listed(request, [
+    ...Object.entries(featureFlags).map(([name, desc]) => ({ name, desc, ...about })),
+    { name: latestFlag, desc, ...about, state, stability: "stable" },
+  ]);
+}
+
+async function enableFeatureFlag({ server, params: { name }, wait }: Request): Promise<Reply> {
+  if (name !== latestFlag) return Object.hasOwn(featureFlags, name) ? noContent : notFound();
+  if (await server.rules!.activateLatest(wait)) return noContent;
+  return badRequest(`${name} needs release 0.5.0 on every node. Upgrade and start all nodes, and try again.`);
 }
 
 export const clusterRoutes: readonly Route[] = [
@@ -159,11 +168,7 @@ export const clusterRoutes: readonly Route[] = [
   ],
   ["DELETE nodes/:name", "administrator", removeNode],
   ["GET feature-flags", "management", listFeatureFlags],
-  [
-    "PUT feature-flags/:name/enable",
-    "administrator",
-    ({ params }) => (Object.hasOwn(featureFlags, params.name) ? noContent : notFound()),
-  ],
+  ["PUT feature-flags/:name/enable", "administrator", enableFeatureFlag],
   ["GET deprecated-features", "management", () => ok([])],
   ["GET deprecated-features/used", "management", () => ok([])],
   ["GET extensions", "management", () => ok([])],

@@ -10,10 +10,9 @@ import {
 import { LogClock } from "@coterie/service-blocks/internal";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
-import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
+import { entryBytes, type Operation } from "../core/entries.ts";
 import { leaseMs, MemoryMachine } from "../core/machine.ts";
 import type { Channel, ClientOutput, Connection as ConnectionState, Content, Node } from "../core/model.ts";
-import { latestRules } from "../core/rules.ts";
 import { BrokerCorruptError } from "../errors.ts";
 import type { BrokerLog, BrokerOptions } from "../options.ts";
 import { Admin } from "./admin.ts";
@@ -36,6 +35,7 @@ import { Logins } from "./logins.ts";
 import { Membership } from "./membership.ts";
 import { OpenConnections } from "./open-connections.ts";
 import { entriesMax, Proposer } from "./proposer.ts";
+import { RulesKeeper } from "./rules-keeper.ts";
 import type { TemporaryOverflow } from "./temporary-overflow.ts";
 
 /** Space for everything in an entry except the largest message. */
@@ -66,6 +66,7 @@ export class Server implements BrokerHandle, ClientOutput {
   #log: BrokerLog | undefined;
   /** Undefined if the log has no elected leader. */
   membership: Membership | undefined;
+  rules: RulesKeeper | undefined;
   #proposer: Proposer | undefined;
   #logClock: LogClock<undefined> | undefined;
   /** By protocol. */
@@ -131,6 +132,7 @@ export class Server implements BrokerHandle, ClientOutput {
     const proposer = new Proposer(this.#host, joined, this.machine, () => this.#resumePaused());
     const clockLog = { status: () => joined.status(), propose: () => this.#renewLease() };
     this.#log = joined;
+    this.rules = new RulesKeeper(joined, this.machine);
     this.#proposer = proposer;
     const logClock = new LogClock(this.#host, clockLog, undefined, () => this.machine.state);
     this.machine.onChange = () => {
@@ -149,21 +151,19 @@ export class Server implements BrokerHandle, ClientOutput {
     return this.#proposer!.settled();
   }
 
-  /** Activates the latest rules. If some members do not know them yet during an upgrade, the next tick tries again. */
+  /** Activates new rules. If some members do not know them yet during an upgrade, the next tick tries again. */
   async #raiseRules(): Promise<void> {
     this.#isRaising = true;
     await this.#proposer!.settled();
     this.#joinedAt = Math.min(this.#joinedAt, this.clock.now());
     this.#releaseRequests();
-    if (this.machine.state.rules < latestRules)
-      await this.#log!.propose(rulesEntry(latestRules)).catch(() => {});
+    await this.rules!.step().catch(() => {});
     this.#isRaising = false;
     this.#releaseRequests();
   }
 
   #releaseRequests(): void {
-    if (this.machine.state.rules > 0 || this.clock.now() - this.#joinedAt >= rulesMs)
-      this.#proposer!.release();
+    if (!this.rules!.isFounding || this.clock.now() - this.#joinedAt >= rulesMs) this.#proposer!.release();
     this.#internalClient.submitChanges();
   }
 
@@ -300,7 +300,7 @@ export class Server implements BrokerHandle, ClientOutput {
     const { clock } = this;
     this.#cancelTick = clock.wake(clock.now() + tickMs, () => this.#tick());
     this.#measure();
-    if (this.machine.state.rules < latestRules && !this.#isRaising) void this.#raiseRules();
+    if (this.rules!.hasWork && !this.#isRaising) void this.#raiseRules();
     this.#releaseRequests();
     const { refusal } = this.membership ?? {};
     if (refusal !== undefined) return this.#connections.disconnectAll(refusal);
@@ -422,7 +422,7 @@ export class Server implements BrokerHandle, ClientOutput {
     return this.#log!.barrier(wait);
   }
 
-  /** Resolves once the log has ended this node's previous process, which deletes that process's transient queues. */
+  /** Resolves once the log has ended this node's previous process, which may delete that process's transient queues. */
   started(): Promise<void> {
     return this.#proposer!.settled();
   }

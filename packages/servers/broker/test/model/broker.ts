@@ -72,7 +72,8 @@ export class BrokerModel extends Queues {
     node.isOver = true;
     this.reach(`a node with clients ${how}`, node.connections.size > 0);
     for (const connection of node.connections.values()) this.#closeConnection(connection);
-    for (const vhost of this.vhosts.values()) {
+    const isLast = [...this.nodes.values()].every(({ isOver }) => isOver);
+    for (const vhost of isLast ? this.vhosts.values() : []) {
       const isTransient = (one) => one.node === node.id && !one.durable;
       for (const queue of vhost.queues.values()) if (isTransient(queue)) this.#deleteQueue(queue);
       for (const exchange of vhost.exchanges.values())

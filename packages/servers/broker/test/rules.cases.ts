@@ -1,0 +1,39 @@
+import test from "ava";
+import { RulesKeeper } from "../src/node/rules-keeper.ts";
+
+/** A node that has not yet applied the `committed` rules, in a cluster whose oldest member knows `supported`. */
+function start(committed, supported) {
+  const state = { rules: 0 };
+  const log = {
+    supported,
+    barrier: async () => Object.assign(state, { rules: committed }),
+    async propose({ rules }) {
+      if (rules > log.supported) throw Object.assign(new Error(), { name: "MembersBehindError" });
+      state.rules = rules;
+    },
+  };
+  return { state, log, keeper: new RulesKeeper(log, { state }) };
+}
+
+test("only a new cluster of new members activates the rules that prevent a rollback by itself", async (t) => {
+  for (const [committed, supported, expected] of [
+    [0, 4, 4],
+    [0, 3, 3],
+    [2, 4, 3],
+    [3, 4, 3],
+  ]) {
+    const { state, log, keeper } = start(committed, supported);
+    await keeper.step();
+    log.supported = 4;
+    await keeper.step();
+    t.deepEqual([state.rules, keeper.hasWork, keeper.isFounding], [expected, false, false]);
+  }
+});
+
+test("an operator can activate the latest rules once all members support them", async (t) => {
+  const { state, log, keeper } = start(3, 3);
+  await keeper.step();
+  t.deepEqual([await keeper.activateLatest(), state.rules], [false, 3]);
+  log.supported = 4;
+  t.deepEqual([await keeper.activateLatest(), state.rules], [true, 4]);
+});
