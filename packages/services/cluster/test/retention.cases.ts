@@ -2,7 +2,7 @@
 import { defineWorkflow, resultOf } from "@coterie/objects/workflows";
 import { heldGroupsOf } from "@coterie/store/face";
 import test from "ava";
-import { steadyShareOf } from "../src/core/quota.ts";
+import { historyOfGroup, steadyShareOf } from "../src/core/quota.ts";
 import { thisRelease } from "../src/core/release.ts";
 import { HistoryBound } from "../src/node/quota/history-bound.ts";
 import { historyVariable } from "../src/settings.ts";
@@ -50,7 +50,7 @@ for (const latest of [5, 6])
       volume.freeBytes = GiB;
       await sleep(node, 3_000);
       await tasks.add("waiting", "x".repeat(400_000));
-      await store.put("key", "x".repeat(570_000));
+      await store.put("key", "x".repeat(470_000));
       await sleep(node, 5_000);
       t.deepEqual([await resultOf(objects, "order", "1"), queues.metrics().historyBytes], [1, historyBytes]);
       await store.delete("key");
@@ -61,11 +61,45 @@ for (const latest of [5, 6])
     });
   });
 
-test("retention: small, unknown and older voters delete nothing", (t) => {
+test("retention: the majority's quota deletes, and free space or a small minority does not", (t) => {
   const [small, large] = [80, 800].map((size) => ({ ...spaces(size * MiB), isSteady: true }));
   const groups = { store: [{ usedBytes: 10 * MiB, voters: ["a", "b", "c"] }] };
-  const share = (c) => steadyShareOf({ groups, offers: new Map(Object.entries({ a: small, b: small, c })) });
-  t.deepEqual([small, large, undefined, { ...small, isSteady: false }].map(share), [1, 0.1, 0, 0]);
+  const bounds = (b, c = b) => {
+    const survey = { groups, offers: new Map(Object.entries({ a: small, b, c })) };
+    return [steadyShareOf(survey), historyOfGroup(groups.store[0], survey) / MiB];
+  };
+  t.deepEqual(bounds(small, large), [1, 2.5]);
+  t.deepEqual(bounds({ ...large, pressure: "full" }), [0.1, 25]);
+  t.deepEqual(bounds({ ...large, quotaBytes: 20 * MiB }), [0.5, 5]);
+  for (const unknown of [undefined, { ...small, isSteady: false }])
+    t.deepEqual(bounds(unknown), [0, Number.POSITIVE_INFINITY]);
+});
+
+test("retention: finished runs make room next to jobs, and a refusal names the jobs", async (t) => {
+  const { ask } = await single("shared", { quotaBytes: MiB });
+  await ask(async (node) => {
+    const [tasks, store] = [await node.tasks(), await node.store()];
+    const objects = await node.objects({ order: defineWorkflow({ run: async () => 1 }) });
+    await tasks.add("waiting", "x".repeat(700_000));
+    await sleep(node, 2_000);
+    for (let i = 0; i < 24; i++) {
+      await objects.get("order", `${i}`).start("x".repeat(20_000));
+      await sleep(node, 300);
+    }
+    t.false(await objects.get("order", "0").start(""));
+    await t.throwsAsync(store.put("key", "x".repeat(400_000)), { message: /key\. Jobs .* take 68\d KiB/ });
+  });
+});
+
+test("retention: a refusal on a full disk names the history", async (t) => {
+  const { ask, volume } = await single("history");
+  await ask(async (node) => {
+    const store = await node.store();
+    for (let i = 0; i < 3; i++) await store.put("key", "x".repeat(MiB / 2));
+    volume.freeBytes = 0;
+    await sleep(node, 5_000);
+    await t.throwsAsync(store.put("new", "x"), { message: /takes 1.5 MiB: store.compact/ });
+  });
 });
 
 for (const shards of [1, 2])

@@ -17,7 +17,7 @@ export class StoreOptionError extends kit.OptionError {
 /**
  * A read or a watch asked for a revision that is no longer in the store's history.
  * - May have happened: no
- * - What to do: Read the current values of the keys, then start a watch at the revision after the one that the read returned.
+ * - What to do: Read the keys with `range`, then start a watch at the revision after that of the page.
  */
 export class CompactedError extends Error {
   readonly code = "STORE_COMPACTED";
@@ -27,7 +27,7 @@ export class CompactedError extends Error {
   readonly compacted: number;
   constructor(revision: number, compacted: number) {
     super(
-      `Revision ${revision} has been compacted; the oldest that can be read is ${compacted}. Read the keys again, and watch from the revision after that of the result.`,
+      `Revision ${revision} has been compacted; the oldest that can be read is ${compacted}. Read the keys again with range, and watch from the revision after that of the page.`,
     );
     this.compacted = compacted;
   }
@@ -97,7 +97,7 @@ export class StoreValueError extends Error {
 /**
  * The store has reached a limit: its total size, the number of leases, or the number of keys in one transaction or lease.
  * - May have happened: no
- * - What to do: If the store is full, delete some keys, or raise the cluster's quota. Otherwise, split the transaction or share
+ * - What to do: If the store is full, free what the message names, or raise the cluster's quota. Otherwise, split the transaction or share
  *   one lease between several keys, as the message suggests.
  */
 export class StoreLimitError extends Error {
@@ -127,6 +127,11 @@ export class StoreCorruptError extends Error {
 }
 
 const fullText = "The store is full";
+const fullAdvice =
+  "Raise the limit, or delete keys or objects. In a cluster, waiting and failed jobs in the queues share the quota, and the ids of deleted runs count until their keepMs ends. If the disks are almost full, free space on them, or delete the history of old revisions with store.compact. A node's status().quotas says what fills the space.";
+
+/** Says what fills the store, and how to make room. */
+export type ExplainFull = () => string | undefined;
 
 /** Whether the store has refused a write because of its total size. */
 export function isFullError(error: unknown): boolean {
@@ -135,12 +140,15 @@ export function isFullError(error: unknown): boolean {
 }
 
 /** Throws if the store refused the command. */
-export function done<Value extends Pick<Done, "refused"> = Done>(result: Value | Refusal): Value {
+export function done<Value extends Pick<Done, "refused"> = Done>(
+  result: Value | Refusal,
+  explain?: ExplainFull,
+): Value {
   if (result.refused === undefined) return result as Value;
-  throw errorOf(result as Refusal);
+  throw errorOf(result as Refusal, explain);
 }
 
-export function errorOf(refusal: Refusal): Error {
+export function errorOf(refusal: Refusal, explain?: ExplainFull): Error {
   switch (refusal.refused) {
     case "lost":
       return new LeaseLostError(refusal.lease);
@@ -150,7 +158,7 @@ export function errorOf(refusal: Refusal): Error {
       return new FutureRevisionError(refusal.revision, refusal.current);
     case "full":
       return new StoreLimitError(
-        `${fullText}: keys and values are limited to ${refusal.limit} bytes, including about 150 bytes of overhead per key. If the disks are almost full, free space on them. Otherwise, delete some keys or objects, cancel runs, or raise the limit (with openCluster, status().quotas says how).`,
+        `${fullText}: keys and values are limited to ${refusal.limit} bytes, including about 150 bytes of overhead per key. ${explain?.() ?? fullAdvice}`,
       );
     case "changes":
       return new StoreLimitError(

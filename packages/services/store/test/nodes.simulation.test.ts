@@ -6,6 +6,7 @@ import "./groups.simulation.cases.ts";
 import "./growth.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./moving.simulation.cases.ts";
+import "./old-keys.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
 import "./remote.simulation.cases.ts";
 import "./replicas.simulation.cases.ts";

@@ -174,21 +174,27 @@ export function limitsOf(service: LimitedService, survey: Survey): (Limit | unde
   });
 }
 
-/**
- * The quota by which a node lets a service delete. It ignores the free space and the other service, and is infinite while it is
- * unknown. The largest voter decides, so that a small node deletes nothing.
- */
-export function steadyQuotaOf(node: NodeId, service: LimitedService, { offers }: Survey): number {
+/** The limit that a node gives to a service, whatever space is free. Infinite while it is unknown. */
+export function steadyQuotaOf(
+  node: NodeId,
+  service: LimitedService,
+  { offers }: Survey,
+  sizes: Sizes = {},
+): number {
   const offer = offers.get(node);
-  return offer?.isSteady ? Math.ceil(limitOfNode(offer, service, {}).bytesMax) : Number.POSITIVE_INFINITY;
+  return offer?.isSteady ? Math.ceil(limitOfNode(offer, service, sizes).bytesMax) : Number.POSITIVE_INFINITY;
 }
 
-/** The share of the steady quota that the store uses on all voters of its fullest shard. */
+/** The share of its limit that the store uses in its fullest shard. As in `limitsOf`, a majority of the voters decides. */
 export function steadyShareOf(survey: Survey): number {
-  const shareOn = (node: NodeId): number =>
-    sizesOn(node, survey).store / steadyQuotaOf(node, "store", survey);
+  const shareOn = (node: NodeId): number => {
+    const sizes = sizesOn(node, survey);
+    return sizes.store / steadyQuotaOf(node, "store", survey, sizes);
+  };
   return Math.max(
-    ...survey.groups.store!.map(({ voters }) => voters.length && Math.min(...voters.map(shareOn))),
+    ...survey.groups.store!.map(
+      ({ voters }) => voters.map(shareOn).sort((a, b) => a - b)[Math.floor(voters.length / 2)] ?? 0,
+    ),
   );
 }
 
@@ -196,10 +202,18 @@ export function steadyShareOf(survey: Survey): number {
 export function historyOfNode(node: NodeId, { offers, groups }: Survey): number {
   const offer = offers.get(node);
   if (!offer?.isSteady) return Number.POSITIVE_INFINITY;
-  const { kind, bytes } = offer.store;
-  return (
-    (kind === "heap" ? bytes / 8 : historyOfDisk(bytes)) / Math.max(1, heldBy(node, groups.store).length)
-  );
+  const {
+    store: { kind, bytes },
+    quotaBytes = Number.POSITIVE_INFINITY,
+  } = offer;
+  const total = Math.min(kind === "heap" ? bytes / 8 : historyOfDisk(bytes), quotaBytes / 4);
+  return total / Math.max(1, heldBy(node, groups.store).length);
+}
+
+/** How much history a majority of a shard's voters can keep. */
+export function historyOfGroup({ voters }: GroupUse, survey: Survey): number {
+  const limits = voters.map((node) => ({ bytesMax: historyOfNode(node, survey) }));
+  return ofMajority(limits, voters.length)?.bytesMax ?? Number.POSITIVE_INFINITY;
 }
 
 /** Whether a program has set this limit itself. The cluster leaves such a limit alone. */

@@ -132,7 +132,7 @@ export class FinishedRuns {
     if (host.clock.now() < this.#warnAt) return;
     this.#warnAt = host.clock.now() + warnEveryMs;
     host.warn?.(
-      `The store is almost full, so the oldest finished runs are deleted before their keepMs ends. Their ids stay taken until then. Run "${name}" of ${type} was kept for ${Math.round(ageMs / 1_000)} s. Lower keepMs of the workflows whose finished runs you do not need, or give the store more room.`,
+      `The store is almost full, so the oldest finished runs are deleted before their keepMs ends. Their ids stay taken until then, and count towards the quota. Run "${name}" of ${type} was kept for ${Math.round(ageMs / 1_000)} s. Give the store more room, or lower keepMs for later runs.`,
     );
   }
 }

@@ -4,6 +4,7 @@ import type { Batch, WriteResult } from "../core/batch.ts";
 import type { Command, Done, Operation, Query, Refusal, Result } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";
 import type { KeyValue, Version } from "../core/versions.ts";
+import type { ExplainFull } from "../errors.ts";
 
 /** The backend of a store: a single group, several shards, or a gateway. */
 export interface Base extends AsyncDisposable {
@@ -17,6 +18,8 @@ export interface Base extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
   /** The size of the data as a share of its limit; null if this node holds no data. */
   fullness?(wait: Wait): Promise<number | null>;
+  /** Set by the code that manages the limit. */
+  explainFull?: ExplainFull;
   /** Whether every call goes over a network. */
   readonly isRemote?: boolean;
   /** Puts one key, if that is cheaper than a transaction whose result contains the previous entry. */

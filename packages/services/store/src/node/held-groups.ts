@@ -2,6 +2,7 @@
 import type { Wait } from "@coterie/host";
 import type { Command, Result } from "../core/commands.ts";
 import type { HistoryAges } from "../core/history-ages.ts";
+import type { ExplainFull } from "../errors.ts";
 import type { Store } from "../store.ts";
 import { Group } from "./group.ts";
 import { Shards } from "./shards.ts";
@@ -24,8 +25,9 @@ export interface AgedGroup {
 export const storingAges = (ages: HistoryAges): Command => ({ type: "tick", ages }) as Command;
 
 /** Lets `fullnessOf` report the share of a quota. With undefined, it reports the share of the store's limit. */
-export function reportFullness(store: Store, share: () => number | undefined): void {
+export function reportFullness(store: Store, share: () => number | undefined, explain?: ExplainFull): void {
   if (!(store instanceof StoreNode)) return;
+  if (explain) store.base.explainFull = explain;
   const ofLimit = store.base.fullness!.bind(store.base);
   store.base.fullness = async (wait) => share() ?? ofLimit(wait);
 }

@@ -2,7 +2,7 @@ import { type Host, StoppedError, sleep, type Wait } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
 import { type Data, type Keys, keyOf, rangeOf } from "../bytes.ts";
 import { fromLatin1 } from "../core/codec.ts";
-import { oneKey } from "../core/key-range.ts";
+import { isOneKey, type KeyRange, oneKey } from "../core/key-range.ts";
 import type { Page as StoredPage } from "../core/keyspace.ts";
 import { Entry } from "../entry.ts";
 import { done, FutureRevisionError, StoreOptionError } from "../errors.ts";
@@ -29,16 +29,15 @@ import {
   transactionOf,
 } from "../transaction.ts";
 import { isWithoutResults } from "../without-results.ts";
-import type { Base } from "./base.ts";
+import type { Base, Position } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import { deleteInParts, exceedsLimit } from "./delete-in-parts.ts";
 import { LeaseKeeper } from "./lease.ts";
+import { jumpMin, unchangedUntil } from "./unchanged-key.ts";
 import { Watcher } from "./watch.ts";
 import { Writer } from "./writer.ts";
 
 const retryMs = 200;
-/** No history has so many revisions, unless they have jumped after a restore or a recovery. */
-const jumpMin = 1e9;
 /** `entries` reads about this many bytes at a time, and then lets the event loop turn. */
 const pageBytes = 2 ** 20;
 
@@ -148,10 +147,32 @@ export class StoreNode implements Store {
   watch(keys: Keys, options?: WatchOptions): Watch {
     const { from, signal } = given("watch", options);
     const first = revisionOf(from, "from");
-    const position = this.base.follow(rangeOf(keys), first && first - 1);
+    const range = rangeOf(keys);
+    const position = this.base.follow(range, first && first - 1);
     if (first !== undefined) this.#warnOfJump(first - 1);
-    if (first === undefined || first - 1 <= this.revision) return new Watcher(this.feed, position, signal);
-    return new Watcher(this.feed, position, signal, (ended) => this.#warnOfFuture(keys, first - 1, ended));
+    const isAhead = first !== undefined && first - 1 > this.revision;
+    return new Watcher(
+      this.feed,
+      position,
+      signal,
+      isAhead ? (ended) => this.#warnOfFuture(keys, first - 1, ended) : undefined,
+      isOneKey(range) && range.from !== ""
+        ? (revision, ended) => this.#resume(range, revision, ended)
+        : undefined,
+    );
+  }
+
+  /** A single key's revision shows whether compaction has taken one of its changes. A range may have lost a deleted key. */
+  async #resume(range: KeyRange, after: number, signal: AbortSignal): Promise<Position | undefined> {
+    const key = fromLatin1(range.from);
+    try {
+      const until = await unchangedUntil((revision) => this.#page(key, 1, { revision, signal }), after);
+      return until === undefined ? undefined : this.base.follow(range, until);
+    } catch {
+      // A watch waits for a leader without a time limit. Its next attempt reports an abort, a stop or a lost right.
+      await sleep(this.#host.clock, retryMs, signal).catch(() => {});
+      return this.base.follow(range, after);
+    }
   }
 
   #warnOfJump(revision: number): void {

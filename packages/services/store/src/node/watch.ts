@@ -1,10 +1,14 @@
 import { linked, sizeOf, type Version } from "../core/versions.ts";
+import { CompactedError } from "../errors.ts";
 import type { Change, Watch } from "../store.ts";
-import type { Position } from "./base.ts";
+import type { Position, Step } from "./base.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 
 /** Checks the first revision of a watch. Resolves when the signal is aborted. */
 type CheckStart = (signal: AbortSignal) => Promise<void>;
+
+/** Replaces a position that has been compacted. Undefined if the watch may have missed a change. */
+type Resume = (after: number, signal: AbortSignal) => Promise<Position | undefined>;
 
 /** A watch creates the changes of a large revision in batches of this size. */
 const batchMax = 500;
@@ -17,7 +21,8 @@ const heldBytesMax = 16 * 2 ** 20;
  */
 export class Watcher implements Watch {
   readonly #feed: ChangeFeed;
-  readonly #position: Position;
+  #position: Position;
+  readonly #resume: Resume | undefined;
   readonly #ended: AbortController = new AbortController();
   readonly #signal: AbortSignal | undefined;
   readonly #batches: AsyncGenerator<readonly Change[], undefined, undefined>;
@@ -35,7 +40,9 @@ export class Watcher implements Watch {
     position: Position,
     signal: AbortSignal | undefined,
     checkStart?: CheckStart,
+    resume?: Resume,
   ) {
+    this.#resume = resume;
     this.#feed = feed;
     this.#position = position;
     this.#signal = signal;
@@ -58,7 +65,16 @@ export class Watcher implements Watch {
       this.#signal?.throwIfAborted();
       this.#feed.check();
       this.#revision = this.#position.revision;
-      const step = this.#position.next();
+      let step: Step | undefined;
+      try {
+        step = this.#position.next();
+      } catch (error) {
+        if (!(error instanceof CompactedError)) throw error;
+        const resumed = await this.#resume?.(this.#revision, AbortSignal.any(signals));
+        if (!resumed) throw error;
+        this.#position = resumed;
+        continue;
+      }
       if (step === undefined) {
         this.#revision = undefined;
         await this.#feed.nextFor(this.#position, signals);

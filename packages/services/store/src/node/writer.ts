@@ -57,7 +57,8 @@ export class Writer {
   }
 
   propose(command: Command, wait: Wait = {}, target: Pick<Base, "propose"> = this.#base): Promise<Done> {
-    const propose = async (): Promise<Done> => done(await target.propose(command, wait));
+    const propose = async (): Promise<Done> =>
+      done(await target.propose(command, wait), this.#base.explainFull);
     return this.#held === 0 || command.type === "renew"
       ? propose()
       : (this.#add(propose, wait) as Promise<Done>);
@@ -94,10 +95,10 @@ export class Writer {
   async #sendAlone(write: WriteCall["write"], wait: Wait, share: number): Promise<number | Done> {
     if (typeof write === "function") return write();
     const [base, command] = [this.#base, commandFor(transactionFor(write), share)];
-    if (!isShortPut(write)) return done(await base.propose(command, wait));
+    if (!isShortPut(write)) return done(await base.propose(command, wait), base.explainFull);
     const result =
       base.put && share === 0 ? base.put(command.do[0] as Put, wait) : base.propose(command, wait);
-    return done<Written>(await result).revision;
+    return done<Written>(await result, base.explainFull).revision;
   }
 
   async #sendTogether(calls: readonly WriteCall[]): Promise<void> {
@@ -108,19 +109,20 @@ export class Writer {
     );
     try {
       const each = this.#base.proposeEach?.(batch, options);
-      if (each) return void each.map((result, i) => result.then((one) => settle(calls[i]!, one!)));
+      if (each)
+        return void each.map((result, i) => result.then((one) => settle(calls[i]!, one!, this.#base)));
       const { results } = done(await this.#base.propose(batch as unknown as Command, options)) as BatchResult;
-      for (let i = 0; i < calls.length; i++) settle(calls[i]!, results[i]!);
+      for (let i = 0; i < calls.length; i++) settle(calls[i]!, results[i]!, this.#base);
     } catch (error) {
       for (const { reject } of calls) reject(error);
     }
   }
 }
 
-function settle({ resolve, reject }: WriteCall, result: NonNullable<WriteResult>): void {
+function settle({ resolve, reject }: WriteCall, result: NonNullable<WriteResult>, base: Base): void {
   if (isFailure(result)) reject(result.error);
   else if (typeof result === "number" || result.refused === undefined) resolve(result);
-  else reject(errorOf(result));
+  else reject(errorOf(result, base.explainFull));
 }
 
 const isPatient = ({ options }: WriteCall): boolean => !options.signal && options.timeoutMs === undefined;

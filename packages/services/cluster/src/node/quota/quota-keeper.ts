@@ -9,6 +9,7 @@ import { type AgedGroup, reportFullness } from "@coterie/store/internal";
 import type { QuotaStatus } from "../../cluster.ts";
 import {
   bytesOf,
+  historyOfGroup,
   historyOfNode,
   initialBytesMax,
   isOutdated,
@@ -32,7 +33,15 @@ import { offerOf } from "./capacity.ts";
 import { DiskWatch, type DiskWatchParts } from "./disk-watch.ts";
 import { boundNewStore, defaultHistoryMs, HistoryBound } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup } from "./limited-groups.ts";
-import { adviceFor, excessText, fullShare, sizeText, warningOf } from "./quota-texts.ts";
+import {
+  adviceFor,
+  type Contents,
+  excessText,
+  fullShare,
+  remedyFor,
+  sizeText,
+  warningOf,
+} from "./quota-texts.ts";
 
 const checkEveryMs = 1_000;
 /** A failure to set a limit is usual during an election. It is reported once it has lasted this long. */
@@ -101,9 +110,34 @@ export class QuotaKeeper implements Disposable {
     this.#histories = all.map(() => new HistoryBound(host.clock, this.#closed.signal, historyMs));
     if (!measure) return;
     const isFixed = ({ use }: LimitedGroup): boolean => isSetByProgram(use().bytesMax ?? initialBytesMax);
-    reportFullness(store, () => (all.some(isFixed) ? undefined : steadyShareOf(this.#survey())));
+    reportFullness(
+      store,
+      () => (all.some(isFixed) ? undefined : this.#storeShare()),
+      () => this.#explainStore(),
+    );
     // It throws only when the store stops.
     this.#follow(store).catch(() => {});
+  }
+
+  #storeShare(): number {
+    const survey = this.#survey();
+    // The queues may be replaying a time when they were full.
+    return steadyShareOf(
+      this.#behind.has("queues") ? { ...survey, groups: { store: survey.groups.store! } } : survey,
+    );
+  }
+
+  #explainStore(): string {
+    const survey = this.#survey();
+    const limit = fullestOf("store", survey, this.#wanted("store", survey));
+    // The error may reach a caller that may not list the members.
+    return remedyFor("store", this.#contents(survey), limit && { ...limit, nodes: [] });
+  }
+
+  #contents({ groups: { store = [], queues = [] } }: Survey): Contents {
+    const held = this.#store ? heldGroupsOf(this.#store) : [];
+    const history = held.reduce((sum, group) => sum + (group?.state.keyspace.historyBytes ?? 0), 0);
+    return { store: bytesOf(store), queues: bytesOf(queues), history };
   }
 
   /**
@@ -142,7 +176,9 @@ export class QuotaKeeper implements Disposable {
 
   status(): QuotaStatus[] {
     const survey = this.#survey();
-    return [...this.#services.keys()].map((name) => statusOf(name, survey, this.#wanted(name, survey)));
+    return [...this.#services.keys()].map((name) =>
+      statusOf(name, survey, this.#wanted(name, survey), this.#contents(survey)),
+    );
   }
 
   #survey(): Survey {
@@ -226,7 +262,7 @@ export class QuotaKeeper implements Disposable {
     for (const [i, limit] of limits.entries())
       if (limit && this.#leads(all[i]!)) void this.#set(name, i, limit, {});
     if (name === "store") this.#planStore(survey, limits);
-    if (all[0] && this.#leads(all[0])) this.#warn(statusOf(name, survey, limits));
+    if (all[0] && this.#leads(all[0])) this.#warn(statusOf(name, survey, limits, this.#contents(survey)));
     const hasMajorityRoom = limits.every((limit) => limit && limit.share < warningShare);
     if (hasMajorityRoom && this.#behind.size === 0) this.#warnIfSmall(name, survey);
     return limits;
@@ -236,13 +272,11 @@ export class QuotaKeeper implements Disposable {
   #planStore(survey: Survey, limits: Limits): void {
     const { id } = this.#parts.host;
     const [all, uses] = [this.#services.get("store") ?? [], survey.groups.store ?? []];
-    // A full heap ends the process, so such a node does not leave its history to the largest voter.
+    // A full heap ends the process, so such a node does not leave its history to the majority.
     const none = Number.POSITIVE_INFINITY;
     const own = survey.offers.get(id)?.store.kind === "heap" ? historyOfNode(id, survey) : none;
-    for (const [i, history] of this.#histories.entries()) {
-      const largest = Math.max(0, ...uses[i]!.voters.map((node) => historyOfNode(node, survey)));
-      history.bytesMax = Math.min(own, (this.#leads(all[i]!) && largest) || none);
-    }
+    for (const [i, history] of this.#histories.entries())
+      history.bytesMax = Math.min(own, this.#leads(all[i]!) ? historyOfGroup(uses[i]!, survey) : none);
     this.#divideAt = uses.map(({ usedBytes }, i) => {
       const partBytes = (all.length > 1 ? limits[i]?.partBytes : undefined) ?? Number.POSITIVE_INFINITY;
       return usedBytes + Math.max((partBytes - usedBytes) / 4, partBytes / 100, 4_096);
@@ -343,7 +377,7 @@ export class QuotaKeeper implements Disposable {
   #warnOfHistory(bytesMax: number, revision: number): void {
     this.#remind(
       "history",
-      `The store keeps only ${sizeText(bytesMax * this.#histories.length)} of history, and has deleted the revisions before ${revision}. Watches and reads that are further behind get STORE_COMPACTED. For a longer history, give the nodes more space.`,
+      `The store keeps only ${sizeText(bytesMax * this.#histories.length)} of history, and has deleted the revisions before ${revision}. Watches and reads that are further behind get STORE_COMPACTED. For a longer history, give the nodes more space, and raise quotaBytes (COTERIE_QUOTA) if it is set.`,
     );
   }
 
@@ -372,18 +406,24 @@ export class QuotaKeeper implements Disposable {
   }
 }
 
-function statusOf(service: LimitedService, { groups }: Survey, limits: Limits): QuotaStatus {
-  const uses = groups[service]!;
+/** The limit of the fullest group. Undefined if a program has set the limit. */
+function fullestOf(service: LimitedService, { groups }: Survey, limits: Limits): Limit | undefined {
+  if (groups[service]!.some(({ bytesMax = initialBytesMax }) => isSetByProgram(bytesMax))) return undefined;
+  return limits.flatMap((limit) => limit ?? []).sort((a, b) => b.share - a.share)[0];
+}
+
+function statusOf(service: LimitedService, survey: Survey, limits: Limits, contents: Contents): QuotaStatus {
+  const uses = survey.groups[service]!;
   const usedBytes = bytesOf(uses);
   const current = uses.find((use) => use.bytesMax !== undefined)?.bytesMax ?? initialBytesMax;
   const managed = isSetByProgram(current) ? [] : limits;
-  const [fullest] = managed.flatMap((limit) => limit ?? []).sort((a, b) => b.share - a.share);
+  const fullest = fullestOf(service, survey, limits);
   const parts = uses.map((use, i) => managed[i]?.partBytes ?? use.bytesMax ?? current);
   let bytesMax = uses.length === 1 ? current : parts.reduce((sum, bytes) => sum + bytes, 0);
   // The store refuses keys as soon as the nodes of one shard are full.
   if (uses.length > 1 && fullest && fullest.share >= warningShare)
     bytesMax = Math.min(bytesMax, usedBytes / fullest.share);
   const status = { service, usedBytes, bytesMax: Math.max(1, Math.round(bytesMax)) };
-  const warning = warningOf(status, fullest);
+  const warning = warningOf(status, fullest, contents);
   return warning === undefined ? status : { ...status, warning };
 }
