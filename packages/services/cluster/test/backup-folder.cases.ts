@@ -93,6 +93,7 @@ test("a copy of a stopped node's folder continues its backup, and the original n
   cpSync(join(root, "original"), join(root, "copy"), { recursive: true });
   const copy = await open("copy");
   await until(() => copy.metrics().backup_uploaded_bytes_total > 0);
+  await (await copy.store()).put("greeting", "moved");
   await copy[Symbol.asyncDispose]();
   await t.throwsAsync(open("original"), { code: "CLUSTER_BACKUP", message: /Another instance/ });
   t.like(await listBackup(backup), [

@@ -4,12 +4,21 @@ import { greeting, Nodes } from "./nodes.ts";
 /** Clusters of one node each, with one bucket and one time. */
 export class Site {
   bucket = new TestBucket();
-  nodes = new Nodes("branches", [..."abcd", ...Array.from({ length: 12 }, (_, i) => `reader-${i}`)]);
-  world = this.nodes.world;
+  nodes: Nodes;
+  world: Nodes["world"];
   lines: string[] = [];
   clockErrorMs = 0;
   #readers = 0;
   now: () => number;
+
+  constructor(more: string[] = []) {
+    this.nodes = new Nodes("branches", [
+      ..."abcd",
+      ...Array.from({ length: 12 }, (_, i) => `reader-${i}`),
+      ...more,
+    ]);
+    this.world = this.nodes.world;
+  }
 
   async launch(id, { mark = id, ...settings } = {}) {
     const prepare = (host) => {

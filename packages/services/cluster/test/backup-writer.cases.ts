@@ -1,7 +1,8 @@
 import test from "ava";
+import { RefusedError } from "../src/backup/bucket.ts";
 import { running, Site } from "./backup-site.ts";
 import { backupTo, key, problemOf, problemsOf, put, rangesOf } from "./backups.ts";
-import { greeting } from "./nodes.ts";
+import { addressOf, founders, greeting } from "./nodes.ts";
 
 const hourMs = 3_600_000;
 const auto = ({ bucket }) => ({ autoRestore: { settings: () => ({ bucket, key }) } });
@@ -29,7 +30,10 @@ test("a new instance gives up if the old one stays, even with rare uploads [slow
   const { site } = await running();
   await close(site, "a");
   await site.start("a", backupTo(site.bucket, { intervalMs: hourMs }));
-  await t.throwsAsync(site.start("b", auto(site)), { code: "CLUSTER_BACKUP", message: /still writes/ });
+  await t.throwsAsync(site.start("b", auto(site)), {
+    code: "CLUSTER_BACKUP",
+    message: /still writes.* as clients/,
+  });
   t.is(problemOf(site.nodes), undefined);
 });
 
@@ -124,3 +128,115 @@ for (const [what, fault, ms, writes, code] of [
     if (code) await site.start("a");
     t.is(await site.read(), writes ? "last" : "first");
   });
+
+test("the error of a stop has the bucket's error", async (t) => {
+  const { site } = await running();
+  site.bucket.before = fail;
+  await put(site.nodes, "last");
+  t.regex(await site.nodes.ask("a", (cluster) => cluster.close().catch(String)), /503 Slow Down/);
+});
+
+test("instances that have closed without a write have replaced nobody [slow]", async (t) => {
+  const { site } = await running();
+  await close(site, "a");
+  for (const id of "bc") {
+    await site.start(id, auto(site));
+    await site.nodes.ask(id, async (cluster) => void (await (await cluster.tasks()).work("mail", () => {})));
+    await site.world.runFor(20_000);
+    await close(site, id);
+  }
+  await site.start("a");
+  await site.write("a", "second");
+  t.deepEqual([problemOf(site.nodes), await problemsOf(site.bucket)], [undefined, []]);
+  await close(site, "a");
+  await t.throwsAsync(site.start("c"), { message: /Another instance/ });
+  t.is(await site.read(), "second");
+});
+
+for (const [what, write] of Object.entries({
+  key: async (cluster) => (await cluster.store()).delete("greeting"),
+  job: async (cluster) => (await cluster.tasks()).add("mail", 1),
+}))
+  test(`an instance that has changed a ${what} and closed has replaced a single node`, async (t) => {
+    const { site } = await running();
+    await close(site, "a");
+    await site.start("b", auto(site));
+    await site.nodes.ask("b", write);
+    await close(site, "b");
+    await t.throwsAsync(site.start("a"), { message: /another COTERIE_BACKUP_URL.* restore/ });
+  });
+
+for (const end of ["closes", "is killed", "runs"])
+  for (const writes of [false, true])
+    test(`three voters meet a successor that ${end} ${writes ? "with" : "without"} writes [slow]`, async (t) => {
+      const site = new Site();
+      const own = site.bucket.view();
+      for (const id of founders)
+        await site.launch(id, { founders, seeds: [addressOf("a")], mark: "a", ...backupTo(own) });
+      await site.nodes.up(...founders);
+      const hosts = founders.map((id) => site.world.node(id).host);
+      await site.write("a", "first");
+      await site.world.runFor(3_000);
+      own.before = fail;
+      await site.write("a", "order");
+      await site.restore("d");
+      if (writes) await site.write("d", "drill");
+      if (end === "closes") await close(site, "d");
+      if (end === "is killed") site.world.crash("d");
+      own.before = () => {};
+      const stopped = () => hosts.filter(({ failed }) => failed.aborted).length;
+      await site.world.until(() => stopped() > 0, 25_000);
+      t.is(stopped() > 0, end === "runs" && writes);
+      if (stopped() > 0) return;
+      if (end === "closes" && !writes)
+        return t.deepEqual([problemOf(site.nodes), await site.read()], [undefined, "order"]);
+      t.regex(problemOf(site.nodes), /a restore takes branch 2/);
+      t.is(await site.read({ branch: 1 }), "order");
+      if (end === "closes")
+        await t.throwsAsync(site.start("reader-9", auto(site)), { message: /still writes/ });
+    });
+
+test("a new instance that can only read the bucket does not serve", async (t) => {
+  const { site } = await running();
+  const bucket = site.bucket.view();
+  bucket.before = (step) => step.startsWith("create") && Promise.reject(new RefusedError("403"));
+  await t.throwsAsync(site.start("b", { ...auto({ bucket }), ...backupTo(bucket) }), {
+    message: /must write.*403/,
+  });
+});
+
+test("an instance that overlaps with a busy one has all its acknowledged writes [slow]", async (t) => {
+  const { site } = await running(auto);
+  const keys = Array.from({ length: 40 }, (_, i) => `order/${i}`);
+  await site.launch("b", auto(site));
+  for (const name of keys) {
+    await site.world.runFor(400);
+    await site.nodes.ask("a", async (cluster) => (await cluster.store()).put(name, "paid"));
+  }
+  t.falsy(site.world.node("b"));
+  await close(site, "a");
+  await site.nodes.up("b");
+  for (const name of keys)
+    t.truthy(await site.nodes.ask("b", async (cluster) => (await cluster.store()).get(name)));
+});
+
+test("the thirtieth deployment makes at most twice the requests of the second, and one can go around damage [slow]", async (t) => {
+  const ids = Array.from({ length: 30 }, (_, i) => `disk-${i}`);
+  const site = new Site(ids);
+  const requests = ids.map(() => 0);
+  const starts = [];
+  site.bucket.namesMax = 1_000;
+  for (const [i, id] of ids.entries()) {
+    site.bucket.before = () => requests[i]++;
+    await site.start(id, auto(site));
+    starts.push(requests[i]);
+    await site.write(id, id);
+    await close(site, id);
+  }
+  for (const counts of [starts, requests]) t.true(counts[29] <= 2 * counts[1], String(counts));
+  t.log(String(starts), String(requests));
+  for (const name of site.bucket.names())
+    if (/0000(28|29|30)\/parts/.test(name)) site.bucket.objects.delete(name);
+  await site.start("a", auto(site));
+  t.is(await site.nodes.ask("a", greeting), "disk-29");
+});

@@ -8,6 +8,7 @@ export const key = "a key for tests, with 32 letters";
 /** A bucket in memory. `before` and `after` are called around each request, and may throw or hang. */
 export class TestBucket {
   url = "test://bucket";
+  namesMax = 7;
   objects = new Map<string, Uint8Array>();
   /** The requests that have changed an object. */
   changes: string[] = [];
@@ -38,7 +39,7 @@ export class TestBucket {
     return this.#request(`list ${folder}`, () =>
       this.names(folder)
         .filter((name) => name > after)
-        .slice(0, 7),
+        .slice(0, this.namesMax),
     );
   }
 

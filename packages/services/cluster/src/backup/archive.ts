@@ -9,8 +9,10 @@ import {
   branchIn,
   claimName,
   folders,
+  heirName,
   parseBaseName,
   partName,
+  replacedIn,
   segmentName,
 } from "./layout.ts";
 import { type ArchiveSettings, Objects, type ObjectsOptions } from "./objects.ts";
@@ -56,23 +58,33 @@ export class Archive extends Objects {
     };
   }
 
-  /** The first branch, and all others that have objects. */
-  async branchIds(): Promise<number[]> {
+  /** The branch `from`, and all later ones that have objects. */
+  async branchIds(from = 1): Promise<number[]> {
     const after = async (id: number): Promise<number | undefined> => {
       for await (const name of this.names(folders.branches, id > 1 ? `${branchFolder(id)}~` : ""))
         if (branchIn(name) > id) return branchIn(name);
       return undefined;
     };
     const ids: number[] = [];
-    for (let id: number | undefined = 1; id !== undefined; id = await after(id)) ids.push(id);
+    for (let id: number | undefined = from; id !== undefined; id = await after(id)) ids.push(id);
     return ids;
   }
 
   /** The highest number that a branch has ever had. */
   async newestClaim(): Promise<number> {
     let newest = 1;
-    for await (const name of this.names(folders.claims)) newest = Math.max(newest, branchIn(name));
+    for await (const name of this.names(folders.claims)) {
+      if (replacedIn(name) > 0) break;
+      newest = Math.max(newest, branchIn(name));
+    }
     return newest;
+  }
+
+  /** The last branch that a cluster has set out to replace, or the first branch. */
+  async lastReplaced(): Promise<number> {
+    let last = 1;
+    for await (const name of this.names(folders.claims, heirName(0))) last = Math.max(last, replacedIn(name));
+    return last;
   }
 
   /** Resolves with false if another writer has reserved this branch. */

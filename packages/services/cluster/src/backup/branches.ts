@@ -121,12 +121,45 @@ export class Branch {
   }
 }
 
-/** The branches that have objects, oldest first. `known` has segments that need not be read again, by their branches. */
+/** Segments that need not be read again, by their branches. */
+type Known = ReadonlyMap<number, Link | undefined>;
+
+/** The branches from the id `from` on that have objects, oldest first. Those in `opened` are not read again. */
 export async function openBranches(
   root: Archive,
-  known?: ReadonlyMap<number, Link | undefined>,
+  {
+    from = 1,
+    opened = [],
+    known,
+  }: { from?: number; opened?: readonly Branch[]; known?: Known | undefined } = {},
 ): Promise<Branch[]> {
   const branches: (Branch | undefined)[] = [];
-  for (const id of await root.branchIds()) branches.push(await Branch.open(root, id, known?.get(id)));
+  for (const id of await root.branchIds(from))
+    branches.push(opened.find((one) => one.id === id) ?? (await Branch.open(root, id, known?.get(id))));
   return branches.filter((branch) => branch !== undefined);
+}
+
+/**
+ * The newest branches: enough to find the default one, its predecessor, a base for it, and the branch `needed`. Each restore adds a
+ * branch, so a start must not read them all.
+ */
+export async function openRecent(
+  root: Archive,
+  known?: Known,
+  needed: number = Number.POSITIVE_INFINITY,
+): Promise<Branch[]> {
+  let opened: Branch[] = [];
+  for (let from = Math.min(needed, await root.lastReplaced()); ; ) {
+    opened = await openBranches(root, { from, opened, known });
+    let source = opened.findLast(({ head }) => head?.header.branch?.isSettled);
+    let lowest = source?.id ?? 1;
+    while (source?.bases.length === 0) {
+      const { id, head } = source;
+      lowest = head?.header.branch?.parent.branch ?? 1;
+      source = opened.find((one) => one.id === lowest && one.id < id);
+    }
+    if (lowest >= from) return opened;
+    // Growing steps keep the listings few if many branches have no base.
+    from = Math.max(1, Math.min(lowest, from - opened.length));
+  }
 }

@@ -26,6 +26,11 @@ export class ChangedDocuments {
     return this.#failed.values().next().value?.text;
   }
 
+  /** Grows with each change of a document. */
+  get lastChange(): number {
+    return this.#server()?.changes?.(this.#lastChange).lastChange ?? this.#lastChange;
+  }
+
   get areDue(): boolean {
     const changes = this.#server()?.changes?.(this.#lastChange);
     if (changes === undefined) return false;

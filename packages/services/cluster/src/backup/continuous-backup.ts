@@ -71,7 +71,6 @@ export class ContinuousBackup implements Disposable {
   /** Whether the cluster's data was found to match its backup. */
   #isChecked = false;
   #isAdopted = false;
-  #isServing = false;
   /** Set while a node that closes has not uploaded its last writes. */
   #owesUpload = false;
   #cancel: Cancel = () => {};
@@ -81,7 +80,14 @@ export class ContinuousBackup implements Disposable {
     const { id, epoch, clock, random } = parts.host;
     const draws = random.fork(`backup/${id}/${epoch}/${clock.wall()}`);
     const newId = (): string => `${draws.uint32().toString(36)}${draws.uint32().toString(36)}`;
-    this.#writer = { id: newId(), newId, clock: new BranchClock(), uploadedBytes: 0, gaps: 0 };
+    this.#writer = {
+      id: newId(),
+      newId,
+      clock: new BranchClock(),
+      isServing: false,
+      uploadedBytes: 0,
+      gaps: 0,
+    };
     this.#safeAt = clock.now();
     this.#sameBackup = new SameBackupCheck(
       clock,
@@ -139,6 +145,8 @@ export class ContinuousBackup implements Disposable {
     const { host, knownRecord, tell } = this.#parts;
     const [{ clock }, { restoredAfter, writers = [] } = {}] = [host, knownRecord().backup];
     const [began, isNew] = [clock.now(), restoredAfter && writers.length === 0];
+    // The old writer may have come back during an automatic restore.
+    const needsBranch = isNew && "replaces" in restoredAfter! && restoredAfter.replaces.claim !== undefined;
     const leftMs = (): number =>
       began + (isNew || this.#uploader?.isForking ? forkMs : checkMs) - clock.now();
     this.#isAdopted = await adopted.isSet(host.disk);
@@ -148,11 +156,13 @@ export class ContinuousBackup implements Disposable {
       await endsWithin(clock, this.#step ?? this.#run(), { signal, timeoutMs: leftMs() });
       signal.throwIfAborted();
       if (this.#isChecked || this.#leadersProblem || this.#isRefused) break;
-      if (this.#error instanceof BucketError && (!isNew || clock.now() > began + checkMs)) break;
+      if (this.#error instanceof BucketError && !needsBranch && (!isNew || clock.now() > began + checkMs))
+        break;
       await sleep(clock, retryMs, signal);
     }
+    if (needsBranch && !this.#isChecked && this.#error instanceof BucketError) throw this.#error;
     if (this.#isAdopted && this.#isChecked) await adopted.clear(host.disk);
-    this.#isServing = true;
+    this.#writer.isServing = true;
     this.#tell();
     if (this.#uploader && !this.#isChecked && !this.#isRefused)
       tell(`${host.id} starts before it could compare its data with the backup, and will do so later.`, true);
@@ -234,18 +244,15 @@ export class ContinuousBackup implements Disposable {
       .then((error) => {
         const { host, settings } = this.#parts;
         this.#step = undefined;
-        if (uploader !== this.#uploader) return;
+        // The abort at the end must not hide why the uploads have failed.
+        if (uploader !== this.#uploader || this.#stop.signal.aborted) return;
         this.#error = error;
+        const mayGoOn = this.#isChecked || this.#isAdopted || (this.#writer.isServing && !this.#isAlone);
         // A clone of a machine that has appended a segment must not stop the running original.
-        if (
-          error instanceof ReplacedError ||
-          (error instanceof BehindError && !this.#isChecked && !this.#isAdopted)
-        )
-          host.fail(error);
+        if (error instanceof ReplacedError || (error instanceof BehindError && !mayGoOn)) host.fail(error);
         else if (this.#isRefused) this.#stepAt = host.clock.now() + Math.max(refusedMs, settings.intervalMs);
         // A round that has missed its successor's turn does not wait for the turn after that.
-        else if (uploader && !error && !this.#stop.signal.aborted && host.clock.now() >= this.#stepAt)
-          void this.#run();
+        else if (uploader && !error && host.clock.now() >= this.#stepAt) void this.#run();
       });
     return this.#step;
   }
@@ -321,7 +328,8 @@ export class ContinuousBackup implements Disposable {
   /** Uploads the changes of a node that closes. Call it while the node still serves, which a first base needs, and again at last. */
   flush(closing: Deadline, isLast: boolean): Promise<void> | undefined {
     const uploader = this.#uploader;
-    if (!uploader || !this.#isServing || this.#parts.host.failed.aborted || this.#stop.signal.aborted) return;
+    if (!uploader || !this.#writer.isServing || this.#parts.host.failed.aborted || this.#stop.signal.aborted)
+      return;
     this.#owesUpload = true;
     return isLast || !uploader.hasBase ? this.#flush(uploader, closing, isLast) : undefined;
   }

@@ -46,6 +46,8 @@ export interface BranchStart {
   readonly isSettled?: boolean;
   /** Set if the branch has not replaced the backup's writer, as that of staging. Missing up to 0.3.0. */
   readonly isCopy?: boolean;
+  /** Set if the parent's cluster has taken the backup back from instances that closed without a write. */
+  readonly hasReturned?: true | undefined;
 }
 
 /** The segment `number` has the time `to`. By the clock of the previous segment, it was `from` or later. */
@@ -78,6 +80,8 @@ export interface SegmentHeader {
   readonly rival?: (Omit<Place, "run"> & { readonly untilAgeMs: number }) | undefined;
   /** Set if the cluster's only voter has stopped after this segment. */
   readonly isClosed?: true | undefined;
+  /** Set if the cluster has had no write since it began this branch. Missing up to 0.4.0. */
+  readonly isUnchanged?: true | undefined;
   readonly cluster: string;
   /** Identifies the cluster: the public marks of its founders. */
   readonly marks: readonly string[];
@@ -154,6 +158,9 @@ export const branchFolder = (id: number): string => (id === 1 ? "" : `${folders.
 export const claimName = (id: number): string => `${folders.claims}${digits(id, 6)}`;
 
 export const heirName = (id: number): string => `${folders.claims}after-${digits(id, 6)}`;
+
+/** The branch that the name of an heir's claim replaces. 0 for any other name. */
+export const replacedIn = (name: string): number => Number(/^claims\/after-(\d{6})$/.exec(name)?.[1] ?? 0);
 
 /** The branch of a claim, or of an object below `branches/`. 0 for any other name. */
 export const branchIn = (name: string): number =>

@@ -3,17 +3,17 @@ import type { ClusterRecord } from "../core/record.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { lineOf } from "./ancestors.ts";
 import type { Archive } from "./archive.ts";
-import { type Branch, openBranches } from "./branches.ts";
+import { type Branch, openBranches, openRecent } from "./branches.ts";
 import { type BranchStart, heirName, type Link } from "./layout.ts";
 import { isDamage } from "./objects.ts";
 import { routesTo, timeText } from "./points.ts";
 import { answerMs, defaultBranch, isOwn, lookEveryMs, placeOf, roleIn } from "./policy.ts";
-import { awaitAnswer } from "./succession.ts";
+import { ask, awaitAnswer } from "./succession.ts";
 import type { UploaderParts, Writer } from "./uploader-parts.ts";
 
 /** How a cluster begins a branch. */
 export interface Fork extends Pick<BranchStart, "parent" | "replaces"> {
-  readonly cause: "restored" | "moved" | "recovered";
+  readonly cause: "restored" | "moved" | "recovered" | "returned";
   /** The parent's segment that the cluster's logs should continue. */
   readonly link: Link | undefined;
   readonly generation: number;
@@ -39,13 +39,30 @@ export class ReplacedError extends BehindError {}
 const rivalSettlesMs = 86_400_000;
 
 const advice =
-  "To continue with the backup's data, restore it into empty folders. To keep this folder's data, give the cluster another COTERIE_BACKUP_URL.";
+  "This folder may have writes that the backup lacks. To keep them, give the cluster another COTERIE_BACKUP_URL. To continue with the backup's data instead, move the folders aside and restore it.";
+
+const isUnchanged = ({ head, last }: Branch): boolean =>
+  head?.number === last && head.header.isUnchanged === true;
+
+/** The lowest segment of the branch `id` that a branch without a base continues. Those that ended before `since` do not count. */
+function neededIn(branches: readonly Branch[], id: number, since: number): number {
+  const needy = new Set<number>();
+  let lowest = Number.POSITIVE_INFINITY;
+  for (const child of branches.toReversed()) {
+    const { run, time = 0 } = child.head?.header ?? {};
+    if (!run?.parent || child.bases.length > 0 || (time < since && !needy.has(child.id))) continue;
+    needy.add(run.parent.branch);
+    if (run.parent.branch === id) lowest = Math.min(lowest, run.parent.number);
+  }
+  return lowest;
+}
 
 /** Finds a cluster's branch of the backup, and watches the other branches. */
 export class Ownership {
   readonly #parts: UploaderParts;
   readonly #writer: Writer;
   readonly #root: Archive;
+  readonly #signal: AbortSignal;
   #branches: readonly Branch[] = [];
   /** The branch to which this uploader has written. */
   #knownId: number | undefined;
@@ -54,11 +71,16 @@ export class Ownership {
   /** A segment tells the author of a claim that this cluster still runs. */
   owesAnswer = false;
   #isSurveyDue = false;
-  /** If this cluster is the backup's writer: its branch and the ancestors of that. */
-  line: readonly Branch[] = [];
+  /** Whether this cluster goes on although another one has become the backup's writer. */
+  #hasSuccessor = false;
+  /** The successor's end at which it has left a claim unanswered. */
+  #silent: Pick<Branch, "id" | "last"> | undefined;
+  /** This cluster's branch, if it is the backup's writer. */
+  written: Branch | undefined;
   problem: string | undefined;
 
-  constructor(parts: UploaderParts, writer: Writer, root: Archive) {
+  constructor(parts: UploaderParts, writer: Writer, root: Archive, signal: AbortSignal) {
+    this.#signal = signal;
     this.#parts = parts;
     this.#writer = writer;
     this.#root = root;
@@ -72,23 +94,32 @@ export class Ownership {
 
   #replaced(): Error {
     return new ReplacedError(
-      `Another instance of this cluster has continued the backup at ${this.#root.url}, so this one is behind it, and stops. ${advice}`,
+      `Another instance of this cluster has continued the backup at ${this.#root.url}, so this one stops. ${advice}`,
     );
   }
 
-  /** Reads the ends of all branches. `known` is the last segment that the caller has seen in the branch `id`. */
+  /** Reads the ends of the newest branches. `known` is the last segment that the caller has seen in the branch `id`. */
   async survey(id: number, known: Link | undefined): Promise<void> {
     const newest = await this.#root.newestClaim();
     const heads = new Map(this.#branches.map((branch) => [branch.id, branch.head]));
-    this.#branches = await openBranches(this.#root, known ? heads.set(id, known) : heads);
+    this.#branches = await openRecent(this.#root, known ? heads.set(id, known) : heads, known && id);
     this.#knownId = known && id;
     this.owesAnswer ||= newest > this.#newestClaim;
     this.#newestClaim = newest;
-    [this.#isSurveyDue, this.line] = [false, []];
+    [this.#isSurveyDue, this.#hasSuccessor, this.written] = [false, false, undefined];
   }
 
   /** `record` must be read after the survey. Throws `ClusterBackupError` if this cluster may not write. */
   async standing(record: ClusterRecord, marks: readonly string[]): Promise<Standing> {
+    const after = record.backup?.restoredAfter;
+    // A restored cluster has no branch before its parent.
+    const isRecent = this.#branches.some(
+      ({ id, head }) =>
+        id === (after && "parent" in after ? after.parent.branch : 1) ||
+        (head && roleIn(head.header, record, marks) !== "stranger"),
+    );
+    if (!isRecent && this.#branches.length > 0)
+      this.#branches = await openBranches(this.#root, { opened: this.#branches });
     const branches = this.#branches;
     if (this.#knownId !== undefined && !branches.some(({ id, head }) => id === this.#knownId && head))
       return { isCovered: false };
@@ -97,7 +128,17 @@ export class Ownership {
       const author =
         branch.head?.header ?? (branch.bases[0] && (await branch.base(branch.bases.at(-1)!))?.author);
       const role = author ? roleIn(author, record, marks) : "stranger";
-      if ((role === "owner" || role === "moved") && this.#isReplaced(branch)) throw this.#replaced();
+      if ((role === "owner" || role === "moved") && this.#isReplaced(branch)) {
+        const heirs = branches.filter(({ id, head }) => id > branch.id && !head?.header.branch?.isCopy);
+        const heir = heirs.at(-1);
+        if (heir && branch.head && heirs.every((one) => one.isClosed && isUnchanged(one)))
+          return this.#fork("returned", branch, placeOf(branch.id, branch.head), {
+            branch: heir.id,
+            number: heir.last,
+          });
+        if (!(await this.#outlasts(branch, heirs))) throw this.#replaced();
+        this.#hasSuccessor = true;
+      }
       if (role === "owner") {
         this.#judge(branch);
         return {
@@ -116,7 +157,6 @@ export class Ownership {
       throw this.behind(time);
     }
     if (branches.length === 0) return { isCovered: false };
-    const after = record.backup?.restoredAfter;
     if (after) {
       const { parent, replaces } =
         "run" in after ? { parent: { ...after, branch: 1 }, replaces: { ...after, branch: 1 } } : after;
@@ -130,7 +170,7 @@ export class Ownership {
     // Two new instances have found the bucket empty.
     if (this.#parts.isAuto && Object.keys(record.services).length === 0) throw this.#replaced();
     throw new ClusterBackupError(
-      `${this.#root.url} has the backup of another cluster, or of a copy of this one. Restore that backup, or give this cluster another URL.`,
+      `${this.#root.url} has the backup of another cluster, or of a copy of this one. To keep this cluster's data, give it another URL. To continue with that backup's data instead, restore it.`,
     );
   }
 
@@ -177,6 +217,25 @@ export class Ownership {
     });
   }
 
+  get #hasSeveralVoters(): boolean {
+    return this.#parts.record.status().voters.length > 1;
+  }
+
+  /** Whether a replaced cluster goes on. Several voters that serve yield only to a successor that runs and has writes. */
+  async #outlasts(own: Branch, heirs: readonly Branch[]): Promise<boolean> {
+    if (!this.#hasSeveralVoters) return false;
+    const hasGoneOn = own.last > (heirs[0]?.head?.header.branch?.replaces.number ?? own.last);
+    if (!this.#writer.isServing && !hasGoneOn) return heirs.every(isUnchanged);
+    const heir = heirs.at(-1);
+    if (!heir || heir.isClosed || isUnchanged(heir)) return true;
+    if (this.#silent?.id === heir.id && this.#silent.last === heir.last) return true;
+    await ask(this.#root);
+    const end = await awaitAnswer(this.#root, heir, { clock: this.#parts.host.clock, signal: this.#signal });
+    if (end.last > heir.last && !end.isClosed) return false;
+    this.#silent = end;
+    return true;
+  }
+
   /** A cluster with another name than the backup's writer never replaces that. */
   get #hasWritersName(): boolean {
     const headers = this.#branches.flatMap(({ head }) => head?.header ?? []);
@@ -196,25 +255,29 @@ export class Ownership {
     const isContested =
       ageMs < rivalSettlesMs && this.#branches.some(({ head }) => head?.header.rival?.branch === own.id);
     if (usual === next && own.head && !branch?.isCopy && !isContested && this.#hasWritersName)
-      this.line = lineOf(this.#branches, own);
+      this.written = own;
     this.problem =
       usual === next
         ? undefined
-        : `This cluster writes to branch ${own.id} of ${this.#root.url}, but a restore takes branch ${usual.id}, which another cluster has written. Give this cluster its own URL, or restore it with restore.branch (COTERIE_RESTORE_BRANCH) set to ${own.id}.`;
+        : `This cluster writes to branch ${own.id} of ${this.#root.url}, but a restore takes branch ${usual.id}, which another cluster has written. Give this cluster its own URL (COTERIE_BACKUP_URL). Until then, a restore of its data needs restore.branch (COTERIE_RESTORE_BRANCH) set to ${own.id}.`;
   }
 
-  /** The lowest segment of the branch `id` that a branch without a base continues. Those that ended before the retention do not count. */
+  get #retainedSince(): number {
+    return this.#parts.host.clock.wall() - this.#parts.settings.retentionMs;
+  }
+
   neededIn(id: number): number {
-    const since = this.#parts.host.clock.wall() - this.#parts.settings.retentionMs;
-    const needy = new Set<number>();
-    let lowest = Number.POSITIVE_INFINITY;
-    for (const child of this.#branches.toReversed()) {
-      const { run, time = 0 } = child.head?.header ?? {};
-      if (!run?.parent || child.bases.length > 0 || (time < since && !needy.has(child.id))) continue;
-      needy.add(run.parent.branch);
-      if (run.parent.branch === id) lowest = Math.min(lowest, run.parent.number);
-    }
-    return lowest;
+    return neededIn(this.#branches, id, this.#retainedSince);
+  }
+
+  /** The writer's branch with its ancestors, unless none of them can have expired. It reads all branches, so no start waits for it. */
+  async ancestry(): Promise<{ line: readonly Branch[]; neededIn: (id: number) => number } | undefined> {
+    const [own, opened, since] = [this.written, this.#branches, this.#retainedSince];
+    if (!own?.head?.header.branch) return undefined;
+    const [oldest] = await this.#root.bases();
+    if (oldest && oldest.time > since && oldest.time <= own.head.header.branch.time) return undefined;
+    const branches = await openBranches(this.#root, { opened });
+    return { line: lineOf(branches, own), neededIn: (id) => neededIn(branches, id, since) };
   }
 
   /** Decides for good whether a new branch replaces the backup's writer, or is a copy. Throws `ReplacedError`. */
@@ -222,9 +285,9 @@ export class Ownership {
     { replaces, cause }: Fork,
     record: ClusterRecord,
     marks: readonly string[],
-    signal: AbortSignal,
   ): Promise<{ id: number; isCopy: boolean }> {
     const [root, { host, cluster, isAuto, settings, tell }] = [this.#root, this.#parts];
+    const signal = this.#signal;
     const id =
       (replaces.claim ?? 0) > this.#branches.at(-1)!.id ? replaces.claim! : await this.#claim(record, marks);
     if (!this.#hasWritersName) return { id, isCopy: true };
@@ -237,14 +300,17 @@ export class Ownership {
     if (ended && !replaces.claim && !ended.isClosed) {
       tell(`${host.id} waits to learn whether another cluster still writes to ${root.url}.`);
       await awaitAnswer(root, ended, { ...settings, clock: host.clock, signal });
-      ended = endedIn(await openBranches(root));
+      ended = endedIn(await openRecent(root));
     }
     if (ended && !(await root.create(heirName(ended.id), [Buffer.from(this.#writer.id)]))) {
       // The other heir begins its branch now, unless it has failed.
       await sleep(host.clock, answerMs, signal);
-      ended = endedIn(await openBranches(root));
+      ended = endedIn(await openRecent(root));
     }
-    if (!ended && isAuto && cause === "restored") throw this.#replaced();
+    if (!ended && cause === "returned") throw new Error("Another process has appended to the backup.");
+    // Only `auto` leaves a claim, and what it has restored never serves as a copy.
+    const mayGoOn = !replaces.claim && this.#writer.isServing && this.#hasSeveralVoters;
+    if (!ended && isAuto && cause === "restored" && !mayGoOn) throw this.#replaced();
     return { id, isCopy: !ended };
   }
 
@@ -269,9 +335,9 @@ export class Ownership {
     const [root, now, next] = [this.#root, this.#parts.host.clock.now(), this.#newestClaim + 1];
     if (now >= this.#lookAt) {
       this.#lookAt = now + lookEveryMs;
-      if (await root.isClaimed(next)) this.#isSurveyDue = true;
+      if (this.#hasSuccessor || (await root.isClaimed(next))) this.#isSurveyDue = true;
       else if (next > id + 1 && (await root.has(heirName(id))))
-        this.#isSurveyDue ||= (await root.branchIds()).at(-1) !== this.#branches.at(-1)?.id;
+        this.#isSurveyDue ||= (await root.branchIds(id)).at(-1) !== this.#branches.at(-1)?.id;
     }
     return this.#isSurveyDue;
   }

@@ -2,7 +2,7 @@
 import type { Clock } from "@coterie/host";
 import { ClusterBackupError } from "../errors.ts";
 import type { Archive } from "./archive.ts";
-import { type Branch, openBranches } from "./branches.ts";
+import { type Branch, openBranches, openRecent } from "./branches.ts";
 import type { Base, BranchStart, Link } from "./layout.ts";
 import { foreignSegment, noBase, pointAt, pointBefore, type Route, routesTo, timeText } from "./points.ts";
 import { type BackupRights, defaultBranch, idTimeOf, placeOf } from "./policy.ts";
@@ -40,7 +40,8 @@ export interface RestorePath extends Link {
  */
 export async function* findPaths(root: Archive, request: PathRequest): AsyncIterable<RestorePath> {
   const { at, cluster, clock } = request;
-  const branches = await openBranches(root);
+  let isPartial = request.replaces !== undefined && at === undefined && request.branch === undefined;
+  let branches = await (isPartial ? openRecent(root) : openBranches(root));
   const usual = defaultBranch(branches, cluster);
   if (!usual) throw noBase(root);
   const chosen = branches.find(({ id }) => id === (request.branch ?? usual.id));
@@ -81,7 +82,9 @@ export async function* findPaths(root: Archive, request: PathRequest): AsyncIter
         segments: (from = 0) => readSegments(route, from),
       };
     }
-    point = await pointBefore(branches, branch, Math.max(branch.holeUpTo(number), header.run.first));
+    // The way around damage may lead through earlier branches.
+    if (isPartial) [branches, isPartial] = [await openBranches(root, { opened: branches }), false];
+    else point = await pointBefore(branches, branch, Math.max(branch.holeUpTo(number), header.run.first));
   }
   throw damage()[0] ?? noBase(root);
 }

@@ -91,12 +91,13 @@ export async function pointBefore(
 /** The stretches of a branch up to the segment `last`, after those of the branches that it has replaced. */
 function stretchesOf(branches: readonly Branch[], branch: Branch, last: number): Stretch[] {
   const { branch: start, jumps = [] } = branch.head?.header ?? {};
-  const earlier = branches.find(({ id }) => id === start?.replaces.branch && id < branch.id);
+  const before = start?.hasReturned ? start.parent : start?.replaces;
+  const earlier = branches.find(({ id }) => id === before?.branch && id < branch.id);
   const firsts = [...new Set([start?.first ?? 1, ...jumps.map(({ number }) => number)])].filter(
     (first) => first <= last,
   );
   return [
-    ...(earlier ? stretchesOf(branches, earlier, start!.replaces.number) : []),
+    ...(earlier ? stretchesOf(branches, earlier, before!.number) : []),
     ...firsts.map((first, i) => ({
       ...{ branch, first, last: (firsts[i + 1] ?? last + 1) - 1 },
       jump: jumps.find(({ number }) => number === first),

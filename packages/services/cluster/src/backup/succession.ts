@@ -2,7 +2,7 @@
 import { type Clock, sleep } from "@coterie/host";
 import { ClusterBackupError } from "../errors.ts";
 import { type Archive, BucketError } from "./archive.ts";
-import { Branch, openBranches } from "./branches.ts";
+import { Branch, openRecent } from "./branches.ts";
 import type { BranchStart } from "./layout.ts";
 import { answerMs, defaultBranch } from "./policy.ts";
 
@@ -14,6 +14,12 @@ interface Asker {
 
 const pollMs = 1_000;
 const patienceMs = 60_000;
+
+/** Writes a claim that only asks who runs. Resolves with its number, or with undefined if another process has just taken that. */
+export async function ask(root: Archive): Promise<number | undefined> {
+  const claim = (await root.newestClaim()) + 1;
+  return (await root.claim(claim, { writer: "", marks: [] })) ? claim : undefined;
+}
 
 /** A running writer answers each new claim with a segment. Waits for that long, unless the writer says that it has closed. */
 export async function awaitAnswer(
@@ -38,20 +44,28 @@ export async function awaitStop(
   asker: Asker,
   tell: (text: string, isProblem: boolean) => void,
 ): Promise<BranchStart["replaces"] | undefined> {
-  const text = `Another instance of cluster ${cluster} still writes to ${root.url}. Stop it before this one starts. For staging, set COTERIE_RESTORE to that URL and COTERIE_RESTORE_PAUSED to true, and give this cluster its own COTERIE_CLUSTER and COTERIE_BACKUP_URL.`;
+  const text = `Another instance of cluster ${cluster} still writes to ${root.url}. COTERIE_RESTORE=auto replaces a lost disk, and is no way to deploy with an overlap. For that, run the program as clients of a server (COTERIE_URL): see the guide "Deploy on hosts without disks". Otherwise, stop the other instance before this one starts. For staging, set COTERIE_RESTORE to the backup's URL and COTERIE_RESTORE_PAUSED to true, and give this cluster its own COTERIE_CLUSTER and COTERIE_BACKUP_URL.`;
   for (const until = asker.clock.now() + patienceMs; asker.clock.now() < until; ) {
-    const asked = defaultBranch(await openBranches(root), cluster);
+    const branches = await openRecent(root);
+    const asked = defaultBranch(branches, cluster);
     if (asked?.head?.header.cluster !== cluster) return undefined;
-    const claim = (await root.newestClaim()) + 1;
-    try {
-      if (!(await root.claim(claim, { writer: "", marks: [] }))) continue;
-    } catch (error) {
-      // A bucket that takes no uploads can still be restored. The uploader asks again.
-      if (error instanceof BucketError) return undefined;
-      throw error;
-    }
-    const { id, last, isClosed } = await awaitAnswer(root, asked, asker);
-    if (isClosed || last === asked.last) return { branch: id, number: last, claim };
+    const claim = await ask(root).catch((cause: unknown) => {
+      if (!(cause instanceof BucketError)) throw cause;
+      throw new ClusterBackupError(
+        `COTERIE_RESTORE=auto must write to the bucket, to ask whether cluster ${cluster} still runs. Allow that. If the cluster has stopped, you can set COTERIE_RESTORE to the backup's URL instead. ${cause.message}`,
+        { cause },
+      );
+    });
+    if (claim === undefined) continue;
+    // A cluster of several voters may have gone on next to its successor.
+    const { replaces } = asked.head.header.branch ?? {};
+    const all = [
+      asked,
+      ...branches.filter(({ id, last }) => id === replaces?.branch && last > replaces.number),
+    ];
+    const ends = await Promise.all(all.map((one) => awaitAnswer(root, one, asker)));
+    if (ends.every(({ isClosed, last }, i) => isClosed || last === all[i]!.last))
+      return { branch: asked.id, number: ends[0]!.last, claim };
     tell(`The restore waits. ${text}`, true);
   }
   throw new ClusterBackupError(text);

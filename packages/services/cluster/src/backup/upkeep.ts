@@ -17,7 +17,7 @@ interface UpkeepWork {
   readonly merges: boolean;
   /** Parts from this `first` on may belong to an upload of the caller that still runs. */
   readonly ownFrom: number;
-  readonly ownership?: Pick<Ownership, "line" | "neededIn">;
+  readonly ownership?: Pick<Ownership, "ancestry">;
 }
 
 const everyMsMax = 600_000;
@@ -143,10 +143,9 @@ export class Upkeep {
     inventory.forgetBefore(first);
     // The segments before a branch's first base are restorable through its parent.
     await this.#delete(prune(archive, bases, last.header.branch && !oldest ? 0 : first));
-    if (ownership && ownership.line.length > 1 && complete.length > 0)
-      await this.#delete(
-        pruneAncestors(ownership.line, (id) => ownership.neededIn(id), now, settings.retentionMs),
-      );
+    const ancestry = complete.length > 0 && (await ownership?.ancestry());
+    if (ancestry && ancestry.line.length > 1)
+      await this.#delete(pruneAncestors(ancestry.line, ancestry.neededIn, now, settings.retentionMs));
   }
 
   #delete(deleting: Promise<void>): Promise<void> {

@@ -32,6 +32,8 @@ export interface Writer {
   readonly id: string;
   readonly newId: () => string;
   readonly clock: BranchClock;
+  /** Whether the node has finished its start. */
+  isServing: boolean;
   uploadedBytes: number;
   gaps: number;
 }

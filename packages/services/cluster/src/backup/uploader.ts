@@ -18,6 +18,7 @@ import {
   type SegmentHeader,
 } from "./layout.ts";
 import { News } from "./news.ts";
+import { hasWrites } from "./own-writes.ts";
 import { type Fork, Ownership } from "./ownership.ts";
 import { timeText } from "./points.ts";
 import { placeOf } from "./policy.ts";
@@ -60,6 +61,8 @@ export class Uploader implements Disposable {
   #hasProbed = false;
   #isClosed: true | undefined;
   #tokens: string | undefined;
+  /** The last change of the documents with which this uploader has begun a branch, before the node served. */
+  #inheritedChange = 0;
   /** Uploads a base. */
   #task: { readonly done: Promise<void>; readonly stop: AbortController } | undefined;
   #uploaded: Omit<Base, "point" | "time"> | undefined;
@@ -79,7 +82,7 @@ export class Uploader implements Disposable {
       // The next leader must read the last segment.
       compresses: () => parts.versions.current >= 5,
     });
-    this.#ownership = new Ownership(parts, writer, this.#root);
+    this.#ownership = new Ownership(parts, writer, this.#root, this.#stop.signal);
     this.#documents = new ChangedDocuments(parts.host.clock, parts.documents);
     this.#news = new News(parts);
     this.#upkeep = new Upkeep(parts, this.#stop.signal);
@@ -279,7 +282,7 @@ export class Uploader implements Disposable {
         `The backup is ahead of the recovered node. To get its writes until ${timeText(time)}, restore branch ${fork.parent.branch} of ${this.#root.url}.`,
         true,
       );
-    if (fork && fork.cause !== "moved") return false;
+    if (fork && fork.cause !== "moved" && fork.cause !== "returned") return false;
     // Once the logs have moved on, they no longer show the difference.
     if (fork)
       await record.propose(
@@ -301,12 +304,13 @@ export class Uploader implements Disposable {
     const stamp = writer.clock.stamp(writer.id, first, moment, previous);
     const steadyTime = this.#upkeep.steadyTime(this.#last);
     if (fork) {
-      const { id, isCopy } = await this.#ownership.begin(fork, record, this.#marks, this.#stop.signal);
+      const { id, isCopy } = await this.#ownership.begin(fork, record, this.#marks);
       const { parent, replaces } = fork;
       this.#branch = id;
-      this.#start = { parent, replaces, first, time: stamp.time, isCopy, isSettled: !isCopy };
-    } else if (this.#start && this.#ownership.line.length > 0)
-      this.#start = { ...this.#start, isSettled: true };
+      const hasReturned = fork.cause === "returned" || undefined;
+      this.#start = { parent, replaces, first, time: stamp.time, isCopy, isSettled: !isCopy, hasReturned };
+      if (!writer.isServing) this.#inheritedChange = this.#documents.lastChange;
+    } else if (this.#start && this.#ownership.written) this.#start = { ...this.#start, isSettled: true };
     const tokens = JSON.stringify(record.tokens ?? null);
     const author = {
       marks: this.#marks,
@@ -324,15 +328,26 @@ export class Uploader implements Disposable {
       counts: countsOf(record.sharding),
       tokens: uploaded || tokens !== this.#tokens ? record.tokens : undefined,
     };
+    let isUnchanged =
+      (fork
+        ? fork.cause !== "returned"
+        : this.#last?.header.isUnchanged && tokens === (this.#tokens ?? tokens)) &&
+      this.#documents.lastChange === this.#inheritedChange;
     do {
       const slice = continues ? await logs.read(this.ends, this.#deadline()) : undefined;
-      if (slice) await this.#appendSlice(common, slice, uploaded?.run);
+      isUnchanged &&= slice && !hasWrites(this.#parts.groups, slice.entries);
+      if (slice)
+        await this.#appendSlice({ ...common, isUnchanged: isUnchanged || undefined }, slice, uploaded?.run);
       else if (continues && !this.#base && this.#last?.header.run.followsGap)
         return this.#beginRunWithBase(common, author);
       else await this.#beginRun(common, logs.empty);
     } while (!this.#last!.header.isPoint);
     this.#tokens = tokens;
-    if (fork)
+    if (fork?.cause === "returned")
+      this.#parts.tell(
+        `Another instance has closed without a write, so this cluster continues the backup at ${this.#root.url} as branch ${this.#branch}.`,
+      );
+    else if (fork)
       this.#parts.tell(
         this.#start?.isCopy
           ? `This cluster was ${fork.cause} as a copy. It writes to branch ${this.#branch} of ${this.#root.url}, and does not replace that backup's writer.`
@@ -459,7 +474,7 @@ export class Uploader implements Disposable {
       },
       (error: unknown) => {
         this.#task = undefined;
-        if (stop.signal.aborted) return;
+        if (stop.signal.aborted || this.#stop.signal.aborted) return;
         this.taskError = error;
         this.#taskAt = clock.now() + Math.min(60_000, 1_000 * 2 ** this.#taskFailures++);
       },

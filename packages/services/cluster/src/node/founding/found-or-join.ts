@@ -65,7 +65,7 @@ async function decide(parts: FoundingParts): Promise<void> {
     const isFromBackup = step.type === "join" && step.restores;
     if ((restore && !isFromBackup) || origin.restored)
       throw new ClusterBackupError(
-        `A backup can only begin a new cluster, but ${host.id} has found a cluster that is running. To restore the backup, stop all nodes of that cluster. To join it, start this node without restore. In both cases, empty this node's folder first.`,
+        `A backup can only begin a new cluster, but ${host.id} has found a cluster that is running. To join it, start this node without restore. To restore the backup, stop all nodes of that cluster. In both cases, empty this node's folder first.`,
       );
     if (restore)
       log.write(`${host.id} does not restore the backup, because it has found a cluster that is running.`);
