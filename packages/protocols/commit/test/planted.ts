@@ -91,7 +91,7 @@ export const planted = [
   {
     name: "oldest-loses",
     what: "aborts the oldest transaction of a deadlock",
-    file: "src/participants/key-values/wait-for-graph.ts",
+    file: "src/participants/key-values/lock-cycles.ts",
     find: "(isOlder(a, b) ? b : a)",
     replace: "(isOlder(a, b) ? a : b)",
     test: "test/quick.test.ts",

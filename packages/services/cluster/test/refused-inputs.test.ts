@@ -111,7 +111,7 @@ test("callers, parents and workflows wait ten minutes for an unchecked job [slow
   );
 });
 
-test("jobs keep waiting if they were checked, come from an earlier release, or hold up nobody [slow]", async (t) => {
+test("jobs keep waiting if they were checked, come from an earlier release, or hold up no caller [slow]", async (t) => {
   const { cluster, tasks, failed, work, pass } = await setUp(t);
   await work();
   await tasks.add(newer, "new", { key: "a" });

@@ -1,29 +1,5 @@
-import { startOf, type TransactionId } from "../core/transaction-id.ts";
-import { type OpenView, PoolObserver } from "./pool-observer.ts";
-import type { Spans } from "./waits.ts";
-
-/** A transaction's request for a connection, and then its use of that connection. */
-export interface Claim {
-  readonly id: TransactionId;
-  readonly participant: object;
-  readonly spans: Spans;
-  readonly admitted: Promise<void> | undefined;
-  /** The pending request to the pool. */
-  request?: Promise<unknown> | undefined;
-  reject?: (error: Error) => void;
-  connection?: object;
-  /** Identifies the session on the server, once the transaction has begun there. */
-  session?: string;
-  isBusy?: () => boolean;
-}
-
-/** The pool of a driver. A wrapped pool may hide its size and its queue. */
-export interface DriverPool<Connection> {
-  readonly size: unknown;
-  queued(): unknown;
-  connect(): Promise<Connection>;
-  readonly openView: OpenView;
-}
+import { startOf } from "../core/transaction-id.ts";
+import { type Claim, type DriverPool, PoolObserver } from "./pool-observer.ts";
 
 /** A transaction does not overtake one that is older by this time, so that none starves. */
 export const overtakeMs = 1_000;

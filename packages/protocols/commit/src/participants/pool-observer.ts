@@ -1,9 +1,32 @@
 import { type NodeId, sleep, TimeoutError, within } from "@coterie/host";
+import type { TransactionId } from "../core/transaction-id.ts";
 import type { Edge } from "../core/wait-for-graph.ts";
-import type { Claim, DriverPool } from "./connection-queue.ts";
 import { pauseMs } from "./database-server.ts";
 import type { ParticipantHost } from "./participant.ts";
-import { type Position, resourceOf, type Waits, type WaitsRequest } from "./waits.ts";
+import { type Position, resourceOf, type Spans, type Waits, type WaitsRequest } from "./waits.ts";
+
+/** A transaction's request for a connection, and then its use of that connection. */
+export interface Claim {
+  readonly id: TransactionId;
+  readonly participant: object;
+  readonly spans: Spans;
+  readonly admitted: Promise<void> | undefined;
+  /** The pending request to the pool. */
+  request?: Promise<unknown> | undefined;
+  reject?: (error: Error) => void;
+  connection?: object;
+  /** Identifies the session on the server, once the transaction has begun there. */
+  session?: string;
+  isBusy?: () => boolean;
+}
+
+/** The pool of a driver. A wrapped pool may hide its size and its queue. */
+export interface DriverPool<Connection> {
+  readonly size: unknown;
+  queued(): unknown;
+  connect(): Promise<Connection>;
+  readonly openView: OpenView;
+}
 
 /** One look at a server. A post is a list of edges as numbers. */
 export interface Sight {

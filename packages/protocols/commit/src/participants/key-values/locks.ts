@@ -1,6 +1,6 @@
 import { getOrCreate } from "../../core/maps.ts";
 import { isOlder, type TransactionId } from "../../core/transaction-id.ts";
-import { cycleThrough, youngest } from "./wait-for-graph.ts";
+import { cycleThrough, youngest } from "./lock-cycles.ts";
 
 /** How deadlocks are handled. `wound-wait`: older transactions take locks from younger ones. `detect`: the youngest aborts. */
 export type Deadlocks = "wound-wait" | "detect";

@@ -1,6 +1,7 @@
-import type { Claim, ConnectionQueue } from "../connection-queue.ts";
+import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
+import type { Claim } from "../pool-observer.ts";
 import { errorNumberOf, type MysqlConnection, run } from "./mysql-pool.ts";
 import { type Names, sessionLock } from "./xid.ts";
 

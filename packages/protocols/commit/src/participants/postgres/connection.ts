@@ -1,6 +1,7 @@
-import type { Claim, ConnectionQueue } from "../connection-queue.ts";
+import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
+import type { Claim } from "../pool-observer.ts";
 import { resourceOf } from "../waits.ts";
 import type { PostgresClient, PostgresResult } from "./postgres-pool.ts";
 import { type Backend, isServerError, type Mark } from "./server.ts";

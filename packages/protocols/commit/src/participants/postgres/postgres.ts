@@ -2,11 +2,12 @@ import { chooseOptions, isNodeId, OptionError, type OptionTable, TimeoutError } 
 import { getOrCreate } from "../../core/maps.ts";
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { LostError } from "../../errors.ts";
-import { type Claim, ConnectionQueue } from "../connection-queue.ts";
+import { ConnectionQueue } from "../connection-queue.ts";
 import { refuseConnectionString } from "../connection-string.ts";
 import { ignore } from "../database-server.ts";
 import { type DriverOptions, isDriverOperation, serveDriverQuery } from "../driver-query.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
+import type { Claim } from "../pool-observer.ts";
 import { checkQuery } from "../query.ts";
 import { idsOf, RecoverySchedule } from "../recovery-schedule.ts";
 import type { ReportsWaits, Spans, Waits, WaitsRequest } from "../waits.ts";
@@ -19,10 +20,10 @@ import {
   type PostgresResult,
 } from "./postgres-pool.ts";
 import { type PostgresSession, postgresSession } from "./postgres-session.ts";
+import { postgresView } from "./postgres-view.ts";
 import { type Backend, type Mark, Server } from "./server.ts";
 import { warningsAbout } from "./settings.ts";
 import { calledNames, checkStatements } from "./statements.ts";
-import { postgresView } from "./view.ts";
 
 export interface PostgresOptions {
   /** The participant's name on its node: 1 to 64 characters of `[A-Za-z0-9._-]`. Must never change for a database. */

@@ -384,10 +384,10 @@ export class Rebalancer {
       const doubting = 1 + [...tables.values()].filter((one) => one.inDoubt).length;
       const isOutdated = roster.isCutOff && doubting < members && current.length >= majority(members);
       // A node that returns after it has left answers for nothing, so it may trust one peer, as a new node does.
-      const beginsAnew = this.#placement.arcs.length > 0 && this.#replica.complete.spans.length === 0;
+      const beginsAgain = this.#placement.arcs.length > 0 && this.#replica.complete.spans.length === 0;
       if (
         isOutdated ||
-        (beginsAnew && roster.isInDoubt && current.length > 0) ||
+        (beginsAgain && roster.isInDoubt && current.length > 0) ||
         (isReady && !roster.isCutOff)
       )
         roster.reset();

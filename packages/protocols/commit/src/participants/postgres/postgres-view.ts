@@ -1,7 +1,6 @@
 import { type Resource, rootsOf } from "../../core/wait-for-graph.ts";
-import type { Claim } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
-import type { View } from "../pool-observer.ts";
+import type { Claim, View } from "../pool-observer.ts";
 import { type Position, resourceOf } from "../waits.ts";
 import type { PostgresClient } from "./postgres-pool.ts";
 

@@ -1,6 +1,5 @@
-import type { Claim } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
-import type { View } from "../pool-observer.ts";
+import type { Claim, View } from "../pool-observer.ts";
 import { type Position, resourceOf } from "../waits.ts";
 import { type MysqlCallbackPool, run } from "./mysql-pool.ts";
 import { sessionLock } from "./xid.ts";
