@@ -105,6 +105,11 @@ export interface WorkProblem {
   readonly count: number;
   /** Says what has happened, and what to do. */
   readonly text: string;
+  /**
+   * The prefixes and internal queues that the text is about. Missing if `name` alone decides which tokens may read it.
+   * @internal
+   */
+  readonly places?: readonly { readonly prefix?: string; readonly target?: string }[];
 }
 
 /** The cluster version says which formats the cluster writes. Until it rises, an upgrade of Coterie can be undone. */

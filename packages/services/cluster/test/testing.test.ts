@@ -1,6 +1,7 @@
 import "./simulate-cluster.cases.ts";
 import "./test-cluster.cases.ts";
 import "./instances.cases.ts";
+import "./problem-list.cases.ts";
 import "./work-problems.cases.ts";
 import "./middleware.cases.ts";
 import "./workers.cases.ts";

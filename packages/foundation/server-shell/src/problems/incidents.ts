@@ -46,18 +46,15 @@ function refusalProblems({ decisions, members }: KnownStatus, now: number): List
   }));
 }
 
-/** What the nodes have reported lately. `listed` are the problems that the list already has. */
-export function incidentProblems(
-  status: KnownStatus,
-  listed: readonly ListedProblem[],
-  now: number,
-): ListedProblem[] {
+/** What the nodes have reported lately. */
+export function incidentProblems(status: KnownStatus, now: number): ListedProblem[] {
   const last = status.decisions.findLast(({ kind }) => kind !== "refusal");
+  // Other warnings do not say how long they hold. A state that lasts needs an entry of its own.
   const isStuck =
     last?.isProblem === true &&
     last.kind === undefined &&
     now - last.at < recentMs &&
-    !listed.some(({ text }) => text.includes(last.text));
+    /^Group .* This is not possible yet: /.test(last.text);
   return [
     ...damageProblems(status.decisions, now),
     ...refusalProblems(status, now),

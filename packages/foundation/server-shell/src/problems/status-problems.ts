@@ -86,14 +86,25 @@ function* dataProblems({ quotas = [], backup }: KnownStatus): Iterable<ListedPro
 /** The part of a node's list that follows from its status. For a node of 0.3.0, which has no list, readers call this themselves. */
 export function statusProblems(status: KnownStatus, now: number): ListedProblem[] {
   const outage = outageOf(status);
+  // One cause gets one entry. Other nodes and earlier releases send only texts.
+  const health = [...healthProblems(status)].filter(
+    ({ text }) => !outage || !text.includes(" hears no leader of "),
+  );
+  const data = [...dataProblems(status)];
+  const fullDisk = health.find(({ kind, text }) => kind === "disk" && text.includes(" is almost full"));
+  const effects = data.filter(
+    ({ kind, text }) => fullDisk && kind === "quota" && text.includes("too little disk space"),
+  );
   const listed: ListedProblem[] = [
     ...(outage ? [{ kind: "no-leader", about: "cluster" as const, text: outage }] : []),
-    ...healthProblems(status),
+    ...health.map((one) =>
+      one === fullDisk ? { ...one, text: [one.text, ...effects.map(({ text }) => text)].join(" ") } : one,
+    ),
     ...memberProblems(status),
-    ...dataProblems(status),
+    ...data.filter((one) => !effects.includes(one)),
     ...zoneProblems(status),
   ];
-  return [...listed, ...incidentProblems(status, listed, now), ...(status.problems ?? []).map(listedWork)];
+  return [...listed, ...incidentProblems(status, now), ...(status.problems ?? []).map(listedWork)];
 }
 
 /** An entry of `status().problems` as an entry of the list. */

@@ -13,9 +13,9 @@ import {
 } from "@coterie/server-shell/internal/http";
 import { setLimit } from "@coterie/store/face";
 import type { Cluster, ClusterHandle } from "../cluster.ts";
-import { readableProblems } from "../problems/readable.ts";
+import { readableProblems, readableStatus } from "../problems/readable.ts";
 import { afterChange, malformed } from "./http-values.ts";
-import { demandBackup, readableBy } from "./operator-methods.ts";
+import { demandBackup } from "./operator-methods.ts";
 
 type Handler = (request: ApiRequest) => Promise<ApiAnswer>;
 
@@ -37,11 +37,11 @@ export function clusterRoutes(cluster: ClusterHandle, access: Access): Routes {
   };
   return {
     "/status": { GET: needing("read", (request) => clusterStatus(cluster, request)) },
-    "/health": { GET: needing("read", async () => json(readableBy({ access }, cluster.status()))) },
+    "/health": { GET: needing("read", async () => json(readableStatus(access, cluster.status()))) },
     "/problems": {
       GET: needing("read", async ({ wait }) => {
         const attention = readableProblems(access, await cluster.inspector.problems!(wait));
-        return json({ ...readableBy({ access }, cluster.status()), attention });
+        return json({ ...readableStatus(access, cluster.status()), attention });
       }),
     },
     "/ready": {

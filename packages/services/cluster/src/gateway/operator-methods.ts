@@ -13,7 +13,6 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import { BusyError, sleepUntil, withoutContext } from "@coterie/host";
-import { workSubjects } from "@coterie/server-shell/internal";
 import type {
   Cluster,
   ClusterHandle,
@@ -24,8 +23,8 @@ import type {
 } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";
-import { otherName } from "../metrics/samples.ts";
 import type { MetricsHistoryOptions } from "../metrics-history.ts";
+import { readableStatus } from "../problems/readable.ts";
 import { localAccess } from "./token-keeper.ts";
 
 /** A node as its client sees it. */
@@ -41,18 +40,6 @@ export interface View {
 export interface Operated<Value> {
   readonly value: Value;
   readonly view: View;
-}
-
-/** Problems name queues, keys and workflows, so a token gets only those that it may read. */
-export function readableBy(
-  { access }: Pick<Caller, "access">,
-  { problems: all = [], ...status }: ClusterStatus,
-): ClusterStatus {
-  const problems = all.filter(({ kind, name }) => {
-    const service = workSubjects[kind] === "queue" ? "queues" : "objects";
-    return workSubjects[kind] === "worker" || access.allows(service, "read", name === otherName ? "" : name);
-  });
-  return problems.length > 0 ? { ...status, problems } : status;
 }
 
 export type SentDecision = Omit<Decision, "error"> & { readonly error: string | undefined };
@@ -87,7 +74,7 @@ export function operatorMethods(
   const viewFor = (caller: Caller, status: ClusterStatus = cluster.status()): View => {
     caller.charge(viewCalls);
     if (caller.access !== localAccess)
-      return { status: readableBy(caller, status), metrics: undefined, isRemoved };
+      return { status: readableStatus(caller.access, status), metrics: undefined, isRemoved };
     return { status, metrics: cluster.metrics(), measurements: meter.measure(), isRemoved };
   };
   let tick: Promise<ClusterStatus> | undefined;

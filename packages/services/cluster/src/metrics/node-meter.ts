@@ -126,6 +126,11 @@ export class NodeMeter {
     return this.#problems.planned;
   }
 
+  /** The counts of attempts, without the backlogs. */
+  get jobTotals(): readonly JobMeasurement[] {
+    return this.#totals.measure([]);
+  }
+
   /** The internal queue that a problem is about, if any. */
   placeOf(kind: string, name: string): string | undefined {
     return this.#problems.places.get(`${kind} ${name}`);

@@ -1,3 +1,4 @@
+import { defaultPrefix } from "@coterie/objects/remote";
 import type { LongWait } from "@coterie/queue/remote";
 import type { QueueOwner } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
@@ -74,7 +75,13 @@ export function ownerProblem(
   const advice =
     kind === "no-worker" ? `Start a worker that takes them.${orPurge}` : "Check the logs of its workers.";
   const text = `Of the ${label}, ${counted(count, "has", "have")} been waiting for up to ${timeText(waitMs)}. ${advice}`;
-  return { kind, name: name || queue, count, text };
+  return {
+    kind,
+    name: name || queue,
+    count,
+    text,
+    ...(owner === "workflow" && { places: [{ target: queue }] }),
+  };
 }
 
 export function expiryProblem(name: string, count: number): WorkProblem {
@@ -88,7 +95,7 @@ export function workerProblem(name: string, count: number): WorkProblem {
 }
 
 export function runProblems(counts: RunCount): Finding[] {
-  const { workflow: name, isWorkflow, stranded, blocked, stuck, orphaned = 0 } = counts;
+  const { workflow: name, isWorkflow, stranded, blocked, stuck, orphaned = 0, prefixes = [] } = counts;
   const some = (count: number): string =>
     `${counted(count, isWorkflow ? "run" : "alarm")} of ${name} ${count === 1 ? "is" : "are"}`;
   const problems: Finding[] = [
@@ -106,5 +113,7 @@ export function runProblems(counts: RunCount): Finding[] {
       text: `${some(stuck.count)} stuck. ${stuck.reason}`,
       cause: stuck.causes,
     });
-  return problems.filter(({ count }) => count > 0);
+  const places =
+    prefixes.some((prefix) => prefix !== defaultPrefix) && prefixes.map((prefix) => ({ prefix }));
+  return problems.flatMap((problem) => (problem.count > 0 ? { ...problem, ...(places && { places }) } : []));
 }

@@ -12,6 +12,8 @@ export type RunCount = {
   readonly isWorkflow: boolean;
   stuck?: Views.TypeHealth["stuck"];
   orphaned?: number;
+  /** The prefixes under which work of this name stands still. */
+  prefixes?: readonly string[];
 } & Record<(typeof runStatuses)[number], number>;
 
 /** Counting pauses for a hundred times as long as it has taken, within these limits. */
@@ -65,6 +67,8 @@ export class RunCounts {
       if (found.stuck) sum.stuck = found.stuck;
       // A worker that only restarts is back by the next count.
       if (found.orphaned && (this.#orphaned.has(found.type) || !followsSoon)) sum.orphaned = found.orphaned;
+      if (found.stuck || found.orphaned || found.blocked + found.stranded + found.parked > 0)
+        sum.prefixes = [...new Set(sum.prefixes).add(found.prefix)];
       counts.set(workflow, sum);
     }
     this.#orphaned = new Set(types.flatMap(({ type, orphaned }) => (orphaned ? type : [])));

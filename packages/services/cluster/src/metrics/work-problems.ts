@@ -52,7 +52,7 @@ function shortened(problems: readonly WorkProblem[]): WorkProblem[] {
   if (first === undefined) return [...named];
   const count = others.reduce((sum, one) => sum + one.count, 0);
   const more = others.length > 1 ? ` Other names with this problem: ${others.length - 1}.` : "";
-  return [...named, { kind: first.kind, name: otherName, count, text: first.text + more }];
+  return [...named, { ...first, name: otherName, count, text: first.text + more }];
 }
 
 export const internalIn = (timing: JobWatch | undefined, queue: string): InternalQueue | undefined =>
@@ -67,6 +67,7 @@ function entriesOf(findings: readonly Finding[]): WorkProblem[] {
     name: same[0]!.name,
     count: same.reduce((sum, { count }) => sum + count, 0),
     text: same.map(({ text }) => text).join(" "),
+    ...(same.some(({ places }) => places) && { places: same.flatMap(({ places = [{}] }) => places) }),
   }));
   return [...Map.groupBy(merged, ({ kind }) => kind).values()].flatMap(shortened);
 }

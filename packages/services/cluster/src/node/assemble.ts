@@ -5,7 +5,7 @@ import type { PartStack } from "@coterie/host/internal";
 import { createObjects } from "@coterie/objects";
 import { reachClients } from "@coterie/objects/remote";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { type Group, missingMajority, serveGroups } from "@coterie/server-shell/internal";
+import { type Group, measureGroup, missingMajority, serveGroups } from "@coterie/server-shell/internal";
 import type { TasksHandle } from "@coterie/tasks";
 import type { Rpc } from "@coterie/transport";
 import { NodeBackups } from "../backup/node-backups.ts";
@@ -22,6 +22,7 @@ import type { GatewaySettings } from "../gateway/token-options.ts";
 import { closeServices, timeToClose } from "../handle.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { VotingOptions } from "../options.ts";
+import { GaugeProblems } from "../problems/gauge-problems.ts";
 import { ProblemList } from "../problems/problem-list.ts";
 import { problemSources } from "../problems/sources.ts";
 import { VoterLog } from "../problems/voter-log.ts";
@@ -30,7 +31,7 @@ import type { NodeServicesOptions } from "../services/options.ts";
 import type { DamagedLogs } from "./damaged-logs.ts";
 import type { DecisionLog } from "./decision-log.ts";
 import type { Origin } from "./founding/origin.ts";
-import { addGroup, recordGroup } from "./groups.ts";
+import { addGroup, awaitsVote, recordGroup } from "./groups.ts";
 import { MemberKeeper } from "./members/member-keeper.ts";
 import { Readiness } from "./members/readiness.ts";
 import { Removal } from "./members/removal.ts";
@@ -227,8 +228,18 @@ function startGateway(parts: WithServices, { cluster, ready }: Owner): Front {
     ...{ host, rpc, peers, clients: () => gateway.clients() },
     store: (wait) => (used.has("store") ? cluster.store(wait) : undefined),
     problems: (wait) => problemList.read(wait),
+    nodeProblems: () => problemList.aboutNode(),
   });
-  const sources = problemSources({ clock: host.clock, services, meter, inspector });
+  const gauges = new GaugeProblems(host.clock, () => ({
+    status: cluster.status(),
+    // `cluster.metrics()` would start a read in each group.
+    metrics: { ...host.metrics?.(), ...services.metrics(), ...parts.quotas.disk.metrics() },
+    groups: [...parts.groups.values()].map(measureGroup),
+    jobs: meter.jobTotals,
+    awaitsVote: [...parts.groups.values()].some(awaitsVote),
+    votersMax: parts.voting.voters,
+  }));
+  const sources = problemSources({ clock: host.clock, services, meter, inspector, gauges });
   const problemList = new ProblemList(host.clock, () => cluster.status(), sources);
   meter.show(problemList);
   return { gateway, inspector, readers };

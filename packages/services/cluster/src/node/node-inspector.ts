@@ -5,6 +5,7 @@ import type { Store } from "@coterie/store";
 import type { Method, Rpc } from "@coterie/transport";
 import { deadlineOf } from "../handle.ts";
 import type { ClientsQuery, ClientsView, ClientView, Inspector } from "../inspector.ts";
+import { joined } from "../problems/problem-list.ts";
 
 export interface InspectorParts {
   readonly host: Host;
@@ -15,12 +16,14 @@ export interface InspectorParts {
   readonly store: (wait: Wait) => Promise<Store> | undefined;
   readonly clients: () => readonly ClientView[];
   readonly problems: (wait: Wait) => Promise<readonly ListedProblem[]>;
+  readonly nodeProblems: () => readonly ListedProblem[];
 }
 
 type ClientsPart = Pick<ClientsView, "clients" | "byToken">;
 
 const askPrefixes: Method<null, readonly string[]> = nodeCall("object-prefixes");
 const askClients: Method<ClientsQuery, ClientsPart> = nodeCall("clients");
+const askProblems: Method<null, readonly ListedProblem[]> = nodeCall("node-problems");
 
 const defaultMs = 10_000;
 /** A page waits this long for the other nodes. */
@@ -47,6 +50,7 @@ export class NodeInspector implements Inspector {
   constructor(parts: InspectorParts) {
     this.#parts = parts;
     parts.rpc.serve(askPrefixes, () => this.#notePrefixes(prefixesOn(parts.host)));
+    parts.rpc.serve(askProblems, parts.nodeProblems);
     parts.rpc.serve(askClients, (query) => this.#ownClients(query));
   }
 
@@ -54,10 +58,11 @@ export class NodeInspector implements Inspector {
   #askPeers<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
+    wait: Wait = { timeoutMs: defaultMs },
   ): Promise<(readonly [NodeId, Response | undefined])[]> {
     const { rpc, peers } = this.#parts;
     const ask = (id: NodeId): Promise<Response> =>
-      rpc.call(id, method, request, { silenceMs: peersMs, timeoutMs: defaultMs });
+      rpc.call(id, method, request, { silenceMs: peersMs, ...wait });
     return Promise.all(peers().map(async (id) => [id, await ask(id).catch(() => undefined)] as const));
   }
 
@@ -116,7 +121,17 @@ export class NodeInspector implements Inspector {
   }
 
   async problems(wait: Wait = {}): Promise<readonly ListedProblem[]> {
-    return this.#parts.problems(this.#begin(wait).rest());
+    const rest = this.#begin(wait).rest();
+    const timeoutMs = Math.min(2 * peersMs, Math.ceil((rest.timeoutMs ?? defaultMs) / 2));
+    const [own, answers] = await Promise.all([
+      this.#parts.problems(rest),
+      this.#askPeers(askProblems, null, { ...rest, timeoutMs }),
+    ]);
+    rest.signal?.throwIfAborted();
+    return joined(
+      own,
+      answers.flatMap(([, found]) => found ?? []),
+    );
   }
 
   async runs(query: Views.RunsQuery, wait?: Wait): Promise<Views.RunsView> {

@@ -52,6 +52,7 @@ function growthProblems(served: readonly QueueInfo[], history: MetricsHistory): 
 export async function jobProblems(
   queues: Queues,
   history: () => MetricsHistory,
+  hasFailedLately: (queue: string) => boolean,
   deadline: Deadline,
 ): Promise<ListedProblem[]> {
   const all = new Map<string, QueueInfo>();
@@ -94,6 +95,10 @@ export async function jobProblems(
     if (isPaused) {
       const text = `The queue ${name} is paused, and ${counted(ready, "job waits", "jobs wait")}. Resume it when its workers are ready.`;
       problems.push(minor("paused", name, text));
+    }
+    if (queue.deadLetters === null && hasFailedLately(name)) {
+      const text = `Jobs of ${name} have failed for good in the last 15 minutes, and the queue keeps no dead letters. Check the worker's log.`;
+      problems.push(minor("failed-jobs", name, text));
     }
     if (sourcesOf.has(name) || name.endsWith(".dead")) {
       // A dead-letter queue with a consumer is handled by the program.

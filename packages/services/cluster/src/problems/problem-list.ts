@@ -1,7 +1,6 @@
 import { type Clock, Deadline, errorText, type Wait } from "@coterie/host";
 import { type ListedProblem, statusProblems } from "@coterie/server-shell/internal";
 import type { ClusterStatus } from "../cluster.ts";
-import { isQuotaWarning } from "../node/quota/quota-texts.ts";
 
 /** The problems of one service. Readers show any `kind`, so a new kind needs no change elsewhere. */
 export interface ProblemSource {
@@ -18,6 +17,15 @@ const readMs = 4_000;
 const leaderlessMs = 1_000;
 /** Reading in the background pauses for a hundred times as long as it has taken, up to this limit. */
 const pauseMsMax = 120_000;
+
+/** Major problems come first. `more` adds no second entry of one kind about one node. */
+export function joined(known: readonly ListedProblem[], more: readonly ListedProblem[]): ListedProblem[] {
+  const isNew = ({ about, kind, name }: ListedProblem): boolean =>
+    about !== "node" || !known.some((one) => one.kind === kind && one.name === name);
+  return [...known, ...more.filter(isNew)].sort(
+    (a, b) => Number(a.isMinor ?? false) - Number(b.isMinor ?? false),
+  );
+}
 
 /** Everything that needs attention, as this node sees it. Readiness does not depend on this list. */
 export class ProblemList {
@@ -43,13 +51,16 @@ export class ProblemList {
   latest(): ListedProblem[] {
     const status = this.#status();
     const found = this.#sources.flatMap((source) => source.latest?.() ?? this.#found.get(source) ?? []);
-    // Stuck work is one of the sources. A quota has its own entry, which is newer than its line in the log.
-    const own = statusProblems({ ...status, problems: [] }, this.#clock.wall()).filter(
-      ({ kind, text }) => kind !== "incident" || !isQuotaWarning(text),
-    );
+    // Stuck work is one of the sources.
+    const own = statusProblems({ ...status, problems: [] }, this.#clock.wall());
     const text = `${status.id} has not caught up since its start, so it cannot check jobs, runs or the backup.`;
     if (!this.#hasJoined) own.push({ kind: "unknown", about: "node", name: status.id, text });
-    return [...own, ...found].sort((a, b) => Number(a.isMinor ?? false) - Number(b.isMinor ?? false));
+    return joined(own, found);
+  }
+
+  /** The last findings about this node itself, which the other nodes cannot see. */
+  aboutNode(): ListedProblem[] {
+    return [...this.#found.values()].flat().filter(({ about }) => about === "node");
   }
 
   /** Asks all sources. One that does not answer in time becomes a problem itself. Throws the signal's reason. */

@@ -8,6 +8,7 @@ import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { NodeInspector } from "../node/node-inspector.ts";
 import type { OpenServices } from "../node/open-services.ts";
 import { schedulerOf } from "../services/queues.ts";
+import type { GaugeProblems } from "./gauge-problems.ts";
 import { jobProblems } from "./job-problems.ts";
 import type { ProblemSource } from "./problem-list.ts";
 import { typeProblems } from "./run-problems.ts";
@@ -17,15 +18,16 @@ interface SourceParts {
   readonly services: OpenServices;
   readonly meter: NodeMeter;
   readonly inspector: NodeInspector;
+  readonly gauges: GaugeProblems;
 }
 
 /** What the services add to the list of problems. */
-export function problemSources({ clock, services, meter, inspector }: SourceParts): ProblemSource[] {
+export function problemSources({ clock, services, meter, inspector, gauges }: SourceParts): ProblemSource[] {
   const ofTypes = (types: readonly Views.TypeHealth[]): ListedProblem[] =>
     types.flatMap((type) => [...typeProblems(type, clock.wall())]);
   const placed = (problem: WorkProblem): ListedProblem => ({
     ...listedWork(problem),
-    target: meter.placeOf(problem.kind, problem.name),
+    target: problem.places?.find(({ target }) => target)?.target ?? meter.placeOf(problem.kind, problem.name),
   });
   const stuck = (): ListedProblem[] => [
     // The source of runs has these too, with their errors.
@@ -39,12 +41,13 @@ export function problemSources({ clock, services, meter, inspector }: SourcePart
       : [];
   };
   return [
+    { name: "metrics", read: async () => gauges.read() },
     { name: "waits", read: async () => stuck(), latest: stuck },
     {
       name: "jobs",
       async read(deadline) {
         const queues = services.get<Queues>("queues");
-        return queues ? jobProblems(queues, () => meter.history({}), deadline) : [];
+        return queues ? jobProblems(queues, () => meter.history({}), gauges.hasFailedLately, deadline) : [];
       },
     },
     { name: "schedules", read: async () => ofSchedules(), latest: ofSchedules },
