@@ -134,8 +134,8 @@ export class Wire<Sent extends Parcel> {
       (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpenFor(parcel))
     )
       return this.#write(parcel, parcel.value, true, now);
-    const { deadline = Infinity, limitMs = Infinity, signalMs } = parcel.read ?? {};
-    const place = { parcel, left: length, cost: length, since: now, deadline, limitMs, signalMs };
+    const { deadline = Infinity, limitMs = Infinity } = parcel.read ?? {};
+    const place = { parcel, left: length, cost: length, since: now, deadline, limitMs };
     const lane = this.#laneOf(parcel);
     lane.queue.add(place, now);
     lane.bytes += length;

@@ -1,3 +1,3 @@
 export { FairQueue, type QueuedCall, shedReason } from "./overload/fair-queue.ts";
 export { SendWindow } from "./overload/send-window.ts";
-export { SignalLimits, type TimeLimit } from "./overload/time-limit.ts";
+export type { TimeLimit } from "./overload/time-limit.ts";

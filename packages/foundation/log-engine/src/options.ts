@@ -82,8 +82,6 @@ export interface ProposeOptions extends Wait {
         readonly caller?: object;
         /** @internal */
         readonly timeLimit?: TimeLimit | undefined;
-        /** @internal */
-        readonly signalMs?: number | undefined;
       }
     | undefined;
 }

@@ -1,15 +1,13 @@
 import test from "ava";
 import { Backlog } from "../src/index.ts";
-import { FairQueue, SignalLimits } from "../src/internal.ts";
+import { FairQueue } from "../src/internal.ts";
 
 function begin() {
   let now = 0;
   const refused = [];
-  const signals = new SignalLimits();
   const queue = new FairQueue(({ name }) => refused.push(name));
-  const add = (name, limitMs = 10_000, client = undefined, cost = 1, signal = undefined) => {
-    const signalMs = signals.begin(signal, now);
-    const call = { name, client, cost, since: now, deadline: now + limitMs, limitMs, signalMs };
+  const add = (name, limitMs = 10_000, client = undefined, cost = 1) => {
+    const call = { name, client, cost, since: now, deadline: now + limitMs, limitMs };
     queue.add(call, now);
     return call;
   };
@@ -25,8 +23,7 @@ function begin() {
     return names.join(" ");
   };
   const expire = (call) => queue.delete(call) && queue.missed(call, now);
-  const abort = (reason, afterMs) => signals.failed(AbortSignal.abort(reason), now - afterMs, now);
-  return { abort, add, pass, drain, expire, refused };
+  return { add, pass, drain, expire, refused };
 }
 
 test("callers take turns by cost, and each keeps its order", (t) => {
@@ -53,24 +50,6 @@ test("a miss sheds only the old and equally impatient calls of its caller, until
   for (const name of "cd") add(name, 5_000);
   pass(4_000);
   t.is(drain(), "c d");
-});
-
-test("a signal's timeout sheds only calls whose signals may be as short, and a cancellation none", (t) => {
-  for (const reason of ["TimeoutError", "AbortError"]) {
-    const { add, pass, drain, abort, refused } = begin();
-    const signalled = (name, { signal } = new AbortController()) => add(name, 10_000, undefined, 1, signal);
-    const shared = new AbortController();
-    for (let i = 0; i < 16; i++) signalled("older", shared);
-    pass(2_000);
-    add("plain");
-    signalled("shared", shared);
-    signalled("alike");
-    pass(2_000);
-    abort(new DOMException("", reason), 3_000);
-    signalled("new");
-    drain();
-    t.deepEqual(refused, reason === "TimeoutError" ? ["alike"] : []);
-  }
 });
 
 test("a timeout during or just after an outage sheds nothing", (t) => {

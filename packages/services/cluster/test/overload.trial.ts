@@ -181,17 +181,27 @@ for (const [id, name] of [
   ["client", "queue"],
   ["d", "store"],
 ])
-  test.serial(`a burst whose calls end by their signals fills the link: ${id}, ${name}`, async (t) => {
-    const { service, ...group } = await narrowed(id, 2, async (cluster) =>
+  test.serial(`a signal that times out fails no call with another signal: ${id}, ${name}`, async (t) => {
+    const { service, world, begin } = await narrowed(id, 2, async (cluster) =>
       name === "store" ? cluster.store() : (await cluster.queues()).open("jobs"),
     );
-    const seen = await burst({ ...group, renew: async () => true }, [id], capacity, ({ host }) => {
-      const limit = new AbortController();
-      sleep(host.clock, 3_000).then(() => limit.abort(new DOMException("Too late.", "TimeoutError")));
-      const wait = { signal: limit.signal };
-      return name === "store" ? service.put("key", value, wait) : service.put(value, wait);
-    });
-    t.true(seen.used >= 0.8 && seen.afterMs < 1_000, JSON.stringify(seen));
+    const put = (body, { signal }) =>
+      name === "store" ? service.put("key", body, { signal }) : service.put(body, { signal });
+    const pages = [];
+    for (let i = 0; i < 15; i++) {
+      pages.push(begin(id, () => all(12, () => put(value, new AbortController()))));
+      begin(id, ({ host }) => {
+        const limit = new AbortController();
+        sleep(host.clock, 1_000).then(() => limit.abort(new DOMException("Too late.", "TimeoutError")));
+        return put("beat", limit);
+      });
+      await world.runFor(210);
+    }
+    await world.runFor(10_000);
+    t.deepEqual(
+      pages.filter((page) => !page.value),
+      [],
+    );
   });
 
 // The client's window holds 14 s of the larger values, and 4 s of the smaller ones.

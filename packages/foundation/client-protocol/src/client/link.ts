@@ -11,7 +11,6 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
-import { SignalLimits } from "@coterie/log-engine/internal";
 import { encodePooled } from "@coterie/state-machine";
 import { AccessDeniedError, ClusterChangedError, receivedError } from "../errors.ts";
 import { type Feature, MissingFeatures } from "../features.ts";
@@ -54,7 +53,6 @@ export class Link implements Disposable {
   readonly #options: LinkOptions;
   readonly #hello: Hello;
   readonly #calls: OpenCalls = new OpenCalls((call, error) => this.#refuse(call, error));
-  readonly #signals: SignalLimits = new SignalLimits();
   readonly #lineOwner: LineOwner;
   readonly #search: Search;
   readonly #move: Move;
@@ -203,16 +201,14 @@ export class Link implements Disposable {
     options.signal?.throwIfAborted();
     if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, false);
     const now = this.clock.now();
-    const isSpared = options.isPoll || options.isUrgent || options.isPatient;
-    const signalMs = isSpared ? undefined : this.#signals.begin(options.signal, now);
     // Earlier gateways ignore the time limit.
     const { ms = timeoutMs, isRenewed = false } = options.timeLimit ?? {};
     const value = options.isPoll
       ? encode([method, argument])
-      : encodePooled([method, argument, Math.ceil(ms), isRenewed, signalMs ?? null]);
+      : encodePooled([method, argument, Math.ceil(ms), isRenewed]);
     if (value.length > remoteLimits.callBytesMax)
       throw new CommandTooLargeError(value.length, remoteLimits.callBytesMax);
-    const call = this.#calls.add(method, value, now, timeoutMs, options, signalMs);
+    const call = this.#calls.add(method, value, now, timeoutMs, options);
     const release = options.isBackground ? undefined : this.hold();
     const answer = this.#waiting.wait(call.number, options, timeoutMs, this.#failures);
     this.#counts.calls++;
@@ -234,8 +230,6 @@ export class Link implements Disposable {
       return isShed ? refusal(now - call.since) : this.timedOut(timeoutMs, mayCommit);
     },
     aborted: (number) => {
-      const { options, since, signalMs } = this.#calls.get(number)!;
-      if (signalMs !== undefined) this.#signals.failed(options.signal, since, this.clock.now());
       this.#giveUp(number);
     },
   };

@@ -45,7 +45,6 @@ export interface OpenCall extends Parcel, QueuedCall {
   readonly timeoutMs: number;
   deadline: number;
   limitMs: number;
-  signalMs?: number | undefined;
   readonly options: CallOptions;
   /** Whether the current connection has the call. */
   isSent: boolean;
@@ -105,14 +104,7 @@ export class OpenCalls {
   }
 
   /** Call `enqueue` next. Throws `BusyError`. */
-  add(
-    method: string,
-    value: Uint8Array,
-    now: number,
-    timeoutMs: number,
-    options: CallOptions,
-    signalMs?: number,
-  ): OpenCall {
+  add(method: string, value: Uint8Array, now: number, timeoutMs: number, options: CallOptions): OpenCall {
     if (!options.isUrgent && (this.#all.size >= countMax || this.#bytes + value.length > bytesMax))
       throw new BusyError(`${this.#all.size} calls of this client wait for the cluster.`);
     do this.#number = (this.#number % numberMax) + 1;
@@ -134,7 +126,6 @@ export class OpenCalls {
       cost: costOfCall(value.length),
       since: ms > timeoutMs ? deadline - ms : now,
       limitMs: lane === "main" && !options.isPatient && !isRenewed ? ms : Number.POSITIVE_INFINITY,
-      signalMs,
       options,
       isSent: false,
       sendings: 0,
@@ -188,7 +179,7 @@ export class OpenCalls {
   enqueue(call: OpenCall, now: number): void {
     this.#mark(call, false);
     // A refusal promises that the call had no effect.
-    if (call.sendings > 0 && call.options.isChange) [call.limitMs, call.signalMs] = [Infinity, undefined];
+    if (call.sendings > 0 && call.options.isChange) call.limitMs = Infinity;
     if (call.lane !== "main") this.#first.add(call);
     else this.#others.add(call, now);
   }

@@ -56,7 +56,6 @@ export class RunningCall implements Call, QueuedCall {
   limitMs: number;
   /** Known once the call has begun, unless the client is of an earlier release. */
   timeLimit: TimeLimit | undefined;
-  signalMs: number | undefined;
   /** Whether the call is urgent and short, so that it never waits behind others. */
   readonly isExpress: boolean;
   /** The memory that the argument takes. */
@@ -79,8 +78,7 @@ export class RunningCall implements Call, QueuedCall {
   }
 
   /** Takes the time limit that the client has sent with the call. */
-  limitTo(ms: unknown, isRenewed: boolean, signalMs: unknown): void {
-    if (typeof signalMs === "number") this.signalMs = signalMs >>> 0;
+  limitTo(ms: unknown, isRenewed: boolean): void {
     if (typeof ms !== "number" || !(ms >= 0)) return;
     this.limitMs = ms;
     this.timeLimit = { ms: isRenewed ? Math.min(ms, remoteLimits.callMsMax) : ms, isRenewed };

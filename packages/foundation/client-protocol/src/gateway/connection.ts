@@ -377,11 +377,12 @@ export class Connection implements Caller {
   #begin(call: RunningCall, bytes: Uint8Array): unknown {
     const { host, counts } = this.#gateway;
     const { value, cost } = decoded("The call", bytes);
-    const [name, argument, limitMs, isRenewed, signalMs] = Array.isArray(value) ? value : [];
+    // Clients of 0.4.0 send a fifth item, so that place cannot get a new meaning.
+    const [name, argument, limitMs, isRenewed] = Array.isArray(value) ? value : [];
     if (typeof name !== "string") throw new OptionError("The call is malformed.");
     if (name === "ping") return null;
     counts.calls++;
-    call.limitTo(limitMs, isRenewed === true, signalMs);
+    call.limitTo(limitMs, isRenewed === true);
     call.bytes = cost;
     call.countIn(this.#callMemory);
     this.#runningBytes += cost;

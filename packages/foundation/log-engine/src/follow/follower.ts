@@ -17,7 +17,6 @@ import { inTurns } from "../node/pauses.ts";
 import { StateGate } from "../node/state-gate.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
-import { SignalLimits } from "../overload/time-limit.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
 import { warnOfFields } from "../warn.ts";
 import { AskedMembers, type Errand } from "./asked-members.ts";
@@ -102,7 +101,6 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   /** The asynchronous command that is running. */
   #applying: Promise<unknown> | undefined;
   readonly #renewed: RenewedCalls<ForwardResponse>;
-  readonly #signals: SignalLimits = new SignalLimits();
   readonly #leaderFinder: LeaderFinder = new LeaderFinder((leader) => this.#canFollow(leader));
 
   constructor(host: Host, options: FollowOptions<Command, Result, Query, Answer>, channels?: FollowChannels) {
@@ -282,13 +280,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#counts.proposals++;
     const bytes = this.#machine.commands.encode(command);
     const { isRenewed } = options.timeLimit ?? {};
-    const since = this.#host.clock.now();
-    const signalMs = options.caller?.signalMs ?? this.#signals.begin(signal, since);
     const wait = { signal, timeoutMs };
     const send = (within: Wait & { readonly timeoutMs: number }): Promise<ForwardResponse> =>
-      this.#forward("A proposal", { command: bytes, signalMs }, within);
+      this.#forward("A proposal", { command: bytes, signalMs: signal && 0 }, within);
     const answer = isRenewed ? this.#renewed.run(send, bytes.length, wait) : send(wait);
-    if (signal) answer.catch(() => this.#signals.failed(signal, since, this.#host.clock.now()));
     const { result, index, leader } = await answer;
     this.#leaderFinder.answered(this.#members.current, leader);
     // The next read here must see this command, so wait for it. The command has taken effect, even if the wait is interrupted.

@@ -197,15 +197,15 @@ function serveFollowers<Command, Result, Query, Answer>(
     command: Command,
     call: IncomingCall,
     timeoutMs: number,
-    signalMs?: number,
+    hasSignal = false,
   ): Promise<Result> => {
     const sender = senders.get(call.from) ?? { open: 0 };
     if (sender.open++ === 0) senders.set(call.from, sender);
     // Listening to the signal costs more than most commands, so only a call that may be cancelled does.
-    const signal = signalMs !== undefined || timeoutMs > renewedMsMax / 2 ? call.signal : undefined;
+    const signal = hasSignal || timeoutMs > renewedMsMax / 2 ? call.signal : undefined;
     departure.open++;
     try {
-      return await log.propose(command, { timeoutMs, signal, caller: { caller: sender, signalMs } });
+      return await log.propose(command, { timeoutMs, signal, caller: { caller: sender } });
     } finally {
       departure.open--;
       if (--sender.open === 0) senders.delete(call.from);
@@ -218,7 +218,9 @@ function serveFollowers<Command, Result, Query, Answer>(
       const result =
         command === undefined
           ? await barrier({ timeoutMs })
-          : encoded(await propose(feed.machine.commands.decode(command), call, timeoutMs, signalMs));
+          : encoded(
+              await propose(feed.machine.commands.decode(command), call, timeoutMs, signalMs !== undefined),
+            );
       // The caller waits until its copy has reached this index. Wake the feed, in case no command follows.
       feed.wake();
       return result;

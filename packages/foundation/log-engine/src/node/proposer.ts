@@ -4,7 +4,6 @@ import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { Checks, type ProposeOptions } from "../options.ts";
 import { costOfCall, FairQueue, type QueuedCall, shedReason } from "../overload/fair-queue.ts";
 import { type Flight, SendWindow } from "../overload/send-window.ts";
-import { SignalLimits } from "../overload/time-limit.ts";
 import type { OpenedLog } from "./open.ts";
 import { WriteTimer } from "./write-times.ts";
 
@@ -50,7 +49,6 @@ export class Proposer<Result> {
   readonly #queue: FairQueue<Proposal> = new FairQueue(({ number }, waitedMs) =>
     this.#waiting.refuse(number, this.busy(shedReason(waitedMs))),
   );
-  readonly #signals: SignalLimits = new SignalLimits();
   /** By the core's id. */
   readonly #sent: Map<number, Proposal> = new Map();
   /** Sent commands whose callers have given up. They keep their room in the window until they are applied or seem lost. */
@@ -90,7 +88,6 @@ export class Proposer<Result> {
     const urgency = mayGo && !hasWaited && !lack ? undefined : this.#urgencyOf(command);
     if (lack && (!urgency || this.#lack(data.length, 2))) throw this.busy(lack);
     options.signal?.throwIfAborted();
-    const signalMs = options.caller ? options.caller.signalMs : this.#signals.begin(options.signal, now);
     const proposal: Proposal = {
       number: this.#total + 1,
       data,
@@ -103,7 +100,6 @@ export class Proposer<Result> {
       since: hasWaited ? now - waitedMs : now,
       deadline: now + timeoutMs,
       limitMs: urgency || limit?.isRenewed ? Number.POSITIVE_INFINITY : (limit?.ms ?? timeoutMs),
-      signalMs: urgency ? undefined : signalMs,
       id: undefined,
       flight: undefined,
     };
@@ -129,7 +125,6 @@ export class Proposer<Result> {
           : this.timedOut(timeoutMs, mayCommit);
       },
       aborted: () => {
-        if (!options.caller) this.#signals.failed(options.signal, proposal.since, this.#clock.now());
         this.#abandon(proposal);
       },
     };

@@ -22,8 +22,6 @@ export interface QueuedCall {
   readonly deadline: number;
   /** The whole time limit. Infinite if the call must not be refused for it. */
   readonly limitMs: number;
-  /** Set if a signal may be the real limit: the time after which such a signal has just ended another call, or 0. */
-  readonly signalMs?: number | undefined;
 }
 
 class Line<Call> {
@@ -35,8 +33,6 @@ class Line<Call> {
   spent = 0;
   /** The longest time limit that the caller has missed; -1 unless it is being shed. */
   missedMs = -1;
-  /** The limit that its signals have shown meanwhile. */
-  signalMs = -1;
   failedAt = 0;
 }
 
@@ -75,8 +71,6 @@ export class FairQueue<Call extends QueuedCall> {
   add(call: Call, now: number): void {
     const line = this.#lineOf(call);
     if (line.calls.size === 0) this.#calmDown(line, now);
-    if (call.signalMs && this.missed({ ...call, deadline: now, limitMs: call.signalMs }, now))
-      line.signalMs = Math.max(line.signalMs, call.signalMs);
     line.calls.add(call);
     line.youngestDeadline = call.deadline;
     this.#turns.add(line);
@@ -148,10 +142,7 @@ export class FairQueue<Call extends QueuedCall> {
     return true;
   }
 
-  #shed(line: Line<Call>, { limitMs, signalMs, since }: Call, now: number): boolean {
-    // A signal that has outlasted the others has a longer limit.
-    if (signalMs !== undefined && now - since <= 1.1 * line.signalMs)
-      limitMs = Math.min(limitMs, line.signalMs);
+  #shed(line: Line<Call>, { limitMs }: Call, now: number): boolean {
     // Equal limits differ a little after they have passed through a service.
     if (limitMs > 1.1 * line.missedMs) return false;
     // Short limits that keep failing must not prolong the shedding of longer ones.
@@ -160,7 +151,7 @@ export class FairQueue<Call extends QueuedCall> {
   }
 
   #calmDown(line: Line<Call>, now: number): void {
-    if (now - line.failedAt > calmMs + Math.min(this.#latencyMs, calmMs)) line.missedMs = line.signalMs = -1;
+    if (now - line.failedAt > calmMs + Math.min(this.#latencyMs, calmMs)) line.missedMs = -1;
   }
 
   #lineOf({ client = this }: QueuedCall): Line<Call> {
