@@ -20,7 +20,7 @@ export class Admission implements Disposable {
   async #keepTrying(): Promise<void> {
     const { clock, failed } = this.#backend.host;
     while (!this.#isOpen && !this.#isDisposed && !failed.aborted)
-      await this.#catchUp().catch(() => this.#isDisposed || sleep(clock, retryMs));
+      await this.#catchUp().catch(() => (this.#isDisposed ? undefined : sleep(clock, retryMs)));
   }
 
   async #catchUp(): Promise<void> {
