@@ -37,3 +37,23 @@ test("an operator can activate the latest rules once all members support them", 
   log.supported = 4;
   t.deepEqual([await keeper.activateLatest(), state.rules], [true, 4]);
 });
+
+test("a node warns once of the disabled flag, but not while it is behind or its cluster is being founded", async (t) => {
+  for (const [answers, expected] of [
+    [[3, 3, 3, 3], 1],
+    [[3, 4, 4], 0],
+    [[null, null, null, 4], 0],
+    [[null, null, 3, 3], 1],
+  ]) {
+    const { state, log, keeper } = start(3, 4);
+    const warnings = [];
+    const host = { warn: (text) => warnings.push(text) };
+    await keeper.step();
+    for (const rules of answers) {
+      log.barrier = async () => (rules ? Object.assign(state, { rules }) : Promise.reject(new Error()));
+      await Promise.all([keeper.warnOfFlag(host), keeper.warnOfFlag(host)]);
+    }
+    t.is(warnings.length, expected);
+    for (const text of warnings) t.regex(text, /keep_transient\/enable.*cannot roll back/);
+  }
+});

@@ -311,6 +311,7 @@ export class Server implements BrokerHandle, ClientOutput {
     if ((this.#isAlone && !hasOthers) || clock.now() - this.#keptAliveAt < leaseMs / 4) return;
     this.#keptAliveAt = clock.now();
     this.#proposer!.keepAlive();
+    void this.rules!.warnOfFlag(this.#host);
   }
 
   /** Null while this node knows no leader. */
