@@ -6,7 +6,7 @@ import { historyOfGroup, steadyShareOf } from "../src/core/quota.ts";
 import { thisRelease } from "../src/core/release.ts";
 import { HistoryBound } from "../src/node/quota/history-bound.ts";
 import { historyVariable } from "../src/settings.ts";
-import { codeOf, Nodes, sleep } from "./nodes.ts";
+import { codeOf, founders, Nodes, sleep, together } from "./nodes.ts";
 
 const [MiB, GiB, hour, day] = [2 ** 20, 2 ** 30, 3_600_000, 86_400_000];
 const spaces = (bytes) => ({ store: { kind: "disk", bytes }, queues: { kind: "disk", bytes } });
@@ -73,6 +73,27 @@ test("retention: the majority's quota deletes, and free space or a small minorit
   t.deepEqual(bounds({ ...large, quotaBytes: 20 * MiB }), [0.5, 5]);
   for (const unknown of [undefined, { ...small, isSteady: false }])
     t.deepEqual(bounds(unknown), [0, Number.POSITIVE_INFINITY]);
+});
+
+test("retention: in memory, one node's small heap shortens the history, and its small quota does not", async (t) => {
+  const readOld = async (heapBytes, quotaBytes) => {
+    const nodes = new Nodes("minority", founders);
+    for (const id of founders) {
+      const heap = { kind: "heap", bytes: id === "c" ? heapBytes : GiB };
+      const measure = async () => ({ store: heap, queues: heap });
+      await nodes.start(id, { ...together, measure, ...(id === "c" && { quotaBytes }) });
+    }
+    await nodes.up(...founders);
+    await nodes.ask("c", (node) => codeOf(node.store()));
+    return nodes.ask("a", async (node) => {
+      const store = await node.store();
+      const revision = await store.put("key", "old");
+      for (let i = 0; i < 4; i++) await store.put("key", "x".repeat(100_000));
+      await sleep(node, 3_000);
+      return codeOf(store.get("key", { revision }));
+    });
+  };
+  t.deepEqual([await readOld(2 * MiB), await readOld(GiB, MiB)], ["STORE_COMPACTED", "done"]);
 });
 
 test("retention: finished runs make room next to jobs, and a refusal names the jobs", async (t) => {

@@ -198,21 +198,24 @@ export function steadyShareOf(survey: Survey): number {
   );
 }
 
-/** How much history one node can keep for each of its shards. */
-export function historyOfNode(node: NodeId, { offers, groups }: Survey): number {
+/** How much history one node can keep for each of its shards. Without `quotaBytes`, only its disk or heap counts. */
+export function historyOfNode(
+  node: NodeId,
+  { offers, groups }: Survey,
+  quotaBytes: number = Number.POSITIVE_INFINITY,
+): number {
   const offer = offers.get(node);
   if (!offer?.isSteady) return Number.POSITIVE_INFINITY;
-  const {
-    store: { kind, bytes },
-    quotaBytes = Number.POSITIVE_INFINITY,
-  } = offer;
+  const { kind, bytes } = offer.store;
   const total = Math.min(kind === "heap" ? bytes / 8 : historyOfDisk(bytes), quotaBytes / 4);
   return total / Math.max(1, heldBy(node, groups.store).length);
 }
 
 /** How much history a majority of a shard's voters can keep. */
 export function historyOfGroup({ voters }: GroupUse, survey: Survey): number {
-  const limits = voters.map((node) => ({ bytesMax: historyOfNode(node, survey) }));
+  const limits = voters.map((node) => ({
+    bytesMax: historyOfNode(node, survey, survey.offers.get(node)?.quotaBytes),
+  }));
   return ofMajority(limits, voters.length)?.bytesMax ?? Number.POSITIVE_INFINITY;
 }
 
