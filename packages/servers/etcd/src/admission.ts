@@ -1,7 +1,8 @@
-import { sleep } from "@coterie/host";
+import { type Cancel, sleep } from "@coterie/host";
 import type { Backend } from "./service/backend.ts";
 
 const retryMs = 200;
+const warnMs = 10_000;
 /** These calls describe the member, and help to repair a cluster without a majority. */
 const alwaysServed: ReadonlySet<string> = new Set(["Maintenance/Status", "Cluster/MemberList"]);
 
@@ -9,11 +10,18 @@ const alwaysServed: ReadonlySet<string> = new Set(["Maintenance/Status", "Cluste
 export class Admission implements Disposable {
   readonly #backend: Backend;
   readonly #waiting: Set<() => void> = new Set();
+  readonly #cancelWarning: Cancel;
   #isOpen = false;
   #isDisposed = false;
 
   constructor(backend: Backend) {
     this.#backend = backend;
+    const { host } = backend;
+    this.#cancelWarning = host.clock.wake(host.clock.now() + warnMs, () =>
+      host.warn?.(
+        "This member answers no gRPC calls, such as those of etcdctl, until it has caught up. Check that it can reach a majority of the members. /readyz and POST /v3/maintenance/status show its state.",
+      ),
+    );
     void this.#keepTrying();
   }
 
@@ -26,6 +34,7 @@ export class Admission implements Disposable {
   async #catchUp(): Promise<void> {
     await this.#backend.catchUp();
     this.#isOpen = true;
+    this.#cancelWarning();
     for (const admit of this.#waiting) admit();
     this.#waiting.clear();
   }
@@ -44,6 +53,7 @@ export class Admission implements Disposable {
 
   [Symbol.dispose](): void {
     this.#isDisposed = true;
+    this.#cancelWarning();
     this.#waiting.clear();
   }
 }

@@ -22,3 +22,4 @@ import "./wait-queue.cases.ts";
 import "./watch-rules.cases.ts";
 import "./watches.cases.ts";
 import "./monitoring.cases.ts";
+import "./admission.cases.ts";
