@@ -242,6 +242,18 @@ test.serial(
   },
 );
 
+test.serial("problems does not fail for the size of a healthy cluster", async (t) => {
+  const attention = [{ kind: "few-voters", text: "Few.", isMinor: true }];
+  const url = await listen(t, (_, response) =>
+    response
+      .setHeader("content-type", "application/json")
+      .end(JSON.stringify({ id: "a", members: [], attention })),
+  );
+  t.is(await command(`problems --url ${url}`), "Few.");
+  attention.push({ kind: "paused", text: "Paused.", isMinor: true });
+  t.is(await command(`problems --url ${url}`), "failed: Few.\nPaused.");
+});
+
 test.serial("commands escape control characters, read sizes, and name a missing file", async (t) => {
   const { cluster, ask, file } = await start(t);
   const key = "a\n\r\x9b\u202e";

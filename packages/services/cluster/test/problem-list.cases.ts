@@ -37,7 +37,7 @@ const alerts = {
   NodeHasProblem: ["not-ready"],
   DamagedData: ["repair"],
   DamageNotRepaired: ["damage"],
-  DataNotVerified: ["not-verified", () => ({ metrics: { health_scrubbed_bytes: 1 } }), 1_440],
+  DataNotVerified: ["not-verified", () => ({ metrics: { health_scrubbed_bytes: 1 } }), 2_880],
   CertificateExpiring: ["certificate", () => ({ metrics: { transport_certificate_expiring: 1 } }), 0],
   Problem: ["unknown"],
   NodeNotReady: ["not-ready", () => ({ awaitsVote: true }), 5],
@@ -110,6 +110,9 @@ test("problem list: every node shows the certificate of one, once [slow]", async
       );
     }
   }
+  // The others still count it as alive.
+  nodes.world.crash("c");
+  await t.notThrowsAsync(nodes.ask("a", (cluster) => cluster.inspector.problems({ timeoutMs: 300 })));
 });
 
 test("problem list: a past warning is no problem, and one cause has one entry", (t) => {
@@ -124,6 +127,27 @@ test("problem list: a past warning is no problem, and one cause has one entry", 
   t.regex(full[0].text, /The store is full/);
   const members = [member("a", { problems: ["Node a hears no leader of store."] })];
   t.deepEqual(kindsOf(listed("", { members, groups: { store: { leader: null } } })), ["no-leader"]);
+});
+
+test("problem list: a warning of a lasting trouble without another entry is an incident", (t) => {
+  const warnings = {
+    "backup/uploader": [" has a gap before "],
+    "backup/upkeep": [
+      "may no longer be restorable",
+      "cannot check the backup for missing objects",
+      "The backup cannot merge",
+      "The backup cannot delete",
+    ],
+    "node/members/member-keeper": ["No node is in the preferred zone"],
+    "node/quota/disk-watch": ["cannot measure its disk"],
+    "node/quota/quota-keeper": [" is too small: ", "The store keeps only", "Finished jobs have filled"],
+  };
+  for (const [file, texts] of Object.entries(warnings))
+    for (const text of texts) {
+      t.true(readFileSync(new URL(`../src/${file}.ts`, import.meta.url), "utf8").includes(text), text);
+      const decisions = [{ at: 0, text, isProblem: true }];
+      t.deepEqual(kindsOf(statusProblems({ ...status, decisions }, 0)), ["incident"], text);
+    }
 });
 
 test("problem list: the status shows stuck runs only to those who may read their prefix [slow]", async (t) => {

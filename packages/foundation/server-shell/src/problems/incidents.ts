@@ -4,9 +4,16 @@ import { distanceText, shortened } from "./wording.ts";
 /** An operator should still see in the morning what was repaired at night. */
 const damageMs = 86_400_000;
 const refusalMs = 3_600_000;
-/** A change of members that has failed needs attention for this long, unless another change follows. */
+/** A warning needs attention for this long, unless another line follows. */
 const recentMs = 300_000;
 const refusalsMax = 3;
+/** Warnings of troubles that last, and that have no other entry. Nodes of all releases send only the text. */
+const lasting: readonly RegExp[] = [
+  /^Group .* This is not possible yet: |^No node is in the preferred zone/,
+  / has a gap before |may no longer be restorable/,
+  /^The backup cannot (merge|delete)|cannot check the backup for missing objects/,
+  /cannot measure its disk| is too small: |^The store keeps only|^Finished jobs have filled/,
+];
 
 const sentence = (text: string): string => shortened(text, 500).replace(/(?<![.…])$/, ".");
 
@@ -49,12 +56,11 @@ function refusalProblems({ decisions, members }: KnownStatus, now: number): List
 /** What the nodes have reported lately. */
 export function incidentProblems(status: KnownStatus, now: number): ListedProblem[] {
   const last = status.decisions.findLast(({ kind }) => kind !== "refusal");
-  // Other warnings do not say how long they hold. A state that lasts needs an entry of its own.
   const isStuck =
     last?.isProblem === true &&
     last.kind === undefined &&
     now - last.at < recentMs &&
-    /^Group .* This is not possible yet: /.test(last.text);
+    lasting.some((pattern) => pattern.test(last.text));
   return [
     ...damageProblems(status.decisions, now),
     ...refusalProblems(status, now),

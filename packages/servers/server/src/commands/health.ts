@@ -57,7 +57,8 @@ export async function problems(options: GatewayOptions): Promise<void> {
   const voters = members.filter(({ votes }) => votes);
   if (voters.length === 1)
     note(`${voters[0]!.id} is the only voter, so the cluster stops if that node fails`);
-  if (lines.length > 0) process.exitCode = 1;
+  // It may also be meant to have two.
+  if (attention.some(({ kind }) => kind !== "few-voters")) process.exitCode = 1;
 }
 
 export async function showQuota(options: GatewayOptions): Promise<void> {

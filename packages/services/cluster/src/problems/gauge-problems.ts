@@ -75,13 +75,13 @@ function* ofNode({ status, metrics, groups, awaitsVote }: Readings, increase: In
       ),
       forMs: 5 * minute,
     };
-  // A host may have this check switched off.
+  // A host may have this check switched off. The alert waits for a day after a day without a pass.
   if (metrics.health_scrubbed_bytes)
     yield {
       ...minor(
         "not-verified",
-        `${id} has not verified its stored data for a day. Check its disk and its log.`,
-        1_440 * minute,
+        `${id} has not verified its stored data for two days. Check its disk and its log.`,
+        2_880 * minute,
       ),
       cause: metrics.health_scrub_passes ?? 0,
     };

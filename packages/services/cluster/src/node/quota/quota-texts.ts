@@ -36,10 +36,6 @@ export function adviceFor(limit: Pick<Limit, "by" | "nodes"> | undefined): strin
   }[limit.by];
 }
 
-/** Whether `warningOf` has written this text. */
-export const isQuotaWarning = (text: string): boolean =>
-  /^The (store is|queues are) (almost )?full\b/.test(text);
-
 /** The sizes of the services, and of the store's old revisions on this node. */
 export type Contents = Readonly<Record<LimitedService | "history", number>>;
 
