@@ -240,3 +240,69 @@ test("the thirtieth deployment makes at most twice the requests of the second, a
   await site.start("a", auto(site));
   t.is(await site.nodes.ask("a", greeting), "disk-29");
 });
+
+for (const isResumed of [false, true])
+  test(`own writes: a paused restore ${isResumed ? "that resumes a queue has one" : "has none"}`, async (t) => {
+    const { site } = await running();
+    await site.nodes.ask("a", async (cluster) => (await cluster.tasks()).add("mail", 1));
+    await close(site, "a");
+    await site.restore("b", { paused: true });
+    if (isResumed) await site.nodes.ask("b", async (cluster) => (await cluster.tasks()).resume("mail"));
+    await close(site, "b");
+    if (isResumed) await t.throwsAsync(site.start("a"), { message: /Another instance/ });
+    else await t.notThrowsAsync(site.start("a"));
+  });
+
+for (const isRevoked of [false, true])
+  test(`own writes: a token that is ${isRevoked ? "revoked before a crash is one" : "inherited is none"}`, async (t) => {
+    const { site } = await running();
+    await site.nodes.ask("a", (cluster) => cluster.tokens.create({ name: "web", scopes: ["all"] }));
+    await close(site, "a");
+    await site.start("b", auto(site));
+    site.bucket.before = fail;
+    if (isRevoked) await site.nodes.ask("b", (cluster) => cluster.tokens.revoke("web"));
+    site.world.crash("b");
+    site.bucket.before = () => {};
+    await site.start("b");
+    await close(site, "b");
+    if (isRevoked) await t.throwsAsync(site.start("a"), { message: /Another instance/ });
+    else await t.notThrowsAsync(site.start("a"));
+  });
+
+async function threeVoters() {
+  const site = new Site();
+  const own = site.bucket.view();
+  const launch = (id) => site.launch(id, { founders, seeds: [addressOf("a")], mark: "a", ...backupTo(own) });
+  for (const id of founders) await launch(id);
+  await site.nodes.up(...founders);
+  await site.write("a", "first");
+  await site.world.runFor(3_000);
+  const replaceBy = async (id) => {
+    await site.restore(id);
+    await site.write(id, "later");
+    await close(site, id);
+  };
+  return { site, own, launch, replaceBy };
+}
+
+test("replaced voters that have outlasted two drills keep a new instance from serving [slow]", async (t) => {
+  const { site, own, replaceBy } = await threeVoters();
+  own.before = fail;
+  for (const id of ["d", "reader-8"]) await replaceBy(id);
+  own.before = () => {};
+  await site.world.runFor(12_000);
+  await t.throwsAsync(site.start("reader-9", auto(site)), { message: /still writes/ });
+});
+
+test("replaced voters that restart on outdated folders stop each time [slow]", async (t) => {
+  const { site, launch, replaceBy } = await threeVoters();
+  for (const id of founders) site.world.crash(id);
+  await replaceBy("d");
+  const stopped = () => founders.filter((id) => site.world.node(id)?.host.failed.aborted ?? true);
+  for (let i = 0; i < 5; i++) {
+    for (const id of stopped()) await launch(id);
+    await site.world.runFor(15_000);
+    site.world.failures.length = 0;
+    t.true(stopped().length >= 2, `start ${i}`);
+  }
+});

@@ -14,6 +14,8 @@ import {
   partName,
   replacedIn,
   segmentName,
+  survivorIn,
+  survivorName,
 } from "./layout.ts";
 import { type ArchiveSettings, Objects, type ObjectsOptions } from "./objects.ts";
 import { RecentSegments } from "./recent-segments.ts";
@@ -85,6 +87,17 @@ export class Archive extends Objects {
     let last = 1;
     for await (const name of this.names(folders.claims, heirName(0))) last = Math.max(last, replacedIn(name));
     return last;
+  }
+
+  /** The branches whose clusters have gone on next to a successor. */
+  async survivors(): Promise<number[]> {
+    const ids: number[] = [];
+    for await (const name of this.names(folders.claims, survivorName(0))) ids.push(survivorIn(name));
+    return ids.filter((id) => id > 0);
+  }
+
+  async noteSurvivor(id: number): Promise<void> {
+    if (!(await this.has(survivorName(id)))) await this.create(survivorName(id), [Buffer.from(String(id))]);
   }
 
   /** Resolves with false if another writer has reserved this branch. */

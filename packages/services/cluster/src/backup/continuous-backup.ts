@@ -22,6 +22,8 @@ interface Progress {
   readonly ends: SegmentHeader["ends"];
   readonly problem?: string | undefined;
   readonly hasBucketFailed: boolean;
+  /** Missing up to 0.4.0. */
+  readonly hasClusterServed?: boolean;
   /** With this, the next uploader notices that its wall clock differs. */
   readonly branchAge?: Age | undefined;
   /** The last segment. */
@@ -85,6 +87,7 @@ export class ContinuousBackup implements Disposable {
       newId,
       clock: new BranchClock(),
       isServing: false,
+      hasClusterServed: false,
       uploadedBytes: 0,
       gaps: 0,
     };
@@ -96,6 +99,7 @@ export class ContinuousBackup implements Disposable {
     parts.rpc.serve(progress, () => ({
       ...{ ageMs: this.#ageMs, ends: this.#ends, problem: this.#problem },
       hasBucketFailed: this.#error instanceof BucketError,
+      hasClusterServed: this.#writer.hasClusterServed,
       branchAge: this.#writer.clock.read(clock.now()),
       last: this.#isChecked ? this.#uploader?.lastPlace : undefined,
     }));
@@ -152,6 +156,7 @@ export class ContinuousBackup implements Disposable {
     this.#isAdopted = await adopted.isSet(host.disk);
     this.#safeAt = began;
     this.#tick();
+    const first = this.#uploader;
     while (leftMs() > 0 && !this.#isChecked && !this.#stop.signal.aborted) {
       await endsWithin(clock, this.#step ?? this.#run(), { signal, timeoutMs: leftMs() });
       signal.throwIfAborted();
@@ -163,6 +168,7 @@ export class ContinuousBackup implements Disposable {
     if (needsBranch && !this.#isChecked && this.#error instanceof BucketError) throw this.#error;
     if (this.#isAdopted && this.#isChecked) await adopted.clear(host.disk);
     this.#writer.isServing = true;
+    if (first && first === this.#uploader) this.#writer.hasClusterServed = true;
     this.#tell();
     if (this.#uploader && !this.#isChecked && !this.#isRefused)
       tell(`${host.id} starts before it could compare its data with the backup, and will do so later.`, true);
@@ -247,7 +253,10 @@ export class ContinuousBackup implements Disposable {
         // The abort at the end must not hide why the uploads have failed.
         if (uploader !== this.#uploader || this.#stop.signal.aborted) return;
         this.#error = error;
-        const mayGoOn = this.#isChecked || this.#isAdopted || (this.#writer.isServing && !this.#isAlone);
+        if (uploader && (!error || (this.#writer.isServing && error instanceof BucketError)))
+          this.#writer.hasClusterServed = true;
+        const mayGoOn =
+          this.#isChecked || this.#isAdopted || (this.#writer.hasClusterServed && !this.#isAlone);
         // A clone of a machine that has appended a segment must not stop the running original.
         if (error instanceof ReplacedError || (error instanceof BehindError && !mayGoOn)) host.fail(error);
         else if (this.#isRefused) this.#stepAt = host.clock.now() + Math.max(refusedMs, settings.intervalMs);
@@ -287,6 +296,7 @@ export class ContinuousBackup implements Disposable {
     }
     if (this.#uploader) return;
     this.#leadersProblem = answer?.problem;
+    if (answer) this.#writer.hasClusterServed ||= answer.hasClusterServed ?? true;
     if (answer) [this.#ends, this.#safeAt] = [answer.ends, Math.max(this.#safeAt, began - answer.ageMs)];
     if (answer?.branchAge && host.clock.now() < began + promptMs)
       this.#writer.clock.set(answer.branchAge, host.clock.now());

@@ -159,6 +159,10 @@ export const claimName = (id: number): string => `${folders.claims}${digits(id, 
 
 export const heirName = (id: number): string => `${folders.claims}after-${digits(id, 6)}`;
 
+export const survivorName = (id: number): string => `${folders.claims}survivor-${digits(id, 6)}`;
+
+export const survivorIn = (name: string): number => Number(/^claims\/survivor-(\d{6})$/.exec(name)?.[1] ?? 0);
+
 /** The branch that the name of an heir's claim replaces. 0 for any other name. */
 export const replacedIn = (name: string): number => Number(/^claims\/after-(\d{6})$/.exec(name)?.[1] ?? 0);
 

@@ -16,7 +16,7 @@ interface Command {
 /** These concern sessions, workers, settings or upkeep, which each instance has for itself. */
 const routine: ReadonlySet<unknown> = new Set([
   ...["open", "close", "grant", "renew", "keep-alive", "revoke", "cache"],
-  ...["consume", "cancel", "declare", "open-queue", "pause", "get"],
+  ...["consume", "cancel", "declare", "open-queue", "get"],
   ...[
     "tick",
     "advance",
@@ -39,14 +39,18 @@ function isWrite(command: Command): boolean {
   return !routine.has(type) && !routineQueues.test(queue) && !routineKeys.test(key);
 }
 
-/** Whether these entries may have data that a program would miss. */
-export function hasWrites(groups: UploaderParts["groups"], entries: Segment["entries"]): boolean {
+/** Whether these entries may have data that a program would miss. A restore may pause the queues itself. */
+export function hasWrites(
+  groups: UploaderParts["groups"],
+  entries: Segment["entries"],
+  isRestore: boolean,
+): boolean {
   return Object.entries(entries).some(([name, some]) =>
     some.some((entry) => {
       const group = groups.get(name);
       if (!group) return entry.kind === EntryKind.COMMAND;
-      const command = committedLogOf(group).commandOf(entry);
-      return command !== undefined && isWrite(command as Command);
+      const command = committedLogOf(group).commandOf(entry) as Command | undefined;
+      return command !== undefined && isWrite(command) && !(isRestore && command.type === "pause");
     }),
   );
 }

@@ -137,6 +137,7 @@ export class Ownership {
             number: heir.last,
           });
         if (!(await this.#outlasts(branch, heirs))) throw this.#replaced();
+        await this.#root.noteSurvivor(branch.id);
         this.#hasSuccessor = true;
       }
       if (role === "owner") {
@@ -225,7 +226,7 @@ export class Ownership {
   async #outlasts(own: Branch, heirs: readonly Branch[]): Promise<boolean> {
     if (!this.#hasSeveralVoters) return false;
     const hasGoneOn = own.last > (heirs[0]?.head?.header.branch?.replaces.number ?? own.last);
-    if (!this.#writer.isServing && !hasGoneOn) return heirs.every(isUnchanged);
+    if (!this.#writer.hasClusterServed && !hasGoneOn) return heirs.every(isUnchanged);
     const heir = heirs.at(-1);
     if (!heir || heir.isClosed || isUnchanged(heir)) return true;
     if (this.#silent?.id === heir.id && this.#silent.last === heir.last) return true;

@@ -46,9 +46,10 @@ export async function awaitStop(
 ): Promise<BranchStart["replaces"] | undefined> {
   const text = `Another instance of cluster ${cluster} still writes to ${root.url}. COTERIE_RESTORE=auto replaces a lost disk, and is no way to deploy with an overlap. For that, run the program as clients of a server (COTERIE_URL): see the guide "Deploy on hosts without disks". Otherwise, stop the other instance before this one starts. For staging, set COTERIE_RESTORE to the backup's URL and COTERIE_RESTORE_PAUSED to true, and give this cluster its own COTERIE_CLUSTER and COTERIE_BACKUP_URL.`;
   for (const until = asker.clock.now() + patienceMs; asker.clock.now() < until; ) {
-    const branches = await openRecent(root);
-    const asked = defaultBranch(branches, cluster);
+    const asked = defaultBranch(await openRecent(root), cluster);
     if (asked?.head?.header.cluster !== cluster) return undefined;
+    const survivors = await Promise.all((await root.survivors()).map((id) => Branch.open(root, id)));
+    const all = [asked, ...survivors.filter((one): one is Branch => one?.head?.header.cluster === cluster)];
     const claim = await ask(root).catch((cause: unknown) => {
       if (!(cause instanceof BucketError)) throw cause;
       throw new ClusterBackupError(
@@ -57,12 +58,6 @@ export async function awaitStop(
       );
     });
     if (claim === undefined) continue;
-    // A cluster of several voters may have gone on next to its successor.
-    const { replaces } = asked.head.header.branch ?? {};
-    const all = [
-      asked,
-      ...branches.filter(({ id, last }) => id === replaces?.branch && last > replaces.number),
-    ];
     const ends = await Promise.all(all.map((one) => awaitAnswer(root, one, asker)));
     if (ends.every(({ isClosed, last }, i) => isClosed || last === all[i]!.last))
       return { branch: asked.id, number: ends[0]!.last, claim };

@@ -34,6 +34,8 @@ export interface Writer {
   readonly clock: BranchClock;
   /** Whether the node has finished its start. */
   isServing: boolean;
+  /** Whether a leader has got past its start. A follower also finishes its own while one leader after the other stops. */
+  hasClusterServed: boolean;
   uploadedBytes: number;
   gaps: number;
 }

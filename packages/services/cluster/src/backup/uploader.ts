@@ -319,6 +319,12 @@ export class Uploader implements Disposable {
       branch: this.#start,
     };
     const rival = fork ? undefined : this.#last?.header.rival;
+    const before = this.#last?.header;
+    let isUnchanged =
+      (fork
+        ? fork.cause !== "returned" && !(writer.isServing && record.tokens)
+        : before?.isUnchanged && tokens === JSON.stringify(before.tokens ?? null)) &&
+      this.#documents.lastChange === this.#inheritedChange;
     const common = {
       ...{ ...author, ...stamp, steadyTime, cluster: this.#parts.cluster, versions: logs.versions },
       clusterVersion: this.#parts.versions.writable,
@@ -326,16 +332,11 @@ export class Uploader implements Disposable {
       isClosed: this.#isClosed,
       services: Object.keys(record.services),
       counts: countsOf(record.sharding),
-      tokens: uploaded || tokens !== this.#tokens ? record.tokens : undefined,
+      tokens: uploaded || isUnchanged || tokens !== this.#tokens ? record.tokens : undefined,
     };
-    let isUnchanged =
-      (fork
-        ? fork.cause !== "returned"
-        : this.#last?.header.isUnchanged && tokens === (this.#tokens ?? tokens)) &&
-      this.#documents.lastChange === this.#inheritedChange;
     do {
       const slice = continues ? await logs.read(this.ends, this.#deadline()) : undefined;
-      isUnchanged &&= slice && !hasWrites(this.#parts.groups, slice.entries);
+      isUnchanged &&= slice && !hasWrites(this.#parts.groups, slice.entries, fork?.cause === "restored");
       if (slice)
         await this.#appendSlice({ ...common, isUnchanged: isUnchanged || undefined }, slice, uploaded?.run);
       else if (continues && !this.#base && this.#last?.header.run.followsGap)
