@@ -48,6 +48,7 @@ export const features = {
     "tasks.change/declarations/needsCode",
     "tasks.schedules/all",
   ],
+  "raw-schedules": ["tasks.change/declarations/isRaw"],
 } as const;
 
 export type Feature = keyof typeof features;
