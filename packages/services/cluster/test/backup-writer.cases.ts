@@ -136,7 +136,7 @@ test("the error of a stop has the bucket's error", async (t) => {
   t.regex(await site.nodes.ask("a", (cluster) => cluster.close().catch(String)), /503 Slow Down/);
 });
 
-test("instances that have closed without a write have replaced nobody [slow]", async (t) => {
+test("instances that have closed without a write have replaced no cluster [slow]", async (t) => {
   const { site } = await running();
   await close(site, "a");
   for (const id of "bc") {
