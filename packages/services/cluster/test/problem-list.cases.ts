@@ -129,6 +129,13 @@ test("problem list: a past warning is no problem, and one cause has one entry", 
   t.deepEqual(kindsOf(listed("", { members, groups: { store: { leader: null } } })), ["no-leader"]);
 });
 
+test("problem list: only a backup that lags gets advice on reaching the bucket", (t) => {
+  const textOf = (problem) =>
+    statusProblems({ ...status, backup: { url: "s3://b", ageMs: 0, problem } }, 0)[0].text;
+  t.regex(textOf("The backup is failing."), /can reach and write/);
+  t.regex(textOf("This cluster writes to branch 1, but a restore takes branch 2."), /later writes\.$/);
+});
+
 test("problem list: a warning of a lasting trouble without another entry is an incident", (t) => {
   const warnings = {
     "backup/uploader": [" has a gap before "],

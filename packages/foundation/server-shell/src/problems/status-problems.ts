@@ -79,7 +79,10 @@ function* dataProblems({ quotas = [], backup }: KnownStatus): Iterable<ListedPro
   for (const { service: name, warning: text, usedBytes, bytesMax } of quotas)
     if (text) yield { kind: "quota", about: "service", name, text, isMinor: usedBytes < 0.95 * bytesMax };
   if (backup?.problem === undefined) return;
-  const advice = `A restore would lose the last ${durationText(backup.ageMs)}. Check that the nodes can reach and write ${backup.url}.`;
+  // The age of the last upload says nothing about the branch of another cluster.
+  const advice = backup.problem.includes("a restore takes branch")
+    ? "That other branch lacks this cluster's later writes."
+    : `A restore would lose the last ${durationText(backup.ageMs)}. Check that the nodes can reach and write ${backup.url}.`;
   yield { kind: "backup", about: "cluster", text: `${shortened(backup.problem, 500)} ${advice}` };
 }
 
