@@ -16,6 +16,8 @@ const attemptsByDefault = 20;
 const conflictsBeforeTurns = 2;
 /** Time after which a turn passes on although its attempt is still running. It doubles with each further conflict. */
 const turnMs = 200;
+/** A victim's turn must outlast the search for another deadlock, or the retries would queue for the same row again. */
+const victimTurnMs = 1_000;
 
 /**
  * Retries transactions after conflicts. If n transactions on one row were retried at once, only one would succeed in each
@@ -62,8 +64,9 @@ export class Retries {
         // Half of the remaining time is left for the attempt.
         if (turn?.before) await this.#wait(turn.before, (this.#clock.now() + deadline) / 2, signal);
         if (!mayRetry()) break;
+        const ownMs = latest?.gaveWay ? victimTurnMs : turnMs * 2 ** (conflicts - conflictsBeforeTurns);
         const running = next();
-        const turnEndsAt = this.#clock.now() + turnMs * 2 ** (conflicts - conflictsBeforeTurns);
+        const turnEndsAt = this.#clock.now() + ownMs;
         if (turn) void this.#wait(running, Math.min(turnEndsAt, deadline)).then(turn.end);
         outcome = await running;
       } catch (error) {
