@@ -130,13 +130,13 @@ test.beforeEach((t) => {
 });
 
 test.serial("without an SDK, only the header traceparent is stored [slow]", async (t) => {
-  t.deepEqual(await bodyOf(await tasks.add("idle", 1)), { input: 1 });
-  t.deepEqual(await bodyOf((await tasks.addFlow({ name: "idle", input: 1 })).id), { input: 1 });
+  t.deepEqual(await bodyOf(await tasks.add("idle", 1)), { input: 1, raw: true });
+  t.deepEqual(await bodyOf((await tasks.addFlow({ name: "idle", input: 1 })).id), { input: 1, raw: true });
   const job = await post("/jobs/idle", { traceparent, tracestate: "a=1" });
   t.is(job.traceId, remoteId);
-  t.deepEqual(await bodyOf(job.id), { input: 1, trace: { traceparent, tracestate: "a=1" } });
+  t.deepEqual(await bodyOf(job.id), { input: 1, raw: true, trace: { traceparent, tracestate: "a=1" } });
   const malformed = await post("/jobs/idle", { traceparent: "00-1-2-01", baggage: "a=1" });
-  t.deepEqual(await bodyOf(malformed.id), { input: 1 });
+  t.deepEqual(await bodyOf(malformed.id), { input: 1, raw: true });
 
   await post("/workflows/child/with-header", { traceparent });
   t.is((await objects.get("child", "with-header").inspect()).traceId, remoteId);
