@@ -1,12 +1,13 @@
 // Runs many suites, which share the time.
 import { type Answer, runSeeds, type Seeds, Worker } from "./pool.ts";
-import { Tally, type Tolerated } from "./tally.ts";
+import { type Overlaps, Tally, type Tolerated } from "./tally.ts";
 
 /** What the worlds of one suite have shown. */
 export interface SuiteResult extends Tolerated {
   readonly suite: string;
   readonly worlds: number;
   readonly events: number;
+  readonly overlaps: Overlaps;
   /** What went wrong. Undefined if nothing did. */
   readonly failure?: string;
   /** The lowest seed of a world with a violation. */
@@ -51,7 +52,12 @@ async function runSuite(
   using worker = new Worker(file, undefined);
   const sum = { suite, worlds: 0, events: 0 };
   const tally = new Tally();
-  const counts = (): SuiteResult => ({ ...sum, ...tally.tolerated, failedSeeds: tally.failedSeeds });
+  const counts = (): SuiteResult => ({
+    ...sum,
+    ...tally.tolerated,
+    overlaps: tally.overlaps,
+    failedSeeds: tally.failedSeeds,
+  });
   try {
     const failed = await runSeeds([worker], seeds, (answer) => {
       sum.worlds++;

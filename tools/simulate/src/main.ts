@@ -14,7 +14,7 @@ import { listBugs } from "./bug-tables.ts";
 import { type Finding, findBugs } from "./find-bugs.ts";
 import { runSeeds, type Seeds, Worker } from "./pool.ts";
 import { fileOf, findSuites, soundSuites } from "./suites.ts";
-import { Tally, type Tolerated, tellTolerated } from "./tally.ts";
+import { Tally, type Tolerated, tellOverlaps, tellTolerated } from "./tally.ts";
 
 interface Options {
   readonly seeds: number;
@@ -105,7 +105,10 @@ async function huntAll(options: Options): Promise<void> {
   const onSuite = (result: SuiteResult): void => {
     const { suite, worlds, events, failure = "ok", failedSeeds } = result;
     if (options.json) console.log(JSON.stringify(result));
-    say(options, `${suite}: ${worlds} worlds, ${events} events: ${failure}; ${tellTolerated(result)}`);
+    say(
+      options,
+      `${suite}: ${worlds} worlds, ${events} events: ${failure}; ${tellTolerated(result)}; ${tellOverlaps(result.overlaps)}`,
+    );
     if (failedSeeds.length > 1) say(options, `  failed seeds: ${failedSeeds.join(", ")}`);
   };
   const results = await runAll(soundSuites(), seeds, Math.max(1, options.jobs), onSuite, (answer) =>
@@ -163,6 +166,7 @@ async function hunt(protocol: string, workers: readonly Worker[], options: Optio
     virtualHours: Math.round((sum.virtualMs / 3_600_000) * 1000) / 1000,
     seconds: Math.round(seconds() * 10) / 10,
     ...tally.counts,
+    overlaps: tally.overlaps,
     ...tally.tolerated,
     failedSeeds: tally.failedSeeds,
   };
@@ -174,6 +178,7 @@ async function hunt(protocol: string, workers: readonly Worker[], options: Optio
   );
   sayReasons(options, summary);
   say(options, `${tally}`);
+  say(options, tellOverlaps(tally.overlaps));
   return { failure, summary, tally };
 }
 

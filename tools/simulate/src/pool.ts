@@ -22,6 +22,7 @@ export interface Answer {
   /** The numbers of calls made and answered, by kind. */
   readonly answers: Outcome["answers"];
   readonly faults: Outcome["faults"];
+  readonly overlap: Outcome["overlap"];
   readonly exceptions: Outcome["exceptions"];
   readonly skippedProgress: boolean;
   readonly kind?: string | undefined;

@@ -14,8 +14,8 @@ async function run(task: Task): Promise<Answer> {
   const { simulate } = await import("@coterie/simulation");
   const plan = task.plan as Plan | undefined;
   const report = await simulate({ ...suite, seed: task.seed, plan, twice: task.twice });
-  const { events, virtualMs, digest, answers, faults, exceptions, skippedProgress } = report;
-  const counts = { events, virtualMs, digest, answers, faults, exceptions, skippedProgress };
+  const { events, virtualMs, digest, answers, faults, overlap, exceptions, skippedProgress } = report;
+  const counts = { events, virtualMs, digest, answers, faults, overlap, exceptions, skippedProgress };
   if (report.violation === undefined && !task.draw) return { ...counts, seed: report.seed };
   const smaller = task.shrink
     ? await report.shrink({ onProgress: (runs, steps) => process.send!({ runs, steps }) })

@@ -101,9 +101,32 @@ test("--keep-going lists all failing seeds [slow]", async (t) => {
   t.regex(output, /^seed 2: history: .*; 2 failed; .*^failed seeds: 1, 2$/ms);
 });
 
+const world = {
+  seed: 1,
+  events: 0,
+  virtualMs: 0,
+  digest: "",
+  answers: new Map(),
+  faults: new Map(),
+  overlap: { calls: 0, due: 0 },
+  exceptions: new Map(),
+  skippedProgress: false,
+};
+
+test("a search fails if the faults miss the calls in too many worlds", (t) => {
+  const search = (worlds: number, missed: number, due = 20): string | undefined => {
+    const tally = new Tally();
+    for (let i = 0; i < worlds; i++) tally.add({ ...world, overlap: { due, calls: i < missed ? 0 : 10 } });
+    return tally.unchecked;
+  };
+  t.regex(search(30, 15), /no call overlapped a fault in 15 of 30 worlds/);
+  t.is(search(1_000, 200), undefined);
+  t.is(search(2, 2), undefined, "two worlds may be bad luck");
+  t.is(search(100, 100, 0), undefined, "a suite may have no faults");
+});
+
 test("the result line counts the worlds with each exception", (t) => {
   const tally = new Tally();
-  const world = { seed: 1, events: 0, virtualMs: 0, digest: "", answers: new Map(), faults: new Map() };
   const exceptions = new Map([["odd", { reason: "It is odd.", times: 5 }]]);
   for (const skippedProgress of [true, false]) tally.add({ ...world, exceptions, skippedProgress });
   t.is(tellTolerated(tally.tolerated), "1 skipped the check of progress; worlds with exceptions: 2 odd");

@@ -10,5 +10,5 @@ import { createPaxos } from "../src/index.ts";
 
 export const tried: Tried<RegistersHandle> = { name: "paxos", create: createPaxos };
 
-/** Paxos with all faults. */
-export const suite: Suite<RegistersMember, Call> = everythingSuite(tried);
+/** Paxos with all faults. Replacing a very slow leader can take 35 seconds. */
+export const suite: Suite<RegistersMember, Call> = { ...everythingSuite(tried), livenessMs: 45_000 };

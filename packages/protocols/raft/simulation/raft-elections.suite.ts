@@ -4,4 +4,4 @@ import { electionsSuite } from "../src/contract/consensus-suites.ts";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with constant elections. */
-export const suite: Suite<RegistersMember, RegisterCall> = electionsSuite(tried);
+export const suite: Suite<RegistersMember, RegisterCall> = { ...electionsSuite(tried), clients: 20 };

@@ -3,4 +3,4 @@ import type { RegisterCall, Suite } from "@coterie/simulation";
 import { tried } from "./zab.suite.ts";
 
 /** Zab with constant elections. */
-export const suite: Suite<RegistersMember, RegisterCall> = electionsSuite(tried);
+export const suite: Suite<RegistersMember, RegisterCall> = { ...electionsSuite(tried), clients: 20 };

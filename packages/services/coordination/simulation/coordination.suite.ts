@@ -9,6 +9,8 @@ export const suite: Suite<Member, Call> = {
   nodes: [3, 5],
   node: (host, nodes) => startMember(host, nodes, 3_000),
   workload,
+  // A few clients would soon all be waiting for a lock, or for a node that has crashed.
+  clients: 20,
   invariants: everywhere,
   // Any node may hold the lock that others want.
   heals: "all",

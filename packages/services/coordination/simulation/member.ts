@@ -77,7 +77,11 @@ export async function startMember(
   const member: Member = { coordination, cache, privateCache, isMember, host, acts: [], state };
   // Clients do not see all that members do, and are compared in what all see.
   begin(member, rights ? "/data" : "/");
-  if (rights && host.id === voters[0]) rule(member).catch(() => {});
+  if (rights && host.id === voters[0])
+    rule(member).catch((error) => {
+      // No fault explains a refused option, and without the rules the invariants would check nothing.
+      if (error.code === "COTERIE_OPTION") throw error;
+    });
   return member;
 }
 
@@ -116,12 +120,11 @@ function begin(member: Member, folder: string, hasEphemeralFile = true): void {
 async function rule({ coordination: { files, rights }, acts }: Member): Promise<void> {
   const wait = { timeoutMs: 60_000, ifRevision: 0 };
   const written = files.watch("/", { from: 0 });
-  // The list last: once it is there, it counts.
   for (const step of [
     () => files.write("/acl/all", "*", wait),
     () => rights.set("/", { read: "all", write: "all" }, wait),
-    () => rights.set(box, { read: "box", write: "box" }, wait),
     () => files.write(list, "*", wait),
+    () => rights.set(box, { read: "box", write: "box" }, wait),
   ])
     await step().catch((error) => {
       // An earlier life of this node has done it.

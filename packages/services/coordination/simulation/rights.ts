@@ -10,18 +10,18 @@ export function rightsHold(): Invariant<Member>[] {
 /** Once the withdrawal of a right is acknowledged, no client can read the file until the right is granted again. */
 function readsNeedRights(): Invariant<Member> {
   let latest = { isIn: true, revision: 0 };
-  /** From which revisions of the list clients may have been let in by now. */
-  const lettingIn = new Set<number>();
+  /** The latest revision of the list from which clients may have been let in. Its own write may not be acknowledged yet. */
+  let lettingInFrom = 0;
   let letIn = 0;
   const asked = new WeakMap<Member, Map<number, number>>();
   return ofActs("a client reads nothing once its right is withdrawn", (act, member) => {
     const peeks = asked.get(member) ?? new Map<number, number>();
     asked.set(member, peeks);
     if (act.type === "ruling" && act.isIn) {
-      lettingIn.add(act.expected);
+      lettingInFrom = Math.max(lettingInFrom, act.expected);
       letIn++;
     } else if (act.type === "ruled" && act.revision > latest.revision) latest = act;
-    else if (act.type === "peeking" && !latest.isIn && !lettingIn.has(latest.revision))
+    else if (act.type === "peeking" && !latest.isIn && lettingInFrom < latest.revision)
       peeks.set(act.peek, letIn);
     else if (act.type === "peeked" && peeks.get(act.peek) === letIn)
       return `a file was read, though the list is empty since revision ${latest.revision}`;

@@ -51,10 +51,12 @@ async function readCached({ cache, acts }: Member, path: string, wait: Wait): Pr
 }
 
 async function changeList(
-  { acts, coordination: { files } }: Member,
+  { acts, coordination: { files, rights } }: Member,
   isIn: boolean,
   wait: Wait,
 ): Promise<void> {
+  // The list counts only once the box names it.
+  if ((await rights.get(box, wait)).write !== "box") return;
   const expected = (await files.read(list, wait))?.revision;
   if (expected === undefined) return;
   acts.push({ type: "ruling", isIn, expected });

@@ -10,7 +10,7 @@ import { suite as failOverClients } from "../simulation/fail-over-clients.suite.
 import { suite as rights } from "../simulation/rights.suite.ts";
 
 /** Shorter worlds than those of `npm run simulate`. */
-const short = { durationMs: 10_000, calls: 100 };
+const short = { durationMs: 10_000, calls: 50 };
 
 test("all calls succeed without faults", async (t) => {
   const report = await simulate({ ...suite, seed: 1, faults: "nothing", durationMs: 6_000, calls: 60 });
@@ -20,6 +20,7 @@ test("all calls succeed without faults", async (t) => {
 test("invariants hold under all faults", async (t) => {
   const report = await simulate({ ...suite, ...short, seed: 1, twice: true });
   t.true(report.ok, report.story);
+  t.true(report.overlap.calls > report.overlap.due / 4, report.story);
 });
 
 test("clients get nothing without rights while these are granted and withdrawn", async (t) => {

@@ -12,6 +12,7 @@ export const suite: Suite<Member, string> = {
   heals: "all",
   livenessMs: 240_000,
   callTimeoutMs: 20_000,
+  clients: 20,
   calls: 100,
   isChief: ({ queues, host, cluster }) => cluster !== "paris" || queues.log.status().leader === host.id,
   converged: (members) => members.every(({ machine: { state } }) => state.bytes === 0),

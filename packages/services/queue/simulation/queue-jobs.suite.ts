@@ -14,6 +14,7 @@ export const suite: Suite<JobsMember, JobsCall> = {
   invariants: () => [...queueInvariants(true), limitsHold, historyInvariant()],
   livenessMs: 400_000,
   callTimeoutMs: 20_000,
+  clients: 20,
   isChief: plain.isChief!,
   converged: plain.converged!,
   // The first command of version 3 needs every member.

@@ -17,6 +17,8 @@ export const suite: Suite<Member, Call> = {
   heals: "all",
   // A put is tried twice in that time.
   callTimeoutMs: 20_000,
+  // A client whose node crashes waits that long, so a few would soon all be waiting.
+  clients: 20,
   isChief: ({ queues, host }) => queues.log.status().leader === host.id,
   // In the end all was done or is among the dead letters, and all members hold the same messages. Sessions may come and go.
   converged(all) {

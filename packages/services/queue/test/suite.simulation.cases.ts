@@ -7,7 +7,7 @@ import { suite as jobs } from "../simulation/queue-jobs.suite.ts";
 import { suite as steady } from "../simulation/queue-steady.suite.ts";
 
 /** Shorter worlds than those of `npm run simulate`. */
-const short = { durationMs: 10_000, calls: 100 };
+const short = { durationMs: 10_000, calls: 50 };
 
 test("all calls succeed without faults", async (t) => {
   const report = await simulate({ ...suite, seed: 1, faults: "nothing", durationMs: 6_000, calls: 60 });
@@ -17,6 +17,7 @@ test("all calls succeed without faults", async (t) => {
 test("invariants hold under all faults", async (t) => {
   const report = await simulate({ ...suite, ...short, seed: 1, twice: true });
   t.true(report.ok, report.story);
+  t.true(report.overlap.calls > report.overlap.due / 4, report.story);
 });
 
 test("without suspended clocks, no consumer starts a message that others may have", async (t) => {

@@ -111,6 +111,8 @@ export interface Suite<Node, Call = unknown> {
   readonly intensity?: number;
   /** Virtual time in which faults occur. Default: 20,000 ms. */
   readonly durationMs?: number;
+  /** Delays all drawn steps and the end of the first phase, so that a slow start is over by then. Default: 0. */
+  readonly startMs?: (settings: Settings) => number;
   /**
    * Which nodes become healthy at the end: a majority (the default) or all. Use `all` for protocols that may also need a node
    * outside that majority.
@@ -127,6 +129,8 @@ export interface Suite<Node, Call = unknown> {
   readonly callTimeoutMs?: number;
   /** Number of calls of all clients together. Default: 200. */
   readonly calls?: number;
+  /** Number of clients. Each makes one call at a time, so long timeouts need more clients. Default: each seed draws 1 to 6. */
+  readonly clients?: number;
   /** Describes a message for the trace. Default: its JSON. */
   readonly describe?: (channel: string, message: unknown) => string;
 }

@@ -66,6 +66,36 @@ test("the exception of a suite is counted, and needs a reason", async (t) => {
   await t.throwsAsync(run({ workload }), { message: /"odd" has no reason/ });
 });
 
+test("only a call that is made overlaps a fault, and only a fault that hits", async (t) => {
+  const call = (atMs: number, node: string): Step => ({ do: "call", atMs, node, client: 1, call: {} });
+  const { overlap } = await run(
+    {},
+    { do: "crash", node: "n1", atMs: 100, forMs: 100, kind: "process" },
+    { do: "pause", node: "n1", atMs: 110, forMs: 500, stopped: false },
+    ...[call(50, "n2"), call(150, "n1"), call(160, "n2"), call(300, "n2")],
+  );
+  t.deepEqual(overlap, { calls: 1, due: 2 });
+});
+
+test("the calls of a script overlap faults too", async (t) => {
+  const script: Suite<Host>["script"] = () => ({
+    machines: [],
+    history: [50, 550, 560].map((at) => ({
+      process: "1",
+      input: {},
+      invokedAt: at,
+      completedAt: at,
+      outcome: "ok",
+    })),
+    run: ({ world }) => world.run(1_000),
+  });
+  const { overlap } = await run(
+    { script },
+    { do: "crash", node: "n3", atMs: 510, forMs: 200, kind: "power" },
+  );
+  t.is(overlap.calls, 2);
+});
+
 test("in a script, the faults of a node last until the script heals that node", async (t) => {
   const wasUp: boolean[] = [];
   const script: Suite<Host>["script"] = () => ({

@@ -24,6 +24,8 @@ export function drawPlan<Node, Call>(suite: Suite<Node, Call>, seed: number): Pl
   const mix = drawMix(suite, random.fork("mix"));
   const durationMs = suite.durationMs ?? 20_000;
   const nodes = namesOf(count);
+  const settings = suite.settings && drawSettings(suite.settings, random.fork("settings"));
+  const startMs = suite.startMs?.(settings ?? {}) ?? 0;
   const steps = [
     ...drawCalls(suite, nodes, durationMs, random.fork("calls")),
     ...drawFaults(mix, nodes, suite, random.fork("faults")),
@@ -34,14 +36,14 @@ export function drawPlan<Node, Call>(suite: Suite<Node, Call>, seed: number): Pl
     suite: suite.name,
     seed,
     nodes: count,
-    ...(suite.settings ? { settings: drawSettings(suite.settings, random.fork("settings")) } : {}),
+    ...(settings ? { settings } : {}),
     network: drawNetwork(mix, random.fork("network")),
     ...(mix.has("delay") ? { spread: pick(random.fork("spread"), [1, 1, 4, 20]) } : {}),
     disk: drawDisk(mix, random.fork("disk")),
     ...(suite.hints ? drawHints(random.fork("hints")) : {}),
-    durationMs,
+    durationMs: startMs + durationMs,
     livenessMs: suite.livenessMs ?? 30_000,
-    steps,
+    steps: steps.map((step) => ({ ...step, atMs: startMs + step.atMs })),
   };
 }
 
@@ -120,7 +122,7 @@ function drawCalls<Node, Call>(
   durationMs: number,
   random: Random,
 ): Step<Call>[] {
-  const clients = random.between(1, 6);
+  const clients = suite.clients ?? random.between(1, 6);
   const times = Array.from({ length: suite.calls ?? 200 }, () => random.float() * durationMs);
   return times
     .sort((a, b) => a - b)

@@ -7,6 +7,7 @@ import type { CrashKind, NodeFailure, World } from "../world/world.ts";
 import { hasCause } from "./causes.ts";
 import { between } from "./cuts.ts";
 import { DiskFaults } from "./disk-faults.ts";
+import { FaultTimes } from "./overlap.ts";
 import { describeStep, type Fault } from "./plan.ts";
 
 type Coups = Extract<Fault, { do: "coups" }>;
@@ -35,6 +36,7 @@ export class Nemesis {
   #isFrozen = false;
   /** How many faults of each kind occurred. */
   readonly faults: Map<string, number> = new Map();
+  readonly times: FaultTimes = new FaultTimes();
 
   constructor(
     world: World<unknown>,
@@ -67,6 +69,11 @@ export class Nemesis {
     this.faults.set(kind, (this.faults.get(kind) ?? 0) + 1);
   }
 
+  /** Records a fault that begins now, if one of its machines is running. */
+  #hit(ids: readonly NodeId[], forMs: number): void {
+    if (ids.some((id) => this.#world.isUp(id))) this.times.add(this.#world.now, forMs);
+  }
+
   #oust(id: NodeId, { how, outMs }: Coups): void {
     if (this.#over) return;
     this.count("coup");
@@ -85,6 +92,7 @@ export class Nemesis {
   }
 
   #pause(id: NodeId, forMs: number, stopped: boolean): void {
+    this.#hit([id], forMs);
     this.#world.pause(id);
     this.#after(forMs, () => this.#world.resume(id, stopped));
   }
@@ -180,13 +188,16 @@ export class Nemesis {
       case "cut":
         return step.flapMs > 0 ? this.#flap(step, world.now + step.forMs) : this.#cut(step.pairs, step.forMs);
       case "slow": {
+        this.#hit(step.pairs.flat(), step.forMs);
         const lift = world.disturb({ pairs: step.pairs, factor: step.factor });
         return this.#after(step.forMs, lift);
       }
       case "drift":
+        this.#hit([step.node], step.forMs);
         world.drift(step.node, step.ppm);
         return this.#after(step.forMs, () => world.drift(step.node, 0));
       case "jump":
+        this.#hit([step.node], 0);
         return world.jump(step.node, step.byMs);
       default:
         return this.#spoilDisk(step);
@@ -207,6 +218,7 @@ export class Nemesis {
       }
       if (this.#over || (this.#restored.size > 0 && !(this.#restored.size === 1 && this.#restored.has(node))))
         return;
+      this.#hit([node], forMs);
       world.crash(node);
       this.#chiefs.delete(node);
       world.restore(node, copy);
@@ -221,6 +233,7 @@ export class Nemesis {
       this.#crash(node, "power", forMs);
       return this.#disks.rot(node);
     }
+    this.#hit([node], forMs);
     this.#disks.set(node, kind === "disk-full" ? { full: true } : { failingSyncs: 1 });
     this.#after(forMs, () => {
       this.#disks.set(node, kind === "disk-full" ? { full: false } : { failingSyncs: 0 });
@@ -238,12 +251,14 @@ export class Nemesis {
 
   #crash(id: NodeId, kind: CrashKind, forMs: number): void {
     if (!this.#world.isUp(id)) return;
+    this.#hit([id], forMs);
     this.#world.crash(id, kind);
     this.#chiefs.delete(id);
     this.#after(forMs, () => this.#world.start(id));
   }
 
   #cut(pairs: Extract<Fault, { do: "cut" }>["pairs"], forMs: number): void {
+    this.#hit(pairs.flat(), forMs);
     this.#after(forMs, this.#world.cut(pairs));
   }
 
@@ -276,6 +291,7 @@ export class Nemesis {
   heal(core: readonly NodeId[]): void {
     this.#over = true;
     const world = this.#world;
+    this.times.end(world.now);
     world.points.disarm();
     world.mendHints();
     world.network.mend(core, calmNetwork);

@@ -9,6 +9,7 @@ import { type Answers, countAnswers, findSilent } from "./answers.ts";
 import { Clients } from "./clients.ts";
 import { type CountedException, Exceptions } from "./exceptions.ts";
 import { Nemesis } from "./nemesis.ts";
+import type { Overlap } from "./overlap.ts";
 import type { Plan } from "./plan.ts";
 
 /** A violation. Two violations of the same `kind` count as equal when a plan is shrunk. */
@@ -33,6 +34,8 @@ export interface Outcome<Call = unknown> {
   readonly answers: ReadonlyMap<string, Answers>;
   /** How many faults of each kind occurred. Faults of the network's model, such as lost messages, are not counted. */
   readonly faults: ReadonlyMap<string, number>;
+  /** How many calls overlapped a fault. */
+  readonly overlap: Overlap;
   /** What the run has tolerated, by name. */
   readonly exceptions: ReadonlyMap<string, CountedException>;
   /** Whether the run has skipped the check of progress. One of the `exceptions` says why. */
@@ -181,6 +184,7 @@ class Run<Node, Call> {
   #outcome(): Outcome<Call> {
     const world = this.#world;
     const { history } = this.#script ?? this.#clients;
+    const dueTimes = this.#plan.steps.flatMap((step) => (step.do === "call" ? step.atMs : []));
     return {
       violation: this.#violation,
       digest: world.digest,
@@ -189,6 +193,7 @@ class Run<Node, Call> {
       history,
       answers: countAnswers(history, this.#suite.workload),
       faults: this.#nemesis.faults,
+      overlap: this.#nemesis.times.overlapOf(history, dueTimes),
       exceptions: this.#exceptions.counts,
       skippedProgress: this.#skippedProgress,
       failures: world.failures,

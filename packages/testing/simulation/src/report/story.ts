@@ -24,6 +24,7 @@ export function tellStory(plan: Plan, outcome: Outcome, hasChecks = true): strin
   }
   lines.push(`digest ${digest}, ${events} events, ${(virtualMs / 1000).toFixed(1)} virtual seconds`);
   lines.push(judgedInWords(outcome));
+  lines.push(`${count(outcome.overlap.calls, "call")} overlapped a fault`);
   for (const [name, { times, reason }] of outcome.exceptions)
     lines.push(`exception ${name}, ${count(times, "time")}: ${reason}`);
   if (!hasChecks) lines.push(noChecks);

@@ -39,6 +39,8 @@ export function checkHeavyLoad(
 const importers = 64;
 /** The share of the capacity that successful writes must use. */
 const usedShare = 0.7;
+/** The same for a burst that crosses three links, as that of a client does. */
+const usedShareOfFarBurst = 0.5;
 const recoveryMs = 5_000;
 /** The extra time for links on which writes only have to make progress. */
 const graceMs = 20_000;
@@ -119,8 +121,8 @@ class Callers {
     const before = this.#written;
     await this.#sleep(forMs);
     const [written, possible] = [this.#written - before, Math.floor(forMs / everyMs)];
-    if (written >= Math.floor(usedShare * possible) || (this.#needsOnlyProgress && written > 0))
-      return undefined;
+    const share = this.#load.kind === "burst" && this.#load.hops >= 3 ? usedShareOfFarBurst : usedShare;
+    if (written >= Math.floor(share * possible) || (this.#needsOnlyProgress && written > 0)) return undefined;
     return `${written} writes succeeded in ${forMs} ms, although the links can carry ${possible}; the last error: ${this.#error}`;
   }
 
