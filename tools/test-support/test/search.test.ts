@@ -1,5 +1,6 @@
 import test from "ava";
 import { fingerprint } from "../src/search/fingerprint.ts";
+import { InputCoverage } from "../src/search/inputs.ts";
 import { type Input, type NodeState, NodeStates } from "../src/search/node-states.ts";
 import { demand, type Scope, search } from "../src/search/search.ts";
 import { type Effect, SearchedNode } from "../src/search/searched-node.ts";
@@ -144,4 +145,24 @@ test("the audit finds state that a closure hides from the fingerprint", (t) => {
     return node;
   };
   t.throws(() => search({ ...scope, create }, 1_000), { message: /one fingerprint/ });
+});
+
+test("an input is missing unless a search gives it to a stalled node, or the leader changes", (t) => {
+  const encode = (kind: string) => {
+    switch (kind) {
+      case "unsent":
+        return codec.encode(0);
+      default:
+        return codec.encode(1);
+    }
+  };
+  const core = { classes: [Gossip], codec: { ...codec, encode } };
+  const prepare: Scope["prepare"] = (scene) => scene.act("a", "timeout");
+  const missing = (changes: Partial<Scope>): string[] =>
+    new InputCoverage(core, [{ ...scope, nodes: "ab", prepare, budgets: {}, ...changes }]).missing();
+  const unsearched = ["Gossip.advance", "message unsent"];
+  t.true(missing({}).includes("Gossip.receive"));
+  t.deepEqual(missing({ budgets: { stall: 1 } }), unsearched);
+  t.deepEqual(missing({ check: (_, { reach }) => reach("leader changes") }), unsearched);
+  t.deepEqual(missing({ budgets: { stall: 1, timeout: 1 } }), ["message unsent"]);
 });

@@ -48,4 +48,12 @@ export const planted = [
     replace: "count++",
     test: "test/quick.test.ts",
   },
+  {
+    name: "inquiry-answered-before-the-sync",
+    what: "tells a learner of an accepted value that is not on the disk",
+    file: "src/core/synod/synod-core.ts",
+    find: 'this.#persist([this.#message(from, { $case: "accepted", value: accepted })])',
+    replace: 'this.#send(from, { $case: "accepted", value: accepted })',
+    test: "test/quick.test.ts",
+  },
 ];

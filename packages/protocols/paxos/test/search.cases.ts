@@ -1,11 +1,23 @@
-import { slowUnless } from "@coterie/test-support";
+import { setImmediate } from "node:timers/promises";
+import { isShort, slowUnless } from "@coterie/test-support";
 import { search } from "@coterie/test-support/search/search";
 import test from "ava";
-import { small } from "./search/scopes.ts";
+import { cores, small } from "./search/scopes.ts";
 
-for (const scope of small)
-  test(slowUnless(scope === small[0], `no state in the scope ${scope.name} violates a property`), (t) => {
-    const { violation, missed } = search(scope);
-    t.is(violation, undefined);
-    t.deepEqual(missed, []);
+// A search blocks the event loop, so no other test runs beside it, and the loop turns before each.
+for (const [name, core] of Object.entries(cores)) {
+  for (const scope of core.scopes)
+    test.serial(
+      slowUnless(scope === small[0], `no state in the scope ${scope.name} violates a property`),
+      async (t) => {
+        await setImmediate();
+        const { violation, missed } = isShort ? search(scope) : core.search(scope);
+        t.is(violation, undefined);
+        t.deepEqual(missed, []);
+      },
+    );
+
+  test.serial(`each input of ${name} has a scope with a stall or a change of leader [slow]`, (t) => {
+    t.deepEqual(core.missing(), []);
   });
+}

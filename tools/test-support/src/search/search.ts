@@ -40,6 +40,8 @@ export interface Result {
   readonly states: number;
   readonly nodeStates: number;
   readonly missed: readonly string[];
+  /** All situations that were reached, including those that the scope does not list. */
+  readonly reached: ReadonlySet<string>;
   /** The violated property, and the steps that lead there. Without a violation, the search has covered its whole scope. */
   readonly violation: string | undefined;
   /** The number of steps that were repeated to check the fingerprint. */
@@ -74,6 +76,7 @@ class Search<View> {
   readonly #byNodes: Map<string, State[]> = new Map();
   readonly #byAssets: Map<string, State[]> = new Map();
   readonly #checked: Set<string> = new Set();
+  readonly #reached: Set<string> = new Set();
   #queue: State[] = [];
   readonly #first: Scene;
 
@@ -116,7 +119,14 @@ class Search<View> {
     }
     const nodeStates = this.#nodes.size;
     const audited = violation === undefined ? this.#nodes.audit(auditedMax) : 0;
-    return { states, nodeStates, missed: this.#situations.missed, violation, audited };
+    return {
+      states,
+      nodeStates,
+      missed: this.#situations.missed,
+      reached: this.#reached,
+      violation,
+      audited,
+    };
   }
 
   #start(): State {
@@ -218,6 +228,7 @@ class Search<View> {
 
   /** Scopes share their checks, but each scope lists only the situations that it can reach. */
   readonly #reach = (situation: string, isReached: boolean = true): void => {
+    if (isReached) this.#reached.add(situation);
     if (isReached && this.#scope.situations.includes(situation)) this.#situations.reach(situation);
   };
 }

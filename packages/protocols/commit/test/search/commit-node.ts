@@ -28,16 +28,18 @@ export class CommitNode extends SearchedNode {
   constructor(id, setup) {
     super(id);
     this.setup = setup;
-    const log = setup.termination === "paxos" ? "log.acceptors" : "log";
+    const log = { paxos: "log.acceptors", replicated: "log.replicas" }[setup.termination] ?? "log";
     this.transaction = transactionId({ node: "a", log, startedAt: 1_000, serial: 1_000 });
   }
 
   open() {
     const { log, starts, setup } = this;
-    const { termination } = setup;
+    const { termination, acceptors, voters = "", shared } = setup;
     this.done = 0;
     const options = {
-      ...{ termination, acceptors: termination === "paxos" ? ["a", "b", "c"] : [] },
+      ...{ termination, acceptors: termination === "paxos" ? [...acceptors] : [], voters: [...voters] },
+      ...{ promises: [...log.promises.values()], heuristics: [...log.heuristics.values()] },
+      shared: new Set(shared === this.id ? ["store"] : []),
       ...{ incarnation: starts, firstSerial: starts * 1_000, horizon: log.horizon },
       ...{ undelivered: [...log.commits.values()], memberships: [...log.memberships.values()] },
     };
@@ -130,10 +132,10 @@ export class CommitNode extends SearchedNode {
   /** The coordinator has sent two operations to each site, and asks for the votes. */
   commit() {
     const { coordinator } = this.core;
-    const id = coordinator.begin("", 1_000, this.now);
+    const id = coordinator.begin("", 1_000, this.now, this.setup.superior);
     for (const node of this.setup.sites.repeat(operations)) {
       coordinator.enlist(id, { node, name: "store" });
-      coordinator.operationDone(id, { node, name: "store" }, 1);
+      coordinator.operationDone(id, { node, name: "store" }, 1, false, node === this.setup.shared);
     }
     coordinator.commit(id, this.now);
   }

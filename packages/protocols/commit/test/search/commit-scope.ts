@@ -4,21 +4,29 @@ import { demand } from "@coterie/test-support/search/search";
 import { Message } from "../../src/gen/commit.ts";
 import { CommitNode } from "./commit-node.ts";
 
-/** One transaction with participants on the nodes `sites`. The search begins when the coordinator asks for the votes. */
-export function commitScope({ termination, sites = "bc", prepare, ...scope }) {
-  const setup = freeze({ termination, sites });
+/** One transaction with participants on the nodes `sites`. Unless `isWorking`, the search begins when the coordinator asks for the votes. */
+export function commitScope({
+  termination,
+  sites = "bc",
+  Node = CommitNode,
+  isWorking,
+  setup: more,
+  prepare,
+  ...scope
+}) {
+  const setup = freeze({ termination, sites, acceptors: "abc", ...more });
   return {
     nodes: "abc",
-    create: (id) => new CommitNode(id, setup),
+    create: (id) => new Node(id, setup),
     codec: Message,
     prepare(scene) {
       for (const id of sites.repeat(2)) scene.act(id, "work");
-      scene.act("a", "commit");
+      if (!isWorking) scene.act("a", "commit");
       prepare?.(scene);
     },
     check(views, state) {
       checkDecisions(views, sites);
-      if (termination === "quorum" || termination === "paxos") checkDisks(views);
+      if (termination === "quorum" || termination === "paxos") checkDisks(views, setup);
       noteSituations(views, state.reach);
       checkTermination(state, setup);
     },
@@ -40,21 +48,31 @@ function checkDecisions(views, sites, when = "") {
 }
 
 /** Shows a missing write at once, and not only after a crash and another election. */
-function checkDisks(views) {
+function checkDisks(views, { acceptors }) {
   const stored = views.filter(({ disk }) => disk.membership?.standing.commit).length;
   const commits = views.some(({ state }) => state === "committed");
-  demand(!commits || stored >= 2, "a participant commits before a majority has stored the attempt");
+  demand(
+    !commits || 2 * stored > acceptors.length,
+    "a participant commits before a majority has stored the attempt",
+  );
 }
 
 /** AC5: the nodes decide once they can reach each other. If a majority decides, any two nodes are enough. */
-function checkTermination({ scene: copy, reach }, { termination, sites }) {
-  for (const ids of termination === "coordinator" ? ["abc", "bc"] : ["abc", "ab", "ac", "bc"]) {
+function checkTermination(
+  { scene: copy, reach },
+  { termination, sites, acceptors, voters = acceptors, superior },
+) {
+  const majorities = ["abc", "ab", "ac", "bc"].filter(
+    (ids) => 2 * [...voters].filter((id) => ids.includes(id)).length > voters.length,
+  );
+  for (const ids of termination === "coordinator" ? ["abc", "bc"] : majorities) {
     const scene = copy();
     const isWaiting = (id) =>
       scene.view(id).state === "prepared" || (ids === "abc" && scene.view(id).open > 0);
     const mayBlock = termination === "coordinator" && ids === "bc";
     for (const id of ids) scene.finishJobs(id);
     if (ids.includes("a") && scene.can("a", "giveUp")) scene.act("a", "giveUp");
+    if (ids.includes("a") && superior) scene.act("a", `conclude ${scene.view("a").conclusion ?? "abort"}`);
     for (let round = 0; round < (mayBlock ? 3 : 12) && [...ids].some(isWaiting); round++)
       for (const id of ids) {
         if (scene.can(id, "timeout")) scene.act(id, "timeout");
@@ -72,6 +90,10 @@ function noteSituations(views, reach) {
   const [coordinator, ...others] = views;
   const decisions = decisionsOf(views);
   const attempts = views.map(({ disk }) => disk.membership?.standing);
+  reach(
+    "leader changes",
+    attempts.some((one) => one?.attempt > 1),
+  );
   reach("caller sees the commit", coordinator.outcomes.includes("committed"));
   reach(
     "abort after all votes",

@@ -12,6 +12,8 @@ export const bugs = {
   "no-majority": "3pc-new-leader",
   "ignores-earlier-attempts": "3pc-new-leader",
   "accepts-some-votes": "paxos-commit",
+  "closing-aborts-a-decision": "2pc-closing",
+  "forced-before-the-sync": "2pc-operator",
 };
 
 const all = [

@@ -1,4 +1,12 @@
+import { InputCoverage } from "@coterie/test-support/search/inputs";
+import { CommitCore } from "../../src/core/commit-core.ts";
+import { ReplicatedDecisions } from "../../src/core/replicated/replicated-decisions.ts";
+import { QuorumCore } from "../../src/core/three-phase/quorum-core.ts";
+import { CoordinatorCore } from "../../src/core/two-phase/coordinator-core.ts";
+import { ParticipantsCore } from "../../src/core/two-phase/participants-core.ts";
+import { Message } from "../../src/gen/commit.ts";
 import { commitScope } from "./commit-scope.ts";
+import { inputScopes } from "./input-scopes.ts";
 
 export const small = [
   {
@@ -36,7 +44,12 @@ export const small = [
     budgets: { crash: 1, stall: 1 },
     situations: ["crash loses a write", "participant recovers its vote", "commit after a crash"],
   },
-].map(commitScope);
+]
+  .map(commitScope)
+  .concat(inputScopes);
+
+const classes = [CommitCore, CoordinatorCore, ParticipantsCore, QuorumCore, ReplicatedDecisions];
+export const cores = { "atomic commit": new InputCoverage({ classes, codec: Message }, small) };
 
 export const large = [
   {

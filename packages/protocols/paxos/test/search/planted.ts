@@ -12,6 +12,7 @@ export const bugs = {
   "ballots-added-up": "synod-two-proposers",
   "leads-with-its-own-log": "stale-log",
   "longest-log-counts": "stale-log",
+  "inquiry-answered-before-the-sync": "synod-inquiry",
 };
 
 const all = [

@@ -1,6 +1,10 @@
+import { InputCoverage } from "@coterie/test-support/search/inputs";
+import { CalledNode, timers } from "../../../raft/test/search/called-node.ts";
+import { inputScopes } from "../../../raft/test/search/input-scopes.ts";
 import { scopesOf } from "../../../raft/test/search/member-scopes.ts";
 import { PaxosCore } from "../../src/core/log/paxos-core.ts";
-import { Message } from "../../src/gen/paxos.ts";
+import { SynodCore } from "../../src/core/synod/synod-core.ts";
+import { Message, SynodMessage } from "../../src/gen/paxos.ts";
 import { synodScope } from "./synod-scope.ts";
 
 /** Messages that only spread the result. Without them, a node learns a value only from acceptors. */
@@ -35,6 +39,25 @@ const smallSynods = [
     budgets: { "propose b": 1, "learn c": 1 },
     situations: ["all nodes learn", "ballot adopts another node's value"],
   },
+  {
+    name: "synod-inquiry",
+    budgets: { "propose a": 1, "learn c": 1, "stall b": 1 },
+    lost: /chosen/,
+    situations: ["all nodes learn"],
+  },
+  {
+    name: "synod-slow-learner",
+    budgets: { "propose a": 1, "learn c": 1, "timeout c": 1, "stall c": 1, "crash c": 1 },
+    lost: /b>|>b/,
+    situations: ["crash loses a write"],
+  },
+  {
+    name: "synod-suggestion",
+    options: { distinguished: "a" },
+    budgets: { "propose a": 1, "propose c": 1, "timeout c": 1, "stall a": 1 },
+    lost: /b>|>b|accepted {/,
+    situations: ["ballot adopts another node's value"],
+  },
 ].map(synodScope);
 
 const largeSynods = [
@@ -68,11 +91,21 @@ const largeSynods = [
   },
 ].map(synodScope);
 
-const scope = scopesOf({ createCore: (...parts) => new PaxosCore(...parts), codec: Message });
+const protocol = { createCore: (...parts) => new PaxosCore(...parts), codec: Message };
+const scope = scopesOf(protocol);
+
+/** Links without measurements. Only a candidate that has links reminds its voters. */
+const links = {
+  roundTripMs() {},
+  timeoutMs() {},
+  isOverdue() {},
+  status() {},
+  windowBytes() {},
+  messageBytes() {},
+};
 
 // Raft's small scopes cover phase 2, which both protocols share.
-export const small = [
-  ...smallSynods,
+const smallLogs = [
   scope("voter-crashes"),
   scope("stale-log", {
     budgets: { "campaign a": 1, "crash a": 1, "stall a": 1 },
@@ -84,7 +117,26 @@ export const small = [
       "crash loses a write",
     ],
   }),
+  scope("stale-log", {
+    name: "slow-loan",
+    Node: CalledNode,
+    setup: { options: { links, logCacheBytes: 1 } },
+    budgets: { "campaign a": 1, "timeout a": 1, "stall c": 1 },
+    lost: /heartbeat|append|b>|>b/,
+    situations: ["reminder timer", "leader changes"],
+  }),
+  ...inputScopes(protocol),
 ];
+
+export const small = [...smallSynods, ...smallLogs];
+
+export const cores = {
+  "the synod": new InputCoverage({ classes: [SynodCore], codec: SynodMessage }, smallSynods),
+  "Multi-Paxos": new InputCoverage(
+    { classes: [PaxosCore], codec: Message, timers: [...timers, "reminder timer"] },
+    smallLogs,
+  ),
+};
 
 export const large = [
   ...largeSynods,

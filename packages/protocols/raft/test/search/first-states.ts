@@ -74,3 +74,56 @@ export function lateSnapshot(scene) {
   snapshotInFlight(scene);
   elect(scene, "bc");
 }
+
+/** After this action, `a` has put off a command that `c` has forwarded. It has since been elected again. */
+export const requestPutOff = (action) => (scene) => {
+  lead(scene, "abc");
+  scene.act("a", action);
+  scene.act("c", "propose");
+  scene.settle("ac");
+  for (let count = 0; count < 2 && scene.view("a").role === "leader"; count++) scene.act("a", "pause");
+  scene.loseMessages();
+  elect(scene, "ac");
+};
+
+/** `a` has committed a command with `b`, which does not know this, and has just been elected by `c`. */
+export function unknownCommit(scene) {
+  uncommittedEntry(scene);
+  scene.settle("ab", /append/);
+  scene.loseMessages();
+  for (const id of "abc") scene.act(id, "tick");
+  // With leases, a member keeps its promise to the leader for an election timeout.
+  scene.act("c", "pause");
+  scene.loseMessages();
+  elect(scene, "bc");
+}
+
+/** `a` had a lease and has handed over to `b`. It has not noticed that `b` has committed an entry. */
+export function handedOver(scene) {
+  lead(scene, "abc");
+  scene.act("a", "timeout");
+  scene.settle("abc");
+  scene.act("a", "handOver b");
+  scene.settle("ab", /timeoutNow/);
+  scene.settle("bc");
+  scene.loseMessages(/from b append/);
+  for (const id of "abc") scene.act(id, "tick");
+}
+
+/** `a` leads, and all members rest. */
+export function quietGroup(scene) {
+  lead(scene, "abc");
+  scene.act("a", "timeout");
+  scene.settle("abc");
+}
+
+/** `a` has committed so many commands in a row with `c` that it holds back the news of the last commit. */
+export function quickWrites(scene) {
+  lead(scene, "abc");
+  for (let count = 0; count < 17; count++) {
+    scene.act("a", "propose");
+    scene.act("a", "tick");
+    scene.settle("ac", /append/);
+    scene.loseMessages();
+  }
+}

@@ -45,7 +45,13 @@ export class MemberNode extends SearchedNode {
     if (this.hardState) recovery.add(this.hardState);
     for (const record of this.journal) recovery.add(record);
     const voters = membersOf(setup.voters.includes(id) ? setup.voters : "");
-    const first = { voters, outgoing: [], learners: [], commitQuorum: setup.commitQuorum };
+    const first = {
+      voters,
+      outgoing: [],
+      learners: [],
+      commitQuorum: setup.commitQuorum,
+      firstMembers: setup.firstMembersOf?.[id],
+    };
     const { configuration = first, configurationIndex = 0 } = snapshot?.meta ?? {};
     const recovered = recovery.finish(snapshot?.meta ?? logStart, configuration, configurationIndex);
     this.applied = snapshot?.entries ?? [];
@@ -54,10 +60,11 @@ export class MemberNode extends SearchedNode {
     const options = {
       ...defaultLeaderOptions,
       ...times,
+      marksFolder: true,
       ...setup.options,
+      ...setup.optionsOf?.[id],
       id,
       epoch: starts,
-      marksFolder: true,
     };
     // Each member needs its own mark.
     const random = { ...fixedRandom, uint32: () => id.charCodeAt(0), fork: () => random };
@@ -106,16 +113,17 @@ export class MemberNode extends SearchedNode {
     return names;
   }
 
+  fetch({ from, to, bytesMax }) {
+    return Array.from({ length: bytesMax === 1 ? 1 : to - from + 1 }, (_, at) => this.entry(from + at));
+  }
+
   perform(effect) {
     const { core, now } = this;
     switch (effect.type) {
       case "stored":
         return this.deciding(() => core.stored(effect, now));
-      case "fetch": {
-        const indexes = Array.from({ length: effect.to - effect.from + 1 }, (_, at) => effect.from + at);
-        const entries = indexes.map((index) => this.entry(index));
-        return core.fetched(effect, effect.bytesMax === 1 ? entries.slice(0, 1) : entries, now);
-      }
+      case "fetch":
+        return core.fetched(effect, this.fetch(effect), now);
       case "apply":
         this.applied = [...this.applied, ...effect.entries.map(nameOf)];
         return core.applied(effect.entries.at(-1).index);
@@ -190,7 +198,7 @@ export class MemberNode extends SearchedNode {
   }
 
   propose() {
-    this.core.propose(new TextEncoder().encode(`${this.id}${++this.proposals}`), this.now);
+    return this.core.propose(new TextEncoder().encode(`${this.id}${++this.proposals}`), this.now);
   }
 
   read() {
@@ -219,7 +227,10 @@ export class MemberNode extends SearchedNode {
   }
 
   change(voters) {
-    this.core.changeMembers({ voters: membersOf(voters), learners: [] }, this.now);
+    this.core.changeMembers(
+      { voters: membersOf(voters), learners: [], explicitLeave: this.setup.explicitLeave },
+      this.now,
+    );
   }
 
   handOver(to) {
@@ -227,10 +238,14 @@ export class MemberNode extends SearchedNode {
   }
 
   compact() {
+    this.core.compactFully(this.takeSnapshot());
+  }
+
+  takeSnapshot() {
     const { index, term, time } = this.core.inspection.log.position(this.applied.length);
     const { configuration, index: configurationIndex } = this.core.membersAt(index);
     this.snapshot = { meta: { index, term, time, configuration, configurationIndex }, entries: this.applied };
-    this.core.compactFully(index);
+    return index;
   }
 
   endTransfer(to) {

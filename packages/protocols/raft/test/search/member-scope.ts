@@ -11,15 +11,18 @@ function withSnapshots(codec) {
   };
 }
 
-/** A scope for a protocol's `createCore` and `codec`. The members have greeted each other before `prepare` runs. */
-export function memberScope({ createCore, codec }, { nodes = "abc", setup, prepare, ...scope }) {
+/** A scope for a protocol's `createCore` and `codec`. Unless `isNew`, the members greet each other before `prepare` runs. */
+export function memberScope(
+  { createCore, codec },
+  { nodes = "abc", Node = MemberNode, isNew, setup, prepare, ...scope },
+) {
   const fixed = freeze({ voters: "abc", ...setup, createCore });
   return {
     nodes,
-    create: (id) => new MemberNode(id, fixed),
+    create: (id) => new Node(id, fixed),
     codec: withSnapshots(codec),
     prepare(scene) {
-      scene.settle(nodes);
+      if (!isNew) scene.settle(nodes);
       prepare?.(scene);
     },
     check: checkMembers,

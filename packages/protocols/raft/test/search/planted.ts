@@ -1,7 +1,8 @@
 import { plant } from "@coterie/simulation/plant";
 import { notFoundYet, planted } from "../../simulation/planted.ts";
+import { planted as inTests } from "../planted.ts";
 
-/** Bugs from the table of the simulations, each with a scope that reveals it. */
+/** Bugs from the package's tables, each with a scope that reveals it. */
 export const bugs = {
   "vote-twice": "two-candidates",
   "late-votes-count": "late-votes",
@@ -12,6 +13,17 @@ export const bugs = {
   "read-without-quorum": "stale-read",
   "snapshot-cuts-acknowledged": "late-snapshot",
   "elected-by-majority": "commit-quorum",
+  "deferred-request-of-an-old-leader": "crowded-follower",
+  "held-request-of-an-old-term": "held-request",
+  "forwarded-command-withdrawn": "forwarded-again",
+  "lease-before-the-first-commit": "first-lease",
+  "joint-left-before-its-commit": "explicit-leave",
 };
 
-export const plantBug = (name) => plant([...planted, ...notFoundYet].find((bug) => bug.name === name));
+const all = [
+  ...planted,
+  ...notFoundYet,
+  ...inTests.map((bug) => ({ ...bug, file: new URL(`../../${bug.file}`, import.meta.url) })),
+];
+
+export const plantBug = (name) => plant(all.find((bug) => bug.name === name));

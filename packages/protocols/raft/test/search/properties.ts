@@ -14,6 +14,8 @@ export function checkMembers(views, { first, reach }) {
     for (const other of views) if (other.id < view.id) checkLogMatching(view.log, other.log);
     const latestChange = view.log.findLastIndex((name) => name.includes("members")) + 1;
     demand(view.membersIndex === latestChange, "a member does not use the latest configuration in its log");
+    const changes = view.log.slice(committed.length).filter((name) => name.includes("members"));
+    demand(changes.length <= 1, "a member change begins before the previous one is committed");
     for (const { term, log, quorums } of view.led) {
       const isVote = (disk) => disk.term > term || (disk.term === term && disk.vote === view.id);
       for (const { ids, size } of quorums)
@@ -46,6 +48,11 @@ export function checkMembers(views, { first, reach }) {
   demand(decided === committed.length, "a follower commits an entry that no leader has committed");
   const commands = committed.map(({ name }) => name.split("/")[1]).filter((name) => /^\w\d$/.test(name));
   demand(new Set(commands).size === commands.length, "a command is committed twice");
+  for (const command of views.flatMap(({ withdrawn = [] }) => withdrawn))
+    demand(
+      !views.some(({ log }) => log.some((name) => name.endsWith(`/${command}`))),
+      "a withdrawn command is in a log",
+    );
 
   // Reads begin after the first state, so they must see everything that was committed there.
   const committedFirst = Math.max(...first.map((view) => view.committed.length));

@@ -1,13 +1,21 @@
+import { InputCoverage } from "@coterie/test-support/search/inputs";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import { Message } from "../../src/gen/raft.ts";
+import { timers } from "./called-node.ts";
+import { inputScopes } from "./input-scopes.ts";
 import { scopesOf } from "./member-scopes.ts";
 
-const scope = scopesOf({ createCore: (...parts) => new RaftCore(...parts), codec: Message });
+const protocol = { createCore: (...parts) => new RaftCore(...parts), codec: Message };
+const scope = scopesOf(protocol);
 
 export const small = [
   ...["two-candidates", "late-votes", "voter-crashes", "replication", "takeover", "stale-log", "stale-read"],
   ...["figure-8", "member-change", "member-restarts", "snapshot", "late-snapshot", "hints"],
-].map((name) => scope(name));
+]
+  .map((name) => scope(name))
+  .concat(inputScopes(protocol));
+
+export const cores = { Raft: new InputCoverage({ classes: [RaftCore], codec: Message, timers }, small) };
 
 export const large = [
   "any-candidates",
