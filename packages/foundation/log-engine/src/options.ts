@@ -69,6 +69,11 @@ export interface ProposeOptions extends Wait {
    * @internal
    */
   readonly raisesTo?: number | undefined;
+  /**
+   * The caller makes up for a lost command. So a node without a vote gives it up as soon as it leaves a silent member.
+   * @internal
+   */
+  readonly endsAtSilence?: boolean | undefined;
   /** @internal */
   readonly timeLimit?: TimeLimit | undefined;
   /** For servers, where a signal for each command would cost too much. A command that has waited is dropped if `isAborted` is set. */

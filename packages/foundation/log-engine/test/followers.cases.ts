@@ -278,14 +278,71 @@ test("a follower that members do not accept tells its waiting callers, and asks 
   t.deepEqual([read.is, node.asked], ["MemberRefusedError", ["copy of a", "copy of b"]]);
 });
 
-test("the only member may be silent for five seconds before its pending commands are given up", async (t) => {
+test("a command waits for a silent member, while later ones go to the next", async (t) => {
+  const [host, resumed] = [hostOf(), Promise.withResolvers()];
+  const call = (to, method, _request, { signal }) =>
+    new Promise((resolve, reject) => {
+      if (method === "?" || to === "b") resolve({});
+      if (method !== "lost") void resumed.promise.then(resolve);
+      signal.addEventListener("abort", reject);
+    });
+  const members = new AskedMembers(host, ["a", "b"], { call }, { method: "?", isQuestion: true });
+  const send = (errand, timeoutMs = 10_000) => outcomeOf(members.send(errand, { timeoutMs }));
+  const [write, lost] = [send({}), send({ method: "lost" })];
+  const [renewal, unlimited] = [send({ endsAtSilence: true }), send({}, Number.POSITIVE_INFINITY)];
+  await host.clock.pass(750);
+  members.moveOn("a");
+  const later = send({});
+  await host.clock.pass(750);
+  t.deepEqual([write.is, later.is], ["pending", "done"]);
+  t.deepEqual([renewal.is, unlimited.is], ["TimeoutError", "pending"]);
+  resumed.resolve({});
+  await host.clock.pass(0);
+  members[Symbol.dispose]();
+  await host.clock.pass(0);
+  t.deepEqual([write.is, lost.is], ["done", "StoppedError"]);
+});
+
+test("a command stops waiting for a silent member that refuses connections, or after ten seconds", async (t) => {
+  for (const [steps, wanted] of [
+    ["a silence", "TimeoutError"],
+    ["silence a", "TimeoutError"],
+    ["silence 10000", "TimeoutError"],
+    ["b silence b 9999", "pending"],
+    ["a 20000", "pending"],
+    ["a answer silence", "pending"],
+  ]) {
+    const [host, listeners] = [hostOf(), new Set()];
+    host.transport.onUnreachable = (listener) =>
+      listeners.add(listener) && (() => listeners.delete(listener));
+    const call = (_to, method, _request, { signal }) =>
+      new Promise((resolve, reject) =>
+        method === "?" ? resolve({}) : signal.addEventListener("abort", reject),
+      );
+    const members = new AskedMembers(host, ["a", "b"], { call }, { method: "?", isQuestion: true });
+    const sent = outcomeOf(members.send({}, { timeoutMs: 120_000 }));
+    await host.clock.pass(0);
+    for (const step of steps.split(" ")) {
+      if (step === "silence") members.moveOn("a");
+      else if (step === "answer") members.heardOf("a");
+      else if (members.has(step)) for (const listener of listeners) listener(step);
+      await host.clock.pass(Number(step) || 0);
+    }
+    t.is(sent.is, wanted, steps);
+    members[Symbol.dispose]();
+    await host.clock.pass(0);
+    t.deepEqual([sent.error.mayCommit, listeners.size], [true, 0]);
+  }
+});
+
+test("the only member may be silent for five seconds before its pending renewals are given up", async (t) => {
   const host = hostOf();
   const call = (_to, method, _request, { signal }) =>
     new Promise((resolve, reject) =>
       method === "?" ? resolve({}) : signal.addEventListener("abort", reject),
     );
   const members = new AskedMembers(host, ["a"], { call }, { method: "?", isQuestion: true });
-  const send = () => outcomeOf(members.send({ isQuestion: false }, { timeoutMs: 60_000 }));
+  const send = () => outcomeOf(members.send({ endsAtSilence: true }, { timeoutMs: 60_000 }));
   const sent = send();
   const afterSilence = async (ms) => {
     await host.clock.pass(ms);

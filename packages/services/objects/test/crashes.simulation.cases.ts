@@ -84,3 +84,19 @@ test.serial("a call that crashes its process is given up after three nodes [slow
   await t.throwsAsync(call("n1", "poison", "crash"), { name: "OutcomeUnknownError" });
   t.is(runners.filter((id) => world.isUp(id)).length, 2);
 });
+
+for (const fault of ["crash", "pause"])
+  test(`calls on a node without a vote do not wait for a commit at a member after its ${fault}`, async (t) => {
+    const { world, call } = await cluster({ nodes: 4, runners: ["n4"] });
+    await call("n4", "a", "add");
+    const counts = [];
+    for (const id of ["n1", "n2", "n3"]) {
+      world[fault](id);
+      world.on("n4", async ({ objects }) => void counts.push((await objects.get("box", "a").add()).count));
+      const before = counts.length;
+      t.true(await world.until(() => counts.length > before, 6_000), id);
+      world[fault === "crash" ? "start" : "resume"](id);
+      await world.runFor(2_000);
+    }
+    t.deepEqual(counts, [2, 3, 4]);
+  });

@@ -8,3 +8,10 @@ const mark: symbol = Symbol.for("coterie.store.withoutResults");
 export const withoutResults = <Txn extends object>(txn: Txn): Txn => ({ ...txn, [mark]: true });
 
 export const isWithoutResults = (txn: object): boolean => mark in txn;
+
+const repeated: symbol = Symbol.for("coterie.store.repeated");
+
+/** Marks a transaction whose caller recovers from an unknown outcome. If it is forwarded, it does not wait for a silent member. */
+export const asRepeatable = <Txn extends object>(txn: Txn): Txn => ({ ...txn, [repeated]: true });
+
+export const isRepeatable = (txn: object): boolean => repeated in txn;

@@ -1,4 +1,4 @@
-// A member closes cleanly while other nodes forward their writes to it.
+// A member closes cleanly, pauses or crashes while other nodes forward their writes to it.
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
@@ -38,3 +38,29 @@ for (const groups of [1, 2])
       t.deepEqual([outcomes.length, ...new Set(outcomes)], [100, "done"], id);
     }
   });
+
+for (const groups of [1, 2])
+  for (const fault of ["pause", "crash"])
+    test(`a lease, reads and later writes outlast a member's ${fault}, with ${groups} shards`, async (t) => {
+      const start = (host) =>
+        createStore(host, { log: createRaft, voters, groups, votes: groups > 1 || voters.includes(host.id) });
+      using world = new World({ seed: "silent", nodes: 4, start });
+      const lease = await world.call("n4", (store) => store.lease({ ttlMs: 6_000 }));
+      const failed = [];
+      for (const id of voters) {
+        world[fault](id);
+        let read = "pending";
+        world.on("n4", (store) => {
+          store.put("early", id).catch((error) => failed.push(error));
+          void store.get("early").then(() => (read = "done"));
+        });
+        await world.runFor(1_500);
+        if (fault === "pause") world.resume(id);
+        await world.runFor(2_500);
+        await world.call("n4", (store) => store.put("later", id, { timeoutMs: 2_000 }));
+        t.deepEqual([read, lease.lost.aborted], ["done", false]);
+        if (fault === "crash") world.start(id);
+        await world.runFor(2_000);
+      }
+      if (fault === "pause") t.deepEqual(failed, []);
+    });

@@ -146,7 +146,8 @@ test("remote: a shard is advanced to the highest revision that was wanted meanwh
   const proposed = [];
   const shard = {
     revision: 1,
-    async propose({ revision }) {
+    async propose({ revision }, { endsAtSilence }) {
+      shard.endsAtSilence = endsAtSilence;
       if (proposed.push(revision) === 2) throw new Error("The shard has no leader.");
       await null;
       shard.revision = revision;
@@ -158,6 +159,7 @@ test("remote: a shard is advanced to the highest revision that was wanted meanwh
     await new Promise(setImmediate);
   }
   t.deepEqual(proposed, [3, 7, 7, 8]);
+  t.true(shard.endsAtSilence, "watches must not wait for a silent member");
 });
 
 test("remote: watches share their questions, and one that is compacted or far behind holds up no other", async (t) => {

@@ -122,7 +122,7 @@ test("a client refuses assign, and its workers get tasks while the nodes use it"
   await ask("n1", ({ tasks }) => tasks.work("job", () => new Promise(() => {})));
   await ask("n1", ({ tasks }) => tasks.add("job", "keeps the node busy"));
   await ask("n2", async ({ tasks }) => {
-    while ((await tasks.counts("job")).running === 0);
+    for (let tries = 0; (await tasks.counts("job")).running === 0; tries++) t.true(tries < 10_000);
     await tasks.work("job", double);
   });
   t.is(await ask("n1", ({ tasks }) => tasks.run("job", 2)), 4);

@@ -13,6 +13,7 @@ import type { CurrentMembers, ForwardResponse } from "../gen/follow.ts";
 import { refusalIn } from "../outsiders.ts";
 import { silenceMs } from "./channels.ts";
 import { KnownMembers } from "./known-members.ts";
+import { PatientCommands } from "./patient-commands.ts";
 
 /** A member without a leader for this long counts as partitioned. If it is the only member, it may be silent for this long. */
 const leaderlessMs = 5_000;
@@ -29,6 +30,8 @@ export interface Errand<Request> {
   readonly request: Request;
   /** Whether the request is read-only, so that it can be repeated if it is lost. */
   readonly isQuestion: boolean;
+  /** Whether a command fails once this node leaves a silent member. Otherwise it waits, because the member may only pause. */
+  readonly endsAtSilence?: boolean | undefined;
 }
 
 /** Sends the requests of a node without a vote to one member, and to the next member if there is no response. */
@@ -46,6 +49,8 @@ export class AskedMembers implements Disposable {
   #current: NodeId | undefined;
   /** Aborted when this node switches to another member, and on disposal. */
   #left = new AbortController();
+  /** The commands since this node last left a silent member, if they wait for such a member. */
+  #patient: PatientCommands | undefined;
   /** The current member, once it has responded. Until then, the group may not be open there yet. */
   #proved: NodeId | undefined;
   #leader: NodeId | null = null;
@@ -115,6 +120,7 @@ export class AskedMembers implements Disposable {
     if (isNews && !this.closed.aborted) this.#known?.learn(members);
     if (isNews || (leader !== "" && this.#asked > 0)) this.#reorder();
     this.#silentSince = undefined;
+    this.#patient?.heard();
     this.#leader = leader || null;
     const now = this.#host.clock.now();
     if (leader !== "") this.#ledAt = now;
@@ -142,7 +148,7 @@ export class AskedMembers implements Disposable {
     this.#turnTo(0);
   }
 
-  /** Switches to the next member. `isSilent`: also aborts pending requests. Otherwise the member may still complete them. */
+  /** Switches to the next member. `isSilent`: also aborts the pending requests that do not wait for a silent member. */
   moveOn(from: NodeId, isSilent: boolean = true): void {
     if (from !== this.current) return;
     this.#turnTo(this.#asked + 1);
@@ -150,6 +156,8 @@ export class AskedMembers implements Disposable {
     this.#ledAt = this.#host.clock.now();
     this.#moves++;
     if (!isSilent || this.#mayBeSlow()) return;
+    this.#patient?.leftAt(from);
+    this.#patient = undefined;
     this.#left.abort();
     if (!this.closed.aborted) this.#left = new AbortController();
   }
@@ -281,11 +289,13 @@ export class AskedMembers implements Disposable {
 
   #call(
     member: NodeId,
-    { method, request }: Errand<unknown>,
+    { method, request, isQuestion, endsAtSilence }: Errand<unknown>,
     limits: CallOptions,
     signal: AbortSignal | undefined,
   ): Promise<ForwardResponse> {
-    const ended = this.#left.signal;
+    const waits = !isQuestion && !endsAtSilence;
+    if (waits) this.#patient ??= new PatientCommands(this.#host, this.closed);
+    const ended = waits ? this.#patient!.ended : this.#left.signal;
     // Combine the signals only if necessary, because this takes longer than the rest of the call.
     const either = signal ? AbortSignal.any([ended, signal]) : ended;
     return this.#calls.call(member, method, request, { ...limits, signal: either });

@@ -4,7 +4,11 @@ import { AskedMembers, type Errand } from "./asked-members.ts";
 import { channelsOf, methods } from "./channels.ts";
 
 /** The time limit that the caller has chosen. */
-type Within = Wait & { readonly timeoutMs: number };
+type Within = Wait & {
+  readonly timeoutMs: number;
+  /** @internal */
+  readonly endsAtSilence?: boolean | undefined;
+};
 
 /** Checks whether the member responds. */
 const question: Errand<unknown> = {
@@ -57,7 +61,8 @@ export class LogClient implements Disposable {
   async #send(what: string, asked: Uint8Array, isQuestion: boolean, within: Within): Promise<Uint8Array> {
     const method = isQuestion ? methods.ask : methods.order;
     const request = { question: asked, since: this.#seen };
-    const { result, index } = await this.#members.send({ what, method, request, isQuestion }, within);
+    const errand = { what, method, request, isQuestion, endsAtSilence: within.endsAtSilence };
+    const { result, index } = await this.#members.send(errand, within);
     this.#seen = Math.max(this.#seen, index);
     return result;
   }

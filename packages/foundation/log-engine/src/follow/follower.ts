@@ -281,8 +281,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const bytes = this.#machine.commands.encode(command);
     const { isRenewed } = options.timeLimit ?? {};
     const wait = { signal, timeoutMs };
+    // A renewal must reach another member before its lease ends.
+    const endsAtSilence = options.endsAtSilence || this.#machine.urgencyOf?.(command) === "first";
     const send = (within: Wait & { readonly timeoutMs: number }): Promise<ForwardResponse> =>
-      this.#forward("A proposal", { command: bytes, signalMs: signal && 0 }, within);
+      this.#forward("A proposal", { command: bytes, signalMs: signal && 0 }, within, endsAtSilence);
     const answer = isRenewed ? this.#renewed.run(send, bytes.length, wait) : send(wait);
     const { result, index, leader } = await answer;
     this.#leaderFinder.answered(this.#members.current, leader);
@@ -314,9 +316,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     what: string,
     request: ForwardRequest,
     wait: Wait & { readonly timeoutMs: number },
+    endsAtSilence: boolean = false,
   ): Promise<ForwardResponse> {
     const isQuestion = request.command === undefined;
-    return this.#members.send({ what, method: methods.forward, request, isQuestion }, wait);
+    return this.#members.send({ what, method: methods.forward, request, isQuestion, endsAtSilence }, wait);
   }
 
   status(): LogStatus {

@@ -123,7 +123,7 @@ export class Locker {
     if (this.#held.has(number)) return;
     const { name, mayWait, places, delayMs } = request;
     const command = { type: "acquire", session, request: number, name, mayWait, places, delayMs } as const;
-    const wait = { timeoutMs: this.#timeoutMs };
+    const wait = { timeoutMs: this.#timeoutMs, endsAtSilence: true };
     const propose = (longer: object): Promise<Result> => this.#log.propose(command, { ...wait, ...longer });
     let result = await (request.isPatient ? insist(propose) : propose({})).catch((error: Error) => {
       if (!request.isPatient && isOverload(error)) this.#tokens.refuse(number, error);
@@ -184,7 +184,7 @@ export class Locker {
     const { session } = this.#sessions;
     if (session === undefined) return;
     const release = { type: "release", session, request: number } as const;
-    await this.#log.propose(release, { timeoutMs: this.#timeoutMs }).catch(() => {});
+    await this.#log.propose(release, { timeoutMs: this.#timeoutMs, endsAtSilence: true }).catch(() => {});
   }
 
   /** Ends all waits, and aborts all work that needs a lock. */

@@ -2,6 +2,7 @@ import { Deadline, type Host, type NodeId, type Wait } from "@coterie/host";
 import { LogClient, type LogStatus, type ProposeOptions, type ReadOptions } from "@coterie/log-engine";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import type { News } from "../core/news.ts";
+import { urgencyOf } from "../core/urgency.ts";
 import { DeniedError } from "../errors.ts";
 import type { CoordinationLog } from "../options.ts";
 import { type ClientQuery, codecs } from "./client-requests.ts";
@@ -28,12 +29,11 @@ export class RemoteLog implements CoordinationLog, LongPoll {
 
   async propose(
     command: Command,
-    { timeoutMs = this.#timeoutMs, signal }: ProposeOptions = {},
+    { timeoutMs = this.#timeoutMs, signal, endsAtSilence }: ProposeOptions = {},
   ): Promise<Result> {
     this.#counts.proposals++;
-    return codecs.result.decode(
-      await this.#client.order(codecs.command.encode(command), { timeoutMs, signal }),
-    );
+    const within = { timeoutMs, signal, endsAtSilence: endsAtSilence || urgencyOf(command) === "first" };
+    return codecs.result.decode(await this.#client.order(codecs.command.encode(command), within));
   }
 
   async read(query: Query, options: ReadOptions = {}): Promise<Answer> {

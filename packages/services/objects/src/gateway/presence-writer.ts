@@ -1,5 +1,6 @@
 import type { Later } from "@coterie/node-kit/web-server";
 import type { Lease, Store } from "@coterie/store";
+import { asRepeatable } from "@coterie/store/internal/without-results";
 
 const KEYS_PER_TRANSACTION = 200;
 const RETRY_MS = 250;
@@ -90,7 +91,7 @@ export class PresenceWriter {
       if (clients === 0) this.#present.delete(prefix + user);
       steps.push(clients === 0 ? { delete: key } : { put: key, value: user, lease });
     }
-    await this.#store.txn({ do: steps }, { signal: this.#closed.signal });
+    await this.#store.txn(asRepeatable({ do: steps }), { signal: this.#closed.signal });
   }
 
   async #newLease(): Promise<Lease> {

@@ -118,7 +118,7 @@ export class FinishedRuns {
     // The alarm is at the end of `keepMs`, unless a failed run has stayed beyond it.
     const keepMs = this.#parts.types.get(type)?.workflow?.keepMs;
     const freeAt = run.status === "failed" ? idFreeAt(run, keepMs) : draft.record.alarm;
-    // Only its parent starts a child, and with the same idempotency keys each time.
+    // Only its parent starts a child. The idempotency keys stay the same, unless the parent was retried.
     const takenUntil = run.parent ? null : freeAt;
     if (!(await deleteRun(this.#parts, draft, entriesOf(options.prefix, type, id, run), takenUntil)))
       return "soon";

@@ -243,7 +243,7 @@ export class Inbox {
     this.acks.flush();
     let result: Result;
     try {
-      result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs });
+      result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs, endsAtSilence: true });
     } catch (error) {
       if (isDenial(error)) return this.#fail(consumer, error as Error);
       if (["MembersBehindError", "UnsupportedError"].includes((error as Error).name))

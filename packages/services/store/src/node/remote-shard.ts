@@ -312,7 +312,10 @@ export class RemoteShard implements AsyncDisposable {
 
   async propose(command: Command, wait: Wait = {}): Promise<Result> {
     try {
-      return (await this.#log.propose(command, wait)) as Result;
+      // Their senders repeat renewals, and the pieces of a migration.
+      const options =
+        command.type === "renew" || command.type === "take" ? { ...wait, endsAtSilence: true } : wait;
+      return (await this.#log.propose(command, options)) as Result;
     } catch (error) {
       if (!foundNoMember(error)) throw error;
       throw new LogTimeoutError("A proposal", wait.timeoutMs ?? this.#timeoutMs, this.status().leader, false);
@@ -360,6 +363,7 @@ export class RemoteShard implements AsyncDisposable {
         const reply = await this.#log.propose(question, {
           signal,
           timeoutMs: Math.min(deadline - began, limitMs),
+          endsAtSilence: true,
         });
         this.#patience.succeeded(clock.now() - began);
         return reply;

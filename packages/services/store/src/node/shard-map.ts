@@ -1,4 +1,5 @@
 import type { Clock, Wait } from "@coterie/host";
+import type { ProposeOptions } from "@coterie/log-engine";
 import type { Done, Query } from "../core/commands.ts";
 import type { KeyRange } from "../core/key-range.ts";
 import { type OwnedRanges, type Part, partsOf } from "../core/owned-ranges.ts";
@@ -137,8 +138,10 @@ export class ShardMap {
   }
 
   async #keepAdvancing(shard: ShardReplica): Promise<void> {
+    // Watches wait for this command, which is repeated.
+    const options: ProposeOptions = { endsAtSilence: true };
     while (!this.#isClosed && shard.revision < this.#wanted.get(shard)!)
-      await this.bringTo(shard, this.#wanted.get(shard)!, {}).catch(() => this.pause());
+      await this.bringTo(shard, this.#wanted.get(shard)!, options).catch(() => this.pause());
     this.#wanted.delete(shard);
   }
 
