@@ -8,6 +8,7 @@ import {
   wideAreaSettings,
 } from "@coterie/simulation";
 import { Deployment, Violation } from "./deployed/deployment.ts";
+import { excuses } from "./deployed/excuses.ts";
 import type { Process } from "./deployed/processes.ts";
 import { callsSucceed, nodesHeal } from "./deployed/progress.ts";
 import { choices, type DeployedSettings } from "./deployed/settings.ts";
@@ -27,6 +28,7 @@ export const suite: Suite<Process> = {
   node: deployed.node,
   faults: "nothing",
   calls: 0,
+  exceptions: excuses,
   workload: { draw() {}, perform() {} },
   script(plan) {
     const { machines, world: options } = deployed.script!(plan);
@@ -60,6 +62,8 @@ async function live(deployment: Deployment, plan: Plan): Promise<void> {
   await callsSucceed(deployment);
   const network = wideAreaNetwork(plan);
   world.network.remodel(world.ids, network);
+  // Such links count as an outage from now on, because calls only have to make progress on them.
+  if (Number(roundTripMs) > 500 || Number(bytesPerMs) < 125) deployment.outages.observe();
   await deployment.sleep(10_000);
   const groups = () => deployment.status(nodes[0]!)!.groups;
   const terms = (): string =>

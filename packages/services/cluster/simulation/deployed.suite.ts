@@ -1,5 +1,6 @@
 import { type Operation, pick, type Suite } from "@coterie/simulation";
 import { Deployment, progressMs } from "./deployed/deployment.ts";
+import { excuses } from "./deployed/excuses.ts";
 import { type Incident, incidents } from "./deployed/incidents.ts";
 import { Life } from "./deployed/life.ts";
 import type { Process } from "./deployed/processes.ts";
@@ -15,20 +16,10 @@ export const suite: Suite<Process, Call | Incident> = {
   settings: choices,
   hints: true,
   intensity: 0.4,
+  startMs: ({ startMs }) => Number(startMs),
   durationMs: 15_000,
   calls: 60,
-  exceptions: {
-    "false-hint-moves-step":
-      "Amid false hints of crashes and late messages, another node repeats a step that a healthy node still runs. The key is the same.",
-    "forwarded-write-gives-up":
-      "A known fault: a node forwards a write to a shard that it does not hold. If that member goes silent, the write times out long before its limit.",
-    "lossy-leader-stalls-backup":
-      "A known fault: a node whose links lose a tenth of the messages stays a leader, and a backup with a tiny backlog does not catch up.",
-    "late-full-copy":
-      "A known fault: a former uploader completes a full copy whose objects its successor has deleted. The cluster reports a missing object.",
-    "damage-before-founding":
-      "A node that has not joined a cluster yet refuses its damaged journal, which no other node vouches for. The operator empties its folder.",
-  },
+  exceptions: excuses,
   livenessMs: progressMs,
   node: (host) => ({ host }),
   isChief: ({ host, node }) => node?.tokenKeeper.record.status().leader === host.id,
@@ -38,7 +29,12 @@ export const suite: Suite<Process, Call | Incident> = {
     perform() {},
   },
   script(plan) {
-    const settings = plan.settings as DeployedSettings;
+    // A tiny backlog cannot catch up behind a leader that keeps losing messages.
+    const staysLossy = plan.settings!["minority"] === "unchanged" && plan.network.loss >= 0.1;
+    const settings = {
+      ...plan.settings,
+      ...(staysLossy && { backlogBytesMax: 2 ** 24 }),
+    } as DeployedSettings;
     const { commitBytes, checkpointBytes, date, procedure } = settings;
     const history: Operation<Call>[] = [];
     let deployment: Deployment;

@@ -1,5 +1,6 @@
 import type { Suite } from "@coterie/simulation";
 import { choices, isLeader, type Process } from "./jobs/application.ts";
+import { excuses } from "./jobs/check-excuses.ts";
 import { JobsScript } from "./jobs/script.ts";
 import { drawStory, type Story } from "./jobs/stories.ts";
 
@@ -11,10 +12,12 @@ export const suite: Suite<Process, Story> = {
   // Delays follow the wall clock after a restart, and a frozen worker cannot know that it has lost its job.
   faults: ["loss", "duplicate", "reorder", "delay", "partition", "crash", "coup", "pause", "disk-slow"],
   intensity: 0.25,
+  startMs: ({ startMs }) => Number(startMs),
   durationMs: 12_000,
   calls: 40,
   livenessMs: 120_000,
   exceptions: {
+    ...excuses,
     "job-failed-unseen":
       "A run has cancelled a job that had just failed. A retry of the run adds a new job with the same idempotency key.",
     "kills-use-all-attempts":

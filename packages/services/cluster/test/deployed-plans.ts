@@ -8,6 +8,9 @@ const plainSettings = Object.fromEntries(Object.entries(choices).map(([name, [fi
 
 /** A plan whose first phase has no faults and no calls. */
 export function calmPlan(nodes: number, settings: Partial<DeployedSettings> = {}): Plan<Call | Incident> {
-  const plan = drawPlan({ ...suite, nodes, faults: "nothing", calls: 0, durationMs: 1_000 }, 1);
+  const plan = drawPlan(
+    { ...suite, nodes, faults: "nothing", calls: 0, startMs: () => 0, durationMs: 1_000 },
+    1,
+  );
   return { ...plan, settings: { ...plainSettings, date: "2026-12-29", ...settings } };
 }

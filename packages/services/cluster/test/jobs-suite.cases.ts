@@ -1,6 +1,8 @@
-import { simulate } from "@coterie/simulation";
+import { simulate, World } from "@coterie/simulation";
 import { isShort } from "@coterie/test-support";
 import test from "ava";
+import type { Process } from "../simulation/jobs/application.ts";
+import { Hindrances } from "../simulation/jobs/hindrances.ts";
 import { suite } from "../simulation/jobs.suite.ts";
 
 const situations = [
@@ -39,10 +41,32 @@ const situations = [
   "run crashed in a cancellation or retry",
   "run failed",
   "shared limit reached",
+  "start before the faults",
   "superseded attempt did not succeed",
   "urgent job passed its key",
   "worker crashed in a job",
 ];
+
+test("in the suite jobs, a follower that takes no part excuses nothing", async (t) => {
+  const causeAfter = async (...crashed: string[]): Promise<string | undefined> => {
+    const queues = { log: { status: () => ({ leader: "n1" }) } } as Process["queues"];
+    using world = new World<Process>({
+      seed: 1,
+      nodes: 6,
+      start: (host) => (host.id === "n6" ? { host, gateway: "n2" } : { host, queues }),
+    });
+    const hindrances = new Hindrances(world, world.ids.slice(0, 5));
+    await world.run(100);
+    for (const id of crashed) world.crash(id);
+    await world.run(200);
+    return hindrances.find(["n6"], 0, 200);
+  };
+  t.is(await causeAfter("n3", "n4"), undefined);
+  t.is(await causeAfter("n3", "n4", "n5"), "majority");
+  t.is(await causeAfter("n1"), "leader");
+  t.is(await causeAfter("n2"), "gateway");
+  t.is(await causeAfter("n6"), "process");
+});
 
 test("jobs and workflows keep their rules in worlds that reach every rare situation", async (t) => {
   const missing = new Set(situations);

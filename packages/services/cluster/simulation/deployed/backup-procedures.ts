@@ -1,8 +1,9 @@
 // What the backup of a running cluster must withstand.
 import { pick } from "@coterie/simulation";
+import { declareSchedule } from "../workload/application.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
 import { backedUpAt, backupCatchesUp, callsSucceed, copyFollows, nodesHeal, write } from "./progress.ts";
-import { retentionMs, retentionOf } from "./settings.ts";
+import { isWorker, retentionMs, retentionOf } from "./settings.ts";
 
 /** Folders that have moved to other disks have a new identity. Their backup goes on. */
 export async function moveFolders(deployment: Deployment): Promise<void> {
@@ -69,14 +70,17 @@ export async function denyDeletes(deployment: Deployment): Promise<void> {
   deployment.did("back up without deletes");
 }
 
-/** Between two runs of the application's schedule, the cluster only renews its sessions. It uploads nothing. */
+/** Without calls and schedules, the cluster only renews its sessions. It uploads nothing. */
 export async function stayIdle(deployment: Deployment): Promise<void> {
-  const { bucket, world, settings } = deployment;
+  const { bucket, nodes, settings } = deployment;
   await deployment.until("idle uploads", async () => {
-    await deployment.sleep(10_000 - ((world.host("admin")!.clock.wall() - 2_500) % 10_000));
+    await deployment.sleep(1_000);
     const before = bucket.served.length;
     await deployment.sleep(7_000);
     return bucket.served.slice(before).find(({ method }) => method === "create")?.name;
   });
   deployment.did(settings.shards > 1 ? "upload nothing with shards" : "upload nothing");
+  deployment.hasSchedule = true;
+  for (const id of [...nodes, "worker"].filter((one) => isWorker(settings, one)))
+    await deployment.on(id, async ({ cluster }) => declareSchedule(await cluster.tasks()));
 }

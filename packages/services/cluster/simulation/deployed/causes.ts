@@ -1,24 +1,27 @@
 // Decides which outages can explain a failed call.
 import type { NodeId } from "@coterie/host";
-import type { Outage, Outages } from "./outages.ts";
-import { clients } from "./settings.ts";
+import type { Cause } from "./excuses.ts";
+import { type Outage, type Outages, recoveryMs } from "./outages.ts";
 
 export interface Failure {
   readonly caller: NodeId;
   /** The kind of a call of the workload, or another name. */
   readonly what: string;
+  /** The other processes for which the call may wait. */
+  readonly partners: readonly NodeId[];
   readonly error: Error;
   /** When the call began. */
   readonly from: number;
   readonly to: number;
 }
 
-/** The time to elect a leader, to connect and to catch up. */
-export const recoveryMs = 3_000;
+/** An outage, and why it concerns a process. */
+type Hindrance = Outage & { readonly cause: Cause };
+
 /** A leader that hears no follower still prevents an election for up to two election timeouts. */
 const stepDownMs = 3_000;
 /** The default lease of locks, of jobs and of a client's objects. */
-const leaseMs = 10_000;
+export const leaseMs = 10_000;
 /** The time in which the limits follow the free space. */
 export const limitsMs = 6_000;
 /** A shorter pause starts no election. */
@@ -28,7 +31,7 @@ const hiccupMs = 150;
 const stallMs = 4_000;
 
 /** These calls need only a majority. The others may wait for the lease of another process. */
-const promptKinds = /^(get|put|set|pair|erase|lease|watch|message|job|parent|flow)$/;
+export const promptKinds = /^(get|put|set|pair|erase|lease|watch|message|job|parent|flow)$/;
 const waitErrors = /^(Timeout|LockTimeout|OutcomeUnknown|LeaseLost|LockLost|MembersBehind)Error$/;
 
 export const isRefusal = (error: unknown): boolean =>
@@ -51,13 +54,15 @@ function coveredMs(outages: readonly Outage[], afterMs: number, from: number, to
 
 export class Causes {
   readonly #outages: Outages;
+  readonly #hasShards: boolean;
   /** When the connections of each client were last cut. It connects again at once. */
   readonly cutAt: Map<NodeId, number> = new Map();
   /** The process that writes more than its links can carry. Only its own calls may be refused for that. */
   overloader: NodeId | undefined;
   #minority: { readonly nodes: readonly NodeId[]; readonly since: number } | undefined;
 
-  constructor(outages: Outages) {
+  constructor(outages: Outages, hasShards: boolean) {
+    this.#hasShards = hasShards;
     this.#outages = outages;
   }
 
@@ -66,48 +71,67 @@ export class Causes {
     this.#minority = { nodes, since };
   }
 
-  explains({ caller, what, error, from, to }: Failure): boolean {
-    if (isRefusal(error))
-      return this.#outages.since(from - limitsMs).some(({ kind }) => kind === "full disk");
-    if (error.name.startsWith("Disk"))
-      return this.#outages.since(from - recoveryMs).some(({ kind }) => /full|failing/.test(kind));
-    if (error.name === "BusyError") return caller === this.overloader;
-    if (!waitErrors.test(error.name)) return false;
-    if (error.name === "OutcomeUnknownError" && (this.cutAt.get(caller) ?? -1) >= from) return true;
-    const isPrompt = promptKinds.test(what);
-    const afterMs = recoveryMs + (isPrompt ? 0 : leaseMs);
-    const outages = this.hindering(isPrompt ? [caller] : [caller, "web", "worker"], from - afterMs);
-    if (error.name.endsWith("TimeoutError")) return coveredMs(outages, afterMs, from, to) >= stallMs;
-    return outages.length > 0;
+  /** The name of the exception that explains a failure, if any. */
+  excuse({ caller, partners, what, error, from, to }: Failure): string | undefined {
+    const nameOf = (outage?: Hindrance): string | undefined => outage && `failure-by-${outage.cause}`;
+    const ofDisk = (kinds: RegExp, afterMs: number): string | undefined =>
+      nameOf(this.#concerning(caller, partners, from - afterMs).find(({ kind }) => kinds.test(kind)));
+    if (isRefusal(error)) return ofDisk(/full/, limitsMs);
+    if (error.name.startsWith("Disk")) return ofDisk(/full|failing/, recoveryMs);
+    if (error.name === "BusyError" && caller === this.overloader) return "failure-by-overload";
+    if (!waitErrors.test(error.name)) return undefined;
+    if (this.#hasShards && error.name === "OutcomeUnknownError" && (this.cutAt.get(caller) ?? -1) >= from)
+      return "failure-by-cut-connection";
+    const afterMs = recoveryMs + (promptKinds.test(what) ? 0 : leaseMs);
+    const outages = this.hindering(caller, partners, from - afterMs);
+    if (!error.name.endsWith("TimeoutError") || coveredMs(outages, afterMs, from, to) >= stallMs)
+      return nameOf(outages.at(-1));
+    // The write ends as soon as the transport reports a restart or a lost message. A pause loses none, so it must wait.
+    const isLost = outages.some(({ kind, cause }) => /down|cut/.test(kind) && /own|gateway/.test(cause));
+    return this.#hasShards && what !== "get" && isLost ? "failure-by-lost-forward" : undefined;
   }
 
-  /** The exception for a forwarded write that ends before its timeout, because the shard's member has gone. */
-  knownFaultOfShards({ caller, error, from }: Failure): string | undefined {
-    const waitedMs = /^A proposal was not answered within (\d+) ms.* may still be committed/.exec(
-      error.message,
-    )?.[1];
-    if (!(Number(waitedMs) < stallMs)) return undefined;
-    return this.hindering([caller], from - recoveryMs).length > 0 ? "forwarded-write-gives-up" : undefined;
-  }
-
-  /** The outages since a time that can keep one of these machines from reaching a leader. */
-  hindering(ids: readonly NodeId[], time: number): Outage[] {
+  /** The outages since a time that can keep a process or its partners from reaching a leader. */
+  hindering(id: NodeId, partners: readonly NodeId[], time: number): Hindrance[] {
     const { nodes = [], since = 0 } = this.#minority ?? {};
-    return this.#outages.since(time).filter(({ kind, machines, from, to }) => {
+    return this.#concerning(id, partners, time).filter(({ kind, machines, from, to }) => {
       if (kind === "paused" && to - from < hiccupMs) return false;
-      const others = machines.filter((id) => !ids.includes(id));
-      if (kind !== "overload" && others.some((id) => id in clients)) return false;
       // A slow node may stay the leader, but an absent one must be replaced.
-      const isAbsent = /down|paused|cut/.test(kind) && others.some((id) => nodes.includes(id));
+      const isAbsent = /down|paused|cut/.test(kind) && machines.some((one) => nodes.includes(one));
       const goneAt = Math.max(from, since) + (kind === "cut" ? stepDownMs : 0);
-      return !isAbsent || nodes.includes(ids[0]!) || goneAt >= time;
+      return !isAbsent || nodes.includes(id) || goneAt >= time;
+    });
+  }
+
+  /** The outages since a time of those that take part, of a leader or of a majority. A link counts only if both its ends do. */
+  #concerning(id: NodeId, partners: readonly NodeId[], time: number): Hindrance[] {
+    const [outages, { roles }] = [this.#outages.since(time), this.#outages];
+    const own = [id, ...roles.relaysOf([id], time)];
+    const all = [...own, ...partners, ...roles.relaysOf(partners, time)];
+    const causeOf = ({ kind, machines, leaders, noMajorityAt }: Outage): Cause | undefined => {
+      const isAmong = (ids: readonly NodeId[]): boolean =>
+        machines.every((one) => ids.includes(one) || leaders.has(one));
+      if (kind === "overload") return kind;
+      if (isAmong(own)) {
+        if (machines.includes(id)) return "own-outage";
+        return machines.some((one) => own.includes(one)) ? "gateway-outage" : "leader-outage";
+      }
+      if (noMajorityAt >= time) return "majority-outage";
+      return isAmong(all) ? "partner-outage" : undefined;
+    };
+    return outages.flatMap((outage) => {
+      const cause = causeOf(outage);
+      return cause ? { ...outage, cause } : [];
     });
   }
 
   /** The latest outages, for a report. */
   describe(): string {
     const latest = this.#outages.all.toSorted((a, b) => b.to - a.to).slice(0, 6);
-    const texts = latest.map(({ kind, machines, from, to }) => `${kind} ${machines} ${from | 0}-${to | 0}`);
+    const texts = latest.map(
+      ({ kind, machines, from, to, leaders }) =>
+        `${kind} ${machines} ${from | 0}-${to | 0} (leaders: [${[...leaders]}])`,
+    );
     return `The latest outages: ${texts.join("; ")}`;
   }
 }

@@ -9,11 +9,11 @@ import type { Effect } from "../workload/application.ts";
 import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
-import { Causes, type Failure, isFaultError, isRefusal } from "./causes.ts";
+import { Causes, type Failure, isFaultError, isRefusal, leaseMs, promptKinds } from "./causes.ts";
 import { type Attempt, Ledger } from "./ledger.ts";
 import { Outages } from "./outages.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
-import { clients, type DeployedSettings, backupKey as key } from "./settings.ts";
+import { clients, type DeployedSettings, isWorker, backupKey as key } from "./settings.ts";
 
 /** Ends a world. */
 export class Violation extends Error {
@@ -52,8 +52,6 @@ export class Deployment implements Environment {
   readonly told: Operation<Call>[];
   /** The same calls, with the effects that the current cluster must show. */
   history: Operation<Call>[] = [];
-  /** The node that has lost data, until it is ready again. */
-  rebuilding: NodeId | undefined;
   /** Nodes on whose disk a bit has flipped. */
   readonly damaged: Set<NodeId> = new Set();
   /** Created tokens by their texts, with the times at which their creation and revocation were confirmed. */
@@ -72,16 +70,22 @@ export class Deployment implements Environment {
   /** Whether an object has vanished from the bucket. */
   hasLostObject = false;
   lastId = 200;
+  /** Later phases repeat a call until it succeeds. */
+  isFirstPhase = false;
   /** Whether the faults have ended on all machines. */
   isCalm = false;
   /** Whether the cluster may refuse writes because of full disks. */
   mayBeFull = false;
   /** Whether a procedure has written more history than the store keeps. */
   mayLackHistory = false;
+  /** A world that must become idle declares its schedule only afterwards. */
+  hasSchedule: boolean;
   /** The sum of all jumps of wall clocks. */
   skewMs = 0;
   /** The wall time at the world's start, once the clocks have been set. */
   #beganAt: number | undefined;
+  /** When a node last warned that the store's history had outgrown its share. */
+  #historyCutAt: number = Number.NEGATIVE_INFINITY;
   readonly #timers: WeakMap<Process, ReadonlySet<unknown>> = new WeakMap();
 
   constructor(stage: Stage<Process>, settings: DeployedSettings, nodes: number, told: Operation<Call>[]) {
@@ -92,7 +96,8 @@ export class Deployment implements Environment {
     this.random = stage.world.random.fork("deployment");
     this.nodes = stage.world.ids.slice(0, nodes);
     this.outages = new Outages(this.world, () => [...this.nodes, ...this.clients]);
-    this.causes = new Causes(this.outages);
+    this.causes = new Causes(this.outages, settings.shards > 1);
+    this.hasSchedule = settings.procedure !== "stay idle";
     this.ledger = new Ledger(stage, this.causes);
     this.founders = this.nodes.slice(0, 3);
     if (settings.procedure === "move the folders") this.mark = "the first place";
@@ -110,8 +115,24 @@ export class Deployment implements Environment {
 
   note(id: NodeId, text: string): void {
     this.log.push(text);
+    if (text.startsWith("The store keeps only ")) this.#historyCutAt = this.world.now;
     if (isVerbose) console.error(`${(this.world.now / 1_000).toFixed(3)} ${id}: ${text}`);
     this.world.trace?.add({ what: "note", text: `${id}: ${text}` });
+  }
+
+  /** Whether a watch of this machine may have fallen behind the history. Counts the exception. */
+  excusesWatch(id: NodeId): boolean {
+    const wasAbsent = (): boolean =>
+      this.outages
+        .since(this.#historyCutAt)
+        .some(
+          ({ kind, machines, from }) =>
+            ["paused", "cut"].includes(kind) && machines.includes(id) && from <= this.#historyCutAt,
+        );
+    if (this.mayLackHistory) this.stage.except("watch-behind-history");
+    else if (wasAbsent()) this.stage.except("watch-behind-by-own-outage");
+    else return false;
+    return true;
   }
 
   /** Whether a caller tries again after this error. `#judge` demands its cause. */
@@ -119,15 +140,35 @@ export class Deployment implements Environment {
     return isFaultError(error as Error) || (this.mayBeFull && isRefusal(error));
   }
 
+  connects(client: NodeId, node: NodeId, stage: "dialed" | "admitted"): void {
+    this.outages.roles.connect(client, node, stage);
+  }
+
+  /** The other processes for which a call or an effect may wait. */
+  #partnersOf(what: string, from: number): readonly NodeId[] {
+    if (promptKinds.test(what) || /^(app-(note|sum|beat|double)|finish) /.test(what)) return [];
+    if (what === "lock")
+      return this.told.flatMap(({ input, process, completedAt = from }) =>
+        input.op === "lock" && completedAt >= from - 3 * leaseMs ? String(process).split("@")[1]! : [],
+      );
+    const all = this.world.ids.filter((id) => id !== "admin");
+    // The suite does not see which worker has an object, or has been handed a job.
+    if (/^(append|run|workflow|app-parent)\b/.test(what))
+      return all.filter((id) => isWorker(this.settings, id));
+    // Starts, documents and the operator's calls address all nodes.
+    return all;
+  }
+
   /** Reports a failure that has no cause. A process that ends may fail its own calls. */
   #judge(process: Process, what: string, from: number, error: Error): void {
-    const failure: Failure = { caller: process.host.id, what, from, to: this.world.now, error };
-    if (this.world.host(failure.caller) !== process.host) return;
-    if (process.isClosing && /^(Stopped|DocumentsFull)Error$/.test(error.name)) return;
-    if (process.isLeaving && error.name === "StoppedError") return;
-    if (this.causes.explains(failure)) return this.stage.count("fail a call for a cause");
-    const known = this.settings.shards > 1 && this.causes.knownFaultOfShards(failure);
-    if (known) return this.stage.except(known);
+    const partners = this.#partnersOf(what, from);
+    const failure: Failure = { caller: process.host.id, partners, what, from, to: this.world.now, error };
+    const hasEnded =
+      this.world.host(failure.caller) !== process.host ||
+      (process.isClosing && /^(Stopped|DocumentsFull)Error$/.test(error.name)) ||
+      (process.isLeaving && error.name === "StoppedError");
+    const excuse = hasEnded ? "failure-by-own-end" : this.causes.excuse(failure);
+    if (excuse) return this.stage.except(excuse);
     const text = `${what} at ${failure.caller}, begun at ${from} ms: ${error}`;
     this.stage.violate("failure without a cause", `${text}\n${this.causes.describe()}`);
   }
@@ -144,8 +185,9 @@ export class Deployment implements Environment {
     } catch (error) {
       this.note(process.host.id, `${effect.name}: ${error}`);
       // If the cluster has taken the work away, the ledger demands the cause.
-      attempt.mayRepeat ||= !effect.signal.aborted;
-      if (!effect.signal.aborted) this.#judge(process, effect.name, attempt.from, error as Error);
+      if (effect.signal.aborted) throw error;
+      attempt.lostBy ??= "failed-attempt";
+      this.#judge(process, effect.name, attempt.from, error as Error);
       throw error;
     } finally {
       attempt.to = world.now;
@@ -279,7 +321,10 @@ export class Deployment implements Environment {
   /** Makes a call of the workload, and records it. The process first awaits `before`. Returns the error as a text. */
   async call(id: NodeId, input: Call, before?: () => Promise<void>): Promise<string | undefined> {
     const { world } = this;
-    if (!world.node(id)?.application || world.node(id)?.isClosing) return `${id} has not started`;
+    if (!world.node(id)?.application || world.node(id)?.isClosing) {
+      if (this.isFirstPhase) this.stage.except("dropped-call");
+      return `${id} has not started`;
+    }
     const operation: Operation<Call> = {
       process: `${input.id}@${id}`,
       input,
@@ -306,6 +351,7 @@ export class Deployment implements Environment {
       Object.assign(operation, { outcome: outcomeOf(input, error), completedAt: world.now });
       const text = `${input.op} ${input.id} at ${id}: ${error}`;
       this.note(id, text);
+      if (text.endsWith(`${id} has ended.`)) this.stage.except("failure-by-own-end");
       // This is how a document server refuses calls while it closes.
       const isClosed = process.isClosing && (error as Error).name === "DocumentsFullError";
       if (!this.isTransient(error) && !isClosed)
@@ -355,7 +401,8 @@ export class Deployment implements Environment {
     if (how === "close" && process?.cluster) {
       const wasCalm = this.isCalm;
       process.isClosing = true;
-      if (wasCalm) this.outages.planned.add(id);
+      // The restart of a sole node is an outage.
+      if (wasCalm && (id in clients || this.nodes.length > 1)) this.outages.planned.add(id);
       const closing = this.on(id, ({ cluster }) => cluster.close()).then(() => undefined, String);
       // Container platforms kill a process after ten seconds.
       const wrong = await Promise.race([closing, this.sleep(10_000).then(() => "it takes more than 10 s")]);
@@ -381,10 +428,10 @@ export class Deployment implements Environment {
 
   /** A document has no majority. An edit may exist only on the node that has made it. */
   loseEditsOf(id: NodeId): void {
-    this.history = this.history.map((one) =>
-      one.input.op === "edit" && one.outcome === "ok" && one.output === id
-        ? { ...one, outcome: "unknown" }
-        : one,
-    );
+    this.history = this.history.map((one) => {
+      if (one.input.op !== "edit" || one.outcome !== "ok" || one.output !== id) return one;
+      this.stage.except("edit-on-a-lost-disk");
+      return { ...one, outcome: "unknown" };
+    });
   }
 }

@@ -35,11 +35,12 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
   );
   for (const text of problems) {
     const isGap = text.includes("has a gap");
-    if (deployment.hasLostObject && (isGap || text.includes("is missing"))) continue;
-    if (isGap && settings.backlogBytesMax < 2 ** 20) continue;
     const lost = /^sim:\/\/bucket\/(\S+) is missing/.exec(text)?.[1];
-    if (!lost || !bucket.wasCompletedLate(lost)) throw new Violation("backup", text);
-    deployment.stage.except("late-full-copy");
+    if (deployment.hasLostObject && (isGap || text.includes("is missing")))
+      deployment.stage.except("object-lost-on-purpose");
+    else if (isGap && settings.backlogBytesMax < 2 ** 20) deployment.stage.except("gap-of-a-tiny-backlog");
+    else if (lost && bucket.wasCompletedLate(lost)) deployment.stage.except("late-full-copy");
+    else throw new Violation("backup", text);
   }
   await deployment.until("retention", () => {
     const { branch, bases } = bucket;

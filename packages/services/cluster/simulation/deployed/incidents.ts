@@ -43,9 +43,13 @@ export async function loseData(
   const { world } = deployment;
   const groups = deployment.nodes.flatMap((one) => Object.values(deployment.status(one)?.groups ?? {}));
   const isReplicated = groups.every(({ voters, isChanging }) => voters.length >= 3 && !isChanging);
-  if (deployment.rebuilding || !isReplicated || !(deployment.isCalm || deployment.founders.length === 3))
+  if (
+    deployment.outages.rebuilding ||
+    !isReplicated ||
+    !(deployment.isCalm || deployment.founders.length === 3)
+  )
     return;
-  deployment.rebuilding = id;
+  deployment.outages.rebuilding = id;
   deployment.did(how, id);
   world.crash(id);
   deployment.loseEditsOf(id);
@@ -109,6 +113,7 @@ export const incidents = {
       const sender = /^(\w+) has not sent its copy/.exec(error.message)?.[1];
       if (sender === undefined || (world.isUp(sender) && world.host(sender) === before.get(sender)))
         throw error;
+      deployment.stage.except("refused-incident");
       deployment.did("lose the sender of a backup file", sender);
     });
   },

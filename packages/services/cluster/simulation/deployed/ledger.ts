@@ -1,7 +1,8 @@
 // Stands for an outside service, such as a payment API. No crash and no restore takes an effect back.
 import type { Stage, World } from "@coterie/simulation";
 import type { Effect } from "../workload/application.ts";
-import { type Causes, recoveryMs } from "./causes.ts";
+import type { Causes } from "./causes.ts";
+import { recoveryMs } from "./outages.ts";
 import type { Process } from "./processes.ts";
 
 /** One run of a job's handler, or of a step. */
@@ -9,8 +10,8 @@ export interface Attempt extends Effect {
   readonly process: Process;
   readonly from: number;
   to?: number;
-  /** Whether it has failed, or a restore has lost its outcome. */
-  mayRepeat?: boolean;
+  /** Set if it has failed, or if a restore has lost its outcome. */
+  lostBy?: "failed-attempt" | "restore";
 }
 
 /** The time in which a healthy cluster stores the outcome of an attempt. */
@@ -19,8 +20,10 @@ const storeMs = 500;
 const lapseMs = 1_500;
 
 export class Ledger {
-  /** Until this time, nodes get false hints of crashes, and the messages that refute them may be late. */
+  /** Until this time, nodes get false hints of crashes. */
   falseHintsUntil = 0;
+  /** Whether the messages that refute a hint may be late even without an outage. */
+  isReordering = false;
   readonly #except: (name: string) => void;
   readonly #world: World<Process>;
   readonly #causes: Causes;
@@ -42,29 +45,34 @@ export class Ledger {
     if (last === undefined) return undefined;
     if (last.key !== key) return `${name} had the key ${last.key}, and now has ${key}`;
     // A worker that has lost its lease may begin its attempt after its successor.
-    if (this.#mayBeLost(last) || (last.process !== process && this.#mayBeLost(attempt))) return undefined;
+    const cause = this.#causeOfLoss(last) ?? (last.process !== process && this.#causeOfLoss(attempt));
+    if (cause) return void this.#except(`repeat-by-${cause}`);
     const isMovedStep = !name.startsWith("app-") && last.process !== process && last.to === undefined;
-    if (isMovedStep && attempt.from < this.falseHintsUntil) return void this.#except("false-hint-moves-step");
+    const objectsLate =
+      this.isReordering ||
+      this.#causes.hindering(last.process.host.id, [], attempt.from - lapseMs).length > 0;
+    if (isMovedStep && objectsLate && attempt.from < this.falseHintsUntil)
+      return void this.#except("false-hint-moves-step");
     return `${name} ran on ${last.process.host.id} from ${last.from} to ${last.to} ms, and runs again on ${process.host.id}`;
   }
 
   /** The cluster goes back to its state of this time, or of a later one. */
   restore(time: number): void {
     for (const attempt of [...this.#attempts.values()].flat())
-      attempt.mayRepeat ||= (attempt.to ?? time) + storeMs >= time;
+      if ((attempt.to ?? time) + storeMs >= time) attempt.lostBy ??= "restore";
   }
 
-  /** Whether a crash or a lost lease can have kept the cluster from storing the outcome. */
-  #mayBeLost({ process, from, to = this.#world.now, mayRepeat }: Attempt): boolean {
+  /** What can have kept the cluster from storing the outcome. */
+  #causeOfLoss({ process, from, to = this.#world.now, lostBy }: Attempt): string | undefined {
     const { id } = process.host;
     const hasEnded = process.isClosing || this.#world.node(id) !== process;
     return (
-      mayRepeat ||
+      lostBy ??
       this.#causes
-        .hindering([id], from - recoveryMs)
-        .some(
+        .hindering(id, [], from - recoveryMs)
+        .findLast(
           (outage) => outage.from <= to + storeMs && (hasEnded || this.#world.now - outage.from >= lapseMs),
-        )
+        )?.cause
     );
   }
 }

@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { calmNetwork, type Pair, type Plan, pick, type Step, shuffle } from "@coterie/simulation";
+import { calmDisk, calmNetwork, type Pair, type Plan, pick, type Step, shuffle } from "@coterie/simulation";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { ClusterStatus } from "../../src/index.ts";
 import { audit, auditNumbers } from "../workload/audit.ts";
@@ -53,6 +53,7 @@ export class Life {
     // TCP hides lost packets from a client. Its connections are cut instead.
     const reliable = { ...calmNetwork, delay: this.#plan.network.delay, ...thin };
     for (const client of clients) for (const id of world.ids) world.network.remodel([client, id], reliable);
+    if (settings.startMs > 0 && settings.startMs < this.#plan.durationMs) this.#startCalmly();
     this.#deployment.mayBeFull = this.#plan.steps.some((step) => step.do === "disk-full");
     for (const step of this.#plan.steps)
       if (step.do === "call")
@@ -60,8 +61,8 @@ export class Life {
           this.#steps.push(this.#take(step.call, step.node).catch((error) => this.#fail(error))),
         );
     for (const step of this.#plan.steps) this.#deployment.skewMs += Math.abs(gainOf(step));
-    if (this.#plan.hints?.falseEveryMs && this.#plan.network.reorder > 0)
-      this.#deployment.ledger.falseHintsUntil = this.#plan.durationMs;
+    this.#deployment.ledger.isReordering = this.#plan.network.reorder > 0;
+    if (this.#plan.hints?.falseEveryMs) this.#deployment.ledger.falseHintsUntil = this.#plan.durationMs;
     if (settings.largeBurst === "at a fault") this.#steps.push(this.#burstAtFault());
     world.at(0, async () => {
       this.#observe();
@@ -73,6 +74,21 @@ export class Life {
       return stage.stop() || isOver;
     });
     if (!isOver) this.#fail(new Violation("no progress", "a call has never ended"));
+  }
+
+  /** The links and disks get their drawn faults only when the plan's steps begin. */
+  #startCalmly(): void {
+    const { world, settings, nodes, stage } = this.#deployment;
+    const pairs = world.ids.flatMap((id, i) => world.ids.slice(0, i).map((other): Pair => [other, id]));
+    const models = pairs.map((pair) => world.network.conditionOf(pair)!.model);
+    world.network.remodel(world.ids, calmNetwork);
+    for (const id of world.ids) world.platter(id).model = calmDisk;
+    world.at(settings.startMs, () => {
+      for (const [i, pair] of pairs.entries()) world.network.remodel(pair, models[i]!);
+      for (const id of world.ids) world.platter(id).model = this.#plan.disk;
+      if ([...nodes, "web", "worker"].every((id) => world.node(id)?.application))
+        stage.count("start before the faults");
+    });
   }
 
   #fail(error: Error): void {
@@ -89,7 +105,9 @@ export class Life {
   async #live(): Promise<void> {
     const deployment = this.#deployment;
     const { procedure, ending, largeBurst } = deployment.settings;
+    deployment.isFirstPhase = true;
     await deployment.sleep(this.#plan.durationMs);
+    deployment.isFirstPhase = false;
     if (this.#plan.livenessMs === 0) return;
     this.#begin("healthy majority");
     this.#setClocks();
@@ -133,6 +151,7 @@ export class Life {
         deployment.note(node, `${op}: ${error}`);
         const isRefusal = refusals[op as Incident["op"]]?.test(String(error));
         if (error instanceof Violation || !(deployment.isTransient(error) || isRefusal)) throw error;
+        if (isRefusal) deployment.stage.except("refused-incident");
       });
     }
     const caller = op === "edit" ? node : pick(random, [node, node, "web", "worker"]);
@@ -207,7 +226,8 @@ export class Life {
 
   /** As many nodes as can fail while every group keeps a majority, in the view of every node. */
   #drawMinority(): NodeId[] {
-    const { nodes, random, rebuilding } = this.#deployment;
+    const { nodes, random, outages } = this.#deployment;
+    const { rebuilding } = outages;
     const groups = nodes.flatMap((id) =>
       Object.values((this.#deployment.status(id) ?? this.#statuses.get(id))?.groups ?? {}),
     );
@@ -242,14 +262,7 @@ export class Life {
       if (how === "cut off" || how === "mute") world.cut(majority.map((other): Pair => [id, other]));
     }
     await callsSucceed(deployment, majority);
-    const backup = backupCatchesUp(deployment, majority).catch((error: unknown) => {
-      const groups = Object.values(deployment.status(majority[0]!)!.groups);
-      const isLossy = settings.minority === "unchanged" && this.#plan.network.loss >= 0.1;
-      const leads = groups.some(({ leader }) => minority.includes(leader!));
-      if (!(isLossy && leads && settings.backlogBytesMax < 2 ** 20)) throw error;
-      deployment.stage.except("lossy-leader-stalls-backup");
-    });
-    await Promise.all([workEnds(deployment, majority[0]!), backup]);
+    await Promise.all([workEnds(deployment, majority[0]!), backupCatchesUp(deployment, majority)]);
   }
 
   #completeGenerations(): Promise<void> {

@@ -2,7 +2,8 @@
 import type { NodeId } from "@coterie/host";
 import type { World } from "@coterie/simulation";
 import type { Process } from "./processes.ts";
-import { thinLink } from "./settings.ts";
+import { Roles } from "./roles.ts";
+import { clients, thinLink } from "./settings.ts";
 
 export interface Outage {
   readonly kind:
@@ -18,8 +19,16 @@ export interface Outage {
   readonly machines: readonly NodeId[];
   readonly from: number;
   to: number;
+  /** Those of the machines that have led a group meanwhile. */
+  readonly leaders: Set<NodeId>;
+  /** The last time at which a group had no majority meanwhile. */
+  noMajorityAt: number;
 }
 
+/** The time to elect a leader, to connect and to catch up. */
+export const recoveryMs = 3_000;
+/** The roles are read this often, and whenever an outage begins. */
+const rolesMs = 250;
 const everyMs = 50;
 /** A call can take dozens of messages and syncs, one after the other. */
 const slowMs = 20;
@@ -30,16 +39,21 @@ export class Outages {
   readonly planned: Set<NodeId> = new Set();
   /** Machines that make more calls than their links can carry. */
   readonly overloaded: Set<NodeId> = new Set();
+  readonly roles: Roles;
+  /** The node that has lost data, until it is ready again. Its vote may not count. */
+  rebuilding: NodeId | undefined;
   readonly #world: World<Process>;
   readonly #machines: () => readonly NodeId[];
   #open: Map<string, Outage> = new Map();
   #processes: Map<NodeId, Process | undefined> = new Map();
   #dueAt = 0;
+  #rolesAt = 0;
 
   /** `machines` returns those that should run. */
   constructor(world: World<Process>, machines: () => readonly NodeId[]) {
     this.#world = world;
     this.#machines = machines;
+    this.roles = new Roles(world);
   }
 
   /** Call this after each event. */
@@ -55,22 +69,52 @@ export class Outages {
 
   #record(): void {
     const { now } = this.#world;
-    const before = this.#open;
+    const [before, count] = [this.#open, this.all.length];
     const current = [...this.#current()];
     [this.#open, this.#dueAt] = [new Map(), now + everyMs];
     for (const outage of before.values()) outage.to = now;
     for (const [kind, ...machines] of current) {
       const name = `${kind} ${machines}`;
       if (this.#open.has(name)) continue;
-      if (!before.has(name)) this.all.push({ kind, machines, from: now - everyMs, to: now });
+      if (!before.has(name))
+        this.all.push({
+          kind,
+          machines,
+          from: now - everyMs,
+          to: now,
+          leaders: new Set(),
+          noMajorityAt: Number.NEGATIVE_INFINITY,
+        });
       this.#open.set(name, before.get(name) ?? this.all.at(-1)!);
+    }
+    const pauseMs = this.#open.size > 0 ? rolesMs : 4 * rolesMs;
+    if (this.all.length > count || now >= this.#rolesAt + pauseMs) this.#recordRoles();
+  }
+
+  #recordRoles(): void {
+    const [{ now }, { roles }, lastAt] = [this.#world, this, this.#rolesAt];
+    this.#rolesAt = now;
+    roles.observe(this.#machines());
+    const recent = this.all.filter(
+      ({ to, machines }) => to + recoveryMs >= now && !machines.some((id) => id in clients),
+    );
+    const absent = [...this.planned, ...(this.rebuilding ? [this.rebuilding] : [])].map((id) => [id]);
+    const hasMajorities = roles.hasMajorities([...absent, ...recent.map(({ machines }) => machines)]);
+    for (const outage of recent) {
+      if (!hasMajorities) outage.noMajorityAt = now + rolesMs;
+      if (outage.to < lastAt) continue;
+      for (const id of outage.machines) if ((roles.ledAt.get(id) ?? -1) >= lastAt) outage.leaders.add(id);
     }
   }
 
   *#current(): Generator<[Outage["kind"], ...NodeId[]]> {
     const [world, machines] = [this.#world, this.#machines()];
     for (const [id, process] of this.#processes)
-      if (process?.cluster && !process.isClosing && world.node(id) !== process) yield ["down", id];
+      if (process?.cluster && !process.isClosing && world.node(id) !== process) {
+        // A coup ends a leader before any other node knows it.
+        if (process.node?.tokenKeeper.record.status().leader === id) this.roles.ledAt.set(id, world.now);
+        yield ["down", id];
+      }
     this.#processes = new Map(machines.map((id) => [id, world.node(id)]));
     for (const [id, process] of this.#processes) {
       const { full, freeBytes, failingSyncs, model } = world.platter(id);

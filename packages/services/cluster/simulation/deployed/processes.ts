@@ -18,6 +18,7 @@ import {
   backupKey,
   clients,
   type DeployedSettings,
+  isWorker,
   quotaBytes,
   retentionOf,
   shortPeriodMs,
@@ -43,11 +44,13 @@ export interface Environment {
   readonly bucket: SimulatedBucket;
   readonly nodes: readonly NodeId[];
   readonly isCalm: boolean;
-  readonly mayLackHistory: boolean;
+  readonly hasSchedule: boolean;
   readonly staging: NodeId | undefined;
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
   note(id: NodeId, text: string): void;
+  excusesWatch(id: NodeId): boolean;
+  connects(client: NodeId, node: NodeId, stage: "dialed" | "admitted"): void;
   track<Value>(process: Process, effect: Effect, act: () => Promise<Value>): Promise<Value>;
 }
 
@@ -101,22 +104,26 @@ export async function startClient(process: Process, environment: Environment): P
   let links = 0;
   process.cutConnections = dialer.cut;
   process.connect = async (token) => {
+    // The application uses the first link.
+    const onNode = links === 0 ? environment.connects.bind(environment, host.id) : undefined;
     const random = host.random.fork(`link ${links++}`);
-    const link = environment.cleanup.use(linkTo(() => environment.nodes, token, { host, dialer, random }));
+    const link = environment.cleanup.use(
+      linkTo(() => environment.nodes, token, { host, dialer, random, onNode }),
+    );
     return { link, client: await openClient(link, { logger: { info: write, warn: write, error: write } }) };
   };
   process.cluster = (await process.connect(clients[host.id as keyof typeof clients].token)).client;
 }
 
 export async function startApplication(process: Process, environment: Environment): Promise<void> {
-  const { workers, attempts, periods } = environment.settings;
-  const isWorker = process.node ? workers !== "client" : process.host.id === "worker" && workers !== "nodes";
+  const { attempts, periods } = environment.settings;
   process.application = await openApplication(process.cluster!, {
     library,
-    isWorker,
+    isWorker: isWorker(environment.settings, process.host.id),
+    hasSchedule: environment.hasSchedule,
     hasDefaultAttempts: attempts === "default",
     periodMs: periods === "short" ? shortPeriodMs : undefined,
     track: (effect, act) => environment.track(process, effect, act),
-    mayLackHistory: () => environment.mayLackHistory,
+    mayLackHistory: () => environment.excusesWatch(process.host.id),
   });
 }

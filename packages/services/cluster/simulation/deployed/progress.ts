@@ -68,7 +68,7 @@ export async function nodesHeal(deployment: Deployment, readyMs = 5_000): Promis
     );
     return nodes.flatMap(wrongOn)[0];
   });
-  deployment.rebuilding = undefined;
+  deployment.outages.rebuilding = undefined;
 }
 
 /** The backup has everything that was written before this call, and every node says that it works. */

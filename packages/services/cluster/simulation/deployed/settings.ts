@@ -15,6 +15,8 @@ const briefProcedures = [
 export const choices = {
   /** The plan stores the day, so that it replays on other days. */
   date: [new Date().toISOString().slice(0, 10)],
+  /** When the faults and calls begin. After a calm start, the application runs by then. */
+  startMs: [0, 4_000, 4_000, 4_000, 4_000, 4_000],
   shards: [1, 1, 1, 2],
   voters: [3, 3, 5],
   snapshotEntries: [50, 20, 35],
@@ -99,6 +101,10 @@ export const clients = {
     ],
   },
 } as const;
+
+/** Whether a machine runs jobs and objects. */
+export const isWorker = ({ workers }: DeployedSettings, id: string): boolean =>
+  id in clients ? id === "worker" && workers !== "nodes" : workers !== "client";
 
 /** Machines that may join the cluster. */
 export const spares: readonly string[] = ["s1", "s2"];

@@ -31,6 +31,7 @@ import {
   backoffMs,
   type History,
   type Input,
+  leaseMs,
   liveNames,
   never,
   outputOf,
@@ -41,6 +42,8 @@ import { ReleasedCode } from "./released-code.ts";
 
 /** Each seed draws one value of each setting. A limit of 0 is not set. */
 export const choices = {
+  /** When the faults and stories begin. At 0, they meet the founding. */
+  startMs: [0, 5_000, 5_000, 5_000, 5_000, 5_000, 5_000, 5_000],
   workers: ["nodes", "clients", "all"],
   state: ["memory", "memory", "file"],
   keyConcurrencyMax: [0, 1, 2],
@@ -75,7 +78,10 @@ export interface Process {
   readonly host: Host;
   /** Only on a node. */
   queues?: Queues;
+  /** Only on a client: the node that it has dialled last. */
+  gateway?: NodeId;
   application?: Application;
+  isClosing?: boolean;
 }
 
 export interface Environment {
@@ -85,8 +91,6 @@ export interface Environment {
   readonly releases: ReleaseHistory;
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
-  /** The machine that has executed each run last. */
-  readonly runners: Map<string, NodeId>;
   /** Does nothing once the faults have ended. */
   crashRun(run: string, afterMs: number): void;
   now(): number;
@@ -96,10 +100,9 @@ export interface Environment {
 
 export const isLeader = ({ host, queues }: Process): boolean => queues?.log.status().leader === host.id;
 
-const leaseMs = 3_000;
 const ignore = (): void => {};
 
-async function openNode(host: Host, { nodes, settings }: Environment): Promise<ClusterHandle> {
+async function openNode({ host }: Process, { nodes, settings }: Environment): Promise<ClusterHandle> {
   let node: ClusterNode | undefined;
   serveClients(Object.assign(host, { warn: ignore }), () => node?.gateway);
   const membership = createMembership(host, {
@@ -119,8 +122,15 @@ async function openNode(host: Host, { nodes, settings }: Environment): Promise<C
   return node;
 }
 
-function connect(host: Host, { nodes, cleanup }: Environment): Promise<ClusterHandle> {
-  const parts = { host, dialer: simulatedDialer(host), random: host.random.fork("link") };
+function connect(process: Process, { nodes, cleanup }: Environment): Promise<ClusterHandle> {
+  const { host } = process;
+  const dialer = simulatedDialer(host);
+  const dial = dialer.connect;
+  dialer.connect = (node) => {
+    process.gateway = node;
+    return dial(node);
+  };
+  const parts = { host, dialer, random: host.random.fork("link") };
   const link = cleanup.use(linkTo(() => nodes, clients.admin.token, parts));
   return openClient(link, { queues: { leaseMs }, logger: { info: ignore, warn: ignore, error: ignore } });
 }
@@ -131,12 +141,12 @@ export async function startProcess(
   environment: Environment,
 ): Promise<void> {
   const { host } = process;
-  const { workers, keyConcurrencyMax, concurrencyMax, sharedConcurrency, jitter } = environment.settings;
+  const { keyConcurrencyMax, concurrencyMax, sharedConcurrency, jitter } = environment.settings;
   const isNode = environment.nodes.includes(host.id);
-  const isWorker = workers !== (isNode ? "clients" : "nodes");
-  const cluster = await (isNode ? openNode : connect)(host, environment);
+  const isWorker = environment.history.workers.includes(host.id);
+  const cluster = await (isNode ? openNode : connect)(process, environment);
   if (isNode) process.queues = await cluster.queues();
-  const code = new ReleasedCode(release, environment.releases, environment.now);
+  const code = new ReleasedCode(release, host.id, environment.releases, environment.now);
   const [tasks, objects] = await Promise.all([
     cluster.tasks(),
     cluster.objects(
@@ -195,7 +205,7 @@ async function handle(
   const { id, key, idempotencyKey, input, signal } = job;
   const attempt: Attempt = {
     ...{ name, id, attempt: job.attempt, key, idempotencyKey, input, process: environment.processOf(host) },
-    ...{ startedAt: now(), heldUntil: now(), endedAt: never },
+    ...{ machine: host.id, startedAt: now(), heldUntil: now(), endedAt: never },
   };
   const earlier = attemptsOf(history, job).filter(({ ending }) => ending && ending !== "aborted");
   history.attempts.push(attempt);
@@ -212,19 +222,17 @@ async function handle(
     (input.isStubborn && signal.reason instanceof DeliveryCancelledError && (await sleepsOnTime(200)));
   attempt.ending = goesOn ? (input.endings[earlier.length] ?? "effect") : "aborted";
   attempt.endedAt = now();
-  if (input.isCleanup && goesOn) history.cleanups.push({ run: input.run!, at: attempt.startedAt });
+  if (input.isCleanup && goesOn)
+    history.cleanups.push({ run: input.run!, at: attempt.startedAt, machine: host.id, idempotencyKey });
   if (attempt.ending === "effect") return outputOf(attempt);
   if (attempt.ending === "postpone") job.postpone(postponeMs);
   throw new (attempt.ending === "fatal" ? NonRetryableError : Error)(outputOf(attempt));
 }
 
-function defineOrder(
-  host: Host,
-  { history, now, runners }: Environment,
-): WorkflowDefinition<Order, string[]> {
+function defineOrder(host: Host, { history, now }: Environment): WorkflowDefinition<Order, string[]> {
   return defineWorkflow({
     async run(run, { jobs, cleanup }: Order) {
-      runners.set(run.id, host.id);
+      history.runners.set(run.id, [...(history.runners.get(run.id) ?? []), host.id]);
       try {
         return await Promise.all(
           jobs.map(({ name, input, key }) =>
@@ -235,9 +243,14 @@ function defineOrder(
         const refund = { label: `${run.id} refund`, takesMs: 10, endings: [], run: run.id, isCleanup: true };
         if (cleanup === "job") await run.task(liveNames[1]!, refund, { cleanup: true });
         if (cleanup === "step")
-          await run.step("refund", () => void history.cleanups.push({ run: run.id, at: now() }), {
-            cleanup: true,
-          });
+          await run.step(
+            "refund",
+            ({ idempotencyKey }) =>
+              void history.cleanups.push({ run: run.id, at: now(), machine: host.id, idempotencyKey }),
+            {
+              cleanup: true,
+            },
+          );
         throw error;
       }
     },

@@ -109,13 +109,19 @@ export class Caller {
 
   async #record<Output>(request: Request, act: () => Promise<Output>): Promise<Output | undefined> {
     const { history, now } = this.#environment;
-    const call: Call = { ...request, invokedAt: now(), completedAt: never };
+    const call: Call = {
+      ...request,
+      machine: this.#application.host.id,
+      invokedAt: now(),
+      completedAt: never,
+    };
     history.calls.push(call);
     try {
       call.output = await act();
       call.completedAt = now();
     } catch (error) {
       call.error = (error as { code?: string }).code ?? String(error);
+      call.failedAt = now();
       if (/^(TASK|WORKFLOW)_/.test(call.error)) call.completedAt = now();
     }
     return call.output as Output | undefined;

@@ -1,7 +1,8 @@
 // The rules for deployments and rollbacks of the application.
 import type { Release } from "@coterie/simulation";
 import type { JobsSettings } from "./application.ts";
-import type { Verdict } from "./history.ts";
+import { checkRepeats } from "./check-excuses.ts";
+import { leaseMs, type Verdict } from "./history.ts";
 import {
   commonPeriodMs,
   type Firing,
@@ -19,6 +20,7 @@ export function checkReleases(
   { workers, clientsStore }: JobsSettings,
 ): void {
   for (const work of works.values()) checkWork(work, verdict);
+  for (const { effects } of firings.values()) checkRepeats(effects, verdict);
   if (refused.size > 0) verdict.reach("old worker refused a new input");
   for (const same of Map.groupBy(firings.values(), (one) => `${one.name} ${one.scheduledAt}`).values())
     verdict.expect(same.length === 1, "no schedule fires twice", ...same);
@@ -52,8 +54,13 @@ function isMadeUpByRollback(firing: Firing, rest: Rest, next: Rest): boolean {
   return name === "digest" && isOfRest && isOfRollback && matches(next) && !matches(rest);
 }
 
-function checkWork(work: Work, { expect, reach, except }: Verdict): void {
+function checkWork(work: Work, verdict: Verdict): void {
+  const { expect, reach, except, excuse } = verdict;
   const { kind, release, dueAt, isStored, effects, found } = work;
+  // Each caller is restarted in the end. That does not explain a call that has hung until then.
+  if (!isStored)
+    excuse("failed-call", [work.caller], [work.addedAt, work.failure?.at ?? work.addedAt + leaseMs], work);
+  checkRepeats(effects, verdict);
   if (!isStored && !found && effects.length === 0) return;
   expect(
     effects.every(({ at }) => at >= dueAt - 1),
@@ -66,11 +73,6 @@ function checkWork(work: Work, { expect, reach, except }: Verdict): void {
   expect(found?.status !== "failed", "a deployment fails no work", work);
   expect(effects.length > 0, "a deployment loses no work", work);
   expect(found?.status === "completed", "an id finds its work after a deployment", work);
-  expect(
-    new Set(effects.map((one) => one.idempotencyKey)).size === 1,
-    "work keeps its idempotency key",
-    work,
-  );
   if (kind === "trial" && effects.some((one) => one.release !== release))
     reach("job ran under its other name");
   if (kind !== "run") return;

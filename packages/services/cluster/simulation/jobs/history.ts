@@ -39,12 +39,20 @@ export interface Request {
 }
 
 export interface Call extends Request {
+  readonly machine: string;
   readonly invokedAt: number;
   /** Infinity if the call may take effect at any time, or never. */
   completedAt: number;
   output?: unknown;
   /** The code of the error. */
   error?: string;
+  failedAt?: number;
+}
+
+export interface Effect {
+  readonly machine: string;
+  readonly at: number;
+  readonly idempotencyKey: string;
 }
 
 export interface Attempt {
@@ -54,6 +62,7 @@ export interface Attempt {
   readonly key: string | undefined;
   readonly idempotencyKey: string;
   readonly input: Input;
+  readonly machine: string;
   readonly process: string;
   readonly startedAt: number;
   /** The last time at which the handler knew that it held the job. */
@@ -78,7 +87,11 @@ export interface History {
   /** In the order of their starts. */
   readonly attempts: Attempt[];
   /** When cleanup steps and cleanup jobs have started. */
-  readonly cleanups: { readonly run: string; readonly at: number }[];
+  readonly cleanups: (Effect & { readonly run: string })[];
+  /** The machines that take jobs and runs. */
+  readonly workers: readonly string[];
+  /** The machines that have executed each run, in order. */
+  readonly runners: Map<string, string[]>;
   /** The values of each process's shared concurrency limit. */
   readonly limits: { readonly process: string; readonly at: number; readonly concurrency: number }[];
   /** All jobs and runs, once all work has ended. */
@@ -88,7 +101,19 @@ export interface History {
   calmFrom: number;
 }
 
+/** What a fault has hit: a process that took part, its gateway, its leader, or the leader's majority. */
+export const causes = ["process", "gateway", "leader", "majority"] as const;
+export type Cause = (typeof causes)[number];
+export type Mishap = "failed-call" | "lost-attempt" | "repeat";
+
 export interface Verdict {
+  /** Counts an exception if a fault has hindered one of these machines at that time. Otherwise reports a broken rule. */
+  excuse(
+    mishap: Mishap,
+    machines: readonly string[],
+    time: readonly [from: number, to: number],
+    ...evidence: unknown[]
+  ): void;
   /** Reports a broken rule, with the parts of the history that show it. */
   expect(holds: boolean, rule: string, ...evidence: unknown[]): void;
   /** Counts one of the suite's exceptions. */
@@ -99,6 +124,7 @@ export interface Verdict {
 
 export const never: number = Number.POSITIVE_INFINITY;
 export const reactionMs = 250;
+export const leaseMs = 3_000;
 export const attemptsMax = 3;
 export const backoffMs = 400;
 export const postponeMs = 1_000;

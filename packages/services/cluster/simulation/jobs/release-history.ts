@@ -1,5 +1,6 @@
 // What differs between the application's two releases, and what their callers, handlers and operator have seen.
 import type { Release } from "@coterie/simulation";
+import type { Effect } from "./history.ts";
 
 type Settings = Readonly<Record<string, number>>;
 
@@ -51,10 +52,13 @@ export interface Work {
   readonly kind: "notify" | "trial" | "run";
   readonly label: string;
   readonly release: Release;
+  readonly caller: string;
+  readonly addedAt: number;
   readonly dueAt: number;
+  failure?: { readonly at: number; readonly error: string };
   /** Whether the cluster has confirmed the call. */
   isStored: boolean;
-  readonly effects: { readonly release: Release; readonly at: number; readonly idempotencyKey: string }[];
+  readonly effects: (Effect & { readonly release: Release })[];
   /** What a search for its id has found in the end. */
   found?:
     | {
@@ -69,6 +73,7 @@ export interface Work {
 export interface Firing {
   readonly name: string;
   readonly customId: string;
+  readonly effects: readonly Effect[];
   /** The release whose schedule has added the job. Without an id, another input would make another schedule. */
   readonly release: Release | null;
   /** By the wall clock, like the times of a `Rest`. */

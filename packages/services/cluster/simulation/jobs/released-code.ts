@@ -5,6 +5,7 @@ import { sleep } from "@coterie/host";
 import { defineWorkflow, type WorkflowDefinition, type WorkflowRun } from "@coterie/objects/workflows";
 import type { Release } from "@coterie/simulation";
 import { defineTask, type ScheduleOptions, type TaskDefinition, type TasksHandle } from "@coterie/tasks";
+import type { Effect } from "./history.ts";
 import { patient, type ReleaseHistory, releases } from "./release-history.ts";
 
 interface Notice {
@@ -18,11 +19,13 @@ export class ReleasedCode {
   /** Takes the time to sleep, and returns the names of its steps. */
   readonly onboarding: WorkflowDefinition<number, string[]>;
   readonly #history: ReleaseHistory;
+  readonly #machine: string;
   readonly #now: () => number;
 
-  constructor(release: Release, history: ReleaseHistory, now: () => number) {
+  constructor(release: Release, machine: string, history: ReleaseHistory, now: () => number) {
     this.release = release;
     this.#history = history;
+    this.#machine = machine;
     this.#now = now;
     this.notify = defineTask<Notice>("notify", {
       ...releases[release].settings.notify,
@@ -62,6 +65,10 @@ export class ReleasedCode {
           this.#history.firings.set(job.id, {
             name,
             customId: job.customId!,
+            effects: [
+              ...(this.#history.firings.get(job.id)?.effects ?? []),
+              this.#effect(job.idempotencyKey),
+            ],
             release: job.input,
             scheduledAt,
             madeUpAt: job.scheduledAt && clock.wall(),
@@ -91,6 +98,10 @@ export class ReleasedCode {
   }
 
   #noteEffect(label: string, idempotencyKey: string): void {
-    this.#history.works.get(label)!.effects.push({ release: this.release, at: this.#now(), idempotencyKey });
+    this.#history.works.get(label)!.effects.push({ release: this.release, ...this.#effect(idempotencyKey) });
+  }
+
+  #effect(idempotencyKey: string): Effect {
+    return { machine: this.#machine, at: this.#now(), idempotencyKey };
   }
 }

@@ -34,12 +34,8 @@ export class Rollout {
     for (let i = 0; i < count; i++)
       world.at(world.now + this.#random.between(0, forMs), () => {
         const ready = world.ids.filter((id) => world.node(id)?.application);
-        // A call that fails may or may not have stored its work.
         if (ready.length > 0)
-          world.on(
-            pick(this.#random, ready),
-            ({ application }) => void this.#add(application!).catch(() => {}),
-          );
+          world.on(pick(this.#random, ready), ({ application }) => void this.#add(application!));
       });
     await this.#wait(forMs);
   }
@@ -77,7 +73,7 @@ export class Rollout {
     return undefined;
   }
 
-  async #add({ tasks, objects, code: { release, notify } }: Application): Promise<void> {
+  async #add({ host, tasks, objects, code: { release, notify } }: Application): Promise<void> {
     const { works } = this.#history;
     const { templates, trialJob } = releases[release];
     const kind = pick(this.#random, ["notify", "notify", "trial", "trial", "run"] as const);
@@ -87,15 +83,21 @@ export class Rollout {
       kind,
       label,
       release,
+      caller: host.id,
+      addedAt: this.#stage.world.now,
       dueAt: this.#stage.world.now + delayMs,
       isStored: false,
       effects: [],
     };
     works.set(label, work);
-    if (kind === "notify") await tasks.add(notify, { label, template: templates.at(-1)! }, { id: label });
-    if (kind === "trial") await tasks.add(trialJob, label, { id: label, delayMs });
-    if (kind === "run") await objects.get("onboarding", label).start(delayMs);
-    work.isStored = true;
+    try {
+      if (kind === "notify") await tasks.add(notify, { label, template: templates.at(-1)! }, { id: label });
+      if (kind === "trial") await tasks.add(trialJob, label, { id: label, delayMs });
+      if (kind === "run") await objects.get("onboarding", label).start(delayMs);
+      work.isStored = true;
+    } catch (error) {
+      work.failure = { at: this.#stage.world.now, error: String(error) };
+    }
   }
 
   async #roll(release: Release): Promise<void> {
@@ -132,6 +134,7 @@ export class Rollout {
   async #stop(id: NodeId): Promise<void> {
     const { world, count } = this.#stage;
     if (world.node(id)?.application && this.#random.float() < 0.5) {
+      world.node(id)!.isClosing = true;
       await world.call(id, ({ application }) => application!.cluster.close());
       count("process closed for a deployment");
     }

@@ -12,14 +12,19 @@ import {
   work,
 } from "./application.ts";
 import { Caller } from "./caller.ts";
+import { checkExcuses } from "./check-excuses.ts";
 import { checkIds } from "./check-ids.ts";
 import { checkOrder } from "./check-order.ts";
 import { checkOutcomes } from "./check-outcomes.ts";
 import { checkReleases } from "./check-releases.ts";
 import { checkRuns } from "./check-runs.ts";
+import { Hindrances } from "./hindrances.ts";
 import { backlogNames, type Job, liveNames, never, type Verdict } from "./history.ts";
 import { Rollout } from "./rollout.ts";
 import { repeated, type Story } from "./stories.ts";
+
+/** The time to elect a leader, to connect and to catch up. */
+const recoveryMs = 3_000;
 
 /** Plays the plan's stories under faults, and again without faults. Then one worker takes the backlog, and the operator deploys. */
 export class JobsScript implements Script<Process, Story> {
@@ -31,6 +36,7 @@ export class JobsScript implements Script<Process, Story> {
   /** The stories that have begun and not ended, with their callers. */
   readonly #playing = new Map<Story, Host>();
   #stage!: Stage<Process>;
+  #hindrances!: Hindrances;
   #startError: unknown;
 
   constructor(plan: Plan<Story>) {
@@ -41,13 +47,17 @@ export class JobsScript implements Script<Process, Story> {
       nextRelease: (host) => this.#boot(host, 2),
       machines: settings.state === "file" ? { stateFiles: {} } : {},
     };
+    const all = Array.from({ length: plan.nodes }, (_, i) => `n${i + 1}`);
+    const machines = { all, nodes: all.slice(0, -2), clients: all.slice(-2) };
     this.#environment = {
       settings,
-      nodes: Array.from({ length: plan.nodes - 2 }, (_, i) => `n${i + 1}`),
+      nodes: machines.nodes,
       history: {
         calls: [],
         attempts: [],
         cleanups: [],
+        workers: machines[settings.workers],
+        runners: new Map(),
         limits: [],
         jobs: new Map(),
         runs: new Map(),
@@ -55,7 +65,6 @@ export class JobsScript implements Script<Process, Story> {
       },
       releases: { works: new Map(), refused: new Set(), firings: new Map(), rests: [] },
       cleanup: new DisposableStack(),
-      runners: new Map(),
       crashRun: (run, afterMs) => this.#crashRun(run, afterMs),
       now: () => this.#stage.world.now,
       processOf: ({ id }) => `${id}.${this.#stage.world.incarnationOf(id)}`,
@@ -66,8 +75,11 @@ export class JobsScript implements Script<Process, Story> {
     this.#stage = stage;
     using _ = this.#environment.cleanup;
     const { world } = stage;
+    this.#hindrances = new Hindrances(world, this.#environment.nodes);
     const { steps, durationMs } = this.#plan;
     const calls = steps.filter((step) => step.do === "call");
+    await world.run(Math.min(this.#environment.settings.startMs, steps[0]?.atMs ?? 0), stage.stop);
+    if (world.ids.every((id) => world.node(id)?.application)) stage.count("start before the faults");
     for (const { atMs, node, call } of calls) world.at(atMs, () => this.#begin(node, call));
     const rollout = new Rollout(stage, this.#environment.releases, this.#plan.seed);
     await rollout.use(durationMs - world.now, 12);
@@ -112,17 +124,19 @@ export class JobsScript implements Script<Process, Story> {
 
   #crashRun(run: string, afterMs: number): void {
     const { world, count } = this.#stage;
-    const id = this.#environment.runners.get(run);
+    const id = this.#environment.history.runners.get(run)?.at(-1);
     if (id === undefined || world.now > this.#plan.durationMs) return;
     count("run crashed in a cancellation or retry");
     world.at(world.now + afterMs, () => this.#crash(id, 100));
   }
 
-  /** If the machine is not ready, another one makes the calls. */
+  /** If the machine is not ready, another one makes the calls. If none is, the story waits while the faults last. */
   #begin(preferred: NodeId, story: Story): void {
     const { world } = this.#stage;
     const id = [preferred, ...world.ids].find((one) => world.node(one)?.application);
-    if (id === undefined) return;
+    if (id === undefined && story.op !== "crash" && world.now < this.#plan.durationMs)
+      return world.at(world.now + 500, () => this.#begin(preferred, story));
+    if (id === undefined) return this.#stage.count("story dropped");
     if (story.op === "crash") this.#strike(story);
     else world.on(id, ({ application }) => void this.#play(application!, story));
   }
@@ -219,11 +233,17 @@ export class JobsScript implements Script<Process, Story> {
 
   #verdict(): Verdict {
     const { violate, count, except } = this.#stage;
+    const expect: Verdict["expect"] = (holds, rule, ...evidence) => {
+      if (!holds) violate(rule, evidence.map((one) => JSON.stringify(one)).join("\n"));
+    };
     return {
       reach: count,
       except,
-      expect(holds, rule, ...evidence) {
-        if (!holds) violate(rule, evidence.map((one) => JSON.stringify(one)).join("\n"));
+      expect,
+      excuse: (mishap, machines, [from, to], ...evidence) => {
+        const cause = this.#hindrances.find(machines, from - recoveryMs, to);
+        expect(cause !== undefined, `a fault explains each ${mishap}`, ...evidence);
+        if (cause) except(`${mishap}-by-${cause}`);
       },
     };
   }
@@ -235,5 +255,6 @@ export class JobsScript implements Script<Process, Story> {
     checkIds(history, verdict);
     checkOrder(history, verdict, settings);
     checkOutcomes(history, verdict);
+    checkExcuses(history, verdict);
   }
 }

@@ -22,6 +22,8 @@ export interface ApplicationOptions {
   readonly library: Pick<typeof Library, "connectTasks" | "defineObject" | "defineWorkflow">;
   /** Whether this process runs jobs and objects. */
   readonly isWorker: boolean;
+  /** Whether a worker declares the schedule. Default: true. */
+  readonly hasSchedule?: boolean;
   /** Whether a watch may have missed changes, because the history has outgrown its share. */
   readonly mayLackHistory?: () => boolean;
   /** Whether jobs and steps have the default attempts and backoffs. Otherwise no fault uses their attempts up. */
@@ -110,7 +112,7 @@ async function startWorkers(
   { host }: Library.ClusterHandle,
   tasks: TasksHandle,
   store: Store,
-  { onWork, track = untracked }: ApplicationOptions,
+  { onWork, track = untracked, hasSchedule = true }: ApplicationOptions,
 ): Promise<void> {
   const options = { concurrency: 8, onError() {} };
   const work = (
@@ -121,17 +123,19 @@ async function startWorkers(
     tasks.work<number, unknown>(
       name,
       (job) =>
-        track({ name: `${name} ${subjectOf(job)}`, key: `${job.id}`, signal: job.signal }, () => act(job)),
+        track({ name: `${name} ${subjectOf(job)}`, key: job.idempotencyKey, signal: job.signal }, () =>
+          act(job),
+        ),
       options,
     );
   await Promise.all([
     tasks.work<number | null, void>(
       "app-note",
-      async ({ input, attempt, id, signal }) => {
+      async ({ input, attempt, id, idempotencyKey, signal }) => {
         if (input === null) return;
         if (input % 5 === 0 && attempt === 1) throw new Error("The first attempt fails.");
         if (input % 5 !== 0 && attempt > 1) onWork?.({ type: "redelivered" });
-        await track({ name: `app-note ${input}`, key: `${id}`, signal }, async () => {
+        await track({ name: `app-note ${input}`, key: idempotencyKey, signal }, async () => {
           await sleep(host.clock, 200 * (input % 4), signal);
           await finish(store, input, 2 * input, id);
         });
@@ -171,6 +175,10 @@ async function startWorkers(
       ({ id, scheduledAt }) => writeOnce(store, `app/beat/${Number(scheduledAt)}`, `${id}`),
     ),
   ]);
+  if (hasSchedule) declareSchedule(tasks);
+}
+
+export function declareSchedule(tasks: TasksHandle): void {
   tasks.every("app-beat", "*/10 * * * * *", null, { stored: true, catchUp: "latest" });
 }
 
