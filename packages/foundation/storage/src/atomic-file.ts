@@ -7,6 +7,7 @@ import {
   isDamage,
   isFileNotFound,
 } from "./errors.ts";
+import { lacksBytes } from "./lacks-bytes.ts";
 import { parentOf } from "./path.ts";
 
 const valueBytesMax = 1024 * 1024;
@@ -71,6 +72,9 @@ export async function openAtomicFile(
       return value;
     },
     replace(given) {
+      // An ArrayBuffer works here.
+      if (lacksBytes(given) && given.byteLength === undefined)
+        return Promise.reject(new InvalidOptionError(`the value of ${path} must be a Uint8Array`));
       if (given.length > valueBytesMax) {
         const text = `the value of ${path} must have at most ${valueBytesMax} bytes, not ${given.length}`;
         return Promise.reject(new InvalidOptionError(text));
@@ -105,8 +109,9 @@ async function findDamage(disk: Disk, path: string, value: Uint8Array): Promise<
   }
 }
 
+/** Users choose the names of some files, such as `plan` and `plan.draft`. These names cannot contain `~`. */
 function draftOf(path: string): string {
-  return `${path}.draft`;
+  return `${path}~.draft`;
 }
 
 /** Writes a draft, syncs it, renames it and syncs the folder, so the path always contains a complete value. */

@@ -58,7 +58,7 @@ test("a crash at any operation leaves the old value or the new one", async (t) =
 });
 
 test("a failed replacement is final", async (t) => {
-  for (const failing of ["creation of node/identity.draft", "write", "sync", "rename"]) {
+  for (const failing of ["creation of node/identity~.draft", "write", "sync", "rename"]) {
     const disk = new CrashDisk(chance(1));
     const file = await openAtomicFile(disk, path);
     disk.faults = { failing };
@@ -89,4 +89,12 @@ test("every flipped bit, every cut and every extra byte is an error", async (t) 
   }
   await refused(Uint8Array.from([...good, 0]));
   await refused(new Uint8Array(2 ** 21));
+});
+
+test("an atomic file leaves the file NAME.draft alone", async (t) => {
+  const disk = memoryDisk();
+  await (await openAtomicFile(disk, "plan.draft")).replace(value(1));
+  await (await openAtomicFile(disk, "plan")).replace(value(2));
+  t.deepEqual((await openAtomicFile(disk, "plan")).value, value(2));
+  t.deepEqual((await openAtomicFile(disk, "plan.draft")).value, value(1));
 });

@@ -53,7 +53,10 @@ test("a compaction in several parts loses nothing, whatever is written, closed o
     const busy = range(1_300, (i) => i % 5);
     const pending = [map.set(busy, 2)];
     const [what, parts] = [during[seed % 4], 1 + random(2)];
-    while (map.partsDone < parts && map.compactions === 0) await null;
+    for (let steps = 0; map.partsDone < parts && map.compactions === 0; steps++) {
+      if (steps > 1e6) throw new Error("The compaction does not begin.");
+      await null;
+    }
     await turns(random(30));
     situations.reach(what, map.partsDone > 0);
     if (what === "repair") {

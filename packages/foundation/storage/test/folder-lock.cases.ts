@@ -2,9 +2,8 @@ import { spawn } from "node:child_process";
 import { cp, mkdir, mkdtemp, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import { needs } from "@coterie/test-support";
+import { needs, until } from "@coterie/test-support";
 import test from "ava";
 import { lockFolder } from "../src/index.ts";
 import { canMount, container, hasContainers } from "./support/namespaces.ts";
@@ -114,7 +113,7 @@ test.skipIf(process.platform !== "linux")(
       await cp(directory, `${directory}.copy`, { recursive: true });
       await rm(`${directory}.copy`, { recursive: true });
       // The system has released the lock by now, unless the process has taken it again.
-      while (!(await isHeld())) await setTimeout(50);
+      await until(isHeld);
       t.is(await start(directory).said, "HOST_FOLDER_IN_USE");
       await lock[Symbol.asyncDispose]();
       t.false(await isHeld());

@@ -96,3 +96,45 @@ test("a file that is trimmed during a read counts as trimmed, whichever copy of 
   };
   t.is(await journal.read(position, 1_000), undefined);
 });
+
+test("a reader that begins at the start of an empty journal gets the later records", async (t) => {
+  await using journal = (await openNumbered(memoryDisk())).journal;
+  const { next } = (await journal.read(journal.start, 100))!;
+  await journal.append([record(0), record(1)]);
+  t.deepEqual(await readOn(journal, next, 100), [0, 1]);
+});
+
+test("records that follow a roll and a restart come after the roll's position", async (t) => {
+  const disk = memoryDisk();
+  await using former = (await openNumbered(disk)).journal;
+  const first = await former.append([record(0)]);
+  const checkpoint = await former.roll!();
+  await using journal = (await openNumbered(disk)).journal;
+  await journal.append([record(1)]);
+  t.deepEqual(await readOn(journal, checkpoint, 100), [1]);
+  t.deepEqual(await readOn(journal, first, 100), [0, 1]);
+});
+
+test("a journal opens after it has rolled over 4 GiB without a record", async (t) => {
+  const segmentBytes = 2 ** 24;
+  const disk = memoryDisk();
+  const open = disk.open.bind(disk);
+  // Stores only the beginning of each segment, because the rest is zeros.
+  disk.open = async (...args) => {
+    const file = await open(...args);
+    const [read, write] = [file.read.bind(file), file.write.bind(file)];
+    file.size = async () => segmentBytes;
+    file.write = async (at, [bytes]) => (at < 8192 ? write(at, [bytes!.subarray(0, 8192)]) : undefined);
+    file.read = async (at, length) => {
+      const bytes = new Uint8Array(length);
+      bytes.set(await read(at, length));
+      return bytes;
+    };
+    return file;
+  };
+  await using former = (await openNumbered(disk, { segmentBytes })).journal;
+  await former.append([record(0)]);
+  for (let rolls = 0; rolls < 257; rolls++) await former.trim((await former.roll!()) - segmentBytes);
+  await former.append([record(1)]);
+  t.deepEqual((await openNumbered(disk, { segmentBytes })).numbers, [1]);
+});

@@ -10,6 +10,7 @@ import "./disk-room.cases.ts";
 import "./files.model.cases.ts";
 import "./full-disk.cases.ts";
 import "./healing-journal.cases.ts";
+import "./inputs.cases.ts";
 import "./journal.cases.ts";
 import "./journal.crash.cases.ts";
 import "./journal.damage.cases.ts";

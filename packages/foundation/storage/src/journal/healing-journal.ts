@@ -51,7 +51,7 @@ export async function openHealingJournal(disk: Disk, options: HealingJournalOpti
   try {
     if ((await disk.list(aside)).includes(markerName))
       throw new JournalCorruptError(inside(aside, markerName), 0, `the repair of ${folder} was interrupted`);
-    journal = await openJournal(disk, { ...options, replay: collect });
+    journal = await openJournal(disk, { ...options, replay: collect, replayReuses: false });
   } catch (error) {
     if (!isDamage(error) || healing.atOpen === "refuse") throw error;
     healing.health?.damaged(`${(error as Error).message}. The node moves these files to ${aside}.`);

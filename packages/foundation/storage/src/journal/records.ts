@@ -54,6 +54,8 @@ export async function openRecordJournal<Record>(
   };
   const settings: JournalOptions = {
     ...rest,
+    // A decoded record may keep a view of its bytes.
+    replayReuses: false,
     segmentBytes: segmentBytesFor(options.recordBytesMax, rest.segmentBytes),
     replay: (bytes, position) => replay(codec.decode(bytes), position),
   };
