@@ -1,9 +1,12 @@
-import type { Host } from "@coterie/host";
+import { type Host, seededRandom } from "@coterie/host";
 import { type Disk, memoryDisk } from "@coterie/storage";
 import test from "ava";
 import * as errors from "../src/errors.ts";
 import { destroyLog, epochBefore, removeEpoch } from "../src/journal/destroyed.ts";
 import { GroupJournal } from "../src/journal/group-journal.ts";
+import { beginGroup } from "../src/snapshots/begin-group.ts";
+import { writeExport } from "../src/snapshots/exported.ts";
+import { GroupSnapshots } from "../src/snapshots/group-snapshots.ts";
 
 const folder = "raft/g";
 const sizes = { segmentBytes: 16_384, commandBytesMax: 1_024 };
@@ -57,4 +60,22 @@ test("an interrupted deletion of a log is completed, and its count of openings c
     t.is(await epochBefore(disk, folder), 0);
     t.not((await disk.list(`${folder}/journal`)).length, 0);
   }
+});
+
+test("a deletion spares a later copy, and a refused copy leaves the count of openings", async (t) => {
+  const [disk, protocol, random] = [memoryDisk(), { name: "raft", errors }, seededRandom(1)];
+  const host = { id: "a", clock: { now: () => 0 }, disk, random, reach: () => {} } as unknown as Host;
+  const chunks = (async function* () {
+    yield Uint8Array.of(1);
+  })();
+  const bytes = await Array.fromAsync(writeExport({ index: 5, term: 1, time: 0, version: 0, chunks }));
+  await (await open(disk)).journal.close();
+  await destroyLog(disk, folder, 7);
+
+  await t.throwsAsync(beginGroup(protocol, host, "g", bytes.slice(0, -1)), { name: "SnapshotFormatError" });
+  t.is(await epochBefore(disk, folder), 7);
+
+  await beginGroup(protocol, host, "g", bytes);
+  await epochBefore(disk, folder);
+  t.is((await GroupSnapshots.open(host, protocol, "g", false)).latest?.meta.index, 5);
 });

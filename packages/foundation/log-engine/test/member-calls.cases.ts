@@ -338,3 +338,16 @@ test("the errors of a protocol have its codes, and remain errors of the log", (t
   ])
     t.is(refusal.mayCommit, mayCommit);
 });
+
+test("a node that has not joined yet keeps the order of calls with different versions", async (t) => {
+  const group = await Group.of("ab");
+  const { node } = group.b;
+  node.core.membersAt = () => ({ configuration: { voters: [], outgoing: [], learners: [] } });
+  for (const letter of "AbCd") {
+    void node.propose(letter);
+    await group.clock.pass(10);
+  }
+  delete node.core.membersAt;
+  await group.clock.pass(200);
+  await t.notThrowsAsync(group.agree("AbCd"));
+});

@@ -60,7 +60,7 @@ class SlowLog {
       limits,
       answersMax: this.replica.answersMax,
       busy: (what) => new BusyError(what),
-      timedOut: (timeoutMs) => new TimeoutError("A proposal", timeoutMs, null, false),
+      timedOut: (timeoutMs, mayCommit = false) => new TimeoutError("A proposal", timeoutMs, null, mayCommit),
     });
   }
 
@@ -164,5 +164,53 @@ test("a command with an unknown outcome is repeated, and is given up only if no 
     void session.propose({ key: "x", value: 2 });
     await new Promise(setImmediate);
     t.like(proposed[0].once, { sequence: 2, answered });
+  }
+});
+
+test("a call that was refused without a number cannot be retried with the number of another", async (t) => {
+  const log = new SlowLog();
+  const { session } = log;
+  const calls = Array.from({ length: flying + limits.pendingMax }, (_, value) =>
+    session.propose({ key: "x", value }),
+  );
+  t.is(session.sequence, calls.length);
+  const command = { key: "refused", value: 1 };
+  await t.throwsAsync(session.propose(command), { instanceOf: BusyError });
+  t.is(session.sequence, 0);
+  await t.throwsAsync(session.retry(0, command), { instanceOf: BusyError });
+  for (const _ of calls) await log.applyOne(0);
+  await t.throwsAsync(session.retry(0, command), { name: "OptionError" });
+  void session.propose(command);
+  t.is(session.sequence, calls.length + 1);
+});
+
+test("a new command does not overtake one that has just stopped waiting", async (t) => {
+  for (let ticks = 0; ticks < 8; ticks++) {
+    const { session, proposed } = new SlowLog();
+    for (let value = 0; value <= flying; value++) void session.propose({ key: "x", value });
+    for (const { end } of proposed.splice(0)) end({ type: "result", result: true });
+    for (let i = 0; i < ticks; i++) await null;
+    void session.propose({ key: "x", value: -1 });
+    await settled();
+    t.is(proposed.map(({ once }) => once.sequence).join(), "5,6");
+  }
+});
+
+test("a retry without an effect leaves the outcome of the first call open", async (t) => {
+  const timeout = (mayCommit: boolean): Error => new TimeoutError("A proposal", 1, null, mayCommit);
+  for (const [first, second, mayCommit, answered] of [
+    [timeout(true), timeout(false), true, 0],
+    [timeout(true), new BusyError("It"), false, 0],
+    [timeout(false), timeout(false), false, 1],
+  ] as const) {
+    const { session, proposed } = new SlowLog();
+    const command = { key: "x", value: 1 };
+    const call = session.propose(command).catch(() => session.retry(1, command));
+    proposed.shift()!.end(first);
+    await settled();
+    proposed.shift()!.end(second);
+    t.like(await t.throwsAsync(call), { name: second.name, mayCommit });
+    void session.propose(command);
+    t.is(proposed[0]!.once.answered, answered);
   }
 });

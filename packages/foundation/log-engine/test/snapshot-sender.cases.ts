@@ -54,7 +54,8 @@ function scene(
       .finally(() => {
         ended = true;
       });
-    while (!ended) {
+    for (let steps = 0; !ended; steps++) {
+      if (steps > 100_000) throw new Error("The transfer does not end.");
       for (let i = 0; i < 50; i++) await Promise.resolve();
       const next = [...wakes].sort((a, b) => a[1] - b[1])[0];
       if (next === undefined || ended) continue;

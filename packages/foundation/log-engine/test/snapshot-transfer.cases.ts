@@ -112,7 +112,8 @@ class Scene {
       .finally(() => {
         ended = true;
       });
-    while (!ended) {
+    for (let steps = 0; !ended; steps++) {
+      if (steps > 100_000) throw new Error("The transfer does not end.");
       for (let i = 0; i < 100; i++) await Promise.resolve();
       if (this.now >= until) sender.stop();
       const next = [...this.#wakes].sort(([, a], [, b]) => a.at - b.at)[0];

@@ -39,7 +39,9 @@ export class Topics<Target> {
     let at = this.#root;
     for (const word of wordsOf(pattern)) {
       path.push([at, word]);
-      at = at.words.get(word)!;
+      const next = at.words.get(word);
+      if (next === undefined) return;
+      at = next;
     }
     at.targets.delete(target);
     for (const [above, word] of path.reverse()) {

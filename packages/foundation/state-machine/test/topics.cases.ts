@@ -82,3 +82,10 @@ test("more topics than are cached still find their targets", (t) => {
     ),
   );
 });
+
+test("deleting a pattern that is not registered changes nothing", (t) => {
+  const topics = new Topics();
+  for (const pattern of ["orders", "orders.*"]) topics.add(pattern, "ann");
+  for (const pattern of ["orders.*", "orders.*", "users.#"]) topics.delete(pattern, "ann");
+  t.deepEqual([topics.match("orders"), topics.match("orders.7")], [["ann"], []]);
+});

@@ -15,7 +15,7 @@ export interface PaxosGroupsOptions extends ConsensusGroupsOptions {}
 export interface SynodOptions<Value> {
   /** The name of the agreement: 1 to 64 characters of `[A-Za-z0-9._-]`. */
   readonly name: string;
-  /** The nodes that store accepted proposals. A value can be chosen and learned as long as a majority of them are running. */
+  /** The nodes that store accepted proposals. A value can be chosen as long as a majority of them are running. */
   readonly acceptors: readonly NodeId[];
   /** How many acceptors must accept a value for it to be chosen. Default: a majority. */
   readonly acceptQuorum?: number;

@@ -1,6 +1,7 @@
 // The node that runs an agreement: what it keeps on its disk, and how it ends.
 import { sleep, withHost } from "@coterie/host";
 import { World } from "@coterie/simulation";
+import { bytes } from "@coterie/state-machine";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { createSynod } from "../src/index.ts";
@@ -205,4 +206,24 @@ test("a node warns once of a peer with other acceptors, and at each start with c
     warnings.map((text) => /ignores n2/.test(text)),
     [true],
   );
+});
+
+test("overwriting the bytes of a proposal does not change the value", async (t) => {
+  const { ask } = agreement({ values: bytes });
+  const chosen = await ask("n1", (synod) => {
+    const key = Buffer.of(1, 2);
+    const proposal = synod.propose(key);
+    key.fill(0);
+    return proposal;
+  });
+  t.deepEqual([...chosen], [1, 2]);
+});
+
+test("overwriting a decoded view of the chosen bytes does not change the value", async (t) => {
+  const { ask } = agreement({ values: { encode: (key) => key, decode: (key) => key } });
+  const chosen = await ask("n1", async (synod) => {
+    for (const key of [await synod.propose(Buffer.of(1, 2)), await synod.learn(), synod.chosen]) key.fill(0);
+    return synod.chosen;
+  });
+  t.deepEqual([...chosen], [1, 2]);
 });

@@ -3,9 +3,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Host } from "@coterie/host";
 import { type ByteCodec, json, type StateMachine } from "@coterie/state-machine";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { createRaft, type Raft } from "../src/index.ts";
 import { hostOnLoopback } from "./loopback.ts";
@@ -89,8 +89,7 @@ test("a follower that was down receives a snapshot of 4 MiB and restarts from it
     await members.get("a")!.propose(0);
     await stop("c");
     for (let seed = 1; seed < blocks; seed++) await members.get("a")!.propose(seed);
-    while (members.get("a")!.status().snapshotIndex < 40 || members.get("b")!.status().snapshotIndex < 40)
-      await sleep(20);
+    await until(() => ["a", "b"].every((id) => members.get(id)!.status().snapshotIndex >= 40));
     const whole = await members.get("a")!.read(null);
     t.regex(whole, new RegExp(`^${blocks} `));
     const late = await start("c");

@@ -26,6 +26,7 @@ function leader(voters = named("abc")) {
     term: 3,
     commitIndex: 4,
     members,
+    log: { base: { index: 0 }, term: () => 3 },
     matchIndex: () => 0,
   };
   const state = { lag: 0, isEnough: true, never: [] };
@@ -135,6 +136,26 @@ test("a joint change ends with its last step, and a lost leadership fails only c
     await clock.pass(0);
     t.is(outcome.is, after);
   }
+});
+
+test("a change fails if the next leader overwrites it in the step that ends the leadership", async (t) => {
+  for (const [base, terms, is] of [
+    [0, { 5: 4 }, "leadership-lost"],
+    [6, { 6: 4 }, "leadership-lost"],
+    [0, { 5: 3 }, "done"],
+    [6, { 6: 3 }, "done"],
+  ])
+    for (const appliesChange of [false, true]) {
+      const { clock, inspection, membership, commit } = leader();
+      const outcome = outcomeOf(membership.remove("b", {}));
+      await clock.pass(0);
+      const log = { base: { index: base }, term: (index) => terms[index] };
+      Object.assign(inspection, { role: "follower", term: 4, commitIndex: 6, log });
+      if (appliesChange) await commit();
+      membership.leadershipLost();
+      await clock.pass(0);
+      t.is(outcome.error?.reason ?? outcome.is, is);
+    }
 });
 
 test("members keep the address, priority, role and weight that a change does not name", async (t) => {

@@ -84,3 +84,20 @@ test("after a member was reopened, a command does not get the answer of an earli
     t.is(await ask(world, id, (room) => room.member.read(id)), 1);
   }
 });
+
+test("destroy deletes the log of a closed member, and a second call spares a new group of that name", async (t) => {
+  const world = new World<Room>({ seed: 3, nodes: 1, start: (host, ids) => new Room(host, ids).open() });
+  await world.until(() => world.node("n1") !== undefined, 10_000);
+  const values = await ask(world, "n1", async (room) => {
+    const old = room.member;
+    await old.propose({ key: "old", value: 1 });
+    await old[Symbol.asyncDispose]();
+    await old.destroy();
+    await room.open();
+    await room.member.propose({ key: "new", value: 2 });
+    await old.destroy();
+    await room.reopen();
+    return [await room.member.read("old"), await room.member.read("new")];
+  });
+  t.deepEqual(values, [null, 2]);
+});

@@ -15,6 +15,8 @@ export class Part {
   #durable = 1;
   /** The number of the record that voids all earlier records; 0 if there is none. */
   #destroyedAt = 0;
+  /** The number of a record without contents. A group that has no other record was never opened. */
+  #blankAt: number | undefined;
   /** The records found at startup, until the group is opened. */
   #found: FoundRecords | null = null;
   /** During startup: the highest number found. */
@@ -42,7 +44,8 @@ export class Part {
   }
 
   get isEmpty(): boolean {
-    return this.#positions.length === 0 || this.isDestroyed;
+    const blanks = this.#blankAt === this.#first ? 1 : 0;
+    return this.#positions.length === blanks || this.isDestroyed;
   }
 
   /** Whether the group was destroyed and not created again. */
@@ -66,9 +69,14 @@ export class Part {
    * Adds a record during startup, in the journal's order. A record that was moved appears again, after later records. `bytes` is
    * the encoded record, if it may be kept in memory.
    */
-  found({ sequence, destroyed, reopened }: SharedRecord, position: number, bytes?: Uint8Array): void {
+  found(
+    { sequence, records, destroyed, reopened }: SharedRecord,
+    position: number,
+    bytes?: Uint8Array,
+  ): void {
     // The record with the highest number has the current count. Older records may follow it, because they were moved.
     if (sequence >= this.#latest) this.reopened = reopened;
+    if (sequence >= this.#latest && records.length === 0) this.#blankAt = sequence;
     this.#latest = Math.max(this.#latest, sequence);
     if (destroyed) {
       this.#found = null;
@@ -114,6 +122,12 @@ export class Part {
     this.#destroyedAt = this.#first;
     this.#found = null;
     return this.#first;
+  }
+
+  /** The number for a record without contents, after which the group no longer counts as destroyed. */
+  revive(): number {
+    this.#blankAt = this.number();
+    return this.#blankAt;
   }
 
   /** Called when a record is durable at `position`. */

@@ -199,6 +199,12 @@ export class SharedJournal implements AsyncDisposable {
     await this.#append(part, sequence, [], true);
   }
 
+  /** Called when a group has got its first snapshot. If it still counted as destroyed, the next start would delete that. */
+  async revive(group: string): Promise<void> {
+    const part = this.#parts.get(group);
+    if (part?.isDestroyed) await this.#append(part, part.revive(), [], false);
+  }
+
   /**
    * Called when a destroyed group has no data left. The record that voided the group is then only needed for its count of
    * reopenings, which is added to the host's epoch. The host's epoch increases with each start, so each start can reduce the

@@ -31,7 +31,7 @@ export async function epochBefore(disk: Disk, folder: string): Promise<number> {
   return Number(new TextDecoder().decode(file.value));
 }
 
-/** Called when the log was created again, so that its journal now has the count. */
+/** Called when the log was created again, so that its journal has the count, or when a group with a new id takes its place. */
 export async function removeEpoch(disk: Disk, folder: string): Promise<void> {
   await disk.remove(`${folder}/${fileName}`);
   await disk.syncFolder(folder);

@@ -1,6 +1,6 @@
-import { BusyError, type Clock, Waiting } from "@coterie/host";
+import { BusyError, type Clock, TimeoutError, Waiting } from "@coterie/host";
 import { ResultNotKeptError, SessionExpiredError, type Urgency } from "@coterie/state-machine";
-import { OutcomeUnknownError } from "../errors.ts";
+import { OptionError, OutcomeUnknownError } from "../errors.ts";
 import type { Limits, ProposeOptions } from "../options.ts";
 import { shedReason } from "../overload/fair-queue.ts";
 
@@ -16,8 +16,8 @@ interface SessionParts<Command, Result> {
   /** @deprecated Has no effect. */
   readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly busy: (what: string) => Error;
-  /** The error for a command that was not proposed in time. */
-  readonly timedOut: (timeoutMs: number) => Error;
+  /** The error for a command that was not proposed in time. `mayCommit`: an earlier call may have proposed it. */
+  readonly timedOut: (timeoutMs: number, mayCommit?: boolean) => Error;
 }
 
 /**
@@ -32,6 +32,10 @@ export class Session<Command, Result> {
   readonly id: number;
   readonly #parts: SessionParts<Command, Result>;
   #sequence = 0;
+  /** Whether the latest call was refused before it got a number. */
+  #lacksNumber = false;
+  /** Counts the held commands, and those that were released but are not proposed yet. */
+  #delayed = 0;
   /** All commands up to this number are completed. */
   #answered = 0;
   /** Incomplete commands in order, with the number of waiting calls for each. */
@@ -58,15 +62,25 @@ export class Session<Command, Result> {
   async propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
     // A command that cannot be encoded gets no number, because the number would hold back later commands.
     const encoded = this.#parts.encode(command);
-    if (this.#held.size === 0 && this.#mayGo(this.#sequence + 1)) {
+    if (this.#delayed === 0 && this.#mayGo(this.#sequence + 1)) {
+      this.#lacksNumber = false;
       this.#unanswered.set(++this.#sequence, 0);
       return this.#propose(this.#sequence, encoded, options);
     }
+    this.#lacksNumber = true;
     options.signal?.throwIfAborted();
     this.#admit(encoded.length);
+    this.#lacksNumber = false;
     const sequence = ++this.#sequence;
     this.#unanswered.set(sequence, 1);
-    const timeoutMs = await this.#hold(sequence, encoded.length, options);
+    let timeoutMs: number;
+    this.#delayed++;
+    try {
+      timeoutMs = await this.#hold(sequence, encoded.length, options);
+    } finally {
+      this.#delayed--;
+      this.#release();
+    }
     this.#unanswered.set(sequence, 0);
     const { timeLimit = { ms: options.timeoutMs ?? this.#parts.limits.timeoutMs } } = options;
     return this.#propose(sequence, encoded, { ...options, timeoutMs, timeLimit });
@@ -118,7 +132,6 @@ export class Session<Command, Result> {
     } catch (error) {
       this.#held.delete(sequence);
       this.#settle(sequence);
-      this.#release();
       throw error;
     }
     return Math.max(0, this.#renewed(deadline, options) - clock.now());
@@ -129,22 +142,34 @@ export class Session<Command, Result> {
     return session.#held.size > 0;
   }
 
-  /** The number of the latest command, for `retry`. */
+  /** The number of the latest command, for `retry`. It is 0 if the session had no room for that command, which must be proposed again. */
   get sequence(): number {
-    return this.#sequence;
+    return this.#lacksNumber ? 0 : this.#sequence;
   }
 
   /** Proposes a command again with its old number. The command takes effect only if it has not already taken effect. */
   async retry(sequence: number, command: Command, options: ProposeOptions = {}): Promise<Result> {
+    if (sequence === 0 && this.#held.size > 0)
+      throw this.#parts.busy(`Session ${this.id} had no room for the command, which must be proposed again.`);
+    if (sequence === 0)
+      throw new OptionError(
+        "The command was refused before it got a number, and had no effect. Propose it again.",
+      );
     if (this.#held.has(sequence)) throw this.#parts.busy(`Command ${sequence} waits for an earlier one.`);
     this.#refused.delete(sequence);
-    return this.#propose(sequence, this.#parts.encode(command), options);
+    return this.#propose(sequence, this.#parts.encode(command), options, this.#unanswered.has(sequence));
   }
 
-  async #propose(sequence: number, command: Uint8Array, options: ProposeOptions): Promise<Result> {
+  /** `isOpen`: an earlier call with this number may take effect. */
+  async #propose(
+    sequence: number,
+    command: Uint8Array,
+    options: ProposeOptions,
+    isOpen = false,
+  ): Promise<Result> {
     this.#join(sequence, 1);
     try {
-      const result = await this.#answer(sequence, command, options);
+      const result = await this.#answer(sequence, command, options, isOpen);
       this.#succeededAt = this.#parts.clock.now();
       return result;
     } finally {
@@ -158,7 +183,12 @@ export class Session<Command, Result> {
     if (waiting !== undefined) this.#unanswered.set(sequence, waiting + calls);
   }
 
-  async #answer(sequence: number, command: Uint8Array, options: ProposeOptions): Promise<Result> {
+  async #answer(
+    sequence: number,
+    command: Uint8Array,
+    options: ProposeOptions,
+    isOpen: boolean,
+  ): Promise<Result> {
     const { clock, limits } = this.#parts;
     const deadline = clock.now() + (options.timeoutMs ?? limits.timeoutMs);
     let unknown: OutcomeUnknownError | undefined;
@@ -183,6 +213,10 @@ export class Session<Command, Result> {
         if ((error as { mayCommit?: boolean }).mayCommit !== false) throw error;
         // This attempt had no effect, but an earlier one may have had.
         if (unknown) throw unknown;
+        if (isOpen && error instanceof TimeoutError)
+          throw this.#parts.timedOut(options.timeoutMs ?? limits.timeoutMs, true);
+        // Other refusals come at once, so a loop that retries while `mayCommit` is true would block the process.
+        if (isOpen) throw error;
         const isFirstRefusal = error instanceof BusyError && this.#unanswered.get(sequence) === 1;
         if (isFirstRefusal && this.#refused.size < limits.pendingMax) this.#refused.add(sequence);
         // The command has certainly not taken effect. Its number must not hold back later commands.

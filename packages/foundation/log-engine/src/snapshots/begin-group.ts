@@ -1,5 +1,6 @@
 import { type Host, TimeoutError, type Wait } from "@coterie/host";
 import { bootstrap, drawGroupId } from "../core/bootstrap.ts";
+import { epochBefore, removeEpoch } from "../journal/destroyed.ts";
 import type { StateCopy } from "../node/apply-pause.ts";
 import { Checks } from "../options.ts";
 import type { Protocol } from "../protocol.ts";
@@ -49,6 +50,10 @@ export function beginGroup(
     checks.wait(wait);
     if ((await host.disk.list(`${protocol.name}/${group}/journal`)).length > 0)
       throw groupExists(protocol, group);
+    const folder = `${protocol.name}/${group}`;
+    const wasDestroyed = (await epochBefore(host.disk, folder)) > 0;
     await storeFirstSnapshot(host, protocol, group, copy, wait);
+    // Otherwise the first start would delete the copy, as a remainder of the destroyed log.
+    if (wasDestroyed) await removeEpoch(host.disk, folder);
   });
 }

@@ -180,6 +180,44 @@ test("a group begins from a complete copy of another one, with its version", asy
   t.is(await textOf(await restart(hosts, groups), "h"), "Xy");
 });
 
+test("a copy that replaces a destroyed group survives a restart before the group is opened", async (t) => {
+  for (const restartsFirst of [false, true]) {
+    let { hosts, groups } = await scene();
+    for (const group of ["g", "h"]) await (await groups.open(group, {})).propose(group);
+    await groups.destroy("h");
+    if (restartsFirst) {
+      await close(groups);
+      groups = await restart(hosts, groups);
+      await textOf(groups, "g");
+    }
+    for (let i = 0; i < 2; i++) await groups.beginFrom("h", await groups.pause("g").copyAt(1));
+    t.deepEqual(groups.stored, ["g"]);
+    await close(groups);
+    t.is(await textOf(await restart(hosts, groups), "h"), "g");
+  }
+});
+
+test("a copy that replaces a destroyed group can be stored again after a restart, until the group is opened", async (t) => {
+  let { hosts, groups } = await scene();
+  for (const group of ["g", "h"]) await (await groups.open(group, {})).propose(group);
+  await groups.destroy("h");
+  const beginAndRestart = async () => {
+    await groups.beginFrom("h", await groups.pause("g").copyAt(1));
+    await close(groups);
+    groups = await restart(hosts, groups);
+    await textOf(groups, "g");
+  };
+  await beginAndRestart();
+  await beginAndRestart();
+  // The second opening also writes a record without contents.
+  for (let i = 0; i < 2; i++) {
+    t.is(await textOf(groups, "h"), "g");
+    await groups.close("h");
+  }
+  await close(groups);
+  t.true((await restart(hosts, groups)).stored.includes("h"));
+});
+
 /** Groups `g` and `h`, each with a snapshot, a required version and a later entry. */
 async function filled(disk) {
   const made = await scene(disk);

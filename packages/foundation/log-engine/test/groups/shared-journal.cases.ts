@@ -274,7 +274,8 @@ test("writers are held back while a compaction is slow, and it reads no dead rec
 
 test("a group opens with more records than a function can take as arguments", (t) => {
   const part = new Part("g");
-  for (let sequence = 1; sequence <= 600_000; sequence++) part.found({ sequence, reopened: 0 }, 8 * sequence);
+  for (let sequence = 1; sequence <= 600_000; sequence++)
+    part.found({ records: [], sequence, reopened: 0 }, 8 * sequence);
   part.settle();
   t.deepEqual([part.first, part.next, part.position(600_000)], [1, 600_001, 4_800_000]);
 });

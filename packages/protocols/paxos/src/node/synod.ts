@@ -8,6 +8,7 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
+import { bytes as raw } from "@coterie/state-machine";
 import { openAtomicFile } from "@coterie/storage";
 import { type ChosenEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
 import { StoppedError, TimeoutError, ValueTooLargeError } from "../errors.ts";
@@ -81,6 +82,9 @@ export async function createSynod<Value>(host: Host, options: SynodOptions<Value
 /** A record contains a value twice, as the accepted and as the chosen value, and must fit into an atomic file. */
 const valueBytesMax = 524_000;
 
+/** A codec may share its bytes with the caller, who may overwrite them. */
+const copyOf = (bytes: Uint8Array): Uint8Array => raw.decode(bytes);
+
 /** One node that takes part in an agreement. Runs the node's core, and resolves the calls that are waiting for the value. */
 class SynodNode<Value> implements Synod<Value> {
   readonly #options: Chosen<SynodOptions<Value>>;
@@ -116,7 +120,7 @@ class SynodNode<Value> implements Synod<Value> {
 
   get chosen(): Value | undefined {
     const { chosen } = this.#core;
-    return chosen && this.#options.values.decode(chosen);
+    return chosen && this.#options.values.decode(copyOf(chosen));
   }
 
   /** The acceptor's state and the chosen value, for invariant checks. */
@@ -125,7 +129,7 @@ class SynodNode<Value> implements Synod<Value> {
   }
 
   async propose(value: Value, wait: Wait = {}): Promise<Value> {
-    const bytes = this.#options.values.encode(value);
+    const bytes = copyOf(this.#options.values.encode(value));
     if (bytes.length > valueBytesMax) throw new ValueTooLargeError(bytes.length, valueBytesMax);
     return this.#answer(wait, "A proposal", true, (now) => this.#core.propose(bytes, now));
   }
@@ -143,9 +147,9 @@ class SynodNode<Value> implements Synod<Value> {
     ask(this.#host.clock.now());
     this.#driver.touch();
     const known = this.#core.chosen;
-    if (known !== undefined) return values.decode(known);
+    if (known !== undefined) return values.decode(copyOf(known));
     return values.decode(
-      await this.#waiting.wait(this.#next++, wait, wait.timeoutMs ?? timeoutMs, { timedOut }),
+      copyOf(await this.#waiting.wait(this.#next++, wait, wait.timeoutMs ?? timeoutMs, { timedOut })),
     );
   }
 

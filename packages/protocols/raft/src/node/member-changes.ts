@@ -33,14 +33,20 @@ export interface MembershipParts {
   readonly timeoutMs: number;
 }
 
+/** A change's number, and the position of its first entry. */
+interface PendingChange {
+  readonly number: number;
+  readonly index: number;
+  readonly term: number;
+}
+
 /** Membership changes on the leader, one at a time. Each call resolves once its final configuration is committed. */
 export class Membership {
   readonly #parts: MembershipParts;
   readonly #checks: ConsensusChecks;
   readonly #waiting: Waiting<void>;
   #next = 1;
-  /** The pending changes in order, each with its number and the index of its first entry. */
-  #pending: { readonly number: number; readonly index: number }[] = [];
+  #pending: PendingChange[] = [];
   #stopped: (() => Error) | null = null;
 
   constructor(parts: MembershipParts) {
@@ -155,14 +161,14 @@ export class Membership {
   /** Resolves once the change with this index is committed. */
   async #committed(index: number | ChangeRefusal, wait: Wait): Promise<void> {
     const { errors, core, touch } = this.#parts;
-    const { leader } = core.inspection;
+    const { leader, term } = core.inspection;
     // Even an unchanged group has been woken, and its heartbeats must be sent.
     touch();
     if (index === "unchanged") return;
     if (index === "not-leader") throw new errors.NotLeaderError("change members", leader);
     if (typeof index === "string") throw this.#refusal(index);
     const number = this.#next++;
-    this.#pending.push({ number, index });
+    this.#pending.push({ number, index, term });
     const { timeoutMs = this.#parts.timeoutMs } = wait;
     const timedOut = (): Error => new errors.TimeoutError("A change of members", timeoutMs, leader, true);
     await this.#waiting.wait(number, wait, timeoutMs, { timedOut, aborted: () => {} });
@@ -280,8 +286,7 @@ export class Membership {
     // If the leader leaves a joint configuration by itself, the change is not complete yet. If the caller has to leave the
     // joint configuration, the change is complete.
     if (new Members(entry.index, configuration).isJoint && !configuration.explicitLeave) return;
-    for (const { number, index } of this.#pending)
-      if (index <= entry.index) this.#waiting.answer(number, undefined);
+    for (const change of this.#pending) if (change.index <= entry.index) this.#end(change, true);
     this.#pending = this.#pending.filter(({ index }) => index > entry.index);
   }
 
@@ -290,10 +295,17 @@ export class Membership {
     // A leader that has removed itself steps down once the change is committed.
     const { commitIndex } = this.#parts.core.inspection;
     const done = this.current.index <= commitIndex && !this.current.isJoint;
-    for (const { number } of this.#pending)
-      if (done) this.#waiting.answer(number, undefined);
-      else this.#waiting.refuse(number, this.#refusal("leadership-lost"));
+    for (const change of this.#pending) this.#end(change, done);
     this.#pending = [];
+  }
+
+  /** The next leader may have overwritten the change, so a committed configuration alone does not prove its success. */
+  #end({ number, index, term }: PendingChange, isCommitted: boolean): void {
+    const { log } = this.#parts.core.inspection;
+    // If the entry was compacted, a later entry of the same term shows that it was kept.
+    const isKept = log.term(Math.max(index, log.base.index)) === term;
+    if (isCommitted && isKept) this.#waiting.answer(number, undefined);
+    else this.#waiting.refuse(number, this.#refusal("leadership-lost"));
   }
 
   refuseAll(error: () => Error): void {

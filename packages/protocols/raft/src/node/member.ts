@@ -115,6 +115,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
   #hasReportedLostDisk = false;
+  #isDestroyed = false;
 
   constructor(
     protocol: ConsensusProtocol<Body>,
@@ -471,8 +472,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     }
   }
 
-  destroy(): Promise<void> {
-    return this.#destroy();
+  async destroy(): Promise<void> {
+    // By now, the name may belong to a new group.
+    if (this.#isDestroyed) return;
+    await this.#destroy();
+    this.#isDestroyed = true;
   }
 
   /**
