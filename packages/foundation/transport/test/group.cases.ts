@@ -127,3 +127,13 @@ test("a second createRpc on a transport is told to use the option channel", (t) 
   });
   t.notThrows(() => createRpc({ transport, clock }, { channel: "second" }));
 });
+
+test("a later change to the array of nodes does not affect the call", async (t) => {
+  const { rpc, ids } = group(t, { a: "fails", b: "answers", c: "answers" });
+  const majority = callGroup(rpc, ids, ask, "?", { need: "majority" });
+  ids.pop();
+  t.is((await majority).answers.length, 2);
+  const all = callGroup(rpc, ids, ask, "?");
+  ids.push("c");
+  await t.throwsAsync(all, { instanceOf: GroupCallError });
+});

@@ -35,3 +35,16 @@ test("a field without a codec and a truncated object are rejected", (t) => {
   const bytes = photo.encode({ name: "sea", data: Uint8Array.of(1, 2, 3) }).finish();
   t.throws(() => photo.decode(bytes.subarray(0, -1)));
 });
+
+test("an ArrayBuffer in place of bytes is rejected, and the link still works", async (t) => {
+  const size = { name: "test/Size", request: photo, response: jsonCodec<number>() };
+  const transport = memoryNetwork().transport("a");
+  t.teardown(() => transport[Symbol.asyncDispose]());
+  const rpc = createRpc({ transport, clock: new ManualClock() });
+  rpc.serve(size, ({ data }) => data.length);
+  const channel = transport.open("bytes", bytesCodec);
+  for (const data of [new ArrayBuffer(3), new DataView(new ArrayBuffer(3)), new Float32Array(3)])
+    t.throws(() => channel.send("a", data as never), { message: /Uint8Array/ });
+  for (const data of [Buffer.alloc(3), new Uint8ClampedArray(3)])
+    t.is(await rpc.call("a", size, { name: "sea", data: data as never }), 3);
+});

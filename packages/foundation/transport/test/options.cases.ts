@@ -1,5 +1,6 @@
 import { createZmqTransport, generateKeys } from "@coterie/transport";
 import test from "ava";
+import { zmqSettings } from "../src/zmq/options.ts";
 import { text } from "./support/text.ts";
 import { listenOnLoopback, until } from "./support/zmq.ts";
 
@@ -79,4 +80,16 @@ test.serial("a mistyped option causes a warning that suggests the right name", a
   process.off("warning", note);
   t.is(warnings.length, 1);
   t.true(warnings[0]!.includes("outboxBytes") && warnings[0]!.includes("outboxBytesMax"));
+});
+
+test("inherited options protect a node", (t) => {
+  const inherit = (options: object) =>
+    zmqSettings(Object.assign(Object.create(options), { id: "a", listen: "tcp://127.0.0.1:*" }));
+  const security = { ...generateKeys(), peers: new Map() };
+  const certificates = { cert: "a.pem", key: "a.key", ca: "ca.pem" };
+  const greeting = { say: () => new Uint8Array(), judge: () => "no" };
+  t.is(inherit({ security }).security, security);
+  t.is(inherit({ certificates }).certificates, certificates);
+  t.is(inherit({ greeting }).greeting, greeting);
+  t.is(inherit({}).security, undefined);
 });

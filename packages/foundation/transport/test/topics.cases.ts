@@ -172,3 +172,17 @@ test("the numbers of subscribers and prefixes are limited", async (t) => {
   t.is(publisher.publish("c", "x"), 0);
   t.is(publisher.publish("a", "x"), 1);
 });
+
+test("a prefix above the limit does not end the earlier subscriptions", async (t) => {
+  const { clock, publisher, subscriber } = pair(t, { prefixesMax: 2 });
+  const topics = ["a", "b", "c"];
+  for (const prefix of topics) subscriber.subscribe("a", prefix, () => {});
+  for (let i = 0; i < 5; i++) {
+    clock.pass(5_000);
+    await travel();
+  }
+  t.deepEqual(
+    topics.map((topic) => publisher.publish(topic, "x")),
+    [1, 1, 0],
+  );
+});

@@ -1,5 +1,8 @@
 import { generateKeys } from "@coterie/transport";
 import test from "ava";
+import { Counters } from "../src/metrics.ts";
+import { readLinkFrame } from "../src/wire/link-frame.ts";
+import { Challenges } from "../src/wire-v1/challenges.ts";
 import { text } from "./support/text.ts";
 import { WireV1Node } from "./support/wire-v1.ts";
 import { listenOnLoopback, until } from "./support/zmq.ts";
@@ -58,3 +61,16 @@ for (const [secured, sockets] of [
     await until(t, () => old.heard.length === sent, "all of it arrives");
   });
 }
+
+test("a wrong token is counted, whichever characters it has", (t) => {
+  const counters = new Counters();
+  let token = "";
+  const challenges = new Challenges(counters, (_, frame) => {
+    token = readLinkFrame(frame)!.token;
+  });
+  challenges.hello("route", { lane: "control", from: "old", epoch: 1, to: "new", address: "", nonce: "n" });
+  for (const letter of ["", "x", "é"]) t.false(challenges.check("route", letter.repeat(token.length)));
+  t.is(counters.unproven, 3);
+  t.true(challenges.check("route", token));
+  t.false(challenges.check("route", token));
+});

@@ -88,7 +88,7 @@ test("a frame far above the limit closes its connection, and other peers are sti
   t.is(a.metrics().framesReceived, 1);
 });
 
-test("a suggested address is used only while no better one is known", async (t) => {
+test.serial("a suggested address is used only while no better one is known", async (t) => {
   const [a, old, moved] = await Promise.all([
     createZmqTransport({ id: "a", listen: "tcp://127.0.0.1:*" }),
     createZmqTransport({ id: "b", listen: "tcp://127.0.0.1:*" }),

@@ -5,6 +5,7 @@ import "./greeting.cases.ts";
 import "./nat.cases.ts";
 import "./net-sockets.cases.ts";
 import "./options.cases.ts";
+import "./removed-peers.cases.ts";
 import "./restart.cases.ts";
 import "./runtime.cases.ts";
 import "./tls.cases.ts";

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -137,3 +137,16 @@ test.serial(
     t.is(heard, 100);
   },
 );
+
+test.skipIf(process.platform === "win32")("a closing node removes only its own socket file", async (t) => {
+  const folder = mkdtempSync(`${tmpdir()}/zmtp-`);
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const options = { sockets: "net", listen: `ipc://${folder}/node` } as const;
+  const old = await listenOnLoopback(t, "old", options);
+  const next = await listenOnLoopback(t, "next", options);
+  await old[Symbol.asyncDispose]();
+  t.deepEqual(readdirSync(folder), ["node"]);
+  t.is(await next.discover(options.listen, { timeoutMs: 30_000 }), "next");
+  await next[Symbol.asyncDispose]();
+  t.deepEqual(readdirSync(folder), []);
+});

@@ -203,6 +203,7 @@ export class FastWriter extends BinaryWriter {
   }
 
   override bytes(value: Uint8Array): this {
+    if (value.length !== value.byteLength) throw new TypeError("invalid bytes: use a Uint8Array");
     this.uint32(value.byteLength);
     if (value.byteLength < this.#lentMin) return this.raw(value);
     this.#lent.push({ at: this.length, bytes: value });

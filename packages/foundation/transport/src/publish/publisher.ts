@@ -1,3 +1,4 @@
+import { emitWarning } from "@coterie/node-kit";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { Channel, Clock, Codec, NodeId } from "@coterie/ports";
 import { PublishKind, type PublishMessage } from "../gen/publish.ts";
@@ -33,6 +34,7 @@ export class Publisher<Message> {
   /** The last message of each topic, least recently changed first. */
   readonly #retained = new Map<string, Uint8Array>();
   readonly #writer = new FastWriter();
+  #hasWarned = false;
 
   constructor(
     channel: Channel<PublishMessage>,
@@ -65,15 +67,21 @@ export class Publisher<Message> {
   }
 
   /** Replaces a subscriber's prefixes, and sends it the retained messages that match a new prefix or subscription. */
-  subscribe(from: NodeId, { prefixes, subscription, topic: added }: PublishMessage): void {
+  subscribe(from: NodeId, { prefixes: wanted, subscription, topic: added }: PublishMessage): void {
     const { leaseMs, subscribersMax, prefixesMax } = this.#bounds;
     const known = this.#subscribers.get(from);
-    if (prefixes.length === 0) {
+    if (wanted.length === 0) {
       this.#subscribers.delete(from);
       return;
     }
-    if (prefixes.length > prefixesMax || (known === undefined && this.#subscribers.size >= subscribersMax))
-      return;
+    if (known === undefined && this.#subscribers.size >= subscribersMax) return;
+    const prefixes = wanted.slice(0, prefixesMax);
+    if (wanted.length > prefixesMax && !this.#hasWarned) {
+      this.#hasWarned = true;
+      emitWarning(
+        `"${from}" subscribes to ${wanted.length} prefixes, and gets only the first ${prefixesMax}: raise the publisher's prefixesMax`,
+      );
+    }
     const had = known?.prefixes ?? [];
     // Incarnations are far apart, so that this publisher does not assign the same numbers again after a restart.
     if (known === undefined) this.#lastIncarnation = (this.#lastIncarnation + 0x9e37_79b9) >>> 0;
@@ -82,7 +90,7 @@ export class Publisher<Message> {
     subscriber.leaseEnds = this.#clock.now() + leaseMs;
     this.#subscribers.set(from, subscriber);
     const fresh = prefixes.filter((prefix) => !had.includes(prefix));
-    if (fresh.length === 0 && subscription === 0) return;
+    if (fresh.length === 0 && (subscription === 0 || !prefixes.includes(added))) return;
     for (const [topic, body] of this.#retained) {
       const matching = fresh.filter((prefix) => topic.startsWith(prefix));
       if (matching.length > 0 || (subscription > 0 && topic.startsWith(added)))

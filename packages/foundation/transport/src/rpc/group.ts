@@ -70,7 +70,7 @@ export async function callGroup<Request, Response>(
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const judge = (): void => {
     if (answers.length >= need) resolve();
-    else if (nodes.length - failures.length < need)
+    else if (calls.length - failures.length < need)
       reject(new GroupCallError(method.name, need, answers.length, [...failures]));
   };
   const calls = nodes.map((from) =>

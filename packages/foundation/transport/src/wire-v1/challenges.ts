@@ -71,7 +71,7 @@ export class Challenges {
     const wanted = this.#unproven.get(route)?.token;
     const right =
       wanted !== undefined &&
-      token.length === wanted.length &&
+      Buffer.byteLength(token) === wanted.length &&
       timingSafeEqual(Buffer.from(token), Buffer.from(wanted));
     if (right) this.#unproven.delete(route);
     else this.#counters.unproven++;

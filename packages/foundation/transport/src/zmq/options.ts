@@ -247,6 +247,10 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
   if (options.certificates !== undefined) checkCertificateOptions(options.certificates, options.security);
   return {
     ...options,
+    // A spread leaves out what is inherited, such as the getters of a class. The node would then admit everyone.
+    ...(options.security && { security: options.security }),
+    ...(options.certificates && { certificates: options.certificates }),
+    ...(options.greeting && { greeting: options.greeting }),
     limits,
     sockets: socketsOf(options),
     curve: curveOf(options),
