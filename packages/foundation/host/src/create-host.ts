@@ -204,7 +204,12 @@ class RealHost implements Host {
       // If the write fails, the node learns the identity again from its peers after the next start.
       learned: (lineage) => {
         this.#storing = folder.learn(lineage);
-        this.#storing.catch(() => {});
+        this.#storing.catch((error: Error) =>
+          this.warn(
+            `Node ${id} cannot store its cluster's identity. Check its disk, and restart it. ${error.message}`,
+            fieldsOfError(error),
+          ),
+        );
       },
       announce: (peers, said) => {
         for (const peer of peers) this.#announcements?.send(peer, said);

@@ -4,6 +4,7 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { until } from "@coterie/test-support";
 import { jsonCodec, type RefusedPeer } from "@coterie/transport";
 import test from "ava";
 import { adoptFolder, createHost, type Host } from "../src/index.ts";
@@ -100,7 +101,7 @@ test("a node that has moved is heard once the original process is silent, and th
     t.regex(moved.refused[0]!.reason, /another process speaks as "n3"/);
     t.true(await n3.reaches(n1));
     await n3.stop();
-    while (!(await moved.reaches(n1)));
+    await until(() => moved.reaches(n1));
     t.true(await n2.reaches(moved));
     await stop([n1, n2, moved]);
   }));

@@ -191,3 +191,15 @@ test("only a folder that a node has used is adopted, and folders of earlier vers
     }
     t.true(marks[0] === marks[1] && marks[0] !== marks[2]);
   }));
+
+test("a node warns if it cannot store its cluster's identity", (t) =>
+  folder(async (directory) => {
+    const warnings: string[] = [];
+    const logger = { info() {}, error() {}, warn: (_: unknown, text: string) => warnings.push(text) };
+    await using host = await createHost({ id: "a", listen, directory, logger });
+    const file = join(directory, "host/identity");
+    await rm(file);
+    await mkdir(file);
+    await t.throwsAsync(host.beginCluster!());
+    t.regex(warnings.join(), /cannot store its cluster's identity/);
+  }));
