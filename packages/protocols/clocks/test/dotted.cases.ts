@@ -274,3 +274,23 @@ test("a set is sorted by id, keeps its own copy of the values, and encodes value
   encode(empty.update("other", "value"));
   t.deepEqual([decode(bytes).values(), decode(bytes).join().get("b")], [expected, 2 ** 40]);
 });
+
+test("encodeValue must return bytes, because other results would be stored damaged", (t) => {
+  const set = empty.update("a", "milk");
+  const bytes = utf8.encode("milk");
+  const encodeAs = (result: unknown) => encodeDottedVersionVectorSet(set, () => result as Uint8Array);
+  for (const result of ["milk", bytes.buffer, Promise.resolve(bytes), Float64Array.of(0.5), undefined])
+    t.throws(() => encodeAs(result), { code: "CLOCKS_INVALID_ARGUMENT" });
+  for (const result of [Buffer.from(bytes), Int8Array.from(bytes), [...bytes]])
+    t.deepEqual(decode(encodeAs(result)).values(), ["milk"]);
+});
+
+test("encodeValue may return any list of bytes, but no list of other elements", (t) => {
+  const encodeAs = (result: unknown) =>
+    encodeDottedVersionVectorSet(empty.update("a", ""), () => result as Uint8Array);
+  t.deepEqual(decode(encodeAs("")).values(), [""]);
+  t.deepEqual(encodeAs(Int16Array.of(-128, 255)), encodeAs(Uint8Array.of(128, 255)));
+  t.deepEqual(encodeAs([1, 258, true]), encodeAs(Uint8Array.of(1, 2, 1)));
+  for (const result of [["milk"], [utf8.encode("milk")], "42"])
+    t.throws(() => encodeAs(result), { code: "CLOCKS_INVALID_ARGUMENT" });
+});

@@ -244,3 +244,22 @@ test("a stamp that comes from JSON is rejected with the advice to parse it", (t)
   t.throws(() => createHybridClock(machine, { ceiling: text }), advice);
   t.is(compare(parseHybridStamp(text), clock.receive(parseHybridStamp(text))), "before");
 });
+
+test("the next ceiling covers a received stamp that the ceiling refused", (t) => {
+  const clock = createHybridClock(new Machine(1000), { ceiling: hybridStamp(1100) });
+  for (const ms of [6000, 3000])
+    t.throws(() => clock.receive(hybridStamp(ms)), { code: "CLOCKS_CEILING_REACHED" });
+  t.deepEqual(clock.now(), hybridStamp(1000));
+  clock.raiseCeiling(clock.ceilingAfter(100));
+  t.deepEqual(clock.receive(hybridStamp(6000)), hybridStamp(6000, 1));
+});
+
+test("the next ceiling ignores excessive drift, and a past jump of the machine's clock", (t) => {
+  const machine = new Machine(1000);
+  const clock = createHybridClock(machine, { ceiling: hybridStamp(1100) });
+  t.throws(() => clock.receive(hybridStamp(100_000)), { code: "CLOCKS_DRIFT" });
+  machine.ms = 100_000;
+  t.throws(() => clock.receive(hybridStamp(900)), { code: "CLOCKS_CEILING_REACHED" });
+  machine.ms = 1000;
+  t.is(clock.ceilingAfter(100).wallMs, 1100);
+});

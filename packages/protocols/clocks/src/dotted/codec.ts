@@ -2,6 +2,7 @@ import { readIds, writeIds } from "../bytes/ids.ts";
 import { kind } from "../bytes/kind.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
+import { InvalidArgumentError } from "../errors.ts";
 import type { DottedEntry, DottedVersionVectorSet } from "./set.ts";
 import { dottedVersionVectorSet, entriesOf } from "./set.ts";
 
@@ -21,9 +22,22 @@ export function encodeDottedVersionVectorSet<Value>(
   for (const { counter, values } of entries) {
     writer.integer(counter);
     writer.integer(values.length);
-    for (const value of values) writer.chunk(encodeValue(value));
+    for (const value of values) writer.chunk(checkedBytes(encodeValue(value)));
   }
   return writer.finish();
+}
+
+/** The writer would store a string as zeros, under a valid checksum. It copies any list of bytes correctly. */
+function checkedBytes(bytes: Uint8Array): Uint8Array {
+  if (bytes?.BYTES_PER_ELEMENT === 1) return bytes;
+  // A plain array may rely on the conversion to bytes, as in [n >> 8, n, true].
+  const isValid = Array.isArray(bytes) ? (value: unknown) => !Number.isNaN(Number(value ?? 0)) : fitsByte;
+  if (Number.isInteger(bytes?.length) && Array.prototype.every.call(bytes, isValid)) return bytes;
+  throw new InvalidArgumentError("encodeValue must return a Uint8Array. Convert a string with TextEncoder.");
+}
+
+function fitsByte(value: number): boolean {
+  return Number.isInteger(value) && value >= -128 && value <= 255;
 }
 
 /**

@@ -38,7 +38,10 @@ export interface DottedVersionVectorSet<Value> extends Comparable<DottedVersionV
   update(id: ReplicaId, value: Value, context?: ReadonlyVersionVector): DottedVersionVectorSet<Value>;
   /** Merges the sets of two servers. Removes values that either server knows to be overwritten. O(n + m). */
   sync(other: DottedVersionVectorSet<Value>): DottedVersionVectorSet<Value>;
-  /** Removes the values that `context` covers. Their history stays, so that they do not reappear. */
+  /**
+   * Removes this set's values that `context` covers. Their history stays, so that they do not reappear. Writes that this set
+   * has not received can still arrive with `sync`. To delete those too, `update` with a value that means "deleted".
+   */
   discard(context: ReadonlyVersionVector): DottedVersionVectorSet<Value>;
   /** Returns the newest value according to `order`; undefined if there is none. */
   last(order: ValueOrder<Value>): Value | undefined;

@@ -52,6 +52,8 @@ class Clock implements HybridClock {
   readonly #driftMaxMs: number;
   #last: HybridStamp;
   #ceiling: HybridStamp | undefined;
+  /** The latest remote time within the allowed drift. The next ceiling must cover it, even if this one refused it. */
+  #remoteMs = 0;
 
   constructor(wall: WallClock, { driftMaxMs = 60_000, last = hybridStamp(0), ceiling }: HybridClockOptions) {
     if (typeof wall?.wall !== "function")
@@ -79,12 +81,13 @@ class Clock implements HybridClock {
     const remote = checked(stamp);
     const aheadMs = remote.wallMs - this.#wallMs();
     if (aheadMs > this.#driftMaxMs) throw new ClockDriftError(aheadMs, this.#driftMaxMs);
+    this.#remoteMs = Math.max(this.#remoteMs, remote.wallMs);
     return this.#advance(remote.compare(this.#last) === "after" ? remote : this.#last);
   }
 
   ceilingAfter(forMs: number): HybridStamp {
     assertMs("forMs", forMs);
-    const from = Math.max(this.#wallMs(), this.#last.wallMs);
+    const from = Math.max(this.#wallMs(), this.#last.wallMs, this.#remoteMs);
     return hybridStamp(Math.min(wallMsMax, from + Math.ceil(forMs)), logicalMax);
   }
 

@@ -134,6 +134,7 @@ export class Migration {
 
   /**
    * The node that has the key now: the old owner until the key's step is completed, then the new owner. O(log ranges).
+   * If the plan has several replicas, any of the old replicas can take the place of the old owner.
    * @throws StalePlanError, InvalidKeyError
    */
   owner(key: Key): string {

@@ -33,7 +33,7 @@ const NODES_WITHOUT_TABLE_MAX = 8;
  * that is closest to its midpoint. A lookup is therefore one hash and one read from a table.
  *
  * A new node takes arcs from the other nodes, and no other arc moves. The arcs of a removed node go to the next
- * closest nodes. `owners` returns nodes in that order: if the first one is removed, the second becomes the owner.
+ * closest nodes. Without zones, `owners` returns nodes in that order: if the first is removed, the second becomes the owner.
  *
  * Filling the table takes milliseconds and megabytes, however few nodes there are. A small ring therefore compares its nodes'
  * points directly, which gives the same owners, until its lookups have cost about as much as the table would.
