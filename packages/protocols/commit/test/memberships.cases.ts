@@ -1,6 +1,7 @@
 import test from "ava";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { message, newCore, node, sent } from "./support/core.ts";
+import { CoreNetwork } from "./support/core-network.ts";
 
 const acceptors = ["x", "y", "z"];
 const idOf = (serial) =>
@@ -56,4 +57,43 @@ test("an acceptor whose coordinators never report an end discards old decisions,
     [0, 1, 12].map((serial) => answersTo(serial, 3)),
     [["standing"], [], ["outcome"]],
   );
+});
+
+test("after many refused transactions, a majority still finishes a three-phase commit", (t) => {
+  const network = new CoreNetwork(acceptors, { termination: "quorum", membershipsMax: 6 });
+  network.vote = () => ({ reason: "no", conflict: true });
+  for (let count = 0; count < 8; count++) {
+    network.run(100);
+    network.begin("x", acceptors);
+  }
+  network.run(100);
+  network.vote = () => "yes";
+  const id = network.begin("x", acceptors);
+  const stateAt = (site) => network.states.get(site).get(id);
+  network.run(100, () => stateAt("z") === "prepared");
+  network.crash("z");
+  network.run(100);
+  network.crash("x");
+  network.start("z");
+  network.run(60_000);
+  t.deepEqual(["y", "z"].map(stateAt), ["committed", "committed"]);
+});
+
+test("the nodes of a three-phase commit discard read-only transactions, but not a decision that is still needed", (t) => {
+  const network = new CoreNetwork(acceptors, { termination: "quorum", membershipsMax: 6 });
+  const y = network.cores.get("y");
+  const needed = transactionId({ node: "a", log: "log", startedAt: 1, serial: 0 });
+  y.receive("a", message(needed, { $case: "outcome", value: true }), 0);
+  network.vote = () => "read-only";
+  const [first] = Array.from({ length: 12 }, () => {
+    network.run(2_000);
+    return network.begin("x", acceptors);
+  });
+  t.is(network.endings.get(first).status, "committed");
+  const effectsOf = (id) => {
+    y.receive("z", message(id, { $case: "elect", value: { number: 4, members: acceptors } }), network.now);
+    return y.drain();
+  };
+  t.deepEqual(effectsOf(first), []);
+  t.deepEqual(sent(effectsOf(needed)), [{ to: "z", kind: { $case: "outcome", value: true } }]);
 });

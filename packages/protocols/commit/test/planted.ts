@@ -96,4 +96,20 @@ export const planted = [
     replace: "(isOlder(a, b) ? a : b)",
     test: "test/quick.test.ts",
   },
+  {
+    name: "closing-aborts-a-decision",
+    what: "aborts a prepared transaction when the node closes",
+    file: "src/core/two-phase/participants-core.ts",
+    find: 'if (branch.phase === "working") this.#abandon(branch, now);',
+    replace: "this.#abandon(branch, now);",
+    test: "test/quick.test.ts",
+  },
+  {
+    name: "forced-before-the-sync",
+    what: "carries out an operator's decision that is not on the disk",
+    file: "src/core/two-phase/participants-core.ts",
+    find: 'whenDurable: [{ type: "forced", name, transaction }],\n    });',
+    replace: "whenDurable: [],\n    });\n    this.forced(name, transaction);",
+    test: "test/quick.test.ts",
+  },
 ] as const;

@@ -299,3 +299,28 @@ onPostgres("after a failover that lost the transaction, it counts as not committ
   });
   t.false(await run(participant, next(), "UPDATE account SET money = 1 WHERE id = 1", "alone"));
 });
+
+onPostgres("a transaction with SET LOCAL ROLE ends, and the connection keeps its own role", async (t) => {
+  const { pool: admin } = await withServer(t);
+  await admin.query(
+    `CREATE ROLE "Tenant"; CREATE ROLE guest; CREATE ROLE app LOGIN IN ROLE "Tenant", guest; GRANT ALL ON account TO "Tenant"`,
+  );
+  const [server] = await sharedServers();
+  const pool = new Pool({ ...server.address, user: "app", max: 1, idleTimeoutMillis: 0 });
+  t.teardown(() => void pool.end());
+  await pool.query("SET ROLE guest");
+  const participant = await open(pool);
+  const text = `SET LOCAL ROLE "Tenant"; UPDATE account SET money = money + 1 WHERE id = 1`;
+  for (const end of ["commit", "abort"] as const) {
+    await run(participant, next(), text, end);
+    const recovered = next();
+    await admin.query(
+      `BEGIN; ${text}; PREPARE TRANSACTION 'coterie:${diskHost().id}:${participant.name}:${recovered}'`,
+    );
+    await participant[end](recovered);
+  }
+  t.deepEqual((await admin.query("SELECT money FROM account WHERE id = 1 FOR UPDATE NOWAIT")).rows, [
+    { money: 102 },
+  ]);
+  t.deepEqual((await pool.query("SELECT current_user")).rows, [{ current_user: "guest" }]);
+});

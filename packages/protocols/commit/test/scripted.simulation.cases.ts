@@ -358,3 +358,21 @@ test("a coordinator that is opened again does not repeat a transaction id, even 
   });
   t.not(ids[0], ids[1]);
 });
+
+test("a prepare that throws before it returns a promise is a refusal, and abort follows", async (t) => {
+  let aborts = 0;
+  const own = {
+    name: "own",
+    session,
+    recover: async () => [],
+    async perform() {},
+    prepare() {
+      throw new Error("no");
+    },
+    abort: async () => void aborts++,
+  };
+  const { run, rest } = await cluster(1, { participants: [own] });
+  const { reason } = await run((tx) => tx.on(own)("work"));
+  await rest();
+  t.deepEqual([reason, aborts], ["refused", 1]);
+});

@@ -457,3 +457,50 @@ test("a commit whose row breaks a constraint changes nothing, and succeeds once 
   await participant.commit(id(1));
   t.deepEqual(rows("SELECT id FROM x ORDER BY id"), [[1], [2]]);
 });
+
+test("a trigger runs once if a virtual table's name is only part of a word in it", async (t) => {
+  const { participant, query, rows } = await open(
+    t,
+    `CREATE TABLE x (id INTEGER PRIMARY KEY);
+     CREATE VIRTUAL TABLE search USING fts5(word);
+     CREATE TABLE search_log (id PRIMARY KEY);
+     CREATE TRIGGER research AFTER INSERT ON x BEGIN INSERT INTO search_log VALUES (random()); END`,
+  );
+  await query(1, "INSERT INTO x VALUES (1)");
+  await participant.prepare(id(1), []);
+  await participant.commit(id(1));
+  t.deepEqual(rows("SELECT count(*) FROM search_log"), [[1]]);
+});
+
+test("changes that a table's ON CONFLICT clause would lose on commit are not prepared", async (t) => {
+  for (const action of ["IGNORE", "REPLACE"]) {
+    const { participant, query, rows } = await open(
+      t,
+      `CREATE TABLE x (id INTEGER PRIMARY KEY, place UNIQUE ON CONFLICT ${action});
+       CREATE TABLE audit (id PRIMARY KEY);
+       CREATE TRIGGER noted AFTER INSERT ON x BEGIN INSERT INTO audit VALUES (random()); END;
+       INSERT INTO x VALUES (1, 1), (2, 2), (3, 3)`,
+    );
+    for (const row of [3, 2, 1]) await query(1, "UPDATE x SET place = place + 1 WHERE id = ?", [row]);
+    await t.throwsAsync(participant.prepare(id(1), []), { message: /ON CONFLICT/ });
+    await participant.abort(id(1));
+    await query(2, "INSERT INTO x VALUES (260, 3), (4, 4), (516, 5)");
+    const expected = rows("SELECT * FROM x");
+    await participant.prepare(id(2), []);
+    await participant.commit(id(2));
+    t.deepEqual(rows("SELECT * FROM x"), expected);
+  }
+});
+
+test("an ON CONFLICT clause does not affect transactions on other tables", async (t) => {
+  const { participant, query, rows } = await open(
+    t,
+    `CREATE TABLE tag (id INTEGER PRIMARY KEY, word UNIQUE ON CONFLICT IGNORE);
+     CREATE TABLE x (at REAL PRIMARY KEY, level)`,
+  );
+  await query(1, "INSERT INTO x VALUES (2, 5)");
+  await query(1, "UPDATE x SET level = 6");
+  await participant.prepare(id(1), []);
+  await participant.commit(id(1));
+  t.deepEqual(rows("SELECT * FROM x"), [[2, 6]]);
+});

@@ -54,3 +54,14 @@ test("with deadlock detection, only the youngest transaction of a deadlock is ab
     [1, 2, 2],
   );
 });
+
+test("a read sees its transaction's earlier write, even if that still waits for its lock", async (t) => {
+  for (const deadlocks of ["wound-wait", "detect"] as const) {
+    const store = keyValues({ name: "store", deadlocks });
+    await store.perform(id(1), get);
+    const pending = [get, put("new"), get].map((operation) => store.perform(id(2), operation));
+    t.is(await pending[0], undefined, "a read before the write does not wait");
+    await store.abort(id(1));
+    t.is(await pending[2], "new");
+  }
+});

@@ -13,7 +13,7 @@ export interface Arbiters {
   /** Paxos Commit: waits for the acceptors' reports. Participants send their votes directly to the acceptors. */
   gather(id: TransactionId, members: readonly NodeId[], now: number): void;
   /** Called when no participant has changed anything, so no decision is needed. */
-  release(id: TransactionId): void;
+  release(id: TransactionId, members: readonly NodeId[], now: number): void;
   /** Proposes to commit. Called when all participants have prepared. */
   propose(id: TransactionId, members: readonly NodeId[], now: number): void;
   /** Finds the outcome, or aborts an undecided transaction. Called when the coordinator does not respond or cannot continue. */

@@ -87,7 +87,7 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       membersOf: (id) => (inLog(id) ? voters : quorum.membersOf(id)),
       join: (...membership) => quorum.join(...membership),
       gather: (...transaction) => quorum.gather(...transaction),
-      release: (id) => quorum.release(id),
+      release: (...transaction) => quorum.release(...transaction),
       propose: (id, members, now) =>
         inLog(id) ? decisions.ask(id, true, now) : quorum.propose(id, members, now),
       terminate: (id, members, now) =>

@@ -74,11 +74,13 @@ export class TaskRunner {
     }
     const { transaction } = task;
     if (task.type === "prepare") {
-      const vote = await participant.prepare(transaction, task.participants).catch((error: unknown) => ({
-        reason: isError(error) ? error.message : String(error),
-        conflict: isConflict(error),
-      }));
-      return () => core.prepared(name, transaction, vote, host.clock.now());
+      try {
+        const vote = await participant.prepare(transaction, task.participants);
+        return () => core.prepared(name, transaction, vote, host.clock.now());
+      } catch (error) {
+        const no = { reason: isError(error) ? error.message : String(error), conflict: isConflict(error) };
+        return () => core.prepared(name, transaction, no, host.clock.now());
+      }
     }
     try {
       await (task.type === "commit" ? participant.commit(transaction) : participant.abort(transaction));

@@ -13,15 +13,16 @@ export interface MembershipsOptions {
 /** This node's state in transactions that are decided by several nodes. */
 export class Memberships {
   readonly #options: MembershipsOptions;
-  readonly #known: Map<TransactionId, Membership>;
+  readonly #known: Map<TransactionId, Membership> = new Map();
   /** Decided transactions that all participants have carried out. */
   readonly #completed: Set<TransactionId> = new Set();
+  #decidedCount = 0;
   #horizon: number;
 
   constructor(options: MembershipsOptions) {
     this.#options = options;
     this.#horizon = options.horizon;
-    this.#known = new Map(options.memberships.map((membership) => [membership.transaction, membership]));
+    for (const membership of options.memberships) this.set(membership);
   }
 
   get(id: TransactionId): Membership | undefined {
@@ -29,6 +30,8 @@ export class Memberships {
   }
 
   set(membership: Membership): void {
+    if (this.#known.get(membership.transaction)?.decided) this.#decidedCount--;
+    if (membership.decided) this.#decidedCount++;
     this.#known.set(membership.transaction, membership);
   }
 
@@ -43,12 +46,12 @@ export class Memberships {
   }
 
   /**
-   * When there are too many entries, discards the older half of the completed entries. If coordinators failed to report
+   * When there are too many decisions, discards the older half of the completed entries. If coordinators failed to report
    * completion, discards the older half of all decided entries instead.
    */
   discard(now: number): void {
     const { membershipsMax, persistLater } = this.#options;
-    if (this.#known.size <= membershipsMax) return;
+    if (this.#decidedCount <= membershipsMax) return;
     const decided = [...this.#known.values()].filter((membership) => membership.decided);
     const completed = decided.filter(({ transaction }) => this.#completed.has(transaction));
     const candidates = 2 * completed.length > membershipsMax ? completed : decided;
@@ -57,6 +60,7 @@ export class Memberships {
     for (const { transaction } of candidates)
       if (startOf(transaction) <= this.#horizon) {
         this.#known.delete(transaction);
+        this.#decidedCount--;
         this.#completed.delete(transaction);
       }
     persistLater({ kind: { $case: "horizon", value: this.#horizon } }, now);

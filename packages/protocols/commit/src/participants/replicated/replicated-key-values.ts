@@ -4,6 +4,7 @@ import {
   type Host,
   isNodeId,
   type NodeId,
+  OptionError,
   type OptionTable,
   sleep,
 } from "@coterie/host";
@@ -189,6 +190,14 @@ class ReplicatedStore implements ReplicatedKeyValues {
     if (!(await this.#log.propose({ op: "prepare", id, reads, writes, participants })))
       throw new ConflictError(this.name);
     if (work.missedKey && participants.length > 0) throw new ConflictError(this.name);
+    // If the transaction also uses this store through another node, the log keeps only the part that prepares first.
+    const isSplit = participants.some(
+      ({ node, name }) => name === this.name && this.#options.voters.includes(node),
+    );
+    if (isSplit && !(await this.#log.read({ op: "covers", id, reads, writes })))
+      throw writes.length === 0
+        ? new ConflictError(this.name)
+        : new OptionError(`The transaction uses ${this.name} through several nodes. Use only one of them.`);
     return "yes";
   }
 

@@ -50,11 +50,48 @@ export function replayChanges(database: SqliteDatabase, changes: Uint8Array, res
   }
 }
 
+/**
+ * Applies the changes and rolls them back. SQLite applies rows in an order of its own, in which UNIQUE values may collide. An
+ * ON CONFLICT clause then drops a row without an error, so the effect is compared if a changed table has such a clause.
+ */
+export function rehearseChanges(database: SqliteDatabase, changes: Uint8Array): void {
+  const tables = database
+    .prepare("SELECT name, sql FROM main.sqlite_schema WHERE type = 'table' AND sql LIKE '%UNIQUE%CONFLICT%'")
+    .all()
+    .filter(({ sql }) => /\bON\s+CONFLICT\s+(?:IGNORE|REPLACE)\b/i.test(sql));
+  // A changeset contains the name of each changed table, followed by a zero byte.
+  const text = tables.length > 0 ? new TextDecoder().decode(changes) : "";
+  const mayDropRows = tables.some(({ name }) => text.includes(`${name}\0`));
+  const effect = mayDropRows ? database.createSession() : undefined;
+  try {
+    replayChanges(database, changes, () => {
+      if (effect && byteCounts(effect.changeset()) !== byteCounts(changes))
+        throw new Error(
+          "a table's ON CONFLICT clause would lose a row. Use OR IGNORE or OR REPLACE in the statements instead",
+        );
+      rollBack(database);
+    });
+  } finally {
+    effect?.close();
+  }
+}
+
+/** Does not depend on the order of rows. Counts 0 and 1 together, because they mark whether a trigger has made a change. */
+function byteCounts(changes: Uint8Array): string {
+  const counts = new Uint32Array(256);
+  for (let at = 0; at < changes.length; at++) counts[changes[at] || 1]!++;
+  return counts.join();
+}
+
 /** Does nothing if SQLite has already rolled back. */
 export function rollBack(database: SqliteDatabase): void {
   try {
     database.exec("ROLLBACK");
   } catch {}
+}
+
+function wholeName(name: string): RegExp {
+  return new RegExp(`(?<!\\w)${name.replace(/\W/g, "\\$&")}(?!\\w)`, "i");
 }
 
 /** Must run inside a transaction, so that other connections never see a missing trigger. */
@@ -70,7 +107,7 @@ function withoutTriggers(database: SqliteDatabase, act: () => void): void {
   const virtual = schema.filter(({ sql }) => /^CREATE VIRTUAL/i.test(sql));
   const indirect = virtual.length > 0 ? schema.filter(({ type }) => type === "view") : [];
   const isNeeded = (sql: string): boolean =>
-    [...virtual, ...indirect].some(({ name }) => sql.toLowerCase().includes(name.toLowerCase()));
+    [...virtual, ...indirect].some(({ name }) => wholeName(name).test(sql));
   const triggers = schema.filter(({ type, sql }) => type === "trigger" && !isNeeded(sql));
   for (const { home, name } of triggers) database.exec(`DROP TRIGGER ${home}.${quoted(name)}`);
   act();
