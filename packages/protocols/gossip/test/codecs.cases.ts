@@ -1,6 +1,7 @@
 // Messages keep every field, are checked against their limits, and share no memory with their frame.
 import { jsonCodec } from "@coterie/host";
 import test from "ava";
+import { News } from "../src/gen/dissemination.ts";
 import { floodCodec, mapCodec, rumorsCodec, treeCodec } from "../src/node/codecs.ts";
 
 /** Encodes and decodes a message, and then overwrites the frame. */
@@ -61,4 +62,13 @@ test("entries are checked in every message of a map", (t) => {
     const leaves = [{ node: 1, versions: [{ ...entry, ...change }] }];
     t.throws(() => carried(codec, { $case: "answer", value: { ...answer, entries: [], leaves } }), malformed);
   }
+});
+
+test("changing the bytes of a received message does not change what is forwarded", (t) => {
+  const codec = floodCodec(News, 100);
+  const forward = (flooded) => codec.decode(codec.encode(flooded).finish());
+  const payload = News.encode({ id: "", hops: 0, payload: Uint8Array.of(1, 2, 3) }).finish();
+  const received = forward({ item: { id: "i", payload }, hops: 0 });
+  received.item.message.payload.fill(0);
+  t.deepEqual([...forward(received).item.message.payload], [1, 2, 3]);
 });

@@ -34,7 +34,8 @@ function readItem<Message>(item: WireItem, codec: Codec<Message>, bytesMax: numb
     throw new MalformedMessageError(`a payload has at most ${bytesMax} bytes, not ${item.payload.length}`);
   // Copied, because a view would keep the whole received frame in memory.
   const payload = Uint8Array.prototype.slice.call(item.payload);
-  return { id, payload, message: codec.decode(payload) };
+  // The receiver gets its own copy, because it may change decoded bytes before the payload is forwarded.
+  return { id, payload, message: codec.decode(Uint8Array.prototype.slice.call(payload)) };
 }
 
 function checkId(id: string): void {

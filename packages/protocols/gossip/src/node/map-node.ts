@@ -279,7 +279,8 @@ class MapNode<Value> implements ReplicatedMap<Value> {
 
   #decode({ key, value, writer }: Entry): Value {
     try {
-      return this.#settings.codec.decode(value);
+      // Copied, because decoded bytes can be views, which the application may change.
+      return this.#settings.codec.decode(Uint8Array.prototype.slice.call(value));
     } catch (cause) {
       throw new UndecodableValueError(key, writer, { cause });
     }

@@ -232,7 +232,9 @@ class MembershipNode implements ManagedMembership {
   // --- Events and queries ------------------------------------------------------------------------------------------
 
   #handleEvent(event: UserEvent): void {
-    const { origin: from, name, payload, queryTimeoutMs } = event;
+    const { origin: from, name, queryTimeoutMs } = event;
+    // Copied, because the event still waits to be gossiped, and the application may overwrite or transfer its bytes.
+    const payload = Uint8Array.prototype.slice.call(event.payload);
     if (queryTimeoutMs === 0) return this.#events.emit("event", { from, name, payload });
     const about = `The answer to queries named "${name}"`;
     guarded(about, () => {
@@ -243,8 +245,10 @@ class MembershipNode implements ManagedMembership {
     });
   }
 
-  #sendAnswer(query: UserEvent, answer: Uint8Array | undefined): void {
-    if (answer === undefined || this.#closing.signal.aborted) return;
+  #sendAnswer(query: UserEvent, given: Uint8Array | undefined): void {
+    if (given === undefined || this.#closing.signal.aborted) return;
+    // Copied, because the application may reuse its buffer before the answer is sent.
+    const answer = given instanceof Uint8Array ? Uint8Array.prototype.slice.call(given) : given;
     if (query.origin === this.#host.id)
       return this.#queries.get(query.number)?.answered(query.origin, answer);
     checkBytes("an answer", answer);

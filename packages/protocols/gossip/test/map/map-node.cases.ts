@@ -2,6 +2,7 @@
 import { jsonCodec } from "@coterie/host";
 import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
+import { News } from "../../src/gen/dissemination.ts";
 import { createReplicatedMap } from "../../src/index.ts";
 import { HandHosts } from "../hand-hosts.ts";
 
@@ -128,4 +129,36 @@ test("a map keeps its identity through a restart, and has another one with an em
     await map[Symbol.asyncDispose]();
   }
   t.deepEqual([stores[1] === stores[0], stores[2] === stores[0]], [true, false]);
+});
+
+test("a loop over the entries visits each key once, also if it writes them", async (t) => {
+  for (const size of [1, 40]) {
+    const { map } = await one();
+    await Promise.all(Array.from({ length: size }, (_, i) => map.set(`k${i}`, 0)));
+    const seen = [];
+    for (const [key, value] of map.entries()) {
+      if (seen.push(value) > size) break;
+      await map.set(key, value + 1);
+    }
+    t.deepEqual([seen, map.size], [Array(size).fill(0), size]);
+  }
+});
+
+test("a loop over the entries sees changes to the keys that it has not reached", async (t) => {
+  const { map } = await one();
+  await Promise.all(["a", "b", "c"].map((key) => map.set(key, 0)));
+  const [, [changed], [deleted]] = map.entries();
+  const rest = map.entries();
+  rest.next();
+  await Promise.all([map.set(changed, 1), map.delete(deleted)]);
+  t.deepEqual([...rest], [[changed, 1]]);
+});
+
+test("changing the bytes of a value that was read does not change the map", async (t) => {
+  const { map } = await one({ codec: News });
+  map.watch(({ value }) => value.payload.fill(7, 0, 1));
+  await map.set("k", { id: "", hops: 0, payload: Uint8Array.of(1, 2, 3) });
+  map.get("k").payload[1] = 7;
+  for (const [, value] of map.entries()) value.payload[2] = 7;
+  t.deepEqual([...map.get("k").payload], [1, 2, 3]);
 });

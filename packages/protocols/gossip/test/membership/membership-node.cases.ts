@@ -270,3 +270,59 @@ test("a member for which the transport had no room is named again when it is sus
   await hear("b", State.SUSPECT);
   t.deepEqual(host.calls, ["connect b hand://b", "connect b hand://b"]);
 });
+
+test("phi does not learn from the time in which its only neighbor was down", async (t) => {
+  const { hosts, clock, a } = alone({ detector: "phi" });
+  for (let life = 0; life < 2; life++) {
+    const b = createMembership(hosts.host("b"), { cluster: "c", seeds: ["hand://a"], detector: "phi" });
+    await clock.pass(10_000);
+    t.like(a.metrics(), { members: 2, suspicions_total: life });
+    await b[Symbol.asyncDispose]();
+    await clock.pass(120_000);
+    t.is(a.member("b").state, "failed");
+  }
+});
+
+test("leave passes on the events that wait, also with a short timeout", async (t) => {
+  for (const timeoutMs of [undefined, 100]) {
+    const { hosts, a, b } = await pair();
+    let heard = 0;
+    b.on("event", () => heard++);
+    for (let i = 0; i < 1_000; i++) a.broadcast("e", new Uint8Array(400));
+    await hosts.finish(a.leave({ timeoutMs }));
+    t.deepEqual([heard, b.member("a").state], [1_000, "left"]);
+  }
+});
+
+test("a listener that overwrites its payload does not change it for other members", async (t) => {
+  const { clock, a, b } = await pair();
+  const heard = [];
+  const wipe = ({ payload }) => {
+    heard.push(payload.toString());
+    payload.fill(0);
+  };
+  for (const member of [a, b]) {
+    member.on("event", wipe);
+    member.answer("q", wipe);
+  }
+  a.broadcast("e", Buffer.from("text"));
+  a.query("q", Uint8Array.of(7));
+  await clock.pass(1_000);
+  t.deepEqual(heard, ["text", "7", [...Buffer.from("text")].join(), "7"]);
+});
+
+test("leave does not wait for a member that takes no events", async (t) => {
+  const { hosts, host, a, hear } = alone();
+  await hear("b");
+  host.transport.link = () => ({ queuedBytes: 1e6, deliveredBytes: 0, receivedBytes: 0, silentMs: 0 });
+  for (let i = 0; i < 300; i++) a.broadcast("e", new Uint8Array(500));
+  await t.notThrowsAsync(hosts.finish(a.leave({ timeoutMs: Number.POSITIVE_INFINITY })));
+});
+
+test("an answer function may reuse its buffer", async (t) => {
+  const { hosts, a, b } = await pair();
+  const buffer = Buffer.alloc(1);
+  for (const member of [a, b]) member.answer("q", ({ payload }) => buffer.fill(payload[0]));
+  const ask = (n) => Array.fromAsync(a.query("q", Uint8Array.of(n)), ({ payload }) => payload[0]);
+  t.deepEqual((await hosts.finish(Promise.all([ask(1), ask(2)]))).flat(), [1, 1, 2, 2]);
+});

@@ -39,9 +39,9 @@ export class PhiDetector implements FailureDetector {
     this.#beatAt = now;
   }
 
-  /** All neighbours are checked at each heartbeat. */
+  /** All neighbours are checked at each heartbeat. One more drops the last of them, or its downtime would count as an interval. */
   get deadline(): number {
-    return this.#context.inService === 0 ? Number.POSITIVE_INFINITY : this.#beatAt;
+    return this.#context.inService + this.#neighbours.size === 0 ? Number.POSITIVE_INFINITY : this.#beatAt;
   }
 
   advance(now: number): void {
