@@ -1,4 +1,3 @@
-import type { Clock } from "@coterie/host";
 import type { Operation, Suite } from "@coterie/simulation";
 import { createDht, type Dht } from "../src/index.ts";
 
@@ -10,7 +9,6 @@ interface Value {
 
 interface Member {
   readonly table: Dht<Value>;
-  readonly clock: Clock;
 }
 
 /** Replaces a key's siblings by a new value. The audit reads all keys after everything has healed. */
@@ -32,10 +30,9 @@ export const suite: Suite<Member, Call> = {
       requestTimeoutMs: 100,
       timeoutMs: 5_000,
     });
-    return Object.assign(table, { table, clock: host.clock });
+    return Object.assign(table, { table });
   },
   heals: "all",
-  callTimeoutMs: restMs + 10_000,
   livenessMs: 60_000,
   workload: {
     draw: (random, { client, index }) => ({
@@ -43,33 +40,29 @@ export const suite: Suite<Member, Call> = {
       key: keys[random.between(0, keys.length - 1)]!,
       id: client * 100_000 + index,
     }),
-    perform: async ({ table, clock }, call, wait) => {
+    perform: async ({ table }, call, wait) => {
       if (call.op === "replace") {
         const { values, seen } = await table.get(call.key, wait);
         const past = new Set(values.flatMap((value) => [value.id, ...value.past]));
         await table.put(call.key, { id: call.id, past: [...past] }, { ...wait, seen });
         return undefined;
       }
-      await new Promise<void>((resolve) => void clock.wake(clock.now() + restMs, resolve));
       return Promise.all(keys.map(async (key) => (await table.get(key, wait)).values));
     },
-    probe: { op: "audit" },
+    final: { calls: [{ op: "audit" }], afterMs: restMs },
     judge,
   },
   converged: (nodes) => nodes.every(({ table }) => table.metrics().complete === 1),
 };
 
 function judge(history: readonly Operation<Call>[]): string | undefined {
-  for (const { input, outcome, output, invokedAt } of history) {
+  for (const { input, outcome, output } of history) {
     if (input.op !== "audit" || outcome !== "ok") continue;
     for (const [i, key] of keys.entries()) {
       const values = (output as readonly (readonly Value[])[])[i]!;
       const replaced = new Set(values.flatMap(({ past }) => past));
       const left = new Set(values.map(({ id }) => id));
-      // The audit reads after its rest, and may miss a write that was confirmed later. Clocks run at slightly different rates.
-      const confirmed = history.filter(
-        (write) => write.outcome === "ok" && write.completedAt! < invokedAt + restMs / 2,
-      );
+      const confirmed = history.filter((write) => write.outcome === "ok");
       for (const { input: write } of confirmed)
         if (write.op === "replace" && write.key === key)
           if (!left.has(write.id) && !replaced.has(write.id))

@@ -96,4 +96,16 @@ export const planted: readonly PlantedBug[] = [
     10,
     "dht-kademlia",
   ),
+  bug(
+    "gives-up-to-younger-table",
+    "gives up its ranges to new nodes that have begun a table of their own, so that the grown table refuses keys",
+    "rebalancing/range-sync.ts",
+    {
+      find: "of.compared.set(peer, status?.foundedAt ?? 0);",
+      replace:
+        "of.compared.set(peer, Math.min(status?.foundedAt ?? 0, this.#replica.state.foundedAt || Infinity));",
+    },
+    40,
+    "dht-calm",
+  ),
 ];

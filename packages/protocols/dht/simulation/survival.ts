@@ -1,4 +1,3 @@
-import type { Clock } from "@coterie/host";
 import type { Operation, Suite } from "@coterie/simulation";
 import type { Dht } from "../src/index.ts";
 import { geometries } from "./geometries.ts";
@@ -6,7 +5,6 @@ import type { Call } from "./registers.ts";
 
 export interface Member {
   readonly table: Dht<unknown>;
-  readonly clock: Clock;
 }
 
 /** Reads all keys after everything has healed. */
@@ -49,10 +47,9 @@ export function survivalSuite(
     node: async (host, ids) => {
       const options = { repairIntervalMs: 1_000, requestTimeoutMs: 100, timeoutMs: 5_000 };
       const table = await geometries[geometry](host, ids, options, () => []);
-      return Object.assign(table, { table, clock: host.clock });
+      return Object.assign(table, { table });
     },
     heals: "all",
-    callTimeoutMs: restMs + 10_000,
     livenessMs: 60_000,
     workload: {
       draw: (random, { client, index }) => {
@@ -60,17 +57,14 @@ export function survivalSuite(
         const op = (["put", "put", "put", "get", "delete"] as const)[random.between(0, 4)]!;
         return op === "put" ? { op, key, value: client * 100_000 + index } : { op, key };
       },
-      perform: async ({ table, clock }, call, wait) => {
+      perform: async ({ table }, call, wait) => {
         if (call.op === "put") await table.put(call.key, call.value!, wait);
         else if (call.op === "delete") await table.delete(call.key, wait);
         else if (call.op === "get") return (await table.get(call.key, wait)).value ?? null;
-        else {
-          await new Promise<void>((resolve) => void clock.wake(clock.now() + restMs, resolve));
-          return Promise.all(keys.map(async (key) => (await table.get(key, wait)).value ?? null));
-        }
+        else return Promise.all(keys.map(async (key) => (await table.get(key, wait)).value ?? null));
         return undefined;
       },
-      probe: { op: "audit" },
+      final: { calls: [{ op: "audit" }], afterMs: restMs },
       judge: (history) => judgeEnd(history),
     },
     converged: (nodes) => nodes.every(({ table }) => (table.metrics().complete ?? 1) === 1),
@@ -92,10 +86,7 @@ function judgeEnd(history: readonly Operation<Call | Audit>[]): string | undefin
     for (const [i, key] of keys.entries()) {
       const value = (audit.output as readonly (number | null)[])[i]!;
       const writes = calls.filter(({ input }) => input.key === key && input.op !== "get");
-      // The simulation may repeat a write after the audit has begun to read.
-      const before = writes.filter(
-        ({ outcome, completedAt }) => outcome === "ok" && completedAt! < audit.invokedAt + restMs,
-      );
+      const before = writes.filter(({ outcome }) => outcome === "ok");
       const last = Math.max(...before.map(({ invokedAt }) => invokedAt));
       // The latest time at which the value was written. No value: from the beginning, or after a deletion.
       const ends = writes

@@ -275,3 +275,90 @@ test("each later write of a merged value follows the last deletion, so that no o
   without("b");
   t.deepEqual((await finish(a.get("k"))).value, ["first", "second"]);
 });
+
+for (const [name, options] of Object.entries({
+  siblings: { siblings: true },
+  merge: { merge: (one, other) => [...new Set([...one, ...other])].sort() },
+}))
+  test(`${name}: a former owner hands over the earlier of two concurrent writes, but no deleted value`, async (t) => {
+    const hosts = new HandHosts();
+    let isSplit = false;
+    const start = (id) =>
+      createDht(hosts.host(id), { ...options, copies: 1, members: () => (isSplit ? [id] : ["a", "b"]) });
+    const [a, b, keys] = [await start("a"), await start("b"), [..."stuvwxyz"]];
+    const forAll = (call) => hosts.finish(Promise.all(keys.map(call)));
+    const read = () => forAll(async (key) => (await a.get(key)).values.flat().join());
+    const split = (is) => {
+      isSplit = is;
+      return hosts.clock.pass(3_000);
+    };
+    await split(false);
+    await split(true);
+    await forAll((key) => a.put(key, [1]));
+    await hosts.clock.pass(10);
+    await forAll((key) => b.put(key, [2]));
+    await split(false);
+    t.deepEqual(await read(), Array(8).fill("1,2"));
+    if (name === "siblings") return;
+    await split(true);
+    await forAll((key) => a.put(key, [3]));
+    await hosts.clock.pass(10);
+    await forAll((key) => b.delete(key).then(() => b.put(key, [4])));
+    await split(false);
+    t.deepEqual(await read(), Array(8).fill("4"));
+  });
+
+test("kademlia: a host that has closed its table stays connected while other protocols hear it", async (t) => {
+  const { clock, host, b, c } = await open("kademlia", "abc", { repairIntervalMs: 200_000 });
+  host.a.transport.link = (node) => ({ silentMs: node === "b" ? 30_000 : 700_000, queuedBytes: 0 });
+  for (const table of [b, c]) await table[Symbol.asyncDispose]();
+  await clock.pass(1_100_000);
+  t.deepEqual(
+    host.a.calls.filter((call) => call.startsWith("disconnect")),
+    ["disconnect c"],
+  );
+});
+
+test("kademlia: leave waits for a seed after a restart, unless the node has no values", async (t) => {
+  const { hosts, clock, start, finish, a, b } = await open("kademlia", "ab", { copies: 1 });
+  for (let i = 0; i < 12; i++) await finish(a.put(`${i}`, i));
+  t.true(a.metrics().entries < 12);
+  await b[Symbol.asyncDispose]();
+  const host = hosts.host("b");
+  host.transport.discover = () => clock.sleep(10).then(() => "a");
+  await finish((await start(host)).leave());
+  t.is(a.metrics().entries, 12);
+  await (await start(hosts.host("c"), { seeds: ["hand://absent"] })).leave();
+});
+
+for (const [late, which] of Object.entries({ c: "has missed writes", d: "is new" }))
+  test(`after all nodes were off for long, a node that ${which} erases no values and restores no deleted ones`, async (t) => {
+    const { hosts, clock, start, finish, a, b, c } = await open("members", "abc", { keepDeletedMs: 60_000 });
+    const keys = [..."stuvwxyz"];
+    // Real wall clocks give whole numbers.
+    const wall = clock.wall.bind(clock);
+    clock.wall = () => Math.floor(wall());
+    await finish(a.put("deleted", 1));
+    if (late === "c") await c[Symbol.asyncDispose]();
+    for (const key of keys) await finish(a.put(key, key));
+    await finish(a.delete("deleted"));
+    for (const table of [a, b, c]) await table[Symbol.asyncDispose]();
+    await clock.pass(100_000);
+    const members = [...new Set(`abc${late}`)];
+    const tables = [];
+    for (const id of members) {
+      tables.push(await start(hosts.host(id), { members }));
+      await clock.pass(4_100);
+    }
+    const found = await finish(Promise.all([...keys, "deleted"].map((key) => tables[0].get(key))));
+    t.deepEqual(
+      found.map(({ value }) => value),
+      [...keys, undefined],
+    );
+  });
+
+test("kademlia: a write does not stay behind on a node that has left", async (t) => {
+  const { finish, a, b } = await open("kademlia", "ab", { copies: 1 });
+  await finish(b.leave());
+  for (let i = 0; i < 24; i++) t.deepEqual((await finish([a, b][i % 2].put(`${i >> 1}`, i))).holders, ["a"]);
+});

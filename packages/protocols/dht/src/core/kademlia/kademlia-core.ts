@@ -100,7 +100,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   get isAlone(): boolean {
-    return this.#router.table.size === 0;
+    return this.#router.table.size === 0 && (this.#hasJoined || this.replica.store.size === 0);
   }
 
   get deadline(): number {
@@ -198,10 +198,14 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   leave(now: number): void {
     this.#router.now = now;
     this.#leftWith ??= this.replica.store.order;
-    this.#router.search(this.#self.id, this.#options.contacts, "", () => {
-      this.#hasAskedNeighbours = true;
-      this.#rebalance();
-    });
+    this.#whenJoined(
+      () => true,
+      () =>
+        this.#router.search(this.#self.id, this.#options.contacts, "", () => {
+          this.#hasAskedNeighbours = true;
+          this.#rebalance();
+        }),
+    );
   }
 
   #pause(go: () => void): void {
@@ -314,7 +318,12 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   #store(call: QuorumCall, nearest: readonly Contact[]): void {
-    const contacts = nearestFirst([this.#self, ...nearest], call.id);
+    // Nodes that are leaving come last, because they may stop before they have handed over this write.
+    const leaves = ({ node }: Contact): number =>
+      (node === this.#self.node ? this.isLeaving : this.#peers.get(node)?.leaving) ? 1 : 0;
+    const contacts = nearestFirst([this.#self, ...nearest], call.id).toSorted(
+      (one, other) => leaves(one) - leaves(other),
+    );
     if (!this.#calls.isOpen(call) || this.#sheds(call, contacts)) return;
     const entry = call.entry!;
     const next = (): void => {

@@ -37,7 +37,7 @@ export interface RouterParts {
 const patience: Patience = { attempts: 2, waits: 1, late: 20 };
 
 /** A node that did not reply for this long is removed. */
-const goneMs = 600_000;
+export const goneMs = 600_000;
 
 /** For this long, a silent node is more likely cut off or restarting than gone. */
 const missedMs = 30_000;
