@@ -2,7 +2,10 @@
 import { createHash } from "node:crypto";
 import test from "ava";
 import { DocumentReplica } from "../src/document/document-replica.ts";
+import { isBefore, visit } from "../src/document/entry.ts";
 import { createDocument, decodeDocument, documentSource, schema } from "../src/index.ts";
+import { limitsOf } from "../src/sequence/options.ts";
+import { loadUnopened } from "../src/text/unopened-text.ts";
 
 const { map, record, text, lwwRegister, enableWinsFlag } = schema;
 const board = map({
@@ -73,4 +76,33 @@ test("a reloaded replica sends only the writes and removals that a summary lacks
     t.true(update.length < 500, `${update.length} bytes`);
     t.is(Buffer.compare(bob.encode(), ann.encode()), 0);
   }
+});
+
+test("after history is discarded, a stored text is read without a replay, and can still be edited", (t) => {
+  const ann = filled();
+  ann.forgetForAll();
+  const { title } = ann.root.cards.at(uuid(7));
+  for (const next of ["Card 7", "A Card 7", "A Card 7 ends", "A ends", "A", "", "Again"]) {
+    title.update(next);
+    const part = DocumentReplica.stateOf(ann).contents.sequences.get(`["cards","${uuid(7)}","title"]`);
+    t.is(loadUnopened(part.encode({}), limitsOf({ replica: "bob", elementsMax: 100 }))?.text, next);
+    const bob = decodeDocument(board, ann.encode({ compact: true }), { replica: `bob ${next}` });
+    t.deepEqual(bob.encode(), ann.encode());
+    bob.root.cards.at(uuid(7)).title.insert(0, "!");
+    ann.apply(bob.takeUpdate());
+    t.deepEqual(bob.encode(), ann.encode());
+  }
+});
+
+test("entries are ordered like their keys, also after a key was added again", (t) => {
+  const ann = createDocument(record(record(lwwRegister())), { replica: "ann" });
+  const names = ["", "0", "a", "a ", 'a"', "a\n", "a,", "a]", "é"];
+  const entries = [];
+  for (let round = 0; round < 2; round++) {
+    for (const outer of names) for (const inner of names) ann.root.at(outer).at(inner).set(1);
+    visit(DocumentReplica.stateOf(ann).contents.top, (entry) => entries.push(entry));
+    ann.assign({});
+    ann.value();
+  }
+  t.true(entries.every((a) => entries.every((b) => isBefore(a, b) === a.key < b.key)));
 });

@@ -124,3 +124,70 @@ test("a document accepts exactly replicasMax writers, also of counters", (t) => 
   t.throws(() => send("c"), { code: "CRDT_LIMIT_EXCEEDED" });
   t.is(full.value().votes, 3);
 });
+
+/** Lets the server discard its history, and brings both replicas up to date. */
+function meetAfterForgetting(server, page) {
+  page.apply(server.forgetForAll());
+  bring(server, page);
+  bring(page, server);
+}
+
+test("an epoch that begins without operations releases the updates that wait for it", (t) => {
+  const [desk, page] = [written(), open("page")];
+  page.apply(desk.takeUpdate());
+  desk.forgetForAll();
+  const start = desk.updateSince(page.version());
+  desk.root.title.insert(0, "!");
+  page.apply(desk.takeUpdate());
+  t.is(page.apply(start).applied, 1);
+});
+
+test("a rebase that swaps two passages leaves the user's own in place, and any other raises no event", (t) => {
+  const steps = ["a", "z"].map((replica) => {
+    const [desk, page] = [written(), open(replica)];
+    bring(desk, page);
+    page.root.body.insert(4, " milk");
+    desk.root.body.insert(4, " eggs");
+    page.apply(desk.forgetForAll());
+    const events = [];
+    page.onChange(({ changes }) => events.push(changes[0].steps));
+    bring(desk, page);
+    return events;
+  });
+  t.deepEqual(steps, [
+    [],
+    [
+      [
+        { index: 4, removed: 5, inserted: "" },
+        { index: 9, removed: 0, inserted: " eggs" },
+      ],
+    ],
+  ]);
+});
+
+test("a text that arrives with the start of an epoch has events and undo", (t) => {
+  const [desk, page] = [open("desk"), open("page")];
+  const undo = page.trackUndo();
+  desk.root.votes.add(1);
+  page.apply(desk.forgetForAll());
+  const inserted = [];
+  page.onChange(({ changes }) => inserted.push(changes[0].steps[0].inserted));
+  desk.root.body.insert(0, "a");
+  bring(desk, page);
+  page.root.body.insert(1, "b");
+  undo.undo();
+  t.deepEqual([inserted, page.value().body], [["a", "b", ""], "a"]);
+});
+
+test("an item keeps its value through two epochs, although an offline replacement has lost", (t) => {
+  const type = schema.map({ items: schema.movableList() });
+  const [server, page] = [open("server", type), open("page", type)];
+  server.root.items.insert(0, "first");
+  bring(server, page);
+  page.root.items.set(0, "lost");
+  server.root.items.set(0, "won");
+  meetAfterForgetting(server, page);
+  meetAfterForgetting(server, page);
+  for (const one of [server, page])
+    t.deepEqual(decodeDocument(type, one.encode(), { replica: "next" }).value(), { items: ["won"] });
+});

@@ -442,3 +442,39 @@ test("a disposed channel holds, sends and receives nothing", (t) => {
   t.deepEqual([messages.send("a", bytesOf(1)), received, end.wakes.size], [false, [], 0]);
   t.like(messages.metrics(), { sending: 0, heldBytes: 0 });
 });
+
+test("the sender may reuse its buffer after send", async (t) => {
+  for (const length of [50, 1_000]) {
+    const world = worldOf(1, {});
+    await world.runFor(1);
+    const buffer = Buffer.from(bytesOf(length));
+    world.on("a", ({ messages }) => {
+      messages.send("b", buffer);
+      buffer.fill(0);
+    });
+    await world.runFor(5_000);
+    t.deepEqual(world.node("b")!.received, [bytesOf(length)]);
+  }
+});
+
+test("a synchronous channel delivers each message once", (t) => {
+  const receivers = new Map<string, (from: string, message: Uint8Array) => void>();
+  const endOf = (id: string) =>
+    createLongMessages(
+      channelEnd().host,
+      {
+        send(to, message) {
+          receivers.get(to)!(id, message);
+          return true;
+        },
+        receive: (receiver) => receivers.set(id, receiver),
+      },
+      small,
+    );
+  const received: Uint8Array[] = [];
+  endOf("b").receive((_, message) => received.push(message));
+  const sender = endOf("a");
+  const messages = [50, 1_000, 250].map((length) => bytesOf(length));
+  for (const message of messages) sender.send("b", message);
+  t.deepEqual(received, messages);
+});

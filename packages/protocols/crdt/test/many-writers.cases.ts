@@ -1,6 +1,8 @@
+import { mock } from "node:test";
 import { mutableCausalContext } from "@coterie/clocks";
 import test from "ava";
 import fc from "fast-check";
+import { causalCounter } from "../src/counters/causal-counter.ts";
 import { SharedContext } from "../src/document/shared-context.ts";
 import {
   createDocument,
@@ -124,4 +126,18 @@ test("the canonical order is that of visiting all writers in rounds", (t) => {
     { numRuns: 40 },
   );
   t.pass();
+});
+
+test.serial("a received addition does not examine the shares of past writers", (t) => {
+  const server = visited(40);
+  const page = decodeDocument(content, server.encode(), { replica: "late" });
+  const join = mock.method(causalCounter.dots, "join");
+  t.teardown(() => join.mock.restore());
+  for (const by of [5, -2]) {
+    page.root.visits.add(by);
+    server.apply(page.takeUpdate()!);
+  }
+  t.is(server.value().visits, 83);
+  t.deepEqual(server.encode(), page.encode());
+  t.is(join.mock.callCount(), 0);
 });

@@ -4,11 +4,13 @@ import {
   boundedCounter,
   causalCounter,
   copy,
+  createDeltaSync,
   disableWinsFlag,
   enableWinsFlag,
   gCounter,
   lwwMap,
   lwwRegister,
+  maxRegister,
   mvRegister,
   orMap,
   orSet,
@@ -215,4 +217,71 @@ test("a key removed during a concurrent edit keeps only that edit", (t) => {
     outer.merge(merged, two);
     t.deepEqual(set.values(inner.get(outer.get(merged, "page"), "tags")), ["new"]);
   }
+});
+
+test("clearing a set in a map leaves the other keys on all replicas", (t) => {
+  const a = outer.bottom();
+  const change = (page: string, field: string, mutate: typeof set.clear) =>
+    outer.update(a, page, (fields) => inner.update(fields, field, mutate));
+  for (const page of ["one", "two"])
+    for (const field of ["tags", "owners"]) change(page, field, (value) => set.add(value, "a", "x"));
+  const b = copy(outer, a);
+  outer.merge(b, change("one", "tags", set.clear));
+  t.deepEqual(inner.keys(outer.get(b, "one")), ["owners"]);
+  t.true(outer.equals(a, b));
+});
+
+/** Two pages with `fields` sets each, whose events alternate. */
+function scattered(fields: number) {
+  const state = outer.bottom();
+  for (let n = 0; n < 34_000; n++)
+    outer.update(state, `${n % 2}`, (page) =>
+      inner.update(page, `${(n >> 1) % fields}`, (value) => set.add(value, "a", `${n}`)),
+    );
+  return state;
+}
+
+test("scattered events are removed on all replicas, even with too many gaps for a delta", (t) => {
+  const start = scattered(1);
+  const removals: ((state: typeof start) => typeof start)[] = [
+    (state) => outer.remove(state, "0"),
+    (state) => outer.update(state, "0", (page) => inner.remove(page, "0")),
+    (state) => outer.update(state, "0", (page) => inner.update(page, "0", set.clear)),
+  ];
+  for (const remove of removals) {
+    const [a, b] = [copy(outer, start), copy(outer, start)];
+    outer.merge(b, remove(a));
+    t.deepEqual(outer.keys(b), ["1"]);
+    t.true(outer.equals(a, b));
+  }
+});
+
+test("scattered removals reach a peer, even if their deltas cannot be joined", (t) => {
+  const a = createDeltaSync(outer, { incarnation: 1 }, scattered(2));
+  const b = createDeltaSync(outer, { incarnation: 1 });
+  const send = () => a.receive("b", b.receive("a", a.messageFor("b")!)!);
+  send();
+  for (const field of ["0", "1"])
+    a.change((state) => {
+      const delta = outer.update(state, "0", (page) => inner.remove(page, field));
+      t.false(outer.has(delta, "1"));
+      return delta;
+    });
+  send();
+  t.true(outer.equals(a.state, b.state));
+  t.is(a.messageFor("b"), undefined);
+});
+
+test("clearing a set outside a map also repeats earlier removals", (t) => {
+  const a = set.bottom();
+  const b = copy(set, set.add(a, "a", "x"));
+  set.remove(a, "x");
+  set.merge(b, set.clear(a));
+  t.deepEqual(set.values(b), []);
+});
+
+test("the number codec keeps the value of a numeric string", (t) => {
+  const stored = (value: unknown) => maxRegister.set(maxRegister.bottom(), value as number).value;
+  t.deepEqual(["5", "1.5", 5, -0].map(stored), [5, 1.5, 5, 0]);
+  t.throws(() => stored("five"), { code: "CRDT_INVALID_ARGUMENT" });
 });

@@ -246,3 +246,27 @@ test("invalid indexes and updates of plain lists are rejected", (t) => {
   t.throws(() => list.set(0, 0.5), { code: "CRDT_INVALID_ARGUMENT" });
   t.deepEqual([...list], [1, 2, 3]);
 });
+
+type Edit = (list: MovableList<number>) => void;
+const laterEdits: Record<string, [own: Edit, others: Edit, detour: Edit, expected: number[]]> = {
+  insertion: [(l) => l.push(4, 5), (l) => l.set(4, 9), (l) => l.remove(4), [1, 2, 3, 9]],
+  set: [(l) => l.set(0, 4), (l) => l.set(0, 9), (l) => l.set(0, 5), [9, 2, 3]],
+  move: [(l) => l.move(0, 1), (l) => l.move(1, 2), (l) => l.move(2, 0), [2, 3, 1]],
+};
+for (const [name, [own, others, detour, expected]] of Object.entries(laterEdits))
+  test(`undoing one's ${name} keeps another user's later change, unless that was undone`, (t) => {
+    for (const variant of ["plain", "detour", "undone"]) {
+      const ann = createMovableList(integer, { replica: "a" });
+      const bob = createMovableList(integer, { replica: "b" });
+      ann.push(1, 2, 3);
+      const [annUndo, bobUndo] = [ann.trackUndo(), bob.trackUndo()];
+      own(ann);
+      bob.apply(ann.takeUpdate()!);
+      others(bob);
+      if (variant === "undone") bobUndo.undo();
+      ann.apply(bob.takeUpdate()!);
+      if (variant === "detour") detour(ann);
+      while (annUndo.undo());
+      t.deepEqual(ann.toArray(), variant === "undone" ? [1, 2, 3] : expected, variant);
+    }
+  });

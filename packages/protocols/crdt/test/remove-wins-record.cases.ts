@@ -86,3 +86,72 @@ test("a stored record switches to the other rule", (t) => {
   for (const key of ann.root.keys()) ann.root.add(key);
   t.deepEqual(keys(), ["s", "t"]);
 });
+
+const card = map({
+  x: lwwRegister(),
+  label: text(),
+  votes: record(counter()),
+  steps: schema.listOf(text()),
+  best: schema.maxRegister(),
+});
+const containers = {
+  removeWinsRecord: { empty: {}, key: "s", add: (root) => root.add("s"), remove: (root) => root.delete("s") },
+  listOf: { empty: [], key: 0, add: (root) => root.push(), remove: (root) => root.remove(0) },
+};
+const writes = [
+  (item) => item.x.set(7),
+  (item) => item.label.insert(0, "Minutes"),
+  (item) => item.votes.at("bob").add(1),
+  (item) => item.steps.push().insert(0, "Call"),
+];
+
+for (const [kind, { empty, key, add, remove }] of Object.entries(containers)) {
+  test(`undoing a new item of a ${kind} keeps what another user has written there`, (t) => {
+    for (const write of writes)
+      for (const detour of [undefined, remove, (root) => write(root.at(key))]) {
+        const { ann, bob, annUndo, sync } = pair(schema[kind](card), empty);
+        add(ann.root);
+        sync();
+        write(bob.root.at(key));
+        sync();
+        const expected = bob.value();
+        if (detour) ann.transact(detour);
+        while (annUndo.undo());
+        sync();
+        t.deepEqual(bob.value(), expected);
+        annUndo.redo();
+        t.deepEqual(ann.value(), expected);
+      }
+  });
+
+  test(`undoing a new item of a ${kind} removes it if nothing by others remains`, (t) => {
+    const { ann, bob, annUndo, bobUndo, sync } = pair(schema[kind](card), empty);
+    ann.transact((root) => {
+      add(root);
+      remove(root);
+      add(root).best.set(3);
+      for (const write of writes) write(root.at(key));
+    });
+    const expected = ann.value();
+    sync();
+    for (const write of writes) write(bob.root.at(key));
+    while (bobUndo.undo());
+    sync();
+    for (const _ of [1, 2]) {
+      annUndo.undo();
+      t.deepEqual(ann.value(), empty);
+      annUndo.redo();
+      t.deepEqual(ann.value(), expected);
+    }
+  });
+}
+
+test("undoing a step that replaces an item restores the old item", (t) => {
+  const { bob, bobUndo } = pair(shapes, { s: box });
+  bob.transact((root) => {
+    root.delete("s");
+    root.add("s");
+  });
+  for (const turn of ["undo", "redo", "undo"]) bobUndo[turn]();
+  t.deepEqual(bob.value(), { s: box });
+});

@@ -10,3 +10,4 @@ import "./epochs.cases.ts";
 import "./undo-conflicts.cases.ts";
 import "./views.cases.ts";
 import "./versions.cases.ts";
+import "./transactions.cases.ts";

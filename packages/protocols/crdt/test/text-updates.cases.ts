@@ -1,6 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
-import { createText, decodeText, decodeVersion, encodeVersion, type Text } from "../src/index.ts";
+import { createText, decodeText, decodeVersion, encodeVersion, type Text, Writer } from "../src/index.ts";
 import { steps, TextWorld } from "./worlds/text-world.ts";
 
 /** Types a session on one replica, with an update for each edit. */
@@ -333,4 +333,18 @@ test("the error for applying a stored text says how to open it", (t) => {
     code: "CRDT_CORRUPT_BYTES",
     message: /decodeText/,
   });
+});
+
+test("an overlong number in an update is refused", (t) => {
+  const [a, b] = [createText({ replica: "a" }), createText({ replica: "b" })];
+  a.insert(0, "hello");
+  b.apply(a.takeUpdate()!);
+  b.insert(2, "x");
+  const valid = b.takeUpdate()!;
+  // The update ends with the reference, the letter and the checksum.
+  const writer = new Writer();
+  writer.raw(Uint8Array.of(...valid.slice(0, -6), ...new Array(150).fill(0x80), 1, valid.at(-5)!));
+  t.throws(() => a.apply(writer.sealed()), { code: "CRDT_CORRUPT_BYTES" });
+  a.apply(valid);
+  t.is(a.toString(), "hexllo");
 });

@@ -7,10 +7,12 @@ import {
   createMovableList,
   createRichText,
   createText,
+  decodeDocument,
   decodeText,
   json,
   schema,
 } from "../src/index.ts";
+import { TextFactory } from "../src/text/text.ts";
 import { steps, TextWorld } from "./worlds/text-world.ts";
 
 test("every replica always matches the Fugue paper's algorithm [slow]", (t) => {
@@ -549,4 +551,25 @@ test("a listener added within a transaction receives later changes once", (t) =>
     { index: 0, removed: 0, inserted: "z" },
   ];
   t.deepEqual(told, [{ path: ["text"], kind: "text", steps }]);
+});
+
+test("stored texts keep their writers if documents are read into one Buffer", (t) => {
+  const notes = schema.map({ title: schema.text() });
+  const buffer = Buffer.alloc(256);
+  for (const replica of ["writer 1", "writer 2", "writer 2", "writer 1"]) {
+    const written = createDocument(notes, { replica });
+    written.root.title.insert(0, "Trip");
+    const stored = written.encode();
+    buffer.set(stored);
+    const opened = decodeDocument(notes, buffer.subarray(0, stored.length), { replica: "reader" });
+    t.is(opened.root.title.cursorAt(1).replica, replica);
+  }
+});
+
+test("stored texts keep their writers after a document with an invalid writer was refused", (t) => {
+  const texts = new TextFactory({ replica: "reader" });
+  const valid = { text: "Trip", writer: "ann" };
+  t.deepEqual(texts.readFirstInsertion(texts.encoded(valid)), valid);
+  t.is(texts.readFirstInsertion(texts.encoded({ ...valid, writer: "" })), undefined);
+  t.deepEqual(texts.readFirstInsertion(texts.encoded(valid)), valid);
 });

@@ -139,3 +139,81 @@ test("emoji stay whole when a removal is undone around another replica's text", 
     t.deepEqual([String(ann), String(bob)], [wanted, wanted]);
   }
 });
+
+test("undo restores what another replica wrote after it had cleared a register", (t) => {
+  const { roots, undos, meet } = team(schema.lwwRegister());
+  for (const value of [1, 2]) roots[0].set(value);
+  meet();
+  roots[1].clear();
+  roots[1].set(3);
+  meet();
+  roots[0].set(4);
+  while (undos[0].undo()) t.is(roots[0].value, 3);
+});
+
+test("undo restores what was written to a register while nothing was tracked", (t) => {
+  const { all, roots, undos } = team(schema.lwwRegister(), 1);
+  roots[0].set(1);
+  undos[0].stop();
+  roots[0].set(2);
+  const undo = all[0].trackUndo();
+  roots[0].set(3);
+  undo.undo();
+  t.is(roots[0].value, 2);
+});
+
+test("redo clears a register again, unless a later write of another replica is in effect", (t) => {
+  for (const other of ["nothing", "write", "write and undo"]) {
+    const { roots, undos, meet } = team(schema.lwwRegister());
+    roots[1].set(1);
+    meet();
+    roots[0].clear();
+    undos[0].undo();
+    meet();
+    if (other !== "nothing") roots[1].set(2);
+    if (other === "write and undo") undos[1].undo();
+    meet();
+    undos[0].redo();
+    t.is(roots[0].value, other === "write" ? 2 : undefined, other);
+  }
+});
+
+test("an item that two replicas have restored keeps its content until its last place is removed", (t) => {
+  const { all, roots, undos, meet } = team(schema.listOf(schema.lwwRegister()));
+  all[0].assign([1, 2]);
+  meet();
+  for (const root of roots) root.remove(0, 2);
+  for (const undo of undos) undo.undo();
+  meet();
+  const first = roots[0].at(0);
+  roots[0].remove(2, 2);
+  t.deepEqual(all[0].value(), [1, 2]);
+  roots[0].remove(0);
+  t.is(first.value, undefined);
+});
+
+test("a register that was restored with its key still belongs to its writer", (t) => {
+  for (const writer of [0, 1]) {
+    const { all, roots, undos, meet } = team(schema.removeWinsRecord(schema.lwwRegister()));
+    for (const value of [1, 2]) roots[0].add("k").set(value);
+    meet();
+    roots[writer].at("k").set(3);
+    meet();
+    roots[0].delete("k");
+    undos[0].undo();
+    undos[0].undo();
+    meet();
+    for (const one of all) t.deepEqual(one.value(), { k: writer === 0 ? 2 : 3 });
+  }
+});
+
+test("an item that another user has restored keeps its value when its creation is undone", (t) => {
+  const { all, roots, undos, meet } = team(schema.listOf(schema.lwwRegister()));
+  all[0].transact(() => roots[0].push().set(1));
+  meet();
+  roots[1].remove(0);
+  undos[1].undo();
+  meet();
+  undos[0].undo();
+  t.deepEqual(all[0].value(), [1]);
+});

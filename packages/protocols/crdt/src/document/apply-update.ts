@@ -103,6 +103,9 @@ function waitFor({ pending }: DocumentState, bytes: Uint8Array, missing: Missing
 /** Replaces the state of a new replica with a whole document. */
 function replaceState(state: DocumentState, bytes: Uint8Array): number {
   const { contents, events } = state;
+  // An edit without effect leaves an empty part, which lacks the placeholder of later epochs.
+  contents.replaceSequences(new Map());
+  events.unfollowOthers();
   try {
     state.load(bytes, replicasMaxOf(state));
   } catch (error) {

@@ -20,7 +20,10 @@ export function writeChange(writer: Writer, places: PathWriter, change: Change, 
     places.write(entry);
     const dots = entry.shape.dots!;
     dots.write(writer, delta.store);
-    writeEvents(writer, [...eventsOf(delta)], dots.dots(delta.store));
+    const events = eventsOf(delta);
+    // A first write has no events besides those of its store.
+    if (events === delta.store) writer.uint(0);
+    else writeEvents(writer, [...events], dots.dots(delta.store));
   }
   change.size ??= writer.length - from + KEPT_BYTES * deltas.length;
 }

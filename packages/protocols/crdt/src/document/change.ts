@@ -65,14 +65,9 @@ export class Change {
   }
 }
 
-/** For fewer deltas than this, comparing the entries directly is cheaper than building the keys of all entries. */
-const FEW = 16;
-
 /** The deltas, sorted by key. */
 export function inOrder(deltas: Deltas): Deltas {
-  if (deltas.length < FEW) return [...deltas].sort(([a], [b]) => (isBefore(a, b) ? -1 : 1));
-  const keyed = deltas.map((one) => ({ key: one[0].key, one }));
-  return keyed.sort((a, b) => (a.key < b.key ? -1 : 1)).map(({ one }) => one);
+  return deltas.toSorted((a, b) => (isBefore(a[0], b[0]) ? -1 : 1));
 }
 
 /** Encodes a change for the history. Equal changes have equal bytes. */

@@ -3,7 +3,7 @@ import { isBytes } from "../bytes/is-bytes.ts";
 import { CrdtError, InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
 import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo.ts";
-import { covers } from "../sequence/version.ts";
+import { covers, type Tally } from "../sequence/version.ts";
 import { expanded } from "./apply-update.ts";
 import type { ValuePath } from "./assign/assignment.ts";
 import { assign } from "./assign/plan.ts";
@@ -11,6 +11,7 @@ import { encodeDocument } from "./document-format.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
 import type { DocumentListener } from "./events.ts";
 import { missingCause, ownUpdate, updateFrom, updateSince } from "./exchange.ts";
+import { epochOf } from "./forgetting/epoch-of.ts";
 import { beginEpoch, beginEpochForAll } from "./forgetting/new-epoch.ts";
 import { countOf, isDiscarded } from "./history.ts";
 import { latticePlugin } from "./lattice-plugin.ts";
@@ -49,6 +50,11 @@ export class DocumentReplica {
 
   get pendingBytes(): number {
     return this.#state.pending.bytes;
+  }
+
+  /** For @coterie/crdt-sync: the epoch of an update if it can be read, or without one that of this replica, in O(1). */
+  epochOf(update?: Uint8Array): number | undefined {
+    return update === undefined ? this.#state.epoch.number : epochOf(update);
   }
 
   value(): unknown {
@@ -163,13 +169,13 @@ export class DocumentReplica {
         "A document applies one update at a time: call apply for each. Their order does not matter.",
       );
     const state = this.#state;
-    const { history, replica, taken, pending, events } = state;
+    const { history, replica, taken, pending, events, epoch } = state;
     if (this.#beforeRemote === undefined && history.next(replica) > taken)
       this.#beforeRemote = this.#takeCauses();
     const applied = receiveUpdate(state, bytes);
     const held = applied < 0 ? 1 : 0;
     let total = Math.max(0, applied);
-    if (total > 0) total += applyWaiting(state);
+    if (total > 0 || state.epoch !== epoch) total += applyWaiting(state);
     const report = { applied: total, held, missing: pending.missing };
     events.notify();
     return report;
@@ -178,6 +184,13 @@ export class DocumentReplica {
   version(): DocumentVersion {
     const { version, raw, awaitsLengths } = this.#state;
     return awaitsLengths || raw !== undefined ? needsLengths(version) : version;
+  }
+
+  tally(): Tally {
+    const { history, epoch, raw, awaitsLengths } = this.#state;
+    const { size: total, lastWriter: writer } = history;
+    const rest = `${epoch.number} ${epoch.mark} ${awaitsLengths || raw !== undefined}`;
+    return { total, writer, count: history.next(writer), rest };
   }
 
   encode(options: DocumentEncodeOptions = {}): Uint8Array {

@@ -181,9 +181,25 @@ export class Entry implements Causal<unknown> {
   }
 }
 
-/** Whether the key of `a` is before the key of `b`. If both entries have the same parent, their full keys are not built. */
+/** Whether the key of `a` is before the key of `b`. Only the first names that differ are compared. */
 export function isBefore(a: Entry, b: Entry): boolean {
-  return a.above === b.above ? a.end < b.end : a.key < b.key;
+  if (a.above === b.above) return a.end < b.end;
+  let left = a;
+  let right = b;
+  const deeper = depthOf(a) - depthOf(b);
+  for (let steps = deeper; steps > 0; steps--) left = left.above!;
+  for (let steps = deeper; steps < 0; steps++) right = right.above!;
+  if (left === right) return deeper > 0;
+  while (left.above !== right.above) {
+    left = left.above!;
+    right = right.above!;
+  }
+  // A record key that was removed and added again has several entries.
+  return left.name === right.name ? a.key < b.key : left.end < right.end;
+}
+
+function depthOf({ above }: Entry): number {
+  return above === undefined ? 0 : depthOf(above) + 1;
 }
 
 /** Visits all parts at and below an entry. */

@@ -43,6 +43,8 @@ export class History {
   #newestWriter = "";
   /** The start of the history; undefined if earlier versions are not kept. */
   base: Base | undefined;
+  /** The replica whose operations were added last. */
+  lastWriter = "";
   /** Called before deltas are discarded. */
   beforeDiscard: (() => void) | undefined;
 
@@ -141,6 +143,7 @@ export class History {
     if (this.#changed?.has(replica) === false) this.#changed.set(replica, next);
     this.#nexts.set(replica, next + size);
     this.#size += size;
+    this.lastWriter = replica;
   }
 
   /** A replica's runs with operations in `[from, to)`. The first run is trimmed to start at `from`. O(log n + result). */

@@ -50,9 +50,9 @@ export class Lattices {
     for (const [at, delta] of deltas) {
       const entry = opened(at.attached());
       const dots = entry.shape.dots!;
-      const events = eventsOf(delta);
+      const events = [...eventsOf(delta)];
       entry.store =
-        dots.joinFew !== undefined && Array.isArray(events) && events.length <= FEW
+        dots.joinFew !== undefined && events.length <= FEW
           ? dots.joinFew(entry.store, this.#context, delta.store, events)
           : dots.join(entry.store, this.#context, delta.store, delta.context);
       for (const { id, counter } of events) this.#context.add(id, counter);

@@ -7,6 +7,9 @@ import { anyKey, type Codec, checkedCodec, json, type Key, text as textCodec } f
 import { checkedRules } from "../rich/mark.ts";
 import { orSet as addWins } from "../sets/or-set.ts";
 import { removeWinsSet as removeWins } from "../sets/remove-wins-set.ts";
+import { planBoundedCounter } from "./assign/plan-bounded-counter.ts";
+import { includePlanner } from "./assign/plan-lattices.ts";
+import { planTree } from "./assign/plan-tree.ts";
 import { boundedCounterLeaf } from "./leaves/bounded.ts";
 import { counterLeaf } from "./leaves/counter.ts";
 import { highestLeaf, lowestLeaf } from "./leaves/extreme.ts";
@@ -100,8 +103,10 @@ export const disableWinsFlag: SchemaParts["disableWinsFlag"] = () =>
 
 export const counter: SchemaParts["counter"] = () => leafSchema(counter, "counter", counterLeaf);
 
-export const boundedCounter: SchemaParts["boundedCounter"] = () =>
-  leafSchema(boundedCounter, "boundedCounter", boundedCounterLeaf);
+export const boundedCounter: SchemaParts["boundedCounter"] = () => {
+  includePlanner("boundedCounter", planBoundedCounter);
+  return leafSchema(boundedCounter, "boundedCounter", boundedCounterLeaf);
+};
 
 export const maxRegister: SchemaParts["maxRegister"] = () =>
   leafSchema(maxRegister, "maxRegister", highestLeaf);
@@ -115,7 +120,10 @@ export const lwwRegister: SchemaParts["lwwRegister"] = <T>(codec: Codec<T> = jso
 export const mvRegister: SchemaParts["mvRegister"] = <T>(codec: Codec<T> = json as Codec<T>) =>
   leafSchema(mvRegister, "mvRegister", siblingsLeaf(checkedCodec(codec)), codec);
 
-export const movableTree: SchemaParts["movableTree"] = () => leafSchema(movableTree, "movableTree", treeLeaf);
+export const movableTree: SchemaParts["movableTree"] = () => {
+  includePlanner("movableTree", planTree);
+  return leafSchema(movableTree, "movableTree", treeLeaf);
+};
 
 function listCodec<T>(codec: Codec<T>): Codec<T> {
   includeCodecs();

@@ -2,15 +2,46 @@ import type { FlagType } from "../flags/flags.ts";
 import type { Causal } from "../kernel/causal.ts";
 import type { DotSet } from "../kernel/dot-set.ts";
 import type { Entry } from "./entry.ts";
-import { isBottom } from "./lattices.ts";
+import { isBottom, opened } from "./lattices.ts";
 import type { FlagView } from "./leaves/flag.ts";
+import { isOwn } from "./leaves/leaf.ts";
+import { watchForOthers } from "./others-content.ts";
+import { needsMark } from "./reading.ts";
 import { latticeAccess, type Writing } from "./writing.ts";
 
 /** Makes a record key present. */
 export function markKey(writing: Writing, mark: Entry): void {
   if (!isBottom(mark.current())) return;
-  const cell = latticeAccess.required.cell(writing, mark);
-  (mark.shape.leaf!.view(cell) as FlagView).enable();
+  const key = mark.above!;
+  if (writing.isTracked && writing.isEdited && isItem(key)) {
+    writing.removalCheck(mark)();
+    addItem(writing, mark, watchForOthers(key, writing.replica));
+  } else (mark.shape.leaf!.view(latticeAccess.required.cell(writing, mark)) as FlagView).enable();
+}
+
+/** Whether an entry is a value of a `removeWinsRecord` or `listOf`, whose removal hides all its content. */
+export function isItem(entry: Entry): boolean {
+  return needsMark(entry) || (entry.isKey && entry.above!.above?.shape.isList === true);
+}
+
+/** Sets an item's mark. Undo keeps the mark if another replica has written into the item. */
+function addItem(writing: Writing, mark: Entry, isShared: () => boolean): void {
+  const { replica } = writing;
+  const type = mark.shape.leaf!.type as FlagType;
+  const turn = (to: "enable" | "disable", inverse: () => void): void =>
+    writing.change(mark.attached(), (state) => type[to](state as Causal<DotSet>, replica), inverse);
+  const undo = (): void => void writing.addedItems!.set(mark.current(), remove);
+  const redo = (): void => {
+    if (isBottom(mark.current())) turn("enable", undo);
+  };
+  const remove = (mayStay: boolean): boolean => {
+    const current = mark.current();
+    if (isBottom(current)) return true;
+    if (mayStay && isShared()) return false;
+    if (isOwn(opened(current).store as DotSet, replica)) turn("disable", redo);
+    return true;
+  };
+  turn("enable", undo);
 }
 
 /** Makes all given keys present, after writing below them. */

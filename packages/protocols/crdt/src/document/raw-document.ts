@@ -36,7 +36,9 @@ export class RawDocument implements RawData {
   /** The number of local operations included here. */
   #own: number;
   /** The operations by other replicas known at the last update. A replica that has seen them needs none of the raw updates. */
-  #lastRawVersion: Version;
+  #lastRawVersion: Map<string, number>;
+  /** The part of that version that is new since the last local changes, which already depend on the rest. */
+  #causes: Map<string, number>;
 
   /** `document` must contain everything seen so far. */
   constructor(of: WritingReplica, document: Uint8Array) {
@@ -45,6 +47,7 @@ export class RawDocument implements RawData {
     this.#bytes = document.length;
     this.#own = of.history.next(of.replica);
     this.#lastRawVersion = this.#seenOfOthers();
+    this.#causes = this.#lastRawVersion;
     this.#watch();
   }
 
@@ -57,14 +60,27 @@ export class RawDocument implements RawData {
     // The update may depend on local changes, so add these first.
     this.#addOwn();
     const { epoch } = this.#replica;
+    const { size } = this.#replica.history;
     const applied = apply();
     if (applied > 0 || this.#replica.epoch !== epoch) {
       // The replicas that get these bytes may not have the compression.
       this.#add(isStored(update) ? inflated(update, this.#replica.options.compression) : update);
-      this.#lastRawVersion = this.#seenOfOthers();
+      this.#noteWriters(size);
       this.#watch();
     }
     return applied;
+  }
+
+  /** Notes the operations after the first `size`. Most updates have one writer, and then take no time for the other writers. */
+  #noteWriters(size: number): void {
+    const { history, replica } = this.#replica;
+    const writer = history.lastWriter;
+    const count = history.next(writer);
+    const added = count - (this.#lastRawVersion.get(writer) ?? 0);
+    if (writer !== replica && added > 0 && added === history.size - size) {
+      this.#lastRawVersion.set(writer, count);
+      this.#causes.set(writer, count);
+    } else this.#causes = this.#lastRawVersion = this.#seenOfOthers();
   }
 
   /**
@@ -98,7 +114,8 @@ export class RawDocument implements RawData {
     const { replica, history } = this.#replica;
     const next = history.next(replica);
     if (next === this.#own) return;
-    this.#add(ownUpdate(this.#replica, replica, this.#own, this.#seenOfOthers(), undefined));
+    this.#add(ownUpdate(this.#replica, replica, this.#own, this.#causes, undefined));
+    this.#causes = new Map();
     this.#own = next;
   }
 

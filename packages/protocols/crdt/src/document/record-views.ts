@@ -4,7 +4,8 @@ import { apply } from "../kernel/causal.ts";
 import { LatticeCell } from "./cells.ts";
 import type { Entry } from "./entry.ts";
 import { isBottom } from "./lattices.ts";
-import { markKey, markKeysAbove } from "./presence-marks.ts";
+import { hasOthersEvents, restoredForOthers } from "./others-content.ts";
+import { isItem, markKey, markKeysAbove } from "./presence-marks.ts";
 import { idsOf, isThere, keysOf, marksOf, needsMark, partsOf } from "./reading.ts";
 import type { ListOfView, ListView, RecordView } from "./schema.ts";
 import type { SequencePart } from "./sequences.ts";
@@ -27,7 +28,7 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
         const above = isNew ? marksOf(record.current()) : [];
         markKey(writing, entry.mark);
         markKeysAbove(writing, above);
-        for (const part of hidden) reset(writing, part);
+        for (const part of hidden) reset(writing, part, true);
       });
       return viewOf(writing, entry);
     },
@@ -44,34 +45,48 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
 }
 
 /** Removes everything that this replica has seen of a part. */
-function reset(writing: Writing, entry: Entry): void {
+function reset(writing: Writing, entry: Entry, isHidden = false): void {
   const { leaf } = entry.shape;
   if (leaf === undefined) {
     const part = entry.part as SequencePart | undefined;
     if (part !== undefined && part.length > 0) writing.edit(entry, () => part.clear());
   } else if (!isBottom(entry))
-    removeEvents(writing, entry, leaf.saved?.(entry) ?? leaf.value(entry), () => true);
+    removeEvents(writing, entry, leaf.saved?.(entry) ?? leaf.value(entry), () => true, isHidden);
 }
 
 /** Removes events of a lattice; undo restores the value. */
-function removeEvents(writing: Writing, entry: Entry, value: unknown, which: (event: Dot) => boolean): void {
+function removeEvents(
+  writing: Writing,
+  entry: Entry,
+  value: unknown,
+  which: (event: Dot) => boolean,
+  isHidden: boolean,
+): void {
   const dots = entry.shape.dots!;
+  const isOthers = writing.isTracked && !isHidden && hasOthersEvents(entry.current(), writing.replica);
+  restoredForOthers.delete(entry.current());
   writing.change(
     entry.attached(),
     (state) => apply(dots, state, dots.bottom(), [...dots.dots(state.store)].filter(which)),
-    () => restore(writing, entry, value),
+    () => {
+      restore(writing, entry, value, isHidden);
+      if (isOthers) restoredForOthers.add(entry.current());
+    },
   );
 }
 
 /** Restores a removed value. Undoing the restoration removes only what this replica has written there since. */
-function restore(writing: Writing, entry: Entry, value: unknown): void {
-  const { replica } = writing;
+function restore(writing: Writing, entry: Entry, value: unknown, isHidden: boolean): void {
+  const { replica, addedItems } = writing;
+  // If the step has added the key again, that is reverted first.
+  addedItems?.get(entry.current())?.(false);
+  addedItems?.delete(entry.current());
   const leaf = entry.shape.leaf!;
   const cell = new LatticeCell(writing, entry, false);
   const first = entry.context.next(replica).counter;
-  leaf.restore(leaf.view(cell), value, cell);
+  leaf.restore(leaf.view(cell), value, cell, isHidden);
   writing.addInverse(() =>
-    removeEvents(writing, entry, value, ({ id, counter }) => id === replica && counter >= first),
+    removeEvents(writing, entry, value, ({ id, counter }) => id === replica && counter >= first, isHidden),
   );
 }
 
@@ -81,11 +96,7 @@ export function listOfView(writing: Writing, list: Entry): ListOfView<unknown> {
     readonly items: RecordView<unknown>;
   };
   const insert = (index: number): unknown =>
-    writing.transact(() => {
-      const id = writing.freshId();
-      order.insert(index, id);
-      return items.add(id);
-    });
+    writing.transact(() => items.add(writing.freshId((id) => order.insert(index, id))));
   return {
     get length() {
       return order.length;
@@ -102,12 +113,21 @@ export function listOfView(writing: Writing, list: Entry): ListOfView<unknown> {
         for (let at = index; at < index + count && order.get(at) !== undefined; at++)
           removed.push(order.get(at)!);
         order.remove(index, count);
-        for (const id of removed) items.delete(id);
+        // An item that two replicas have restored is listed twice. Its other place still needs the content.
+        const listed = new Set(removed.some((id) => isRestoredByOthers(list, id)) ? order : []);
+        for (const id of removed) if (!listed.has(id)) items.delete(id);
       }),
     *[Symbol.iterator]() {
       for (const id of order.toArray()) yield items.at(id);
     },
   };
+}
+
+/** Whether an item of a `listOf` was made present by a replica other than its creator, with whose name its id begins. */
+function isRestoredByOthers(list: Entry, item: string): boolean {
+  const { mark } = list.current().field(list.shape.numberOf("items")!).under(item);
+  const creator = item.slice(0, item.lastIndexOf(" "));
+  return ((mark.store ?? []) as readonly Dot[]).some(({ id }) => id !== creator);
 }
 
 export function checkedKey(key: string): string {
@@ -135,6 +155,6 @@ export function removalCheck(writing: Writing, entry: Entry): (() => void) | und
 function itemsAbove(part: Entry): Entry[] {
   const found: Entry[] = [];
   for (let at = part.name === 0 ? part.above!.above : part; at !== undefined; at = at.above)
-    if (needsMark(at) || (at.isKey && at.above!.above?.shape.isList)) found.unshift(at);
+    if (isItem(at)) found.unshift(at);
   return found;
 }

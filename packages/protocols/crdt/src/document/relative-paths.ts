@@ -40,7 +40,11 @@ export class PathWriter {
       this.#writer.uint(TOP);
       return;
     }
-    this.#go(above);
+    // The usual steps need no keys.
+    if (above.above === this.#at) this.#step(above, ENTER);
+    else if (above === this.#at.above) this.#writer.uint(LEAVE);
+    else if (above !== this.#at) this.#go(above);
+    this.#at = above;
     if (name === 0) this.#writer.uint(HERE);
     else this.#step(part, PART);
   }
@@ -62,7 +66,6 @@ export class PathWriter {
     }
     for (let at = this.#at; at.stem !== common.stem; at = at.above!) this.#writer.uint(LEAVE);
     for (let at = down.length - 1; at >= 0; at--) this.#step(down[at]!, ENTER);
-    this.#at = to;
   }
 }
 

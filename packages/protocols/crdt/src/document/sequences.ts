@@ -3,7 +3,7 @@ import type { List } from "../list/list.ts";
 import type { MovableList } from "../list/movable-list.ts";
 import type { FormattedText, RichText } from "../rich/rich-text.ts";
 import type { FormattedRange } from "../rich/runs.ts";
-import type { EncodeOptions } from "../sequence/body.ts";
+import { type EncodeOptions, isWritten } from "../sequence/body.ts";
 import type { Changes, Joinable, Step } from "../sequence/changes.ts";
 import type { Engine } from "../sequence/engine.ts";
 import { SEQUENCE_OPTIONS, type SequenceOptions } from "../sequence/options.ts";
@@ -11,7 +11,7 @@ import { EngineReplica, type Started } from "../sequence/replicated.ts";
 import type { Undo } from "../sequence/undo.ts";
 import type { Version } from "../sequence/version.ts";
 import type { Text, TextFactory } from "../text/text.ts";
-import type { FirstInsertion } from "../text/unopened-text.ts";
+import type { FirstInsertion, LoadedText } from "../text/unopened-text.ts";
 import type { Assignment, Write } from "./assign/assignment.ts";
 import type { Entry } from "./entry.ts";
 import type { Epoch } from "./epoch.ts";
@@ -34,33 +34,41 @@ export class SequencePart {
   editedFrom = -1;
   /** Whether the current transaction has made the first edit, without an engine. */
   isFilling = false;
+  /** Whether the current transaction has called `changes.begin`. */
+  isCollecting = false;
   /** The encoded kinds of an update that changes only this part. */
   kinds: Uint8Array | undefined = undefined;
   readonly #texts: TextFactory | undefined;
   #first: FirstInsertion | undefined;
+  #loaded: LoadedText | undefined;
   #sequence: AnySequence | undefined;
   #key: string | undefined = undefined;
   #path: Path | undefined = undefined;
   #inside: Started<Joinable> | undefined = undefined;
 
-  /** Takes either a text or list, or the single insertion of a text and the factory that can create the text from it. */
+  /** Takes either a text or list, or a factory and the single insertion or loaded content from which it creates a text. */
   constructor(
     entry: Entry,
     schema: SequenceSchema,
     sequence: AnySequence | undefined,
     texts?: TextFactory,
     first?: FirstInsertion,
+    loaded?: LoadedText,
   ) {
     this.entry = entry;
     this.schema = schema;
     this.#sequence = sequence;
     this.#texts = texts;
     this.#first = first;
+    this.#loaded = loaded;
   }
 
   get sequence(): AnySequence {
     if (this.#sequence === undefined) {
-      this.#sequence = this.#texts!.open(this.#first!);
+      this.#sequence = this.#loaded
+        ? this.#texts!.decoded(this.#loaded.bytes, this.#loaded)
+        : this.#texts!.open(this.#first!);
+      this.#loaded = undefined;
       this.#first = undefined;
     }
     return this.#sequence;
@@ -102,22 +110,25 @@ export class SequencePart {
   }
 
   get length(): number {
-    return this.#first === undefined ? this.sequence.length : this.#first.text.length;
+    return (this.#first ?? this.#loaded)?.text.length ?? this.sequence.length;
   }
 
   /** The next sequence number of a replica. */
   next(replica: string): number {
     const first = this.#first;
     if (first !== undefined) return first.writer === replica ? first.text.length : 0;
+    if (this.#loaded !== undefined) return this.#loaded.version.get(replica) ?? 0;
     return (this.sequence as unknown as EngineReplica<Joinable>).countOf(replica);
   }
 
   get writers(): number {
     if (this.#first !== undefined) return this.#first.text === "" ? 0 : 1;
+    if (this.#loaded !== undefined) return this.#loaded.version.size;
     return (this.sequence as unknown as EngineReplica<Joinable>).writers;
   }
 
   encode(options: EncodeOptions): Uint8Array {
+    if (this.#loaded && isWritten(this.#loaded.bytes, options)) return this.#loaded.bytes.slice();
     const isWhole = this.#first !== undefined && options.history !== true;
     return isWhole ? this.#texts!.encoded(this.#first!) : this.sequence.encode(options);
   }
@@ -131,11 +142,11 @@ export class SequencePart {
   stored(): FirstInsertion | Uint8Array {
     if (this.#first !== undefined) return this.#first;
     const bytes = this.encode({});
-    return this.#texts?.readFirstInsertion(bytes) ?? bytes;
+    return this.#loaded ? bytes : (this.#texts?.readFirstInsertion(bytes) ?? bytes);
   }
 
   get text(): string {
-    return this.#first === undefined ? this.sequence.toString() : this.#first.text;
+    return (this.#first ?? this.#loaded)?.text ?? this.sequence.toString();
   }
 
   clear(): void {
@@ -257,9 +268,10 @@ export function decodedPart(entry: Entry, bytes: Uint8Array, options: SequenceOp
   const kind = kindOf(schema);
   const texts = kind.factory?.(options);
   const first = texts?.readFirstInsertion(bytes);
-  return first === undefined
+  const loaded = first === undefined ? texts?.load(bytes) : undefined;
+  return first === undefined && loaded === undefined
     ? new SequencePart(entry, schema, kind.decoded(schema, bytes, options))
-    : new SequencePart(entry, schema, undefined, texts, first);
+    : new SequencePart(entry, schema, undefined, texts, first, loaded);
 }
 
 /** A text with one insertion; undefined if the part or the insertion is unsuitable for that form. */

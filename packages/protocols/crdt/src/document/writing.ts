@@ -1,6 +1,6 @@
 import type { Causal } from "../kernel/causal.ts";
 import { runThenNotify } from "../sequence/listeners.ts";
-import { never, type UndoOptions, UndoSteps } from "../sequence/undo.ts";
+import { never, type UndoHistory, type UndoOptions, UndoSteps } from "../sequence/undo.ts";
 import type { Assignment, Write } from "./assign/assignment.ts";
 import { Change } from "./change.ts";
 import type { Contents } from "./contents.ts";
@@ -35,8 +35,8 @@ export const latticeAccess: Feature<LatticeAccess> = new Feature();
 
 /** An undo step: the texts and lists that a transaction edited, and functions that revert its other changes. */
 interface Step {
-  readonly sequences: ReadonlySet<SequencePart>;
-  readonly inverses: readonly (() => void)[];
+  readonly sequences: Set<SequencePart>;
+  readonly inverses: (() => void)[];
 }
 
 /** Runs local transactions. Each transaction becomes operations in the history, one event and one undo step. */
@@ -56,6 +56,11 @@ export class Writing extends UndoSteps<Step> {
   #joinsLast = false;
   /** Whether the transaction that is ending stays out of the undo history. */
   #isIgnored = false;
+  /**
+   * While a step is reverted: the presence marks of the items that it has added. Each function removes its item and returns true,
+   * unless the item may stay and has content by another replica.
+   */
+  addedItems: Map<Entry, (mayStay: boolean) => boolean> | undefined;
 
   constructor(
     replica: string,
@@ -94,9 +99,12 @@ export class Writing extends UndoSteps<Step> {
     }
   }
 
-  /** A unique id for a value that is about to be inserted into a list. */
-  freshId(): string {
-    return `${this.replica} ${this.#history().next(this.replica) + this.#ids++}`;
+  /** Inserts a unique id into a list. A refused insertion must not count, or the next transaction would repeat an id. */
+  freshId(insert: (id: string) => void): string {
+    const id = `${this.replica} ${this.#history().next(this.replica) + this.#ids}`;
+    insert(id);
+    this.#ids++;
+    return id;
   }
 
   /** Returns a function that throws if a nested value above the entry has been removed from its list. */
@@ -159,7 +167,8 @@ export class Writing extends UndoSteps<Step> {
 
   /** Starts to collect the edits of a text or list in this transaction. */
   #begin(part: SequencePart): void {
-    if (this.mode === "edit") part.changes.begin("local");
+    part.isCollecting = this.mode === "edit";
+    if (part.isCollecting) part.changes.begin("local");
   }
 
   /** Called for every text and list when its engine is created. */
@@ -186,11 +195,25 @@ export class Writing extends UndoSteps<Step> {
   }
 
   protected override revert({ sequences, inverses }: Step): void {
-    const isUndo = this.mode === "undo";
+    const turn = this.mode === "undo" ? "undo" : "redo";
     this.transact(() => {
+      this.addedItems = new Map();
       for (const inverse of inverses.toReversed()) inverse();
+      const orders: Entry[] = [];
       for (const { entry } of sequences)
-        this.edit(entry, ({ undo }) => (isUndo ? undo?.undo() : undo?.redo()));
+        if (entry.above?.shape.isList) orders.push(entry);
+        else this.edit(entry, ({ undo }) => undo?.[turn]());
+      // Only now is it known what remains in each item. An item of a `listOf` that stays also keeps its place.
+      const kept = new Set<unknown>();
+      for (const [mark, remove] of this.addedItems) if (!remove(true)) kept.add(mark.above!.name);
+      this.addedItems = undefined;
+      for (const entry of orders)
+        this.edit(entry, ({ undo, sequence }) => {
+          if (undo === undefined) return;
+          const ids = sequence as unknown as { get(index: number): string };
+          (undo as UndoHistory<never>).spares = (index) => kept.has(ids.get(index));
+          undo[turn]();
+        });
     });
   }
 
@@ -214,8 +237,17 @@ export class Writing extends UndoSteps<Step> {
     this.#edited = [];
     this.#inverses = [];
     this.#ids = 0;
-    this.#isIgnored = this.mode === "edit" && this.asks("ignores");
-    this.#joinsLast = !this.#isIgnored && this.joinsLast();
+    this.#joinsLast = false;
+    try {
+      this.#isIgnored = this.mode === "edit" && this.asks("ignores");
+      this.#joinsLast = !this.#isIgnored && this.joinsLast();
+    } finally {
+      // The content has already changed, so the history must follow even if one of these callbacks throws.
+      this.#record(edited, deltas, inverses);
+    }
+  }
+
+  #record(edited: readonly SequencePart[], deltas: Deltas, inverses: Step["inverses"]): void {
     const sequences = new Set<SequencePart>();
     for (const part of edited) {
       const before = part.editedFrom;
@@ -224,9 +256,9 @@ export class Writing extends UndoSteps<Step> {
       if (size > 0) this.#history().addPartOperations(this.replica, part.key, before, size);
       // A text adds a redo step for each undo, even if the undo changed nothing, so the document must add one, too.
       if (this.stepsMax > 0 && (size > 0 || this.mode !== "edit")) sequences.add(part);
-      if (this.mode === "edit" && part.isOpen) part.changes.end("local");
+      if (part.isCollecting) part.changes.end("local");
       if (part.isFilling) this.#events.filled(part);
-      part.isFilling = false;
+      part.isFilling = part.isCollecting = false;
     }
     if (deltas.length > 0) this.#history().addLatticeChanges(this.replica, 1, Change.of(deltas));
     // An undo without effect is still recorded, so that it can be redone.
@@ -247,10 +279,9 @@ export class Writing extends UndoSteps<Step> {
 }
 
 function joined(first: Step, second: Step): Step {
-  return {
-    sequences: new Set([...first.sequences, ...second.sequences]),
-    inverses: [...first.inverses, ...second.inverses],
-  };
+  for (const part of second.sequences) first.sequences.add(part);
+  for (const inverse of second.inverses) first.inverses.push(inverse);
+  return first;
 }
 
 const nothing = (): void => {};

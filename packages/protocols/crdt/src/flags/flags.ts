@@ -10,8 +10,8 @@ export interface FlagType extends CausalType<DotSet> {
 
 /** Adds an event, which replaces all events that this replica has seen. */
 function mark(state: Causal<DotSet>, replica: string): Causal<DotSet> {
-  const dot = nextDot(state.context, replica);
-  return replace(state, [dot], [dot, ...state.store]);
+  const added = [nextDot(state.context, replica)];
+  return replace(state, added, state.store.length === 0 ? added : [...added, ...state.store]);
 }
 
 /** Removes the events that this replica has seen, without adding an event. (Riak added one here until its pull request 82.) */

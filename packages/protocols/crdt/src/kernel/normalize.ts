@@ -7,7 +7,7 @@ import { boolean, type Codec, integer, json, type Key, number, text } from "./co
 const trial: Writer = new Writer();
 
 /** Codecs whose decoded values are immutable and equal to the written values. */
-const faithful: ReadonlySet<unknown> = new Set([text, integer, number, boolean, json]);
+const faithful: ReadonlySet<unknown> = new Set([text, integer, number, boolean]);
 
 /**
  * Encodes and decodes a value, so that this replica stores exactly what all other replicas will read, and later changes to the
@@ -15,6 +15,7 @@ const faithful: ReadonlySet<unknown> = new Set([text, integer, number, boolean, 
  * stored, such a value would make every later encoding fail.
  */
 export function normalizeValue<T>(codec: Codec<T>, value: T): T {
+  if (codec === json && isItself(value)) return value;
   trial.reset();
   try {
     codec.write(trial, value);

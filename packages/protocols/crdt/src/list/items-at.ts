@@ -20,6 +20,8 @@ export class ItemsAt<T> {
     place: new Map(),
     value: new Map(),
   };
+  /** The latest replacements that still have their values. */
+  readonly #keptValues = new Map<ElementKey, Latest>();
   /** The items that were moved, by the elements to which they moved. */
   readonly #movedTo = new Map<ElementKey, Element>();
 
@@ -51,6 +53,15 @@ export class ItemsAt<T> {
     return slot !== undefined && "value" in slot ? slot : undefined;
   }
 
+  /**
+   * The latest value of an item that was kept. The latest record need not have one: if it has lost to a write whose history was
+   * then discarded, it only looks newer than that write.
+   */
+  keptValueOf(item: Element): { readonly value: T } | undefined {
+    const slot = this.#slotAt(this.#keptValues.get(keyOf(item)) ?? item);
+    return slot !== undefined && "value" in slot ? slot : undefined;
+  }
+
   /** The element that contains an item's value. */
   holderOf(item: Element): Element {
     return this.#registers.value.get(keyOf(item)) ?? item;
@@ -76,10 +87,12 @@ export class ItemsAt<T> {
     const replica = this.#sequence.replicas.find(slot.item.replica)!;
     const item = { replica, seq: slot.item.seq };
     const register = this.#registers[slot.kind === "moved" ? "place" : "value"];
-    const before = register.get(keyOf(item));
     if (slot.kind === "moved") this.#movedTo.set(keyOf(element), item);
     const latest = { ...element, time: slot.time };
-    if (before === undefined || isNewer(this.#sequence, latest, before)) register.set(keyOf(item), latest);
+    for (const one of slot.kind === "replaced" ? [register, this.#keptValues] : [register]) {
+      const before = one.get(keyOf(item));
+      if (before === undefined || isNewer(this.#sequence, latest, before)) one.set(keyOf(item), latest);
+    }
   }
 
   #slotAt({ replica, seq }: Element): Slot<T> | undefined {

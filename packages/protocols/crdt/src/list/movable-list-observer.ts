@@ -113,7 +113,8 @@ export class MovableListObserver<T> implements SequenceObserver {
     const slot = this.#items.slotAt(element);
     if (slot === undefined || this.#early.some((early) => keyOf(early) === keyOf(element))) return;
     if (isRecording && isItem(slot))
-      for (const recorder of recorders) recorder.inserted(element.replica, element.seq, 1);
+      for (const recorder of recorders)
+        recorder.inserted(element.replica, element.seq, 1, [this.#items.valueOf(element)]);
     if (!hasListeners) return;
     const index = this.#indexOf(element);
     if (index !== undefined) steps.inserted(index, [this.#items.valueOf(this.#items.itemAt(element))]);

@@ -1,4 +1,6 @@
 import { checkVersion, describe } from "../arguments.ts";
+import { Writer } from "../bytes/writer.ts";
+import { areEqual } from "../collections.ts";
 import { HistoryNotKeptError, InvalidArgumentError, InvalidUpdateError } from "../errors.ts";
 import type { Codec } from "../kernel/codec.ts";
 import { normalizeValue } from "../kernel/normalize.ts";
@@ -10,6 +12,7 @@ import { INSERT_RIGHT, REMOVE_FORWARD, ROOT } from "../sequence/log.ts";
 import { sequenceOptions } from "../sequence/options.ts";
 import { pastOf } from "../sequence/past.ts";
 import { type Editable, EngineReplica, type Replicated } from "../sequence/replicated.ts";
+import { placeOf } from "../sequence/tombstones.ts";
 import type { Version } from "../sequence/version.ts";
 import { type Element, Items, type Retention } from "./items.ts";
 import { ItemsAt, stepsBetween, valuesAt } from "./items-at.ts";
@@ -87,6 +90,8 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
   readonly #items: Items<T>;
   readonly #observer: MovableListObserver<T>;
   readonly #retention: Retention;
+  /** Positions that another replica chose, and to which an undo has moved an item back. */
+  readonly #restoredForOthers = new WeakSet<Element>();
 
   constructor(engine: Engine, slots: Slots<T>, codec: Codec<T>, retention: Retention) {
     const join = (first: readonly T[], second: readonly T[]): readonly T[] => [...first, ...second];
@@ -223,19 +228,45 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
     return this.#indexOf({ replica, seq });
   }
 
+  holds(index: number, value: unknown): boolean {
+    const current = this.get(index) as T;
+    const bytesOf = (one: T): Uint8Array => {
+      const writer = new Writer();
+      this.#codec.write(writer, one);
+      return writer.bytes();
+    };
+    return Object.is(current, value) || areEqual(bytesOf(current), bytesOf(value as T));
+  }
+
+  /** Whether another replica has moved an item to its position. */
+  #isMovedByOthers(item: Element): boolean {
+    const place = this.#items.placeOf(item);
+    return place !== item && (place.replica !== this.engine.self || this.#restoredForOthers.has(place));
+  }
+
+  /** Whether no other item lies between an item and one of its earlier positions. */
+  #isAt(item: Element, place: Element): boolean {
+    const distance = placeOf(this.engine.sequence.tree, place) - this.#indexOf(item)!;
+    return distance === 0 || distance === 1;
+  }
+
   /** Moves an item to the element that `insert` adds, and records the inverse. */
   #place(item: Element, insert: (self: number) => void): void {
     const before = this.#items.placeOf(item);
+    const wasOthers = this.#isMovedByOthers(item);
     const time = this.#items.nextTime(item, "moved");
     this.#append([{ kind: "moved", item: this.#idOf(item), time }]);
     insert(this.engine.self);
+    const after = this.#items.placeOf(item);
     for (const recorder of this.changes.recorders)
       recorder.addInverse((replacementOf) => {
         const replacement = this.#replacement(item, replacementOf);
         if (!this.#items.has(replacement)) return;
+        if (this.#isMovedByOthers(replacement) && !this.#isAt(replacement, after)) return;
         this.#place(replacement, (self) =>
           this.engine.sequence.insertBehind(self, 1, before.replica, before.seq),
         );
+        if (wasOthers) this.#restoredForOthers.add(this.#items.placeOf(replacement));
       });
     this.changes.flush("local");
   }
@@ -245,10 +276,12 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
     const time = this.#items.nextTime(item, "replaced");
     this.#append([{ kind: "replaced", item: this.#idOf(item), time, value }]);
     this.engine.sequence.insertUnder(this.engine.self, 1, INSERT_RIGHT, ROOT, 0, true);
+    const after = this.#items.valueOf(item);
     for (const recorder of this.changes.recorders)
       recorder.addInverse((replacementOf) => {
         const replacement = this.#replacement(item, replacementOf);
-        if (this.#items.has(replacement)) this.#replace(replacement, before);
+        const index = this.#indexOf(replacement);
+        if (index !== undefined && this.holds(index, after)) this.#replace(replacement, before);
       });
     this.changes.flush("local");
   }

@@ -1,7 +1,9 @@
+import { TooLargeError } from "@coterie/clocks";
 import { InvalidArgumentError } from "../errors.ts";
-import { type Causal, type CausalType, causal, replace } from "../kernel/causal.ts";
+import { type Causal, type CausalType, causal, Delta, eventsOf, replace } from "../kernel/causal.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
 import { type DotMap, dotMap } from "../kernel/dot-map.ts";
+import { copy } from "../kernel/lattice.ts";
 import { normalizeKey } from "../kernel/normalize.ts";
 
 export type ORMap<K extends Key, Store> = Causal<DotMap<K, Store>>;
@@ -35,32 +37,43 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
     store: state.store.get(name) ?? values.dots.bottom(),
     context: state.context,
   });
+  const lattice = causal(`or-map of ${values.name}`, dots);
+  /** The delta for a change to a value. If its events have too many gaps, the outermost map returns its whole state. */
+  const deltaOf = (
+    state: ORMap<K, Store>,
+    store: DotMap<K, Store>,
+    change: Causal<Store>,
+  ): ORMap<K, Store> => {
+    try {
+      return { store, context: change.context };
+    } catch (error) {
+      if (!(error instanceof TooLargeError)) throw error;
+      return "sharesContext" in state ? new Delta(store, [...eventsOf(change)]) : copy(lattice, state);
+    }
+  };
   return {
-    ...causal(`or-map of ${values.name}`, dots),
+    ...lattice,
     dots,
     update(state, name, change) {
       const taken = normalizeKey(key, name);
-      const value = get(state, taken);
+      // The flag tells mutators that the context also has the events of other keys.
+      const value = { store: get(state, taken).store, context: state.context, sharesContext: true };
       const delta = change(value);
       if (values.dots.isBottom(value.store)) state.store.delete(taken);
       else state.store.set(taken, value.store);
-      if (delta?.context === undefined)
+      if (!(delta instanceof Delta) && delta?.context === undefined)
         throw new InvalidArgumentError(
           "The function passed to update must return the delta of the value's mutator. Its changes were kept here.",
         );
-      const { store, context } = delta;
-      return { store: values.dots.isBottom(store) ? new Map() : new Map([[taken, store]]), context };
+      const { store } = delta;
+      return deltaOf(state, values.dots.isBottom(store) ? new Map() : new Map([[taken, store]]), delta);
     },
     remove(state, name) {
       const before = state.store.get(name);
       if (before === undefined) return replace(state, state.store, [], new Map());
       state.store.delete(name);
-      return replace(
-        state,
-        state.store,
-        [...values.dots.dots(before)],
-        new Map([[name, values.dots.bottom()]]),
-      );
+      const removal = new Delta(values.dots.bottom(), [...values.dots.dots(before)]);
+      return deltaOf(state, new Map([[name, removal.store]]), removal);
     },
     has: (state, name) => state.store.has(name),
     keys: (state) => [...state.store.keys()],

@@ -20,7 +20,7 @@ export type ReplacementOf = (replica: number, seq: number) => readonly [replica:
 
 /** Records local edits by the ids of their elements, for undo. */
 export interface Recorder<Inserted> {
-  inserted(replica: number, seq: number, size: number): void;
+  inserted(replica: number, seq: number, size: number, values?: unknown[]): void;
   removing(replica: number, seq: number, size: number, removed: Inserted): void;
   /** Records any other edit. `revert` reverts the edit. */
   addInverse(revert: (replacementOf: ReplacementOf) => void): void;

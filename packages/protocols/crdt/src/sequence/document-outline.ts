@@ -29,7 +29,10 @@ export function outline(body: Reader, limits: SequenceLimits): Outline | undefin
   const replicas = table.length;
   for (const column of columns) body.sectionInto(column);
   const [sections, ops, positions, refs, hidden] = columns;
-  if (refs.left > 0 || hidden.left > 0) return undefined;
+  // After history is discarded, a text has one hidden element. Positions count it, so its index is followed here.
+  const placeholder = hidden.left > 0 ? { number: hidden.uint(), seq: hidden.uint() } : undefined;
+  if (refs.left > 0 || (placeholder && hidden.uint() !== 1) || hidden.left > 0) return undefined;
+  let hiddenAt = -1;
   const carets = new Array<number>(replicas).fill(0);
   const nexts = new Array<number>(replicas).fill(0);
   let length = 0;
@@ -50,8 +53,13 @@ export function outline(body: Reader, limits: SequenceLimits): Outline | undefin
       caret += positions.int() - (what === AT_REMOVE_BACKWARD ? size : 0);
       if (caret < 0 || caret + (removes ? size : 0) > length)
         throw new InvalidUpdateError("a position is out of range");
-      if (removes) length -= size;
-      else {
+      if (removes) {
+        if (caret <= hiddenAt) hiddenAt = hiddenAt < caret + size ? -1 : hiddenAt - size;
+        length -= size;
+      } else {
+        const offset = number === placeholder?.number ? placeholder.seq - (next - size) : -1;
+        if (offset >= 0 && offset < size) hiddenAt = caret + offset;
+        else if (caret <= hiddenAt) hiddenAt += size;
         length += size;
         elements += size;
         caret += size;
@@ -64,8 +72,11 @@ export function outline(body: Reader, limits: SequenceLimits): Outline | undefin
     throw new LimitExceededError(`The sequence would have more than ${limits.elementsMax} elements.`);
   ops.finish();
   positions.finish();
-  const seen = table.map((id, number): [string, number] => [id, nexts[number]!]);
-  return { length, version: new Map(seen.filter(([, next]) => next > 0)) };
+  if (placeholder && hiddenAt < 0) return undefined;
+  const version = new Map<string, number>();
+  for (let number = 0; number < replicas; number++)
+    if (nexts[number]! > 0) version.set(table[number]!, nexts[number]!);
+  return { length: placeholder ? length - 1 : length, version };
 }
 
 /** Reads the sorted replica ids of a document. */

@@ -14,7 +14,7 @@ import { AMBIGUOUS, checkReplicaId, findReplica, type MissingCause, Replicas } f
 import { Sequence } from "./sequence.ts";
 import { type OwnOperations, Stage } from "./stage.ts";
 import { UpdateWriter } from "./update-format.ts";
-import type { Version } from "./version.ts";
+import type { Tally, Version } from "./version.ts";
 
 /** The result of `apply`. */
 export interface ApplyReport {
@@ -107,6 +107,13 @@ export class Engine {
     const differs = new Map([...reused].map(([replica, seq]) => [replicas.id(replica), seq]));
     const reported = [...this.version()].map(([id, next]) => [id, differs.get(id) ?? next] as const);
     return new Map(reported.filter(([, next]) => next > 0));
+  }
+
+  /** The tally of `reportedVersion`; undefined if two writers have used the same id. */
+  tally(): Tally | undefined {
+    if (this.#stage?.reused.size) return undefined;
+    const { replicas, log } = this.sequence;
+    return { total: log.total, writer: replicas.id(log.lastWriter), count: log.next(log.lastWriter) };
   }
 
   get pendingBytes(): number {

@@ -47,6 +47,9 @@ export class Log {
   /** The result of the last lookup. The next lookup is often in the same run. */
   #hotReplica = -1;
   #hotPlace = 0;
+  /** The number of operations of all replicas. */
+  total = 0;
+  lastWriter = 0;
 
   /** The number of elements ever inserted. */
   get elements(): number {
@@ -200,6 +203,8 @@ export class Log {
     const runs = this.#byReplica[replica]!;
     this.#rows[runs[runs.length - 1]! * WIDTH + SIZE]! += size;
     this.#nexts[replica]! += size;
+    this.total += size;
+    this.lastWriter = replica;
   }
 
   #append(replica: number, size: number, kind: Kind, refReplica: number, refSeq: number): void {
@@ -213,6 +218,8 @@ export class Log {
     this.#rows[run * WIDTH + REF_SEQ] = refSeq;
     this.#rows[run * WIDTH + CONTENT] = this.#inserted[replica]!;
     this.#nexts[replica]! += size;
+    this.total += size;
+    this.lastWriter = replica;
   }
 
   /**

@@ -5,7 +5,7 @@ import { type Cursor, type CursorSide, cursorAt, indexOfCursor } from "./cursor.
 import type { ApplyReport, Engine } from "./engine.ts";
 import { contentAt, difference } from "./past.ts";
 import { type GroupingUndo, type Undoable, UndoHistory, type UndoOptions } from "./undo.ts";
-import type { Version } from "./version.ts";
+import type { Tally, Version } from "./version.ts";
 import { type ShownContent, watch } from "./watch.ts";
 
 /**
@@ -143,6 +143,10 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
 
   version(): Version {
     return this.engine.reportedVersion();
+  }
+
+  tally(): Tally | undefined {
+    return this.engine.tally();
   }
 
   /** The number of operations of a replica. */

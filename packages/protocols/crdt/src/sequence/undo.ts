@@ -161,6 +161,8 @@ export interface Undoable<Content> {
   remove(index: number, count: number): void;
   /** The index of an element; undefined if it is not visible. */
   indexOfElement(replica: number, seq: number): number | undefined;
+  /** Whether the element at an index has this value. Only for lists whose values can be replaced. */
+  holds?(index: number, value: unknown): boolean;
 }
 
 /** Finding the place before a piece takes time for each earlier piece, so longer ranges are restored piece by piece. */
@@ -176,6 +178,8 @@ interface Piece<Content> {
   readonly size: number;
   /** The removed content; undefined for an insertion. */
   readonly removed: Content | undefined;
+  /** The inserted values, if they can be replaced. An element whose value was replaced since stays at an undo. */
+  readonly values?: unknown[] | undefined;
 }
 
 type Inverse = (replacementOf: ReplacementOf) => void;
@@ -207,6 +211,8 @@ export class UndoHistory<Content extends Joinable>
   readonly #content: Hiding;
   readonly #self: number;
   readonly #stop: () => void;
+  /** Whether the element at an index stays when its insertion is reverted. */
+  spares: ((index: number) => boolean) | undefined;
   #current: Step<Content> = [];
   /** Sorted by replica and seq. An element is replaced at most once. */
   #replacements: Replacement[] = [];
@@ -232,8 +238,8 @@ export class UndoHistory<Content extends Joinable>
     this.#replacements = [];
   }
 
-  inserted(replica: number, seq: number, size: number): void {
-    addPiece(this.#current, { replica, seq, size, removed: undefined });
+  inserted(replica: number, seq: number, size: number, values?: unknown[]): void {
+    addPiece(this.#current, { replica, seq, size, removed: undefined, values });
   }
 
   removing(replica: number, seq: number, size: number, removed: Content): void {
@@ -323,12 +329,14 @@ export class UndoHistory<Content extends Joinable>
   }
 
   /** Removes the elements that still exist. They are removed in ranges, so that surrogate pairs stay together. */
-  #removeAgain({ replica, seq, size }: Piece<Content>): void {
+  #removeAgain({ replica, seq, size, values }: Piece<Content>): void {
     const indexes: number[] = [];
     const gone: number[] = [];
     for (let i = 0; i < size; i++) {
       const [newReplica, newSeq] = this.#replacementOf(replica, seq + i);
       const index = this.#target.indexOfElement(newReplica, newSeq);
+      if (index !== undefined && this.spares?.(index)) continue;
+      if (index !== undefined && values && !this.#target.holds!(index, values[i])) continue;
       if (index !== undefined) indexes.push(index);
       else if (newReplica === this.#self) gone.push(newSeq);
     }
@@ -385,6 +393,7 @@ function addPiece<Content>(step: Step<Content>, piece: Piece<Content> | Inverse)
     last.removed === undefined &&
     piece.removed === undefined &&
     last.seq + last.size === piece.seq;
+  if (joinsLast && piece.values) for (const value of piece.values) last.values!.push(value);
   if (joinsLast) step[step.length - 1] = { ...last, size: last.size + piece.size };
   else step.push(piece);
 }

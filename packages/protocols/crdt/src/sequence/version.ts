@@ -7,6 +7,17 @@ import { checkReplicaId } from "./replicas.ts";
 /** The operations that a replica has seen: for each replica id, the number of operations. Omits replicas without operations. */
 export type Version = ReadonlyMap<string, number>;
 
+/** The latest state of a version, which is read in constant time. */
+export interface Tally {
+  /** The number of operations of all replicas. */
+  readonly total: number;
+  /** The replica whose operations were added last, and the number of its operations. */
+  readonly writer: string;
+  readonly count: number;
+  /** Changes if anything but the numbers of operations changes in the version, such as its epoch. */
+  readonly rest?: string;
+}
+
 const VERSION = 0xc3;
 
 /** Throws if a version contains unknown operations; `next` returns a replica's next sequence number. */

@@ -40,6 +40,9 @@ export function orSet<T extends Key>(codec: Codec<T>): ORSetType<T> {
       return replaceDots(state, taken, [], state.store.get(taken) ?? []);
     },
     clear(state) {
+      // In a map, the whole context would clear all other keys too.
+      if ("sharesContext" in state)
+        return replace(state, dots.bottom(), [...dots.dots(state.store)], dots.bottom());
       // All events seen so far are removed, so the delta is the whole context. It is small, because it has few ranges.
       state.store = dots.bottom();
       return { store: dots.bottom(), context: state.context.snapshot().toMutable() };

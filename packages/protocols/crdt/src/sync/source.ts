@@ -18,6 +18,8 @@ export interface SyncSource {
    * the peer has discarded its deltas. Undefined for a small document. O(document).
    */
   summary?(): Uint8Array | undefined;
+  /** Whether this replica has the option `history`; undefined if that is unknown. */
+  keepsHistory?(): boolean | undefined;
   /** False if the peer with this version needs the default format, because it has parts that it cannot decode. */
   readsCompact?(version: Uint8Array): boolean;
   /**
@@ -53,6 +55,10 @@ export function documentSource<S extends Schema>(
     version: () => encodeDocumentVersion(document.version()),
     take: (options) => replica.takeUpdate(options),
     summary: () => replica.summary?.(),
+    keepsHistory() {
+      const state = (replica.constructor as typeof DocumentReplica).stateOf?.(replica);
+      return state && state.options.history === true;
+    },
     readsCompact: (bytes) => "portable" in document && !isLengthsNeeded(decodeDocumentVersion(bytes)),
     portable: (bytes, lengths) => replica.portable?.(bytes, lengths) ?? bytes,
     since(bytes, summary) {
@@ -79,6 +85,7 @@ export function sequenceSource(sequence: Replicated): SyncSource {
   return {
     version: () => encodeVersion(sequence.version()),
     take: () => sequence.takeUpdate(),
+    keepsHistory: () => (sequence as { readonly keepsHistory?: boolean }).keepsHistory,
     since(bytes) {
       const theirs = decodeVersion(bytes);
       return covers(theirs, sequence.version()) ? undefined : sequence.updateSince(theirs);

@@ -69,9 +69,11 @@ export function decodeFirstInsertion(
   if (reader.byte() !== UNITS_TAG || reader.byte() !== 0 || reader.byte() !== 1) return undefined;
   if (lastWriterBytes.length === 0 || !reader.skip(lastWriterBytes, lastWriterBytes.length)) {
     const from = reader.at;
-    lastWriter = reader.text();
-    if (!isReplicaId(lastWriter)) return undefined;
-    lastWriterBytes = bytes.slice(from, reader.at);
+    const writer = reader.text();
+    if (!isReplicaId(writer)) return undefined;
+    lastWriter = writer;
+    // The caller may reuse its bytes, and `slice` does not copy a Buffer.
+    lastWriterBytes = new Uint8Array(bytes.subarray(from, reader.at));
   }
   if (!reader.skip(SECTION_BLOCK, SECTION_BLOCK.length)) return undefined;
   const end = reader.uint() + reader.at;

@@ -1,22 +1,18 @@
 import { describe } from "../../arguments.ts";
-import { checkRights } from "../../counters/bounded-counter.ts";
 import { checkedValue, fingerprint } from "../../diff/fingerprint.ts";
 import { CrdtError, InvalidArgumentError } from "../../errors.ts";
 import { boolean, type Codec, INTEGER_MAX, integer, type Key } from "../../kernel/codec.ts";
 import type { DotFun } from "../../kernel/dot-fun.ts";
 import { normalizeKey } from "../../kernel/normalize.ts";
-import type { BoundedCounterView } from "../leaves/bounded.ts";
 import type { CounterView } from "../leaves/counter.ts";
 import type { ExtremeView } from "../leaves/extreme.ts";
 import type { FlagView } from "../leaves/flag.ts";
 import type { RegisterView, SiblingsWriter } from "../leaves/registers.ts";
 import type { SetView } from "../leaves/sets.ts";
-import { viewOf } from "../views.ts";
 import type { Target } from "../writing.ts";
 import type { Write } from "./assignment.ts";
 import { checkedValues } from "./plan-lists.ts";
 import { planListOf, planRecord } from "./plan-records.ts";
-import { planTree } from "./plan-tree.ts";
 
 /** Plans everything that needs lattices: flags, counters, registers, sets, trees, records and lists of nested values. */
 export function planLattice(target: Target): Write {
@@ -32,13 +28,17 @@ export function planLattice(target: Target): Write {
   }
 }
 
-const planners: Readonly<Record<string, (target: Target) => Write>> = {
+/** Adds a planner that needs the code of its type, so that bundles without that type omit both. */
+export function includePlanner(kind: string, planner: (target: Target) => Write): void {
+  planners[kind] = planner;
+}
+
+const planners: Record<string, (target: Target) => Write> = {
   record: planRecord,
   listOf: planListOf,
   enableWinsFlag: planFlag,
   disableWinsFlag: planFlag,
   counter: planCounter,
-  boundedCounter: planBoundedCounter,
   maxRegister: (target) => planExtreme(target, Math.max, "rise"),
   minRegister: (target) => planExtreme(target, Math.min, "fall"),
   lwwRegister: planRegister,
@@ -47,7 +47,6 @@ const planners: Readonly<Record<string, (target: Target) => Write>> = {
   removeWinsSet: planSet,
   gSet: planSet,
   twoPhaseSet: planSet,
-  movableTree: planTree,
 };
 
 function current<T>({ writing, entry }: Target): T {
@@ -71,15 +70,6 @@ function planCounter(target: Target): Write<CounterView> {
   if (!Number.isSafeInteger(by) || Math.abs(own) > INTEGER_MAX)
     throw new InvalidArgumentError("This replica's share of the counter must stay between -2^52 and 2^52.");
   return (counter) => counter.add(by);
-}
-
-function planBoundedCounter(target: Target): Write<BoundedCounterView> {
-  const { writing, entry, value } = target;
-  if (value === current(target)) return undefined;
-  const by = (checkedValue(integer, value) as number) - current<number>(target);
-  if (by > 0) return (counter) => counter.increment(by);
-  checkRights(writing.replica, -by, (viewOf(writing, entry) as BoundedCounterView).rights);
-  return (counter) => counter.decrement(-by);
 }
 
 function planExtreme(target: Target, pick: typeof Math.max, direction: string): Write<ExtremeView> {

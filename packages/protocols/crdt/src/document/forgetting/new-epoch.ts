@@ -1,3 +1,4 @@
+import type { Joinable, Step } from "../../sequence/changes.ts";
 import type { Version } from "../../sequence/version.ts";
 import { Change } from "../change.ts";
 import { hasHistory } from "../document-format.ts";
@@ -6,18 +7,23 @@ import { epochAfter } from "../epoch.ts";
 import { History, sizeOf } from "../history.ts";
 import { baseAt } from "../past.ts";
 import { emptyPart, kindOf, type SequencePart, sequenceOptionsOf } from "../sequences.ts";
+import type { Rebase } from "./rebase.ts";
+import { rebaseSteps } from "./rebase-steps.ts";
 
 /**
  * Discards tombstones and history before a version, and starts the next epoch at that version. Then calls `check`, and restores
- * the previous state if `check` throws.
+ * the previous state if `check` throws. Operations after the version may get another effect, which the next event reports.
  */
 export function beginEpoch<T>(state: DocumentState, base: Version, check: () => T): T {
   const { contents, history, epoch } = state;
   const sequences = new Map(contents.sequences);
-  rebaseAll(state, base);
+  const changed = rebaseAll(state, base);
+  // `check` may create parts, which are not in the document yet and must stay observed.
+  state.events.unfollowOthers();
   try {
     const checked = check();
     discardReferences(state, base);
+    for (const [part, steps] of changed) state.events.rebased(part, steps);
     return checked;
   } catch (error) {
     contents.replaceSequences(sequences);
@@ -42,16 +48,23 @@ export function beginEpochForAll(state: DocumentState, base: Version): void {
   if (deltas.length > 0) history.addLatticeChanges(replica, 1, Change.of(deltas));
 }
 
-/** Replaces all texts and lists with copies that lack the discarded history, and starts a new history. */
-function rebaseAll(state: DocumentState, seen: Version): void {
+/**
+ * Replaces all texts and lists with copies that lack the discarded history, and starts a new history. If there are listeners,
+ * returns the copies that differ.
+ */
+function rebaseAll(state: DocumentState, seen: Version): Map<SequencePart, Step<Joinable>[]> {
   const { contents, history, epoch } = state;
   const firsts = history.firstSeqs(seen);
   const rebased = new Map<string, SequencePart>();
+  const changed = new Map<SequencePart, Step<Joinable>[]>();
   const options = sequenceOptionsOf(state.options);
   for (const [key, old] of contents.sequences) {
     const part = emptyPart(old.entry, options);
-    rebase(old, new Map([...old.engine.version(), ...(firsts.get(key) ?? [])]), part);
+    const done = rebase(old, new Map([...old.engine.version(), ...(firsts.get(key) ?? [])]), part);
     if (hasHistory(part)) rebased.set(key, part);
+    if (!state.events.hasListeners || !firsts.has(key)) continue;
+    const steps = rebaseSteps(old, part, done.outcomes(), state.replica);
+    if (steps !== undefined) changed.set(part, steps);
   }
   const { number, mark } = epoch;
   const base = history.base && baseAt(state, { epoch: number, mark, seen }, discardsMoves(state));
@@ -67,12 +80,12 @@ function rebaseAll(state: DocumentState, seen: Version): void {
   state.epoch = epochAfter(epoch, seen);
   state.history = fresh;
   contents.replaceSequences(rebased);
+  return changed;
 }
 
 /** Removes all other references to the discarded history. */
 function discardReferences(state: DocumentState, base: Version): void {
   if (discardsMoves(state)) state.contents.lattices.forget(sizeOf(base));
-  state.events.unfollowOthers();
   // Undo steps refer to removed content.
   state.writing.forgetSteps();
   state.members?.clear();
@@ -88,9 +101,10 @@ function discardsMoves({ members }: DocumentState): boolean {
 }
 
 /** Fills an empty part with the content that `old` had at a version, followed by all later operations. */
-function rebase(old: SequencePart, at: Version, fresh: SequencePart): void {
-  const { Rebase } = kindOf(old.schema);
-  new Rebase(old.engine, at, fresh.engine).run();
-  // Listeners already know this content.
+function rebase(old: SequencePart, at: Version, fresh: SequencePart): Rebase {
+  const rebasing = new (kindOf(old.schema).Rebase)(old.engine, at, fresh.engine) as Rebase;
+  rebasing.run();
+  // Listeners get only the difference from `old`.
   fresh.changes.flush("remote");
+  return rebasing;
 }

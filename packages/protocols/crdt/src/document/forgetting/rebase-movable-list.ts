@@ -54,7 +54,7 @@ export class MovableListRebase extends Rebase {
     const item = this.#items.itemAt(place)!;
     const own = this.#slots.peek(item.replica, this.old.sequence.log.contentOf(item.replica, item.seq));
     if (own === undefined) return undefined;
-    const held = this.#items.valueOf(item);
+    const held = this.#items.keptValueOf(item);
     return held === undefined ? { kind: "emptied" } : { kind: "kept", value: held.value };
   }
 

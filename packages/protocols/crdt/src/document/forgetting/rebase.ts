@@ -12,6 +12,12 @@ import { BASE } from "../version.ts";
 /** The parent of an element: the side of the parent on which the element is, and the parent's replica and sequence number. */
 export type Parent = readonly [kind: Kind, refReplica: number, refSeq: number];
 
+/** What has become of an element: its index in the new sequence, if it is visible there, and its replica id there. */
+export interface Outcome {
+  readonly index: number | undefined;
+  readonly author: string;
+}
+
 export const underRoot: Parent = [INSERT_RIGHT, ROOT, 0];
 
 /** Adds a placeholder to an empty text or list. Texts that were already empty when history was discarded have one, too. */
@@ -61,6 +67,24 @@ export class Rebase {
       else this.#removals(replica, run, skip);
     });
     this.fresh.sequence.observer?.committed?.();
+  }
+
+  /** After `run`, the outcome for each visible element of the old sequence, in order. */
+  *outcomes(): Generator<Outcome> {
+    const { tree } = this.old.sequence;
+    const { sequence } = this.fresh;
+    if (tree.isEmpty) return;
+    tree.toStart();
+    do {
+      const { replica, seq: first, size, removed } = tree;
+      for (let seq = first; !removed && seq < first + size; seq++) {
+        const at = this.elements.find(replica, seq);
+        const [author, place] = at
+          ? [this.base, at.visible ? at.rank : this.elements.count]
+          : this.#element(replica, seq);
+        yield { index: sequence.indexOf(author, place), author: sequence.replicas.id(author) };
+      }
+    } while (tree.nextSpan());
   }
 
   /** Whether an element was visible at the version. */

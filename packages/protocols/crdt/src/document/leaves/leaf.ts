@@ -31,7 +31,7 @@ export interface Leaf<View, Value> {
   /** The value to keep for `restore`, if that needs more than readers see. */
   saved?(state: unknown): Value;
   /** Restores a value that a reset removed, without overwriting later writes by other replicas. */
-  restore(view: View, value: Value, cell?: Cell<Causal<unknown>>): void;
+  restore(view: View, value: Value, cell?: Cell<Causal<unknown>>, wasHidden?: boolean): void;
   /** Discards data that is no longer needed once the writers of all later changes have seen `operations` operations. */
   forget?(state: unknown, operations: number): void;
   /** Discards history although concurrent changes may still arrive; returns the delta, if there is anything to discard. */

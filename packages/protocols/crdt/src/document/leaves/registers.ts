@@ -6,7 +6,7 @@ import { normalizeValue } from "../../kernel/normalize.ts";
 import { isNewer, readStamp, type Stamped, stampAfter, writeStamp } from "../../registers/lww-register.ts";
 import { type MVRegisterType, mvRegister } from "../../registers/mv-register.ts";
 import { type Cell, isOwn, type Leaf } from "./leaf.ts";
-import { latest, ownWrites, revert, writeAgain } from "./register-undo.ts";
+import { forgetOwnWrites, latest, ownWrites, revert, writeAgain } from "./register-undo.ts";
 
 export interface RegisterView<T> {
   readonly value: T | undefined;
@@ -28,16 +28,25 @@ export function registerLeaf<T>(codec: Codec<T>): Leaf<RegisterView<T>, T | unde
       return { time, replica, value: codec.read(reader) };
     },
   };
-  const type = mvRegister(stampedCodec, (stamped) => ({
-    ...stamped,
-    value: normalizeValue(codec, stamped.value),
+  const type = mvRegister(stampedCodec, ({ time, replica, value }) => ({
+    time,
+    replica,
+    value: normalizeValue(codec, value),
   }));
   return {
     type,
     dots: type.dots,
     value: (state: State<T>) => latest(state)?.value,
     isEmpty: (state: State<T>) => latest(state) === undefined,
-    restore: (view, value) => value !== undefined && view.value === undefined && view.set(value),
+    // The value keeps its stamp, so that earlier undo steps can tell who wrote it.
+    saved: (state: State<T>) => latest(state) as T | undefined,
+    restore(view, saved: unknown, cell: Cell<State<T>>, wasHidden) {
+      if (saved === undefined || view.value !== undefined) return;
+      // A change that lost against a removal must not count as another user's content, which would keep its item.
+      // If this replica has no write to undo, the old stamp would only let the writer's undo empty an item that this replica keeps listed.
+      if (wasHidden || ownWrites(cell.state).length === 0) view.set((saved as Stamped<T>).value);
+      else cell.change((state) => writeAgain(state, cell.replica, saved as Stamped<T>));
+    },
     view: (cell: Cell<State<T>>) => new Register(cell, type),
   };
 }
@@ -66,8 +75,8 @@ class Register<T> implements RegisterView<T> {
 
   #set(value: T): void {
     this.#write((state) => {
-      const stamp = stampAfter(latest(state), this.#cell.replica, this.#cell.time);
-      return this.#type.set(state, this.#cell.replica, { ...stamp, value });
+      const { time, replica } = stampAfter(latest(state), this.#cell.replica, this.#cell.time);
+      return this.#type.set(state, replica, { time, replica, value });
     });
   }
 
@@ -76,14 +85,15 @@ class Register<T> implements RegisterView<T> {
     const cell = this.#cell;
     if (!cell.isUndone) {
       cell.change(write);
+      forgetOwnWrites(cell.state);
       return;
     }
     const before = this.#type.values(cell.state);
     let written: Stamped<T> | undefined;
     cell.change(
       (state) => {
-        // The register was cleared. Earlier values must not reappear.
-        if (state.store.length === 0) ownWrites(state).length = 0;
+        // Times start again after a register was cleared. Earlier values would then win, and must not reappear.
+        if (isNewer(ownWrites(state).at(-1), latest(state))) forgetOwnWrites(state);
         const delta = write(state);
         written = latest(delta)!;
         ownWrites(state).push(written);
@@ -119,7 +129,11 @@ class Register<T> implements RegisterView<T> {
         if (before !== undefined && cell.state.store.length === 0)
           cell.change(
             (state) => writeAgain(state, cell.replica, before),
-            () => this.#clear(),
+            () => {
+              const now = latest(cell.state);
+              const isRestored = now?.time === before.time && now.replica === before.replica;
+              if (isRestored || isOwn(cell.state.store, cell.replica)) this.#clear();
+            },
           );
       },
     );

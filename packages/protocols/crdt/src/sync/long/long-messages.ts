@@ -158,7 +158,9 @@ class Long implements LongMessages {
     if (this.#outgoing.has(to) || this.#outgoing.size >= sendingMax) return false;
     const id = { incarnation: this.#incarnation, number: this.#number++ };
     const now = this.#clock.now();
-    const outgoing = new Outgoing(id, message, partBytes, { retryMs, retryMaxMs: silenceMs / 8 }, now);
+    // Most parts are sent later, when the caller may have reused its buffer.
+    const copy = new Uint8Array(message);
+    const outgoing = new Outgoing(id, copy, partBytes, { retryMs, retryMaxMs: silenceMs / 8 }, now);
     this.#outgoing.set(to, outgoing);
     this.#sendParts(to, outgoing.next(now));
     this.#schedule();
@@ -246,8 +248,10 @@ class Long implements LongMessages {
       incoming.take(part, this.#clock.now());
       this.#heldBytes += cost;
     }
+    // A synchronous channel may deliver the remaining parts during the write.
+    const { complete } = incoming;
     this.#write(from, incoming.have());
-    if (incoming.complete) this.#finish(from, incoming);
+    if (complete) this.#finish(from, incoming);
     this.#schedule();
   }
 
