@@ -76,6 +76,8 @@ async function type(page: Page, side: string, ...keys: readonly string[]): Promi
 }
 
 async function untilTogether(page: Page): Promise<void> {
+  // The label follows the last keystroke in the next frame.
+  await page.evaluate(() => new Promise(requestAnimationFrame));
   await page.waitForFunction(() => {
     const [left, right] = ["left", "right"].map((side) =>
       [...document.querySelectorAll(`#${side} .cm-line`)].map((line) => line.firstChild?.textContent ?? ""),

@@ -12,6 +12,7 @@ import { type BrowserContext, chromium as browser, type Page } from "playwright-
 import { cases, useEditors } from "./editor-page.ts";
 import { HeadlessView } from "./headless.ts";
 import "./extensions.cases.ts";
+import "./forgetting.cases.ts";
 import "./headless.cases.ts";
 import "./line-ends.cases.ts";
 

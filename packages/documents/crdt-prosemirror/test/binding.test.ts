@@ -6,6 +6,7 @@ import type { Node } from "prosemirror-model";
 import { documentOf, marksFor, redo, undo } from "../src/index.ts";
 import { commands, Editor, schema } from "./editor.ts";
 import "./carets.cases.ts";
+import "./forgetting.cases.ts";
 import "./lifetime.cases.ts";
 import "./merge.cases.ts";
 import "./partial.cases.ts";

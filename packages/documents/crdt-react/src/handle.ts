@@ -11,6 +11,7 @@ import type { Content, DocumentConnection, RetryableRoom } from "@coterie/crdt-s
 import type { DocumentStatus, Shared } from "./interface.ts";
 import { MergedPresence } from "./presence.ts";
 import { reuse, Store } from "./store.ts";
+import { UndoSteps } from "./undo-steps.ts";
 
 const undoStepsMax = 1_000;
 
@@ -50,7 +51,7 @@ export class Handle implements Shared {
   #hasWritten = false;
 
   /** Calls `changed` when the handle may need a room, or may no longer need it. */
-  constructor(name: string, content: Content, changed: (handle: Handle) => void) {
+  constructor(name: string, content: Content, changed: (handle: Handle) => void, hasCopy = false) {
     this.name = name;
     this.content = content;
     this.#changed = changed;
@@ -76,7 +77,8 @@ export class Handle implements Shared {
     this.others.onChange(this.states.invalidate);
     (content as Text).onChange(({ origin }) => {
       count++;
-      if (origin === "local") {
+      // Without a local copy, closing the room would also lose an update that the program has applied.
+      if (origin === "local" || !hasCopy) {
         this.#hasWritten = true;
         changed(this);
       }
@@ -152,8 +154,7 @@ export class Handle implements Shared {
 
   readonly undo = (): boolean => this.revert("undo");
   readonly redo = (): boolean => this.revert("redo");
-  readonly beginStep = (): void => this.trackUndo().beginStep();
-  readonly endStep = (): void => this.trackUndo().endStep();
+  readonly steps: UndoSteps = new UndoSteps(() => this.trackUndo());
 
   /** Returns a text of the document, or the content itself if that is a text. */
   textOf(view: TextView | undefined): EditableText {

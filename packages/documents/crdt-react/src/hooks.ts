@@ -7,7 +7,7 @@ import {
   type ValueOf,
 } from "@coterie/crdt";
 import type { RetryableRoom } from "@coterie/crdt-sync/client";
-import { useEffect, useMemo, useState } from "react";
+import { useCallback, useEffect, useMemo, useState } from "react";
 import { Handle } from "./handle.ts";
 import type { DocumentStatus, Shared, SharedDocument, SharedText } from "./interface.ts";
 import { useSession } from "./provider.ts";
@@ -115,8 +115,11 @@ export function useUndo(shared: Shared): GroupingUndoControls {
   const handle = handleOf(shared);
   useEffect(() => void handle.trackUndo(), [handle]);
   const state = useStore(handle.undoState);
+  const [owner] = useState(() => ({}));
+  const beginStep = useCallback((event?: Event) => handle.steps.begin(owner, event), [handle, owner]);
+  useEffect(() => () => handle.steps.unmount(owner), [handle, owner]);
   return useMemo(() => {
-    const { undo, redo, beginStep, endStep } = handle;
-    return { ...state, undo, redo, beginStep, endStep };
-  }, [state, handle]);
+    const { undo, redo, steps } = handle;
+    return { ...state, undo, redo, beginStep, endStep: steps.end };
+  }, [state, handle, beginStep]);
 }

@@ -43,7 +43,8 @@ export class Session {
   handleOf(name: string, create: () => Content): Handle {
     const known = this.#byName.get(name)?.deref();
     if (known !== undefined) return known;
-    const handle = new Handle(name, create(), (changed) => this.#activate(changed));
+    const hasCopy = this.options.keep !== undefined;
+    const handle = new Handle(name, create(), (changed) => this.#activate(changed), hasCopy);
     this.#register(handle);
     this.#collected.register(handle, name);
     return handle;

@@ -282,9 +282,9 @@ test("undo in a field leaves closed fields and flags to the document's undo", (t
     return { field, binding };
   });
   closed.binding.destroy();
-  handle.beginStep();
+  handle.steps.begin({});
   for (const turn of ["enable", "disable", "enable"]) done[turn]();
-  handle.endStep();
+  handle.steps.end();
   for (const _ of [1, 2])
     shown.field.dispatchEvent(new window.KeyboardEvent("keydown", { key: "z", ctrlKey: true }));
   t.deepEqual([shown.field.value, String(what), done.value], ["", "a", true]);

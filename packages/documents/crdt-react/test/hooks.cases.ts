@@ -231,3 +231,64 @@ test("wrong use gets an error that says what to do", (t) => {
   fails(() => [useDocument("a", board), useDocument("a")], /same schema/);
   fails(() => useText(useDocument("a", board), (root) => root.items as never), /plain text/);
 });
+
+test("an undo step ends with the component that began it, and with no other", async (t) => {
+  const { url } = await serve(t);
+  const { render } = page(t);
+  const controls: Record<string, ReturnType<typeof useUndo>> = {};
+  let shared!: Board;
+  function Card({ id }: { id: string }) {
+    shared = useDocument("a", board);
+    controls[id] = useUndo(shared);
+    return null;
+  }
+  const show = (ids: string) =>
+    render(
+      app(
+        { url },
+        [...ids].map((id) => h(Card, { id, key: id })),
+      ),
+    );
+  show("abc");
+  controls.c!.beginStep();
+  controls.b!.beginStep();
+  for (const ids of ["abc", "ab", "a", "a"]) {
+    show(ids);
+    shared.root.title.insert(0, "x");
+  }
+  t.deepEqual(
+    [1, 2, 3].map(() => controls.a!.undo() && shared.root.title.length),
+    [3, 2, 0],
+  );
+});
+
+for (const unmounted of ["component", "element"])
+  test(`a drag whose ${unmounted} is replaced stays one undo step, until the pointer is up`, async (t) => {
+    const { url } = await serve(t);
+    const { element, render } = page(t);
+    let shared!: Board;
+    let controls!: ReturnType<typeof useUndo>;
+    function Card({ column }: { column: number }) {
+      shared = useDocument("a", board);
+      controls = useUndo(shared);
+      return h("p", { key: column, onPointerDown: controls.beginStep, onPointerUp: controls.endStep });
+    }
+    const show = (column: number) =>
+      render(app({ url }, h(Card, { column, key: unmounted === "component" ? column : 0 })));
+    const fire = (target: Node, type: string) =>
+      target.dispatchEvent(new window.PointerEvent(type, { bubbles: true }));
+    const write = () => shared.root.title.insert(0, "x");
+    show(1);
+    fire(element.firstChild!, "pointerdown");
+    write();
+    show(2);
+    write();
+    element.addEventListener("pointerup", write);
+    fire(element, "pointerup");
+    await new Promise((resolve) => setTimeout(resolve));
+    write();
+    t.deepEqual(
+      [1, 2].map(() => controls.undo() && shared.root.title.length),
+      [3, 0],
+    );
+  });

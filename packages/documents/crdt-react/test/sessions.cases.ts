@@ -81,14 +81,30 @@ test.serial("changes that the server will not accept, and those of others, keep 
     ["", ""],
   ]) {
     const { session, handle, release, unmount } = await mount(world, { token });
-    if (words === "") server.kill();
-    else handle.content.insert(0, words);
-    if (words === "") handle.content.apply(((text) => text.insert(0, "x") ?? text.takeUpdate())(create()));
+    if (words === "") {
+      world.open("other").do((text) => text.insert(0, "x"));
+      t.true(await world.until(() => `${handle.content}` === "x"));
+      server.kill();
+    } else handle.content.insert(0, words);
     release();
     await world.runFor(100);
     t.deepEqual([isOpen(handle), session.handleOf("notes", create) === handle], [false, false]);
     unmount();
   }
+  await world.runFor(100);
+});
+
+test.serial("without a local copy, an applied update keeps its room open until it is stored", async (t) => {
+  using world = new Pages();
+  const { handle, release, unmount } = await mount(world);
+  const imported = create();
+  imported.insert(0, "imported");
+  handle.content.apply(imported.takeUpdate());
+  release();
+  const server = await new Server(world).start();
+  t.true(await world.until(() => !isOpen(handle)));
+  t.is(await server.read(), "imported");
+  unmount();
   await world.runFor(100);
 });
 

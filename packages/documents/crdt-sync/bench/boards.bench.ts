@@ -1,10 +1,10 @@
-// Boards and rich text in a document, compared with Yjs (served by Hocuspocus) and Loro. Each round has new processes.
+// Boards, spreadsheets and rich text in a document, compared with Yjs (served by Hocuspocus) and Loro. Each round has new processes.
 // npm run bench -- boards [--traces FOLDER] [--quick] [--only WORD]
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Bench, shuffled } from "@coterie/bench";
 import { bundleSizes } from "./boards/bundles.ts";
-import { oldFormats } from "./boards/library.ts";
+import { oldFormats, withHistory } from "./boards/library.ts";
 import type { Figures } from "./boards/page-process.ts";
 import { alone, type Setup, throughFile, throughServer } from "./boards/rounds.ts";
 
@@ -33,7 +33,9 @@ const opening = { ms: ["open and read", "ms"], mb: ["the page's memory", "MB"] }
 const shown = (count: number): string => count.toLocaleString("en");
 
 function boardGroups(isQuick: boolean): Group[] {
-  const [cards, many] = isQuick ? [1_000, 2_000] : [10_000, 100_000];
+  const [cards, many, cells, writers] = isQuick
+    ? [1_000, 2_000, 2_000, 200]
+    : [10_000, 100_000, 20_000, 2_000];
   return [
     {
       title: `${shown(cards)} cards in a file`,
@@ -44,7 +46,19 @@ function boardGroups(isQuick: boolean): Group[] {
         drag: ["update of a drag", "B"],
         key: ["update of a keystroke", "B"],
       },
-      round: (setup) => throughFile(setup, cards),
+      round: (setup) => throughFile(setup, cards, "save", "load"),
+    },
+    {
+      title: `${shown(cells)} cells in a file`,
+      rounds: { ours: 3, yjs: 3, loro: 3 },
+      rows: { fill: ["fill", "ms"], stored: ["size", "KB"], ...opening },
+      round: (setup) => throughFile(setup, cells, "saveSheet", "loadSheet"),
+    },
+    {
+      title: `a board of ${shown(writers)} past writers in a file`,
+      rounds: { ours: 3, [withHistory]: 3, yjs: 3, loro: 3 },
+      rows: { stored: ["size", "KB"], ...opening },
+      round: (setup) => throughFile(setup, writers, "saveAged", "loadAged"),
     },
     {
       title: `${shown(cards)} cards on a server`,
@@ -108,11 +122,12 @@ async function measure(
     const {
       ours,
       [oldFormats]: old,
+      [withHistory]: kept,
       ...peers
     } = Object.fromEntries(
       [...results].map(([library, figures]) => [library, figures.flatMap((one) => one[key] ?? [])]),
     );
-    const others = old ? { [oldFormats]: old } : {};
+    const others = { ...(old && { [oldFormats]: old }), ...(kept && { [withHistory]: kept }) };
     bench.reportRounds({ case: `${title}: ${name}`, unit, better: "lower", ours: ours!, others, peers });
   }
 }

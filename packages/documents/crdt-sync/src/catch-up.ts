@@ -1,9 +1,16 @@
-import { decodeDocumentVersion, type SyncSource } from "@coterie/crdt";
+import { decodeDocumentVersion, decodeVersion, Reader, type SyncSource, Writer } from "@coterie/crdt";
 import { type Content, countOf, sourceOf } from "./content.ts";
 
 /** Fewer operations are cheap to replay, and a replica with the option `history` then has each of them. */
 export const SNAPSHOT_OPERATIONS_MIN = 1_024;
+/** From this length on, an update may lose its single changes even if a receiver keeps history. */
 const LONG_BYTES = 1 << 20;
+/** A shorter update is not worth the time that it takes to encode the whole document. */
+const SHORT_BYTES = 1 << 14;
+/** The same for the changes in an open room, which are more frequent. */
+const SHORT_LIVE_BYTES = 1 << 16;
+/** No version has this many operations, so `since` ignores a summary that begins with it, also in release 0.4.0. */
+const NO_COUNT = Number.MAX_SAFE_INTEGER;
 
 /** What a client or server has said about its copy of a document. */
 export interface OtherCopy {
@@ -12,8 +19,36 @@ export interface OtherCopy {
   readonly summary?: Uint8Array | undefined;
 }
 
+/** A summary begins with the number of operations, and whether history is kept. A text or small document tells only the latter. */
 export function summaryOf(content: Content): Uint8Array {
-  return sourceOf(content).summary?.() ?? new Uint8Array();
+  const source = sourceOf(content);
+  return source.summary?.() ?? blankSummary(source.keepsHistory?.());
+}
+
+/** A summary that says nothing about the content. */
+export function blankSummary(keepsHistory: boolean | undefined): Uint8Array {
+  if (keepsHistory === undefined) return new Uint8Array();
+  const writer = new Writer();
+  writer.uint(NO_COUNT);
+  writer.uint(keepsHistory ? 1 : 0);
+  return writer.sealed();
+}
+
+/** False only if the other side has said so. Throws CorruptBytesError. */
+export function mayKeepHistory({ summary }: OtherCopy): boolean {
+  if (!summary?.length) return true;
+  const reader = Reader.sealed(summary);
+  reader.uint();
+  return reader.uint() > 0;
+}
+
+export function isEmptyCopy({ version }: OtherCopy, content: Content): boolean {
+  return countOf("root" in content ? decodeDocumentVersion(version) : decodeVersion(version)) === 0;
+}
+
+/** An update repeats the receiver's version, and no other encoding would save these bytes. */
+export function isShort(update: Uint8Array, { version }: OtherCopy): boolean {
+  return update.length < SHORT_BYTES + version.length;
 }
 
 export function readsCompact(
@@ -23,22 +58,48 @@ export function readsCompact(
   return summary !== undefined && source.readsCompact?.(version) === true;
 }
 
-/** Returns the changes that another copy lacks, or a snapshot if it is empty. Throws like `SyncSource.since`. */
+/** Returns the changes that another copy lacks, or a snapshot if it is empty or lacks much. Throws like `SyncSource.since`. */
 export function missingIn(other: OtherCopy, content: Content): Uint8Array | undefined {
   const { version, summary } = other;
   const source = sourceOf(content);
-  if ("root" in content && countOf(decodeDocumentVersion(version)) === 0) {
+  if ("root" in content && isEmptyCopy(other, content)) {
     const [own, compact] = [content.version(), readsCompact(source, other)];
     if (own.epoch > 0 || (compact && countOf(own) >= SNAPSHOT_OPERATIONS_MIN))
       return content.encode({ compact, lengths: !compact, history: true });
   }
   const update = source.since(version, summary);
-  return update && readsCompact(source, other) ? shortened(update, content) : update;
+  if (update === undefined || !readsCompact(source, other)) return update;
+  if (mayKeepHistory(other)) return shortened(update, content);
+  return isShort(update, other) ? update : snapshotOr(update, content, 0.8);
+}
+
+/** Returns the discarded history from the other copy's epoch on. A copy begins an epoch only once it has all earlier ones. */
+export function missedHistory(
+  { version }: OtherCopy,
+  content: Content | undefined,
+  history: readonly Uint8Array[],
+): readonly Uint8Array[] {
+  if (content === undefined || !("root" in content)) return history;
+  const { epoch } = decodeDocumentVersion(version);
+  // A document of release 0.4.0 or earlier lacks this method.
+  const document = content as { epochOf?(update: Uint8Array): number | undefined };
+  return history.slice(history.findLastIndex((update) => (document.epochOf?.(update) ?? epoch) < epoch) + 1);
 }
 
 /** Replaces a long update, such as an import of many cards, by a compact snapshot if that is much shorter. */
 export function shortened(update: Uint8Array, content: Content): Uint8Array {
-  if (update.length < LONG_BYTES || !("root" in content)) return update;
+  return update.length < LONG_BYTES ? update : snapshotOr(update, content, 0.5);
+}
+
+/** Like `shortened`, for the shorter updates that it leaves alone. Only for a server that keeps no history. */
+export function shortenedFurther(update: Uint8Array, content: Content): Uint8Array {
+  const isDue = update.length >= SHORT_LIVE_BYTES && update.length < LONG_BYTES;
+  return isDue ? snapshotOr(update, content, 0.5) : update;
+}
+
+/** Returns a snapshot if it has less than this share of the update's length. Merging it takes longer. */
+function snapshotOr(update: Uint8Array, content: Content, share: number): Uint8Array {
+  if (!("root" in content)) return update;
   const snapshot = content.encode({ compact: true, history: true });
-  return 2 * snapshot.length < update.length ? snapshot : update;
+  return snapshot.length < share * update.length ? snapshot : update;
 }

@@ -32,3 +32,21 @@ export function countOf(version: ContentVersion): number {
   for (const operations of seenIn(version).values()) count += operations;
   return count;
 }
+
+/** The number of all operations, and that of the last writer. `rest` stands for the other fields of the version. */
+interface Tally {
+  readonly total: number;
+  readonly writer: string;
+  readonly count: number;
+  readonly rest?: string;
+}
+
+/** Takes constant time, unlike `version()`. Content of an earlier release has no tally. */
+export function tallyOf(content: Content): Tally | undefined {
+  return (content as { tally?(): Tally | undefined }).tally?.();
+}
+
+/** The number of operations in the content's version. */
+export function totalOf(content: Content): number {
+  return tallyOf(content)?.total ?? countOf(content.version());
+}

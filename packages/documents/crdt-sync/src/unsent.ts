@@ -1,6 +1,6 @@
 import type { ApplyReport } from "@coterie/crdt";
 import { shortened } from "./catch-up.ts";
-import { type Content, type ContentVersion, countOf, seenIn, sourceOf } from "./content.ts";
+import { type Content, type ContentVersion, countOf, seenIn, sourceOf, tallyOf, totalOf } from "./content.ts";
 
 /**
  * The operations that a room has neither received nor passed on. They are found by counting, because an event does not say who has
@@ -9,7 +9,10 @@ import { type Content, type ContentVersion, countOf, seenIn, sourceOf } from "./
 export class UnsentChanges {
   readonly #content: Content;
   /** No operation in this version is unsent. */
-  #version: ContentVersion;
+  #version!: ContentVersion;
+  /** The `total` and `rest` of that version's tally. */
+  #total = 0;
+  #rest: string | undefined;
   /** The number of operations that were received or taken. */
   #count: number;
   /** The size of the pending updates, if none of them needs to be passed on. */
@@ -18,13 +21,13 @@ export class UnsentChanges {
 
   constructor(content: Content) {
     this.#content = content;
-    this.#version = content.version();
-    this.#count = countOf(this.#version);
+    this.#readVersion();
+    this.#count = this.#total;
   }
 
   /** False while `receive` runs, so ask again afterwards. */
   get exist(): boolean {
-    return !this.#isReceiving && countOf(this.#content.version()) !== this.#count;
+    return !this.#isReceiving && totalOf(this.#content) !== this.#count;
   }
 
   /** Applies an update without counting it as unsent. With `isLocal`, it does count if it has to wait for another update. */
@@ -39,8 +42,7 @@ export class UnsentChanges {
       if (areKnown || left === 0) this.#pendingBytes = left;
       // The report includes pending updates that have become applicable.
       if (areKnown || left >= pendingBytes) this.#count += report.applied;
-      const version = content.version();
-      if (countOf(version) === this.#count) this.#version = version;
+      if (totalOf(content) === this.#count && !this.#advance()) this.#readVersion();
       return report;
     } finally {
       this.#isReceiving = false;
@@ -53,13 +55,34 @@ export class UnsentChanges {
     return compact ? shortened(update, this.#content) : update;
   }
 
+  /** Updates the version in constant time, if only the last writer has added to it. Otherwise returns false. */
+  #advance(): boolean {
+    const tally = tallyOf(this.#content);
+    if (tally === undefined || tally.rest !== this.#rest) return false;
+    const { total, writer, count } = tally;
+    const seen = seenIn(this.#version) as Map<string, number>;
+    if (total - this.#total !== count - (seen.get(writer) ?? 0)) return false;
+    if (count > 0) seen.set(writer, count);
+    this.#total = total;
+    return true;
+  }
+
+  /** Takes time for each past writer. */
+  #readVersion(): void {
+    // The tally comes first: it opens a decoded text, which until then gives the same map to all callers.
+    this.#rest = tallyOf(this.#content)?.rest;
+    this.#version = this.#content.version();
+    this.#total = countOf(this.#version);
+  }
+
   #take(compact: boolean): Uint8Array {
     const [content, before, count] = [this.#content, this.#version, this.#count];
     const ownIn = (version: ContentVersion): number => seenIn(version).get(content.replica) ?? 0;
     // Undefined if the program, or another room, has taken the update.
     const own = sourceOf(content).take({ compact });
-    this.#version = content.version();
-    this.#count = countOf(this.#version);
+    this.#count = totalOf(content);
+    if (own && tallyOf(content)?.writer === content.replica && this.#advance()) return own;
+    this.#readVersion();
     if (own && this.#count - count === ownIn(this.#version) - ownIn(before)) return own;
     try {
       return content.updateSince(before as never);

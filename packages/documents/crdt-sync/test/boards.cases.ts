@@ -1,7 +1,8 @@
 // What a board costs on the wire and on disk, and how it fares with several schemas and releases.
-import { createDocument, documentSource, schema } from "@coterie/crdt";
+import { createDocument, createText, documentSource, schema } from "@coterie/crdt";
 import { raiseFormat } from "@coterie/host";
 import test from "ava";
+import { Histories } from "../src/history/server.ts";
 import { Pages, Server } from "./pages.ts";
 
 const { record, map, text, lwwRegister, enableWinsFlag } = schema;
@@ -20,6 +21,12 @@ async function visit(world, content = fresh(), options = {}) {
   const page = world.open(content.replica, { content, ...options });
   await world.runFor(200);
   return page;
+}
+
+async function serve(world, content, history) {
+  const server = await new Server(world, "s", { content }).start();
+  server.host.clock.wall = () => world.now;
+  await server.do(async () => new Histories(server.host, server.documents, {}, history));
 }
 
 /** The bytes that travel because of `act`. */
@@ -53,6 +60,71 @@ test.serial(
   },
 );
 
+for (const [name, shape, create, fill] of [
+  [
+    "board",
+    board,
+    (options) => fresh(board, options),
+    (content, x) => content.assign(cards(150, { x, done: true })),
+  ],
+  [
+    "text",
+    "text",
+    (options) => createText({ replica: uuid(replicas++), ...options }),
+    (content, x) => [content.remove(0, content.length), content.insert(0, `${x}`.repeat(2_000))],
+  ],
+  [
+    "rich text",
+    schema.richText(),
+    (options) => fresh(schema.richText(), options),
+    ({ root }, x) => [root.remove(0, root.length), root.insert(0, `${x}`.repeat(2_000))],
+  ],
+])
+  test.serial(`only a page that keeps history downloads the history of a ${name}`, async (t) => {
+    const sizes = [];
+    for (const history of [false, true]) {
+      using world = new Pages();
+      await serve(world, shape, history);
+      const { content } = await visit(world, create({ history: true }));
+      await cost(world, () => fill(content, 1));
+      const first = content.version();
+      for (const x of [2, 3]) await cost(world, () => fill(content, x));
+      sizes.push((await cost(world, () => visit(world, create()))).down);
+      if (history)
+        t.deepEqual((await visit(world, create({ history }))).content.at(first), content.at(first));
+    }
+    t.is(sizes[1], sizes[0]);
+  });
+
+for (const history of [false, true])
+  test.serial(`a return costs about a snapshot, unless its receiver keeps history: ${history}`, async (t) => {
+    using world = new Pages();
+    await serve(world, board, history);
+    const come = (content) => cost(world, async () => (await visit(world, content)).close());
+    const [mine, other] = [fresh(), fresh()];
+    other.root.at("first").x.set(1);
+    await come(other);
+    mine.assign(cards(150, { done: false }));
+    const [version, value] = [mine.version(), mine.value()];
+    mine.root.at(uuid(1)).x.set(-1);
+    const max = mine.encode({ compact: true }).length + 1_500;
+    const { up } = await come(mine);
+    if (history) t.deepEqual((await visit(world, fresh(board, { history }))).content.at(version), value);
+    else t.true(up < max, `${up} bytes`);
+    t.true((await come(other)).down < max);
+    t.deepEqual(other.value(), mine.value());
+  });
+
+test.serial("the browser's copy of a large document is combined when its updates outgrow it", async (t) => {
+  using world = new Pages();
+  const { x, y } = (await visit(world, fresh(), { keep: "k" })).content.root.at("card");
+  await cost(world, () => y.set("y".repeat(400_000)));
+  for (let count = 0; count < 250; count++) await cost(world, () => x.set(count));
+  t.true(world.browser.kept.length > 250);
+  await cost(world, () => y.set("z".repeat(400_000)));
+  t.is(world.browser.kept.length, 1);
+});
+
 test.serial("an import of many cards into an open room travels as a snapshot [slow]", async (t) => {
   using world = new Pages();
   await new Server(world, "s", { content: board }).start();
@@ -66,6 +138,21 @@ test.serial("an import of many cards into an open room travels as a snapshot [sl
   t.true(page.room.status.isStored);
   t.deepEqual(other.content.value(), page.content.value());
 });
+
+test.serial(
+  "a long update in an open room travels as a snapshot only if the server keeps no history",
+  async (t) => {
+    for (const history of [false, true]) {
+      using world = new Pages();
+      await serve(world, board, history);
+      const { content } = await visit(world);
+      const { up } = await cost(world, () => {
+        for (const letter of "abcdefgh") content.root.at("card").x.set(letter.repeat(10_000));
+      });
+      t.is(up < 1.1 * content.encode({ compact: true }).length, !history, `${up} bytes`);
+    }
+  },
+);
 
 test.serial("a drag takes at most 94 bytes, and a keystroke 48", async (t) => {
   using world = new Pages();

@@ -207,15 +207,15 @@ test("a copy is outdated only if it has updates without the user's name, and man
   for (const name of ["identify", "release"])
     for (const count of [0, 1]) {
       const { copy } = copyOf([]);
-      if (count > 0) await copy.add();
+      if (count > 0) await copy.add(new Uint8Array());
       copy[name]("ann");
       t.is(copy.isOutdated, count > 0);
     }
   const { copy, stored } = copyOf([null, null]);
-  copy.markApplied((await copy.load())[0]);
-  for (let i = 0; i < 198; i++) await copy.add();
+  copy.markApplied({ ...(await copy.load())[0], update: new Uint8Array() });
+  for (let i = 0; i < 198; i++) await copy.add(new Uint8Array());
   t.is(stored.length, 200);
-  await copy.add(undefined, () => new Uint8Array());
+  await copy.add(new Uint8Array(), () => new Uint8Array());
   t.deepEqual(keysOf(stored), [2, 202], "an update that this tab has not applied stays");
 });
 

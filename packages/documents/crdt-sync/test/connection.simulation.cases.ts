@@ -111,6 +111,31 @@ test("connection: a new check ends a grant if the rights or the user differ, or 
     t.is(page.heard().at(-1), "joined", "the late answer is about the earlier join");
   }));
 
+test("connection: a new check can shorten a grant, and never extends it", (t) =>
+  withServer({}, async ({ connect, pause, timers }) => {
+    for (const [[first, ...checks], hasEnded] of [
+      [[undefined, 500], true],
+      [[60_000, 500], true],
+      [[500, 60_000], true],
+      [[60_000, 59_000], false],
+      [[undefined, 500, undefined], false],
+    ]) {
+      const source = rights({ mayWrite: true, user: "ann", expiresInMs: first });
+      const page = connect(source);
+      await page.join();
+      page.heard();
+      for (const expiresInMs of checks) {
+        source.grant = { ...source.grant, expiresInMs };
+        await page.connection.reauthorize(all);
+      }
+      t.deepEqual(page.heard(), []);
+      await pause(1_000);
+      t.deepEqual(page.heard(), hasEnded ? ["rights-changed"] : []);
+      page.leave();
+      t.is(timers.size, 0);
+    }
+  }));
+
 test("connection: a reader's update and a query for rights change nothing", (t) =>
   withServer({ roomsMax: 1 }, async ({ connect, documents, read }) => {
     const page = connect(rights({ mayWrite: false, user: "ann" }));

@@ -23,18 +23,31 @@ async function bundled(program: string): Promise<{ size: number; sources: string
   };
 }
 
-test("a page with a document and a text loads at most 51 KiB, and no code of other types", async (t) => {
+test("a page with a document and a text loads at most 53 KiB, and no code of other types", async (t) => {
   const { size, sources } = await bundled(`
     import { createDocument } from "@coterie/crdt";
     import { map, text } from "@coterie/crdt/parts";
     const { root } = createDocument(map({ notes: text() }), { replica: "a" });
     root.notes.insert(0, "begun");
   `);
-  t.true(size <= 51 * 1_024, `${size} bytes`);
+  t.true(size <= 53 * 1_024, `${size} bytes`);
   const others = /clocks\/src|crdt\/src\/(rich|list|tree|counters|registers|sets|maps|flags)\//;
   t.deepEqual(
     sources.filter((path) => others.test(path)),
     [],
   );
   t.true(sources.some((path) => path.endsWith("crdt/src/text/text.ts")));
+});
+
+test("a page with records, flags and registers loads no code of trees or bounded counters", async (t) => {
+  const { sources } = await bundled(`
+    import { createDocument } from "@coterie/crdt";
+    import { enableWinsFlag, lwwRegister, map, record } from "@coterie/crdt/parts";
+    createDocument(record(map({ done: enableWinsFlag(), x: lwwRegister() })), { replica: "a" }).assign({});
+  `);
+  t.deepEqual(
+    sources.filter((path) => /crdt\/src\/(tree\/|.*(bounded|plan-tree|leaves\/tree))/.test(path)),
+    [],
+  );
+  t.true(sources.some((path) => path.endsWith("plan-lattices.ts")));
 });

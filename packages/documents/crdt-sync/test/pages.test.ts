@@ -15,3 +15,4 @@ import "./saved-files.cases.ts";
 import "./thin-links.cases.ts";
 import "./saved.cases.ts";
 import "./boards.cases.ts";
+import "./past-writers.cases.ts";

@@ -157,6 +157,11 @@ export class Pages {
         room,
         /** Runs code of this page. */
         do: (act) => owner.run(process, () => act(content)),
+        /** Cuts only this page off, or lets it connect again. */
+        setOffline: (isOffline) => {
+          process.isOffline = isOffline;
+          for (const socket of this.sockets) if (isOffline && socket.by === process) socket.cut();
+        },
         /** Ends the page without running any more of its code. */
         kill: () => {
           process.isKilled = true;
@@ -192,7 +197,7 @@ class PageSocket {
     world.later(1, () => {
       if (this.readyState !== 0) return;
       this.#process = this.#server?.process;
-      if (this.#process === undefined || world.isOffline) return this.#end(1006, "");
+      if (this.#process === undefined || world.isOffline || this.by?.isOffline) return this.#end(1006, "");
       this.readyState = 1;
       world.sockets.add(this);
       this.#connection = this.#server.accept({

@@ -2,7 +2,7 @@ import { createDocument, decodeDocument, documentSource, schema } from "@coterie
 import { connectDocuments } from "@coterie/crdt-sync/client";
 import { type Library, notes, titleOf } from "./library.ts";
 
-const { map, removeWinsRecord, text, richText, lwwRegister, enableWinsFlag } = schema;
+const { map, record, removeWinsRecord, text, richText, lwwRegister, enableWinsFlag } = schema;
 const card = map({
   title: text(),
   notes: text(),
@@ -10,20 +10,28 @@ const card = map({
   y: lwwRegister<number>(),
   done: enableWinsFlag(),
 });
-export const boardSchema = map({ body: richText(), cards: removeWinsRecord(card) });
+export const boardSchema = map({
+  body: richText(),
+  cards: removeWinsRecord(card),
+  cells: record(lwwRegister<string | number>()),
+});
 
 export function coterie(compact: boolean): Library {
   return (bytes) => {
-    const options = { replica: crypto.randomUUID() };
+    const options = { replica: crypto.randomUUID().slice(-12) };
     const document = bytes
       ? decodeDocument(boardSchema, bytes, options)
       : createDocument(boardSchema, options);
-    const { body, cards } = document.root;
+    const { body, cards, cells } = document.root;
     return {
       add: (keys) =>
         document.transact(() => {
           for (const [at, key] of keys.entries())
             document.assignAt(["cards", key], { title: titleOf(key), notes, x: at, y: at, done: false });
+        }),
+      remove: (keys) =>
+        document.transact(() => {
+          for (const key of keys) cards.delete(key);
         }),
       tick: (key) => cards.at(key).done.enable(),
       drag: (key, x, y) =>
@@ -39,6 +47,12 @@ export function coterie(compact: boolean): Library {
         }),
       text: () => body.toString(),
       cards: () => document.value().cards,
+      fill: (entries) =>
+        document.transact(() => {
+          for (const [key, value] of entries) cells.at(key).set(value);
+        }),
+      cells: () => document.value().cells,
+      forget: () => void document.forgetForAll(),
       record() {
         const source = documentSource(document);
         return () => source.take({ compact })!;

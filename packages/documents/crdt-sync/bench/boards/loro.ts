@@ -6,7 +6,11 @@ export async function loro(load: Load): Promise<Library> {
   return (bytes) => {
     const document = new LoroDoc();
     if (bytes) document.import(bytes);
-    const [body, cards] = [document.getText("body"), document.getMap("cards")];
+    const [body, cards, cells] = [
+      document.getText("body"),
+      document.getMap("cards"),
+      document.getMap("cells"),
+    ];
     const set = (key: string, values: object): void => {
       const card = cards.get(key);
       for (const [name, value] of Object.entries(values)) card.set(name, value);
@@ -24,6 +28,10 @@ export async function loro(load: Load): Promise<Library> {
         }
         document.commit();
       },
+      remove(keys) {
+        for (const key of keys) cards.delete(key);
+        document.commit();
+      },
       tick: (key) => set(key, { done: true }),
       drag: (key, x, y) => set(key, { x, y }),
       splice(index, removed, inserted) {
@@ -33,6 +41,11 @@ export async function loro(load: Load): Promise<Library> {
       },
       text: () => body.toString(),
       cards: () => cards.toJSON(),
+      fill(entries) {
+        for (const [key, value] of entries) cells.set(key, value);
+        document.commit();
+      },
+      cells: () => cells.toJSON(),
       record() {
         let from = document.version();
         return () => {

@@ -5,13 +5,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { serve } from "@coterie/bench";
 import { memory } from "../memory.ts";
-import { type Board, type Connection, type Library, oldFormats } from "./library.ts";
+import { type Board, type Cell, type Connection, type Library, oldFormats, withHistory } from "./library.ts";
 
 export type Figures = Readonly<Record<string, number>>;
 
 export interface PageOrder {
   readonly do: keyof typeof orders;
-  /** A number of cards or edits. */
+  /** A number of cards, cells, writers or edits. */
   readonly count?: number;
   readonly file?: string;
   readonly port?: number;
@@ -21,6 +21,9 @@ type Arguments = Required<Omit<PageOrder, "do">>;
 
 const [name, loader] = process.argv.slice(2);
 const batch = 1_000;
+const columns = 20;
+const lanes = 100;
+const cardsOfLane = 3;
 let create: Library;
 let board: Board;
 let connection: Connection;
@@ -50,6 +53,18 @@ async function cost(run: () => unknown): Promise<Figures> {
   return { ms, mb: ((await memory()).heap - before.heap) / 1e6 };
 }
 
+function saveTo(file: string): Figures {
+  const bytes = board.encode();
+  writeFileSync(file, bytes);
+  return { stored: bytes.length / 1_000 };
+}
+
+const openFile = (file: string, cards: number): Promise<Figures> =>
+  cost(() => {
+    board = create(readFileSync(file));
+    assert.equal(keys().length, cards);
+  });
+
 async function synced(): Promise<void> {
   do await sleep(5);
   while (!connection.isSynced());
@@ -73,16 +88,55 @@ const orders = {
   save({ count, file }: Arguments): Figures {
     board = create();
     for (let at = 0; at < count; at += batch) board.add(newKeys(batch));
-    const bytes = board.encode();
-    writeFileSync(file, bytes);
-    return { stored: bytes.length / 1_000 };
+    return saveTo(file);
   },
 
-  async load({ count, file }: Arguments): Promise<Figures> {
-    const figures = await cost(() => {
-      board = create(readFileSync(file));
-      assert.equal(keys().length, count);
+  /** Fills a spreadsheet row by row, and takes the update of each row. */
+  async saveSheet({ count, file }: Arguments): Promise<Figures> {
+    const rows = Array.from({ length: count / columns }, (_, row) =>
+      Array.from(
+        { length: columns },
+        (_, column): Cell => [`${row}:${column}`, column % 4 ? row * column : `Item ${row}`],
+      ),
+    );
+    board = create();
+    const take = board.record();
+    const fill = await cpuMs(() => {
+      for (const row of rows) {
+        board.fill(row);
+        take();
+      }
     });
+    return { fill, ...saveTo(file) };
+  },
+
+  loadSheet: ({ count, file }: Arguments): Promise<Figures> =>
+    cost(() => {
+      board = create(readFileSync(file));
+      assert.equal(Object.keys(board.cells()).length, count);
+    }),
+
+  /** Each writer replaces the cards of one lane. It opens only that lane, since opening the board each time takes minutes. */
+  saveAged({ count, file }: Arguments): Figures {
+    board = create();
+    for (let lane = 0; lane < lanes; lane++) {
+      let bytes: Uint8Array | undefined;
+      for (let at = 0; at < count / lanes; at++) {
+        const writer = create(bytes);
+        writer.remove(Object.keys(writer.cards()));
+        writer.add(newKeys(cardsOfLane));
+        bytes = writer.encode();
+      }
+      board.apply(bytes!);
+    }
+    if (name !== withHistory) board.forget?.();
+    return saveTo(file);
+  },
+
+  loadAged: ({ file }: Arguments): Promise<Figures> => openFile(file, lanes * cardsOfLane),
+
+  async load({ count, file }: Arguments): Promise<Figures> {
+    const figures = await openFile(file, count);
     const [take, key] = [board.record(), keys()[0]!];
     // A writer's first update is larger, so this is the size of its 100th.
     const sizeOf = (change: (at: number) => void): number =>

@@ -21,12 +21,17 @@ export async function alone(setup: Setup, order: PageOrder): Promise<Figures> {
 }
 
 /** One process saves a board to a file, and another loads it. */
-export async function throughFile(setup: Setup, count: number): Promise<Figures> {
+export async function throughFile(
+  setup: Setup,
+  count: number,
+  save: PageOrder["do"],
+  load: PageOrder["do"],
+): Promise<Figures> {
   await using directory = await mkdtempDisposable(join(tmpdir(), "bench-boards-"));
   const file = join(directory.path, "board");
   return {
-    ...(await alone(setup, { do: "save", count, file })),
-    ...(await alone(setup, { do: "load", count, file })),
+    ...(await alone(setup, { do: save, count, file })),
+    ...(await alone(setup, { do: load, count, file })),
   };
 }
 

@@ -7,7 +7,11 @@ export async function yjs(load: Load): Promise<Library> {
   const { HocuspocusProvider } = await load("@hocuspocus/provider");
   return (bytes) => {
     const document = new Y.Doc();
-    const [body, cards] = [document.getText("body"), document.getMap("cards")];
+    const [body, cards, cells] = [
+      document.getText("body"),
+      document.getMap("cards"),
+      document.getMap("cells"),
+    ];
     if (bytes) Y.applyUpdate(document, bytes);
     return {
       add: (keys) =>
@@ -23,6 +27,10 @@ export async function yjs(load: Load): Promise<Library> {
             cards.set(key, new Y.Map(Object.entries(card)));
           }
         }),
+      remove: (keys) =>
+        document.transact(() => {
+          for (const key of keys) cards.delete(key);
+        }),
       tick: (key) => cards.get(key).set("done", true),
       drag: (key, x, y) =>
         document.transact(() => {
@@ -37,6 +45,11 @@ export async function yjs(load: Load): Promise<Library> {
         }),
       text: () => body.toString(),
       cards: () => cards.toJSON(),
+      fill: (entries) =>
+        document.transact(() => {
+          for (const [key, value] of entries) cells.set(key, value);
+        }),
+      cells: () => cells.toJSON(),
       record() {
         let last: Uint8Array;
         document.on("update", (update: Uint8Array) => {

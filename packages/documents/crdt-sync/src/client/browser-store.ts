@@ -95,6 +95,15 @@ export class BrowserStore {
     });
   }
 
+  /** Whether one of these entries is gone, and another exists. A deletion of the copy leaves no other entry. */
+  async areReplaced(document: string, keys: readonly number[]): Promise<boolean> {
+    const found = new Set(
+      await this.#transact("readonly", (store) => resultOf(store.index(OF_DOCUMENT).getAllKeys(document))),
+    );
+    const left = keys.filter((key) => found.has(key)).length;
+    return left < keys.length && left < found.size;
+  }
+
   /** Stores an update that replaces the entries `instead`. Resolves with the new entry's key once the update is durable. */
   async write(
     document: string,

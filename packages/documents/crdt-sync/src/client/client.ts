@@ -33,7 +33,7 @@ export interface OpenOptions {
 export interface DocumentClient extends Disposable {
   /**
    * Shares a text or document under a name until the room is closed. Each client needs a new replica id, such as
-   * `crypto.randomUUID()` or 8 random letters. Throws `InvalidArgumentError` for a rich text that is not part of a document.
+   * `crypto.randomUUID().slice(-12)`. Throws `InvalidArgumentError` for a rich text that is not part of a document.
    */
   open(name: string, content: Content, options?: OpenOptions): Room;
   /**

@@ -37,12 +37,20 @@ export class LocalCopyWriter {
     return this.#writing === 0 && !this.#hasGap && !this.#isStopped;
   }
 
-  /** Stores an update that the document already contains. */
-  add(update: Uint8Array): void {
+  /** Stores an update that the document already contains. `mayBeBehind`: other tabs may be in a later epoch. */
+  add(update: Uint8Array, mayBeBehind = false): void {
     if (this.#isStopped) return;
     // An update after a gap cannot be read, so the whole document is written later.
     if (this.#hasGap && this.#writingAll === 0) this.#retryLater();
     else this.#write(update, false);
+    if (!mayBeBehind || this.#hasGap) return;
+    // The update cannot be applied to a copy that was combined in a later epoch.
+    this.#writing++;
+    void this.#copy.isIntact().then((isIntact) => {
+      this.#writing--;
+      if (!isIntact && !this.#hasGap) this.writeAll();
+      this.#changed();
+    });
   }
 
   /** Writes the whole document, because some of its updates may not be stored. */

@@ -2,6 +2,8 @@ import type { BrowserStore, StoredUpdate, User } from "./browser-store.ts";
 
 /** Number of stored updates after which a document's updates are combined into one. */
 const UPDATES_MAX = 200;
+/** Combining encodes the whole document, so a large one may have one update for this many of its bytes. */
+const BYTES_PER_UPDATE = 1_024;
 
 /** IndexedDB counts keys from 1. */
 const NO_KEY = 0;
@@ -18,8 +20,8 @@ export class LocalCopy {
   readonly #store: BrowserStore;
   readonly #document: string;
   readonly #isOfAccount: boolean;
-  /** Keys of the stored updates that this tab's document contains. */
-  #keys = new Set<number>();
+  /** Keys of the stored updates that this tab's document contains, with their lengths. */
+  #keys = new Map<number, number>();
   #withheld: readonly StoredUpdate[] = [];
   /** The user whose updates these are, if known. */
   user: User | undefined;
@@ -76,13 +78,13 @@ export class LocalCopy {
   }
 
   /** Records that this tab's document contains an update. The encoded document may then replace the stored update. */
-  markApplied({ key }: StoredUpdate): void {
-    this.#keys.add(key);
+  markApplied({ key, update }: StoredUpdate): void {
+    this.#keys.set(key, update.length);
   }
 
   /** Called when the database may have been cleared. Its keys may then belong to other entries. */
   forgetKeys(): void {
-    this.#keys = new Set();
+    this.#keys = new Map();
     this.#loadedTo = 0;
     this.#withheld = this.#withheld.map((entry) => ({ ...entry, key: NO_KEY }));
   }
@@ -100,17 +102,33 @@ export class LocalCopy {
   /** Resolves once the update is stored. `whole` encodes the whole document; `isWhole`: `update` is the whole document. */
   add(update: Uint8Array, whole: () => Uint8Array | undefined, isWhole = false): Promise<void> {
     const keys = this.#keys;
-    const instead = isWhole ? [...keys] : [];
+    const instead = isWhole ? [...keys.keys()] : [];
     if (isWhole) this.isOutdated = false;
     const adding = this.#last.then(async () => {
       await this.#write(update, keys === this.#keys ? instead : []);
-      if (this.#keys.size < UPDATES_MAX) return;
+      if (!this.#shouldCombine()) return;
       const all = whole();
       // If this fails, nothing is lost: the single updates are stored.
-      if (all !== undefined) await this.#write(all, [...this.#keys]).catch(() => {});
+      if (all !== undefined) await this.#write(all, [...this.#keys.keys()]).catch(() => {});
     });
     this.#last = adding.catch(() => {});
     return adding;
+  }
+
+  /** False if another tab has replaced updates on which this tab's next ones depend. */
+  isIntact(): Promise<boolean> {
+    const checking = this.#last.then(() => this.#store.areReplaced(this.#document, [...this.#keys.keys()]));
+    return checking.then((areReplaced) => !areReplaced).catch(() => false);
+  }
+
+  #shouldCombine(): boolean {
+    let [total, longest] = [0, 0];
+    for (const length of this.#keys.values()) {
+      total += length;
+      longest = Math.max(longest, length);
+    }
+    const allowed = Math.max(longest, UPDATES_MAX * BYTES_PER_UPDATE);
+    return this.#keys.size * BYTES_PER_UPDATE >= allowed || total - longest > allowed;
   }
 
   async #write(update: Uint8Array, instead: readonly number[]): Promise<void> {
@@ -118,7 +136,7 @@ export class LocalCopy {
     const isWanted = (): boolean => !this.#isStopped;
     const key = await this.#store.write(this.#document, update, { user: this.user, instead, isWanted });
     for (const old of instead) keys.delete(old);
-    keys.add(key);
+    keys.set(key, update.length);
   }
 
   #selectShown(found: readonly StoredUpdate[]): readonly StoredUpdate[] {

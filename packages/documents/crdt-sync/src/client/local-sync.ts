@@ -1,5 +1,7 @@
 import type { Content } from "../content.ts";
+import { SyncProblemError } from "../errors.ts";
 import type { StoredUpdate, User } from "./browser-store.ts";
+import { type EpochUpdate, epochOf, inEpochOrder } from "./epochs.ts";
 import type { LocalCopy } from "./local-copy.ts";
 import { encodeAll, isEmpty, LocalCopyWriter } from "./local-copy-writer.ts";
 import { Tabs } from "./tabs.ts";
@@ -34,9 +36,13 @@ export class LocalSync {
   readonly ready: Promise<unknown>;
   /** This client's user, once the server has named it. */
   user: User | undefined;
+  /** Set while the copy has changes that do not fit the document's epoch. */
+  problem: SyncProblemError | undefined;
   readonly #parts: LocalParts;
   readonly #copy: LocalCopy;
   readonly #tabs: Tabs | undefined;
+  /** The stored updates that could not be applied yet. */
+  #unapplied: (EpochUpdate & { readonly applied: Applied })[] = [];
   #hasWritten = false;
   #isLoaded = false;
   #isClosed = false;
@@ -57,7 +63,7 @@ export class LocalSync {
   addOwn(update: Uint8Array): void {
     this.#hasWritten = true;
     this.#tabs?.send(update);
-    this.writer.add(update);
+    this.writer.add(update, "root" in this.#parts.content && !this.#parts.isConnected());
   }
 
   /** Called when the server has named this client's user. Returns false if the client already shows another user's copy. */
@@ -99,6 +105,26 @@ export class LocalSync {
     );
   }
 
+  /**
+   * Tries the stored updates of other epochs again, after an update from the server. Those of a later epoch need its discarded
+   * history. Those of an earlier epoch are known once their tab has sent them again.
+   */
+  retryStored(): void {
+    const all = this.#unapplied;
+    if (all.length === 0) return;
+    const epoch = epochOf(this.#parts.content);
+    // The document holds a pending update until the update's epoch ends.
+    const isHeld = (found: (typeof all)[number]): boolean =>
+      found.applied === "pending" && found.epoch >= epoch;
+    this.#unapplied = all.filter(isHeld);
+    if (this.#applyAll(all.filter((found) => !isHeld(found)))) this.#parts.loaded(true);
+    const reason =
+      "Another tab has made changes to history that is now discarded. Let that tab connect, or reload the page.";
+    if (this.#unapplied.some((found) => found.epoch < epoch))
+      this.problem ??= new SyncProblemError("storage", reason);
+    else this.problem = undefined;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.writer.close();
@@ -135,13 +161,20 @@ export class LocalSync {
     this.#switchTabs(this.#copy.user);
   }
 
-  #applyStored(updates: readonly StoredUpdate[]): void {
+  /** Returns whether the document has changed. */
+  #applyAll(updates: readonly EpochUpdate[]): boolean {
     let hasChanged = false;
     for (const found of updates) {
       const applied = this.#parts.apply(found.update);
       hasChanged ||= applied === "changed";
       if (applied === "changed" || applied === "known") this.#copy.markApplied(found);
+      else this.#unapplied.push({ ...found, applied });
     }
+    return hasChanged;
+  }
+
+  #applyStored(updates: readonly StoredUpdate[]): void {
+    const hasChanged = this.#applyAll(inEpochOrder(this.#parts.content, updates));
     if (this.#copy.isOutdated) this.writer.writeAll();
     if (updates.length > 0) this.#parts.loaded(hasChanged);
   }

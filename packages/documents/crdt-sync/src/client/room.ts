@@ -1,11 +1,19 @@
 import type { SyncSource } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
-import { missingIn, readsCompact, summaryOf } from "../catch-up.ts";
-import { type Content, onChange, sourceOf } from "../content.ts";
+import {
+  mayKeepHistory,
+  missingIn,
+  readsCompact,
+  SNAPSHOT_OPERATIONS_MIN,
+  shortenedFurther,
+  summaryOf,
+} from "../catch-up.ts";
+import { type Content, onChange, sourceOf, totalOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import { UnsentChanges } from "../unsent.ts";
 import type { ToClient } from "../wire/messages.ts";
 import type { User } from "./browser-store.ts";
+import { epochOf } from "./epochs.ts";
 import type { RetryableRoom, Status } from "./interface.ts";
 import { Joiner } from "./joiner.ts";
 import type { Link } from "./link.ts";
@@ -57,6 +65,8 @@ export class OpenRoom implements RetryableRoom {
   #mayWrite: boolean | undefined;
   /** Whether the server reads the compact encoding. */
   #isCompact = false;
+  /** Whether it also keeps no history, and so needs no single changes. */
+  #takesSnapshots = false;
   #error: Error | undefined;
   #joinProblem: SyncProblemError | undefined;
   #presenceProblem: SyncProblemError | undefined;
@@ -71,6 +81,8 @@ export class OpenRoom implements RetryableRoom {
   #isRejoinScheduled = false;
   /** Whether the client has joined again because the last reply to joining could not be applied yet. */
   #hasRejoined = false;
+  /** The epoch to which the updates of the server, the copy and the tabs have led. */
+  #epoch: number;
   #isAccessQuery = false;
   /** Whether the user may not see this document. */
   #isForbidden = false;
@@ -80,6 +92,7 @@ export class OpenRoom implements RetryableRoom {
     this.#parts = parts;
     this.#source = sourceOf(parts.content);
     this.#unsent = new UnsentChanges(parts.content);
+    this.#epoch = epochOf(parts.content);
     this.#stop = onChange(parts.content, () => this.#scheduleSend());
     this.loaded = new Promise((resolve) => {
       this.#resolveLoaded = resolve;
@@ -230,7 +243,8 @@ export class OpenRoom implements RetryableRoom {
         (isRefusal ? undefined : problem) ??
         this.#joinProblem ??
         this.local?.writer.problem ??
-        this.#presenceProblem,
+        this.#presenceProblem ??
+        this.local?.problem,
     });
   }
 
@@ -295,6 +309,7 @@ export class OpenRoom implements RetryableRoom {
     const { mayWrite, version, update } = server;
     this.#parts.link.resetBackoff();
     const applied = update.length > 0 ? this.#receiveUpdate(update, "server") : "known";
+    this.local?.retryStored();
     // A listener may have closed the room.
     if (this.#error !== undefined || this.#isClosed) return;
     const isApplied = applied !== "pending" || this.#hasRejoined;
@@ -311,6 +326,7 @@ export class OpenRoom implements RetryableRoom {
     // Sends changes that were made offline, in this tab or in another tab.
     try {
       this.#isCompact = readsCompact(this.#source, server);
+      this.#takesSnapshots = this.#isCompact && !mayKeepHistory(server);
       const missing = mayWrite ? missingIn(server, this.content) : undefined;
       if (missing !== undefined) this.#write(missing);
     } catch (error) {
@@ -356,10 +372,13 @@ export class OpenRoom implements RetryableRoom {
     if (!this.#unsent.exist) return;
     const update = this.#unsent.take(this.#isCompact);
     this.#parts.written?.();
+    // The program itself has begun an epoch, without which the copy's later updates cannot be applied.
+    if (this.#epoch !== epochOf(this.content)) this.local?.writer.writeAll();
+    this.#epoch = epochOf(this.content);
     this.local?.addOwn(this.#portable(update));
     // Only a join tells a reader whether the server has these changes from another client.
     if (this.#mayWrite === false && !this.#isBehind) this.#scheduleRejoin();
-    this.#write(update);
+    this.#write(this.#takesSnapshots ? shortenedFurther(update, this.content) : update);
   }
 
   /** Tabs of an earlier release share the browser's copy and the channel, so neither gets the compact encoding. */
@@ -386,37 +405,50 @@ export class OpenRoom implements RetryableRoom {
   /** Applies an update from others. Also stores and forwards it: the tab that made the change may have been closed. */
   #receiveUpdate(update: Uint8Array, from: "server" | "tab"): Applied {
     const { pendingBytes } = this.#source;
+    const isFirst = "root" in this.content && totalOf(this.content) === 0;
     const applied = this.#apply(update, from === "tab");
     // Another client has sent changes that this reader had before the server.
     if (applied === "known" && this.#isBehind && this.#phase === "joined") this.#scheduleRejoin();
+    // If that tab is closed before it connects, the next page needs the stored updates of its epoch. So do not replace them.
+    if (applied === "rejected" && from === "tab") this.#parts.copy?.forgetKeys();
     if (applied !== "changed") return applied;
     // The update has also made pending updates applicable, which are not stored yet.
     if (this.#source.pendingBytes < pendingBytes) this.local?.writer.writeAll();
+    // Converting the snapshot of a first visit would decode it a second time.
+    else if (isFirst && totalOf(this.content) >= SNAPSHOT_OPERATIONS_MIN) this.local?.writer.writeAll();
     else this.local?.writer.add(this.#portable(update));
     if (from === "tab") this.#write(update);
-    else this.updateStatus();
+    else {
+      this.local?.retryStored();
+      this.updateStatus();
+    }
     return applied;
   }
 
   #apply(update: Uint8Array, isLocal = true): Applied {
     const { content } = this.#parts;
+    const epoch = epochOf(content);
     try {
       const { applied, held } = this.#unsent.receive(update, isLocal);
       // A document does not buffer an update whose abbreviated replica ids are ambiguous.
       if (held > 0 && content.pendingBytes === 0) this.#markBehind();
       else if (held > 0) this.#scheduleRejoin();
-      return applied > 0 ? "changed" : held > 0 ? "pending" : "known";
+      // The update that begins an epoch may have no operations.
+      return applied > 0 || epochOf(content) !== epoch ? "changed" : held > 0 ? "pending" : "known";
     } catch (error) {
       try {
         // An invalid update throws again. A valid one has been applied, and the error came from a listener.
         content.apply(update);
       } catch {
-        this.fail(error as Error);
+        // A tab in another epoch sends its changes again once it has joined.
+        if (!isLocal || (error as { code?: string }).code !== "CRDT_HISTORY_FORGOTTEN")
+          this.fail(error as Error);
         return "rejected";
       }
       reportListenerError(error);
       return "changed";
     } finally {
+      this.#epoch += epochOf(content) - epoch;
       this.#scheduleSend();
     }
   }

@@ -1,5 +1,5 @@
 import { operationCount, operationCounts } from "@coterie/crdt/history";
-import type { Content } from "../content.ts";
+import { type Content, countOf, tallyOf } from "../content.ts";
 import type { Claim } from "./claims.ts";
 
 /** The client that has sent an update. */
@@ -14,6 +14,8 @@ export class Witness {
   readonly #wall: () => number;
   /** The number of operations of each replica before the next update; undefined if it must be read again. */
   #seen: Map<string, number> | undefined;
+  /** The sum of these numbers. */
+  #total = 0;
   /** The latest claim on each replica, which the next operations may extend. */
   readonly #latest = new Map<string, Claim>();
   readonly #unstored = new Map<string, Claim>();
@@ -28,7 +30,10 @@ export class Witness {
   /** Runs `apply`, which applies an update and returns the number of new operations. Other servers are no senders. */
   observe(sender: Sender | undefined, apply: () => number): number {
     const content = this.#content();
-    if (sender !== undefined) this.#seen ??= new Map(operationCounts(content));
+    if (sender !== undefined && this.#seen === undefined) {
+      this.#seen = new Map(operationCounts(content));
+      this.#total = countOf(this.#seen);
+    }
     const { pendingBytes } = content;
     const applied = apply();
     const user = sender?.user;
@@ -37,7 +42,7 @@ export class Witness {
     if (applied === 0) return applied;
     // The update may have released pending updates of another user. It is unknown then who has sent which operation.
     if (sender === undefined || (content.pendingBytes < pendingBytes && this.#pendingUser !== user)) {
-      this.#seen = undefined;
+      this.#skip();
       return applied;
     }
     // Most updates only have operations of their sender. Reading the whole version would take time for each replica.
@@ -50,7 +55,17 @@ export class Witness {
 
   /** Called when the server's own program has changed the document. No user is credited with that. */
   ownChange(): void {
-    this.#seen = undefined;
+    this.#skip();
+  }
+
+  /** Passes over the new operations. If they have one writer, the other writers need not be read again. */
+  #skip(): void {
+    const seen = this.#seen;
+    const tally = seen && tallyOf(this.#content());
+    if (tally && tally.total - this.#total === tally.count - (seen.get(tally.writer) ?? 0)) {
+      seen.set(tally.writer, tally.count);
+      this.#total = tally.total;
+    } else this.#seen = undefined;
   }
 
   /** The claims that are new or have grown since they were stored, by a key that stays the same while a claim grows. */
@@ -66,6 +81,7 @@ export class Witness {
   #claim({ replica: own, user }: Sender, replica: string, to: number): void {
     const from = this.#seen!.get(replica) ?? 0;
     this.#seen!.set(replica, to);
+    this.#total += to - from;
     if (to === from || user === "") return;
     const latest = this.#latest.get(replica);
     const isOwn = replica === own;

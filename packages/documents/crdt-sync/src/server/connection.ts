@@ -1,5 +1,6 @@
 import { CrdtError, HistoryForgottenError, LimitExceededError } from "@coterie/crdt";
 import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
+import { blankSummary, missedHistory } from "../catch-up.ts";
 import { DocumentDeletedError } from "../errors.ts";
 import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../wire/outbox.ts";
@@ -46,6 +47,8 @@ interface Room {
   readonly token: string;
   granted?: AccessRights;
   cancelExpiry?: () => void;
+  /** Cancels the expiry that the last `reauthorize` has found, which may come before that of the join. */
+  cancelNewExpiry?: () => void;
   open?: { readonly shared: SharedDocument; readonly member: Member; readonly mayWrite: boolean };
 }
 
@@ -61,8 +64,8 @@ export class Connection {
   readonly #behind = new Map<number, Uint8Array>();
   /** The presence states that a client which reads too slowly has not been sent, by room and replica. */
   readonly #latePresences = new Map<number, Map<string, ToClient>>();
-  /** Rooms that were sent discarded history, and have not joined again since. */
-  readonly #sentHistory = new Set<number>();
+  /** The length of the discarded history that each room was sent, until it has joined again. */
+  readonly #sentHistory = new Map<number, number>();
   /** Each room's last update that may wait for a long one. With clients of early releases, short messages overtake long ones. */
   readonly #early = new Map<number, ToServer>();
   readonly #held: HeldMessages;
@@ -147,7 +150,11 @@ export class Connection {
       // A call of `authorize` that is still running may have read the old rights.
       const current = granted && (await this.#authorize(document, token).catch(() => undefined));
       const isSame = current && current.mayWrite === granted.mayWrite && current.user === granted.user;
-      if (!isSame && this.#rooms.get(number) === room) this.#endGrant(number);
+      if (this.#rooms.get(number) !== room) continue;
+      room.cancelNewExpiry?.();
+      if (!isSame) this.#endGrant(number);
+      else if (current.expiresInMs !== undefined)
+        room.cancelNewExpiry = this.#settings.later(current.expiresInMs, () => this.#endGrant(number));
     }
   }
 
@@ -244,6 +251,7 @@ export class Connection {
     const opening: Room = { document, token };
     this.#rooms.set(room, opening);
     const isOpen = (): boolean => this.#rooms.get(room) === opening;
+    let asked: SharedDocument | undefined;
     try {
       const granted = await this.#authorize(document, token);
       if (!isOpen()) return;
@@ -262,6 +270,7 @@ export class Connection {
         document,
         (shared) => {
           if (!isOpen()) return;
+          asked = shared;
           const member = this.#createMember(room, replica, user, shared);
           const update = shared.join(member, version, summary) ?? new Uint8Array();
           opening.open = { shared, member, mayWrite };
@@ -276,7 +285,9 @@ export class Connection {
             update,
             summary:
               summary &&
-              (mayWrite && shared.source.lacks(version) ? shared.source.summary() : new Uint8Array()),
+              (mayWrite && shared.source.lacks(version)
+                ? shared.source.summary()
+                : blankSummary(shared.recorder !== undefined)),
           } as const;
           // Waits for the disk, because the client treats everything in the server's version as stored.
           const storing = shared.whenStored();
@@ -292,13 +303,13 @@ export class Connection {
       );
     } catch (error) {
       if (!isOpen()) return;
-      if (!(error instanceof HistoryForgottenError) || this.#sentHistory.has(room))
-        return this.#refuseJoin(room, document, error);
+      if (!(error instanceof HistoryForgottenError)) return this.#refuseJoin(room, document, error);
+      const content = asked?.content;
       await documents.discardedHistory(document).then(
         (history) =>
           isOpen() &&
-          (history.length > 0
-            ? this.#sendDiscardedHistory(room, history)
+          (history.length > (this.#sentHistory.get(room) ?? 0)
+            ? this.#sendDiscardedHistory(room, history.length, missedHistory(message, content, history))
             : this.#refuseJoin(room, document, error)),
         (failure: unknown) => isOpen() && this.#refuseJoin(room, document, failure),
       );
@@ -315,9 +326,9 @@ export class Connection {
   }
 
   /** Sends discarded history to a client, which then joins again. */
-  #sendDiscardedHistory(room: number, history: readonly Uint8Array[]): void {
-    this.#sentHistory.add(room);
-    for (const update of history) this.#send({ kind: "update", room, update });
+  #sendDiscardedHistory(room: number, length: number, missed: readonly Uint8Array[]): void {
+    this.#sentHistory.set(room, length);
+    for (const update of missed) this.#send({ kind: "update", room, update });
     this.#refuse(room, false, "unavailable", "The page was offline for a long time and joins again.");
   }
 
@@ -398,6 +409,7 @@ export class Connection {
     this.#early.delete(room);
     this.#latePresences.delete(room);
     found?.cancelExpiry?.();
+    found?.cancelNewExpiry?.();
     found?.open?.shared.leave(found.open.member);
   }
 

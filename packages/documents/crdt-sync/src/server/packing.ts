@@ -1,6 +1,15 @@
 import type { ApplyReport, SyncSource } from "@coterie/crdt";
+import { decodeLike } from "@coterie/crdt/history";
 import type { Clock } from "@coterie/node-kit";
-import { missingIn, type OtherCopy, summaryOf } from "../catch-up.ts";
+import {
+  isEmptyCopy,
+  isShort,
+  mayKeepHistory,
+  missingIn,
+  type OtherCopy,
+  shortenedFurther,
+  summaryOf,
+} from "../catch-up.ts";
 import { type Content, onChange, sourceOf } from "../content.ts";
 import { UnsentChanges } from "../unsent.ts";
 
@@ -63,7 +72,10 @@ export class PackedContent {
   /** Returns the program's changes, in the compact encoding. */
   take(): Uint8Array | undefined {
     if (this.#unsent === undefined) return this.#open?.source.take({ compact: true });
-    return this.#unsent.exist ? this.#unsent.take(true) : undefined;
+    if (!this.#unsent.exist) return undefined;
+    const update = this.#unsent.take(true);
+    const { content, source } = this.#use();
+    return source.keepsHistory?.() ? update : shortenedFurther(update, content);
   }
 
   since(version: Uint8Array): Uint8Array | undefined {
@@ -75,7 +87,16 @@ export class PackedContent {
   }
 
   missingIn(other: OtherCopy): Uint8Array | undefined {
-    return this.#isPackedAt(other.version) ? undefined : missingIn(other, this.content);
+    if (this.#isPackedAt(other.version)) return undefined;
+    const { content, source } = this.#use();
+    if (!source.keepsHistory?.() || mayKeepHistory(other)) return missingIn(other, content);
+    if (!isEmptyCopy(other, content)) {
+      const update = source.since(other.version, other.summary);
+      if (update === undefined || isShort(update, other)) return update;
+    }
+    // A copy without history answers, because updates, rich texts and movable lists would include removed content.
+    const bytes = "root" in content ? content.encode({ compact: true }) : content.encode();
+    return missingIn(other, decodeLike(content, bytes, { replica: content.replica }));
   }
 
   readsCompact(version: Uint8Array): boolean {

@@ -1,5 +1,5 @@
 import type { ApplyReport } from "@coterie/crdt";
-import { readsCompact } from "../catch-up.ts";
+import { mayKeepHistory, readsCompact } from "../catch-up.ts";
 import type { Content } from "../content.ts";
 import type { Recorder } from "../history/recorder.ts";
 import type { Sender } from "../history/witness.ts";
@@ -81,8 +81,10 @@ export class SharedDocument {
   /** Adds a client, and returns the changes that it lacks. Throws if the version is invalid, or older than the kept history. */
   join(member: Member, version: Uint8Array, summary?: Uint8Array): Uint8Array | undefined {
     this.forwardOwnChanges();
-    const missing = this.recorder?.wholeFor(version) ?? this.source.missingIn({ version, summary });
-    if (readsCompact(this.source, { version, summary })) this.#compact.add(member);
+    const other = { version, summary };
+    const whole = mayKeepHistory(other) ? this.recorder?.wholeFor(version) : undefined;
+    const missing = whole ?? this.source.missingIn(other);
+    if (readsCompact(this.source, other)) this.#compact.add(member);
     const { replica } = member;
     // Usually this is the same client, whose old connection has not timed out yet.
     this.#members

@@ -39,7 +39,7 @@ export type ToClient =
       readonly mayWrite: boolean;
       readonly version: Uint8Array;
       readonly update: Uint8Array;
-      /** Sent if the join had one. Empty unless the server lacks changes. */
+      /** Sent if the join had one. Blank unless the server lacks changes. */
       readonly summary?: Uint8Array | undefined;
     }
   | { readonly kind: "update"; readonly room: number; readonly update: Uint8Array }
