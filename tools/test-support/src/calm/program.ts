@@ -1,0 +1,91 @@
+// What a protocol supplies for its calm worlds. The simulator's tests depend on this project, so the parts of the simulator's
+// types that calm worlds use are repeated here.
+
+export interface Random {
+  between(min: number, max: number): number;
+}
+
+export interface Operation<Call> {
+  readonly process: string;
+  readonly input: Call;
+  readonly invokedAt: number;
+  readonly completedAt?: number | undefined;
+  readonly outcome: "ok" | "failed" | "unknown";
+  readonly output?: unknown;
+}
+
+export interface World<Node> {
+  readonly ids: readonly string[];
+  readonly now: number;
+  readonly random: { fork(name: string): Random };
+  node(id: string): Node | undefined;
+  start(id: string): void;
+  crash(id: string, kind: "process"): void;
+  at(atMs: number, act: () => void): void;
+  on(id: string, act: (node: Node) => void): void;
+  call(id: string, act: (node: Node) => unknown): Promise<unknown>;
+  until(condition: () => boolean, withinMs: number): Promise<boolean>;
+}
+
+export interface Stage<Node> {
+  readonly world: World<Node>;
+  stop(): boolean;
+  violate(kind: string, message: string): void;
+  except(name: string): void;
+}
+
+/** One step of the operator. */
+export interface Change {
+  readonly kind: "start" | "grow" | "shrink" | "restart";
+  readonly nodes: readonly string[];
+  /** The members after the step. */
+  readonly members: readonly string[];
+  readonly ofLeader: boolean;
+  /** Whether the first of the new nodes starts a second after the others. */
+  readonly isStaggered: boolean;
+  readonly fromMs: number;
+  untilMs: number;
+}
+
+/** The changes that were under way during a call, or ended at most `beforeMs` before it. */
+export function changesNear(changes: readonly Change[], call: Operation<unknown>, beforeMs = 0): Change[] {
+  return changes.filter(
+    ({ fromMs, untilMs }) => fromMs <= call.completedAt! && call.invokedAt <= untilMs + beforeMs,
+  );
+}
+
+export interface Workload<Node, Call> {
+  draw(random: Random, about: { readonly client: number; readonly index: number }): Call;
+  perform(node: Node, call: Call, wait: object): unknown;
+  hadNoEffect?(error: unknown): boolean;
+  judge?(
+    history: readonly Operation<Call>[],
+    run?: { readonly settledAt?: number | undefined },
+  ): string | undefined;
+  /** Calls that each member must answer at the end. */
+  readonly final?: { readonly calls: readonly Call[] };
+}
+
+export interface Program<Host, Node, Call> {
+  readonly name: string;
+  /** How many nodes are members from the start to the end. Default: 0. */
+  readonly permanent?: number;
+  /** Starts a node as the README does. `change` is the reason, and `members` returns the operator's current list. */
+  open(host: Host, change: Change, members: () => readonly string[]): Node | Promise<Node>;
+  close(node: Node): unknown;
+  /** Runs on an earlier member, once the new nodes have started. */
+  add?(member: Node, ids: readonly string[]): unknown;
+  /** Runs before a node closes for good. */
+  remove?(world: World<Node>, id: string): Promise<unknown>;
+  isLeader?(node: Node): boolean;
+  readonly workload: Workload<Node, Call>;
+  /** Names the exception that explains a failed call. `during` and `others` are the changes and calls that overlap it. */
+  causeOf?(error: Error, during: readonly Change[], call: Call, others: readonly Call[]): string | undefined;
+  /** A check of the history that depends on the changes. Returns what is wrong. */
+  judge?(
+    history: readonly Operation<Call>[],
+    changes: readonly Change[],
+    except: (name: string) => void,
+  ): string | undefined;
+  readonly exceptions?: Readonly<Record<string, string>>;
+}

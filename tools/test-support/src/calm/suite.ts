@@ -1,0 +1,33 @@
+import { CalmRun } from "./calm-run.ts";
+import type { Program, Stage } from "./program.ts";
+
+/**
+ * A suite without faults: a start, and then growth, shrinking and clean restarts in seeded order. Clients call all the time, with
+ * the default timeouts. Each call that fails needs a named cause.
+ */
+export function calmSuite<Host, Node, Call>(program: Program<Host, Node, Call>) {
+  return {
+    name: program.name,
+    nodes: 9,
+    faults: "nothing" as const,
+    // The script starts the nodes and draws the calls.
+    calls: 0,
+    node: (): never => {
+      throw new Error(`${program.name} cannot run without its script.`);
+    },
+    workload: program.workload,
+    exceptions: {
+      "own-node-closes": "A call was under way on a node that closed, and its error says so.",
+      ...program.exceptions,
+    },
+    script() {
+      const run = new CalmRun(program);
+      return {
+        machines: [],
+        world: { start: (host: Host) => run.open(host) },
+        history: run.history,
+        run: (stage: Stage<Node>) => run.run(stage),
+      };
+    },
+  };
+}
