@@ -99,3 +99,42 @@ test("a put's own rememberMs applies to its id alone, and the id then frees its 
   scene.do({ type: "remove-queue", queue: "q" });
   t.is(scene.machine.state.idBytes, 0);
 });
+
+test("a lower rememberMs still covers the latest ids, from version 12 on", async (t) => {
+  const repeats = async (version: number, rememberMs: number, beforeMs: number, afterMs: number) => {
+    const scene = new Scene({ rememberMs: 1_000 });
+    scene.do({ type: "upgrade", version });
+    scene.pass(900);
+    scene.put("first", { id: "a" });
+    scene.do({ type: "purge", version: 1, queue: "q" });
+    scene.pass(beforeMs);
+    scene.open("q", { rememberMs });
+    await scene.restore();
+    scene.do({ type: "forget-ids", version: 4 });
+    scene.put("other", { id: "b" });
+    scene.pass(afterMs);
+    scene.put("again", { id: "a" });
+    return scene.waiting().includes("again");
+  };
+  t.false(await repeats(12, 100, 0, 99));
+  t.true(await repeats(12, 100, 0, 100));
+  t.true(await repeats(12, 100, 200, 0));
+  t.true(await repeats(12, 0, 0, 0));
+  t.true(await repeats(11, 100, 0, 0));
+});
+
+test("a lower rememberMs frees the older generation at once, unless its ids still count", (t) => {
+  const idsLeft = (rememberMs: number) => {
+    const scene = new Scene({ rememberMs: 1_000 });
+    scene.do({ type: "upgrade", version: 12 });
+    scene.pass(900);
+    scene.put("first", { id: "a" });
+    const bytes = scene.machine.state.idBytes;
+    scene.pass(100);
+    scene.put("second", { id: "b" });
+    scene.pass(300);
+    scene.open("q", { rememberMs });
+    return scene.machine.state.idBytes / bytes;
+  };
+  t.deepEqual([100, 500].map(idsLeft), [1, 2]);
+});

@@ -56,4 +56,20 @@ export const planted = [
     replace: "Promise.resolve()",
     test: "test/disk.cases.ts",
   },
+  {
+    name: "one-worker-shortens-the-memory-of-ids",
+    what: "forgets ids early while the worker that declares rememberMs restarts",
+    file: "src/core/origins.ts",
+    find: '"rememberMs",',
+    replace: "",
+    test: "test/releases.cases.ts",
+  },
+  {
+    name: "restart-keeps-an-earlier-deadline",
+    what: "drops the protective options of a restarting worker at an earlier deadline",
+    file: "src/core/declarations.ts",
+    find: "if (queue) queue.reviewAt =",
+    replace: "if (queue) queue.reviewAt ||=",
+    test: "test/releases.cases.ts",
+  },
 ];

@@ -56,6 +56,43 @@ test("declarations: a snapshot keeps definitions, overrides and the time for a r
   t.like(queue.settings, { rateMax: 1, keepMax: 100_000 });
 });
 
+for (const version of [11, 12])
+  test(`declarations: each protective option outlasts every restart of its worker, in version ${version}`, (t) => {
+    const { scene } = start({}, version);
+    const protective = {
+      keepMs: 1e10,
+      keepMax: 1e6,
+      rememberMs: 86_400_000,
+      attemptsMax: 9,
+      lostAttemptsMax: 9,
+      bytesMax: 9e9,
+      failureQueue: "failures",
+      subjects: ["orders"],
+    };
+    const names = Object.keys(protective);
+    const work = (worker, definition) => {
+      const session = scene.session(worker);
+      scene.do({ type: "declare", version: 11, session, queue: "q", definitions: [definition] });
+      return session;
+    };
+    const plain = work("plain", {});
+    scene.open("q", { reset: names });
+    const keptAfter = (ms) => {
+      scene.pass(ms);
+      scene.do({ type: "renew", session: plain });
+      const { settings } = scene.machine.state.queues.get("q");
+      return names.filter((name) => String(settings[name]) === String(protective[name]));
+    };
+    for (const worker of ["first", "second"]) {
+      const session = work(worker, protective);
+      work(`later than ${worker}`, {});
+      for (const ms of [60_000, 30_000]) t.deepEqual(keptAfter(ms), names);
+      scene.do({ type: "close", session });
+      t.deepEqual(keptAfter(59_999), names);
+    }
+    t.deepEqual(keptAfter(1), []);
+  });
+
 test("declarations: a rate for keys holds nothing back after it has left the definition", (t) => {
   const { scene } = start();
   scene.open("q", { declared: { keyRateMax: 1, keyRateWindowMs: 1e7 } });

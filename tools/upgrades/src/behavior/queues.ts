@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@coterie/test-support";
 import { type Behaviors, codeOf } from "./behavior.ts";
 
@@ -34,6 +35,19 @@ export const queues: Behaviors = {
         (await dead.peek()).length,
         await eventually(async () => (await dead.peek()).length === 0, 15_000),
       ];
+    },
+  },
+  "a lower rememberMs still covers the latest ids": {
+    promised: true,
+    change: { was: false, harm: "Lowering rememberMs forgot all ids, so a repeated put ran a second time." },
+    async run({ queues }) {
+      const queue = await queues.open("mail");
+      await queue.put(0, { id: "first" });
+      await sleep(4_100);
+      const id = await queue.put(1, { id: "latest" });
+      await queue.purge();
+      await queues.open("mail", { rememberMs: 2_000 });
+      return id === (await queue.put(1, { id: "latest" }));
     },
   },
   "a full queue refuses a put": {

@@ -86,6 +86,15 @@ export class PutIds {
     return this.recent.ids.size > 0 && time - this.since >= 2 * forMs;
   }
 
+  /** The younger generation may have taken ids for all of `formerMs`. Its latest ones must still last for `forMs`. */
+  shorten(formerMs: number, forMs: number): void {
+    if (forMs >= formerMs) return;
+    // A full group takes no put that would rotate the generations.
+    if (this.#group.time - this.since >= forMs) this.discard(this.older);
+    const latestAt = Math.min(this.#group.time, this.since + formerMs);
+    this.since = Math.max(this.since, latestAt - forMs);
+  }
+
   /** Begins a new generation. */
   rotate(time: number, forMs: number): void {
     // After a long pause, the younger generation is outdated as well.
