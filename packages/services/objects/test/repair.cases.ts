@@ -292,3 +292,19 @@ test("retry: a child gets the input that its parent passes now, and keeps its co
   t.is(await result(), "ada");
   t.deepEqual(log, ["render", "wrong 1", "wrong 1", "bob 2", "bob 2", "ada 3"]);
 });
+
+for (const isDeleted of [true, false])
+  test(`retry: a failed child ${isDeleted ? "starts over with a warning after" : "continues within"} its keepMs`, async (t) => {
+    const { broken, step, keysOf } = bench("ship");
+    const { objects, flow, result } = await started(t, {
+      flow: (run) => run.child("order", "order"),
+      order: { keepMs: 600_000, run: async (run) => [await step(run, "charge"), await step(run, "ship")] },
+    });
+    await t.throwsAsync(result, { instanceOf: WorkflowFailedError });
+    await objects.advance(isDeleted ? 700_000 : 0);
+    broken.clear();
+    await flow.retry();
+    t.deepEqual(await result(), ["charge", "ship"]);
+    t.is(keysOf("charge"), isDeleted ? 2 : 1);
+    t.is(/new idempotency keys/.test(objects.warnings.join()), isDeleted);
+  });

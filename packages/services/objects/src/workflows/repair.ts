@@ -98,7 +98,12 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
     /** The parent was retried, and waits for this run at a new address. */
     async _restartChild(object, parent: Address, given: Start, mayRetry: boolean) {
       const { run } = object.state;
-      if (run === null) return void (await start(object, driver, given, parent));
+      if (run === null) {
+        runtimeOf(object).warn(
+          `The retry of run "${parent.id}" of ${parent.type} starts its child "${object.name}" of ${object.type} from the beginning. If that child was deleted after keepMs or in a full store, its steps run again with new idempotency keys. Check for repeated effects.`,
+        );
+        return void (await start(object, driver, given, parent));
+      }
       if (run.parent !== undefined && run.parent.step >= parent.step) return;
       if (run.cancellation && !hasEnded(run))
         throw new WorkflowUsageError("The child is still being cancelled.");
