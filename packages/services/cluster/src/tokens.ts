@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
-import type { Link } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Link } from "@coterie/client-protocol/internal";
 import type { Wait } from "@coterie/host";
 import { ClusterOptionError } from "./errors.ts";
 
@@ -86,11 +86,14 @@ export function tokensThrough(call: TokenCall): Tokens {
   };
 }
 
-export const remoteTokens = (link: Link): Tokens =>
-  tokensThrough((method, argument, wait) =>
-    link.call(`tokens.${method}`, argument, {
+/** With `needsToken`, this process has tokens that its node may lack. */
+export const remoteTokens = (link: Link, needsToken = false): Tokens =>
+  tokensThrough(async (method, argument, wait) => {
+    if (needsToken && method === "check" && (argument as { hash?: string }).hash === undefined)
+      throw new AccessDeniedError("This cluster has tokens, so every client needs one.");
+    return link.call(`tokens.${method}`, argument, {
       ...wait,
       isChange: method === "add" || method === "revoke",
       errors: { ClusterOptionError },
-    }),
-  );
+    });
+  });

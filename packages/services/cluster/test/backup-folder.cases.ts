@@ -150,3 +150,21 @@ test("the settings of a backup come from options and variables, and mistakes are
   for (const at of ["2027-01-31T14:05:00", "yesterday", Number.NaN])
     t.throws(() => restoreSettings({ at }, {}, env), { code: "CLUSTER_OPTION", message: /time zone/ });
 });
+
+test("a trial restore uses the documents' schemas, but only a real restore calls onChange", async (t) => {
+  const { backup, open } = setUp(t);
+  {
+    await using first = await open("first");
+    await (await first.documents()).use("notes", (text) => text.insert(0, "milk"));
+  }
+  const [opened, reported] = [new Set(), new Set()];
+  const documents = {
+    content: (name) => opened.add(name) && "text",
+    onChange: ({ content }) => reported.add(String(content)),
+    debounceMs: 0,
+  };
+  t.deepEqual((await verifyBackup({ ...backup, documents })).problems, []);
+  t.deepEqual([[...opened], [...reported]], [["notes"], []]);
+  await using _ = await open("restored", { restore: { url: backup.url, key }, backup: false, documents });
+  await until(() => reported.has("milk"));
+});

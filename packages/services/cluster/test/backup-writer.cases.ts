@@ -1,5 +1,7 @@
 import test from "ava";
+import { committedLogs } from "../../../protocols/raft/src/node/backup-access.ts";
 import { RefusedError } from "../src/backup/bucket.ts";
+import { hasWrites } from "../src/backup/own-writes.ts";
 import { running, Site } from "./backup-site.ts";
 import { backupTo, key, problemOf, problemsOf, put, rangesOf } from "./backups.ts";
 import { addressOf, founders, greeting } from "./nodes.ts";
@@ -98,12 +100,13 @@ test("ancestors expire although no branch lasts for the retention, and not by a 
   const { site, first } = await running();
   const branches = async () => (await rangesOf(site.bucket)).map(({ branch }) => branch.id);
   await close(site, "a");
-  site.clockErrorMs = 1_000 * hourMs;
   for (const id of "bcd") {
+    site.clockErrorMs += 1_000 * hourMs;
     await site.start(id, auto(site));
     await site.write(id, id);
     await site.skip([id], 0.45 * hourMs);
-    if (id === "b") t.is(await site.read({ at: first }), "first");
+    // The last base before the retention always stays, so only a second successor can delete too much.
+    if (id === "c") t.is(await site.read({ at: first }), "first");
     await close(site, id);
   }
   t.deepEqual(await branches(), [2, 3, 4]);
@@ -128,6 +131,27 @@ for (const [what, fault, ms, writes, code] of [
     if (code) await site.start("a");
     t.is(await site.read(), writes ? "last" : "first");
   });
+
+test("a stop uploads a new base after a gap, but takes no backup for the program", async (t) => {
+  const { site } = await running(({ bucket }) => ({
+    ...backupTo(bucket, { backlogBytesMax: 0 }),
+    snapshots: { snapshotEntries: 20, trailingEntries: 1 },
+  }));
+  await site.nodes.ask("a", async (cluster) => void (await cluster.documents()));
+  site.bucket.before = fail;
+  for (let i = 0; i <= 60; i++) await put(site.nodes, `${i}`);
+  await site.world.runFor(3_000);
+  const [node, began] = [site.world.node("a"), site.world.now];
+  let refusal: Promise<unknown> | undefined;
+  site.bucket.before = (step) => {
+    if (step.startsWith("create parts")) refusal ??= node.backup().next().catch(String);
+    return site.world.now < began + 100 && fail();
+  };
+  t.is(await close(site, "a"), undefined);
+  t.regex(site.said, /has a gap/);
+  t.is(await site.read(), "60");
+  t.regex(await refusal, /was closed/);
+});
 
 test("the error of a stop has the bucket's error", async (t) => {
   const { site } = await running();
@@ -239,6 +263,36 @@ test("the thirtieth deployment makes at most twice the requests of the second, a
     if (/0000(28|29|30)\/parts/.test(name)) site.bucket.objects.delete(name);
   await site.start("a", auto(site));
   t.is(await site.nodes.ask("a", greeting), "disk-29");
+});
+
+test("own writes: each command that changes data is one, also among routine commands", (t) => {
+  const group = {};
+  committedLogs.set(group, { commandOf: (entry) => entry });
+  const counts = (command) =>
+    hasWrites(
+      new Map([
+        ["a", group],
+        ["b", group],
+      ]),
+      { a: [], b: [{ type: "tick" }, command] },
+      false,
+    );
+  for (const type of [
+    ...["put", "put-batch", "put-flows", "publish", "settle", "acknowledge-late", "reschedule", "pause"],
+    ...["cancel-id", "cancel-message", "delete-messages", "move-messages", "purge", "remove-queue"],
+    ...["delete", "write", "remove", "acl"],
+  ])
+    t.true(counts({ type }), type);
+  for (const queue of ["coterie.schedules.dead", "my.coterie.schedules"])
+    t.true(counts({ type: "put", queue }), queue);
+  for (const key of ["history", "a/$history", "$objects/history/a"])
+    t.true(counts({ type: "put", key }), key);
+  const [get, write] = [{ type: "get" }, { type: "put" }];
+  t.deepEqual([{ do: [get, write] }, { do: [get], else: [write] }, { do: [get], else: [get] }].map(counts), [
+    true,
+    true,
+    false,
+  ]);
 });
 
 for (const isResumed of [false, true])

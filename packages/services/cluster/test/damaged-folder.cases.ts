@@ -1,7 +1,6 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { temporaryFolder } from "@coterie/test-support";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { openCluster } from "../src/index.ts";
 
@@ -106,7 +105,7 @@ test("a node repairs its journal, its store and its documents from another node,
     lines.length = 0;
     second = await openCluster(options);
     await second.ready({ timeoutMs: 60_000 });
-    while (!repair.test(lines.join())) await sleep(50);
+    await until(() => repair.test(lines.join()));
   }
   await first.leave();
   const { store, documents } = await second.services(["store", "documents"]);

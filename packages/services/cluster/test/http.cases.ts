@@ -8,7 +8,7 @@ import { RequestMemory } from "@coterie/client-protocol/internal";
 import { Gateway } from "@coterie/client-protocol/internal/gateway";
 import { StoppedError } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
-import { ManualClock, temporaryFolder } from "@coterie/test-support";
+import { ManualClock, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { numberOf } from "../src/gateway/http-values.ts";
 import { localAccess } from "../src/gateway/token-keeper.ts";
@@ -117,7 +117,7 @@ test("HTTP: a job is added once, and keeps its output, its error or its cancella
   t.is((await ask(`GET /jobs/a%2Fb/${later.id}`)).value.state, "cancelled");
   t.is((await ask(`GET /jobs/other/${id}`)).code, "JOB_NOT_FOUND");
   const brief = (await ask("POST /jobs/a%2Fb?keepMs=1000")).value;
-  while ((await ask(`GET /jobs/a%2Fb/${brief.id}`)).status === 200) await sleep(200);
+  await until(async () => (await ask(`GET /jobs/a%2Fb/${brief.id}`)).status !== 200);
 });
 
 test("HTTP: jobs have tags and details, and can be listed and cancelled while they run", async (t) => {

@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
-import { temporaryFolder } from "@coterie/test-support";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { defineWorkflow, openCluster } from "../src/index.ts";
 import { counters, gauges } from "../src/metrics/metric-descriptions.ts";
@@ -52,7 +51,7 @@ test("the metrics reference lists exactly the metrics of a node with all service
   await cluster.objects({ counter: { initial: 0, methods: {} }, flow: defineWorkflow({ async run() {} }) });
   await (await cluster.queues()).open("mails");
   await using _client = await openCluster({ directory, backup });
-  while (!cluster.prometheus().includes("workflow_runs")) await setTimeout(20);
+  await until(() => cluster.prometheus().includes("workflow_runs"));
   const expected = (plain, inGroup) =>
     documented
       .flatMap(({ name, hasGroup }) => (hasGroup ? groups.map((group) => inGroup(name, group)) : plain(name)))

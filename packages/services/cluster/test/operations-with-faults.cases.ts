@@ -180,7 +180,7 @@ test.serial(
         equal(await scene.ask("a", (cluster) => cluster.status().services.length), 4);
         await demandItems(scene, "a", ["old"], numbers);
       },
-      ...sampled(/^sync .*(origin.draft|snapshot.draft|\.journal)/, ["power"]),
+      ...sampled(/^sync .*(origin~.draft|snapshot.draft|\.journal)/, ["power"]),
     });
     t.true(refused > 0 && refused < counts.trials);
   },
@@ -208,7 +208,7 @@ test.serial("founders begin one cluster, whose first write survives the loss of 
           ["kept", founders],
         );
     },
-    ...sampled(/^sync .*(origin.draft|voters.draft|\.journal)/, ["power", "blackout"], 6),
+    ...sampled(/^sync .*(origin~.draft|voters~.draft|\.journal)/, ["power", "blackout"], 6),
   });
   t.true(counts.unknown > 0);
 });
@@ -285,7 +285,7 @@ for (const [what, happen] of Object.entries(mishaps))
       },
       check: (_, scene) => demandItems(scene, "a", ["old", "new"], scene.numbers),
       ...(what === "no journal"
-        ? sampled(/^sync .*origin.draft/, ["power"])
+        ? sampled(/^sync .*origin~.draft/, ["power"])
         : sampled(/^sync raft.*\.journal/, ["blackout"], 1)),
     });
     t.true(counts.unknown > 0);

@@ -8,7 +8,6 @@ import test, { type ExecutionContext } from "ava";
 import { openCluster, recoverCluster } from "../src/index.ts";
 
 async function folders(t: ExecutionContext) {
-  t.timeout(120_000);
   const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);
   const start = (name: string, options = {}) =>

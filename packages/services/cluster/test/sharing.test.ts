@@ -10,7 +10,7 @@ import { pathToFileURL } from "node:url";
 import { lockFolder } from "@coterie/host";
 import { leastLoaded } from "@coterie/tasks";
 import test from "ava";
-import { ClusterMemberError, checkBackup, defineTask, openCluster } from "../src/index.ts";
+import { ClusterMemberError, checkBackup, defineTask, defineWorkflow, openCluster } from "../src/index.ts";
 
 /** Returns a function that opens a handle on a new folder. The test closes all handles. */
 function folder(t, name = "data") {
@@ -425,3 +425,62 @@ for (const [mode, secondFile, isReplaced] of [
       t.is(first.schedules().length, isReplaced ? 0 : 1);
     },
   );
+
+test.serial("a handle with tokens demands one over HTTP while a script runs the node", async (t) => {
+  const open = folder(t);
+  const script = await open();
+  await (await script.store()).put("key", "value");
+  const routesWith = async (tokens) => {
+    const server = createServer((await open({ gateway: { tokens } })).handle).listen(0, "127.0.0.1");
+    t.teardown(() => server.close());
+    await once(server, "listening");
+    return async (path, headers = {}) => {
+      const response = await fetch(`http://127.0.0.1:${server.address().port}/coterie/v1${path}`, {
+        headers,
+      });
+      await response.arrayBuffer();
+      return response.status;
+    };
+  };
+  const [guarded, unguarded] = [await routesWith(crypto.randomUUID()), await routesWith([""])];
+  t.is(await unguarded("/kv/key"), 200);
+  t.is(await guarded("/openapi.json"), 200);
+  t.is(await guarded("/kv/key"), 401);
+  const { token } = await script.tokens.create({ scopes: ["all"] });
+  t.is(await guarded("/kv/key", { authorization: `Bearer ${token}` }), 200);
+});
+
+test.serial("a handle with tokens accepts no login without one while a script runs the node", async (t) => {
+  const open = folder(t);
+  const script = await open();
+  const [guarded, unguarded] = [await open({ gateway: { tokens: crypto.randomUUID() } }), await open()];
+  t.is((await unguarded.tokens.check(undefined)).name, "anonymous");
+  await t.throwsAsync(guarded.tokens.check(undefined), { name: "AccessDeniedError" });
+  const { token, name } = await script.tokens.create({ scopes: ["all"] });
+  t.is((await guarded.tokens.check(token)).name, name);
+});
+
+test.serial("a running job still gets the open services of a client that closes", async (t) => {
+  const open = folder(t);
+  const [node, client] = [await open(), await open()];
+  const { tasks } = await client.services(["tasks", "store"]);
+  const types = { order: defineWorkflow({ run: async () => {} }) };
+  await client.objects(types);
+  const [began, goOn] = [Promise.withResolvers(), Promise.withResolvers()];
+  await tasks.work("charge", async () => {
+    began.resolve();
+    await goOn.promise;
+    await (await client.store()).put("paid", "yes");
+    await (await client.tasks()).add("mail", 1);
+    await client.objects(types);
+  });
+  const id = await tasks.add("charge", 1);
+  await began.promise;
+  const closing = client.close({ timeoutMs: 60_000 });
+  await t.throwsAsync(client.ready(), { name: "StoppedError" });
+  await t.throwsAsync(client.coordination(), { name: "StoppedError" });
+  goOn.resolve();
+  await closing;
+  t.is((await (await node.tasks()).get("charge", id)).status, "completed");
+  await t.throwsAsync(client.store(), { name: "StoppedError" });
+});

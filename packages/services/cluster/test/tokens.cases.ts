@@ -1,8 +1,11 @@
 import { carrierPair, Link } from "@coterie/client-protocol/internal";
+import { reportQueueOf } from "@coterie/objects/internal";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { changeTokens, noTokens, tokensMax } from "../src/core/token-table.ts";
+import { ReaderTokens } from "../src/gateway/reader-tokens.ts";
 import { gatewaySettings } from "../src/gateway/token-options.ts";
+import { checkScopes, grantsOf } from "../src/gateway/token-scopes.ts";
 import { checkBackup } from "../src/index.ts";
 import { raiseGroup } from "../src/node/versions/raise-group.ts";
 import { nodeServices, versionOfService } from "../src/services/list.ts";
@@ -73,12 +76,23 @@ test("a node that is cut off neither accepts a revoked token nor refuses a new o
   const access = await nodes.ask("c", accessOf(old.token));
   const mend = nodes.world.partition(["a", "b"], ["c"]);
   await nodes.ask("a", (node) => node.tokens.revoke("old"));
-  const fresh = await nodes.ask("a", create({ name: "fresh" }));
+  const fresh = await nodes.ask("a", create({ name: "fresh", ttlMs: 3_600_000 }));
+  const keeper = nodes.world.node("c").tokenKeeper;
+  const readers = new ReaderTokens({ keeper, missesVoters: () => true, hasRecord: () => true });
+  const read = ({ token }) => nodes.ask("c", () => readers.check(hashOf(token)));
   for (const { token } of [old, fresh])
     await t.throwsAsync(nodes.ask("c", accessOf(token)), { name: "TimeoutError" });
+  t.like(await read(old), { isConfirmed: false });
   mend();
   t.is((await nodes.ask("c", accessOf(fresh.token))).name, "fresh");
   t.true(access.ended.aborted);
+
+  // For reads of the node's own state, the tokens from before the latest outage count, until they expire.
+  for (const id of "ab") nodes.world.crash(id);
+  await t.throwsAsync(read(old), { name: "TimeoutError" });
+  t.like(await read(fresh), { isConfirmed: false });
+  nodes.world.jump("c", 3_600_000);
+  await t.throwsAsync(read(fresh), { name: "TimeoutError" });
 });
 
 test("requests with unknown tokens share their reads of the record", async (t) => {
@@ -202,6 +216,37 @@ test("the table of tokens is bounded, drops expired tokens, and applies a repeat
   t.is(add(noTokens, token(1, { scopes: ["x".repeat(600_000)] })), "full");
   t.is(add(full, token(1, { createdAt: 10, hash: "new" })).created.length, 1);
   t.is(changeTokens(full, { type: "revokeToken", name: "t1", createdAt: 0 }).created.length, tokensMax);
+  for (const same of [{ name: "t1" }, { hash: "1" }]) t.is(add(full, token("rival", same)), "taken");
+
+  const revoke = (table, name, createdAt = null) =>
+    changeTokens(table, { type: "revokeToken", name, createdAt });
+  let table = noTokens;
+  for (const i of [1, 2]) table = add(revoke(table, `declared ${i}`), token(i));
+  t.deepEqual(revoke(table, "t1", 1), { created: [token(2)], revoked: ["declared 1", "declared 2"] });
+});
+
+test("each scope grants its own service, right and prefix, and only what that needs", (t) => {
+  const grants = (scope) =>
+    checkScopes([scope])
+      .flatMap(grantsOf)
+      .map(({ service, right, prefix }) => `${service}:${right}:${prefix}`);
+  for (const names of [
+    ["store"],
+    ["queues", "tasks", "jobs"],
+    ["coordination", "locks"],
+    ["objects", "workflows"],
+    ["cluster"],
+  ])
+    for (const name of names) {
+      const [service] = names;
+      const reports = service === "objects" ? [`queues:write:${reportQueueOf("a")}`] : [];
+      t.deepEqual(grants(`${name}:read`), [`${service}:read:`]);
+      t.deepEqual(grants(`${name}:read:a`), [`${service}:read:a`]);
+      t.deepEqual(grants(`${name}:write:a`), [`${service}:write:a`, ...reports]);
+      t.is(grants(`${name}:write`).includes("queuesadd:write:"), service === "queues");
+      if (service === "queues") t.deepEqual(grants(`${name}:add:a`), ["queuesadd:write:a", "queues:read:a"]);
+      else t.throws(() => grants(`${name}:add:a`), { code: "CLUSTER_OPTION" });
+    }
 });
 
 test("a service that is first used while a node is down gets its latest version", async (t) => {

@@ -1,4 +1,6 @@
 import test from "ava";
+import { compact, identityOf, timesOf, versionOf } from "../src/schedules/declaration.ts";
+import { jobOf } from "../src/schedules/edits.ts";
 import { fingerprintOf } from "../src/schedules/identity.ts";
 import { start } from "./small-world.ts";
 import { testOnNodes, throughClients } from "./through-clients.ts";
@@ -63,6 +65,37 @@ test("equal values have the same fingerprint in every release, and different val
   });
   t.is(ab, ba);
   t.is(ab, "yPdP6p4CoQ2gU7hejdNrVP");
+});
+
+test("each argument of a schedule is kept, and tells its identity, job, version or times apart", (t) => {
+  const first = { name: "a", pattern: "0 8 * * *", localZone: "UTC" };
+  const changes = {
+    name: "b",
+    pattern: "0 9 * * *",
+    input: 1,
+    timeZone: "Asia/Tokyo",
+    localZone: "Europe/Paris",
+    id: "b",
+    overlap: "skip",
+    catchUp: "latest",
+    key: "k",
+    priority: 1,
+    ttlMs: 2,
+    tags: ["t"],
+    addsLate: true,
+    needsCode: true,
+    isRaw: true,
+  };
+  t.deepEqual(compact(changes), changes);
+  const deciding = (of, one = first) =>
+    Object.keys(changes)
+      .filter((name) => of({ ...one, [name]: changes[name] }) !== of(one))
+      .join(" ");
+  t.is(deciding(identityOf), "name pattern input timeZone id key");
+  t.is(deciding(identityOf, { ...first, id: "a" }), "name id");
+  t.is(deciding(jobOf), "name input key");
+  t.is(deciding(versionOf), "pattern input timeZone localZone overlap catchUp key priority ttlMs tags");
+  t.is(deciding(timesOf), "pattern timeZone localZone catchUp");
 });
 
 test("each schedule adds one task, whichever processes declare it, and in whichever order", async (t) => {

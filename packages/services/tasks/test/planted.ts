@@ -40,4 +40,12 @@ export const planted = [
     replace: "void error;",
     test: "test/quick.test.ts",
   },
+  {
+    name: "schedules-of-two-keys-are-one",
+    what: "takes schedules with different keys for versions of one",
+    file: "src/schedules/edits.ts",
+    find: "[name, input, key]",
+    replace: "[name, input]",
+    test: "test/every.cases.ts",
+  },
 ];

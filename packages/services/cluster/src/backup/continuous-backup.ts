@@ -335,7 +335,7 @@ export class ContinuousBackup implements Disposable {
     return this.#parts.record.inspect().members.voters.length === 1;
   }
 
-  /** Uploads the changes of a node that closes. Call it while the node still serves, which a first base needs, and again at last. */
+  /** Uploads the changes of a node that closes. Call it before running work ends, for a first base, and again at last. */
   flush(closing: Deadline, isLast: boolean): Promise<void> | undefined {
     const uploader = this.#uploader;
     if (!uploader || !this.#writer.isServing || this.#parts.host.failed.aborted || this.#stop.signal.aborted)

@@ -2,6 +2,7 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import type { Deadline, Wait } from "@coterie/host";
 import type { RaftGroupsHandle } from "@coterie/raft";
+import { deadlineOf, defaultWaitMs } from "../handle.ts";
 import { publishBackupFormat } from "../node/metadata.ts";
 import { ContinuousBackup } from "./continuous-backup.ts";
 import { CutServer } from "./cut-server.ts";
@@ -16,11 +17,11 @@ export interface NodeBackupsParts extends Omit<UploaderParts, "distributed" | "s
   /** Undefined without a continuous backup. */
   readonly settings: BackupSettings | undefined;
   /** Throws `StoppedError` if the node has stopped. */
-  readonly begin: (wait: Wait) => Deadline;
+  readonly demandOpen: (whileStopping: boolean) => void;
   /** Catches up with all services that any node has used, and returns their names. */
-  readonly catchUp: (deadline: Deadline) => Promise<readonly string[]>;
+  readonly catchUp: (deadline: Deadline, whileStopping: boolean) => Promise<readonly string[]>;
   /** Gets all documents from the other nodes. Undefined if the cluster has no documents. */
-  readonly allDocuments: (deadline: Deadline) => Promise<DocumentServer | undefined>;
+  readonly allDocuments: (deadline: Deadline, whileStopping: boolean) => Promise<DocumentServer | undefined>;
 }
 
 /** A node's part in all backups: its own, those of other nodes, and the continuous one. */
@@ -37,21 +38,27 @@ export class NodeBackups implements Disposable {
     this.#server = new CutServer(host, rpc, raft, groups);
     this.#distributed = distributed;
     if (settings) publishBackupFormat(parts.membership);
-    this.continuous =
-      settings && new ContinuousBackup({ ...parts, settings, distributed, takeBase: this.take.bind(this) });
+    // The last upload of a node that stops may find a gap, and then needs a base.
+    const takeBase: UploaderParts["takeBase"] = (wait, onTaken) => this.take(wait, onTaken, true);
+    this.continuous = settings && new ContinuousBackup({ ...parts, settings, distributed, takeBase });
   }
 
-  async *take(wait: Wait, onTaken?: (taken: Taken) => void): AsyncIterable<Uint8Array> {
-    const { host, knownRecord, begin, catchUp, allDocuments } = this.#parts;
-    const deadline = begin(wait);
+  async *take(
+    wait: Wait,
+    onTaken?: (taken: Taken) => void,
+    whileStopping = false,
+  ): AsyncIterable<Uint8Array> {
+    const { host, knownRecord, demandOpen, catchUp, allDocuments } = this.#parts;
+    const deadline = deadlineOf(host.clock, wait, defaultWaitMs);
+    demandOpen(whileStopping);
     const source = {
       clock: host.clock,
       distributed: this.#distributed,
-      demandOpen: () => void begin({}),
-      catchUp: () => catchUp(deadline),
+      demandOpen: () => demandOpen(whileStopping),
+      catchUp: () => catchUp(deadline, whileStopping),
       sharding: () => knownRecord().sharding,
       tokens: () => knownRecord().tokens,
-      documents: () => allDocuments(deadline),
+      documents: () => allDocuments(deadline, whileStopping),
     };
     yield* takeBackup({ ...this.#parts, ...source }, deadline, wait.signal, onTaken);
   }

@@ -92,7 +92,8 @@ async function verify(options: VerifyOptions, signal: AbortSignal): Promise<Back
   try {
     const restored = await tryRestore(
       { ...settings, skipsDocuments: !documents, onShort: (warning) => problems.push(warning) },
-      { signal, log, ...(documents && { documents }) },
+      // The listener would pass the old contents on, for example to the index of the running cluster.
+      { signal, log, ...(documents && { documents: { ...documents, onChange: () => {} } }) },
     );
     return { problems, restored };
   } catch (error) {

@@ -74,10 +74,12 @@ export class ClusterClient implements ClusterHandle {
     this.#view = view;
     this.#local = local;
     this.host = host;
-    const forward = forwardingHandler(link);
+    const forward = forwardingHandler(link, local?.hasTokens);
     this.handle = (request, response) =>
-      local?.handle?.handle(request, response) ?? forward(request, response);
-    this.tokens = remoteTokens(link);
+      local?.hasTokens && request.headers.authorization === undefined
+        ? forward(request, response)
+        : (local?.handle?.handle(request, response) ?? forward(request, response));
+    this.tokens = remoteTokens(link, local?.hasTokens);
     this.inspector = remoteInspector(link);
     this.#link = link;
     this.#options = options;
@@ -85,23 +87,25 @@ export class ClusterClient implements ClusterHandle {
     reachJobs(host, (wait) => this.tasks(wait));
   }
 
-  #begin(wait: Wait, defaultMs: number = defaultWaitMs): Deadline {
+  #begin(wait: Wait, defaultMs: number = defaultWaitMs, whileClosing = false): Deadline {
     const deadline = deadlineOf(this.host.clock, wait, defaultMs);
-    if (this.#closed) throw new StoppedError("The client was closed.");
+    if (this.#closed && (!whileClosing || this.#link.stopped.aborted))
+      throw new StoppedError("The client was closed.");
     this.host.failed.throwIfAborted();
     return deadline;
   }
 
   /** The gateway opens a service at the first call of a method. That may take longer than a call may, so the client waits here. */
   async #service<Service extends AsyncDisposable>(name: string, wait: Wait): Promise<Service> {
-    const deadline = this.#begin(wait);
     const description = this.#serviceList.find((one) => one.name === name);
+    // Running work may ask for an open service during its grace period.
+    const deadline = this.#begin(wait, defaultWaitMs, description && this.#services.has(description));
     if (description?.connect === undefined) throw onlyOnNodes(name, this.#local);
     if (!this.#services.has(description)) {
       await this.#link.call("cluster.open", name, deadline.rest());
       await this.#view.noteService(name as ServiceName, deadline.rest());
+      this.#begin({});
     }
-    this.#begin({});
     if (!this.#services.has(description))
       this.#services.set(description, description.connect(this.host, this.#link, this.#options));
     return this.#services.get(description) as Service;
@@ -121,7 +125,7 @@ export class ClusterClient implements ClusterHandle {
 
   async tasks(wait: Wait = {}): Promise<TasksHandle> {
     const queues = await this.queues(wait);
-    this.#begin({});
+    if (!this.#tasks) this.#begin({});
     // A process that shares a folder behaves the same whether or not it runs the node.
     const parts = { storesSchedules: this.#local === undefined };
     this.#tasks ??= remoteTasks(this.host, this.#link, queues, this.#tasksOptions(), parts);
@@ -143,7 +147,6 @@ export class ClusterClient implements ClusterHandle {
     options: ClusterObjectsOptions = {},
   ): Promise<Objects<Types>> {
     const store = await this.store({ signal: options.signal, timeoutMs: options.timeoutMs });
-    this.#begin({});
     return this.#objects.open(store, definitions, options);
   }
 

@@ -1,9 +1,9 @@
-import { type Link, RequestMemory } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Link, RequestMemory } from "@coterie/client-protocol/internal";
 import { errorText } from "@coterie/host";
 import { type ApiAnswer, Problem } from "@coterie/server-shell/internal/http";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
-import { exchange, type HttpService } from "./exchange.ts";
+import { descriptionPath, exchange, type HttpService } from "./exchange.ts";
 import { type HttpHandler, httpHandler } from "./handler.ts";
 
 /** Longer than the longest `timeoutMs` and `waitMs` together. */
@@ -11,8 +11,15 @@ const forwardMs = 150_000;
 const reconnectMs = 10_000;
 
 /** Lets a client's node answer. The node checks each request's own token, so the client's token adds no rights. */
-export function forwardingHandler(link: Link): HttpHandler {
-  const service = forwardTo(link);
+export function forwardingHandler(link: Link, needsToken = false): HttpHandler {
+  const forward = forwardTo(link);
+  const service: HttpService = async (call) => {
+    if (needsToken && call.hash === undefined && call.target.split("?")[0] !== descriptionPath)
+      throw new AccessDeniedError(
+        "This cluster has tokens, so every client needs one. Set COTERIE_TOKEN, or send the header Authorization: Bearer TOKEN.",
+      );
+    return forward(call);
+  };
   return httpHandler((request, response, target) => exchange(request, response, target, service));
 }
 

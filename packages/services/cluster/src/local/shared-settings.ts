@@ -31,7 +31,9 @@ export interface SharedSettings {
 }
 
 export const hasTokens = ({ gateway }: ClusterOptions): boolean =>
-  Boolean((gateway?.tokens ?? splitList(process.env.COTERIE_TOKENS ?? "")).length);
+  [gateway?.tokens ?? process.env.COTERIE_TOKENS ?? []]
+    .flat()
+    .some((one) => typeof one !== "string" || splitList(one).length > 0);
 
 /** The settings of a node that has started with these options, id and cluster name. */
 export function sharedSettings(options: ClusterOptions, id: string, cluster: string): SharedSettings {

@@ -30,9 +30,9 @@ export class NodeLife {
     return deadline;
   }
 
-  demandOpen(): void {
+  demandOpen(whileStopping = false): void {
     const { failed } = this.#host;
-    if (this.isStopping) throw closedError();
+    if (this.isStopping && !whileStopping) throw closedError();
     if (failed.aborted) throw new StoppedError(undefined, { cause: failed.reason });
   }
 

@@ -99,11 +99,11 @@ export class UsedServices {
     return this.#catchUp(name, deadline) as Promise<Service>;
   }
 
-  /** Catches up with the record, and with all services in it. */
-  async catchUpWithAll(deadline: Deadline): Promise<string[]> {
+  /** Catches up with the record, and with all services in it. With `whileStopping`, open services also serve a node that stops. */
+  async catchUpWithAll(deadline: Deadline, whileStopping = false): Promise<string[]> {
     // Open services need not wait for the record. That saves a follower two round trips.
     const open = [...this.#caughtUp.keys()];
-    const catchUp = (name: string): Promise<unknown> => this.#catchUp(name, deadline);
+    const catchUp = (name: string): Promise<unknown> => this.#catchUp(name, deadline, whileStopping);
     await Promise.all([this.#parts.record.barrier(deadline.rest()), ...open.map(catchUp)]);
     await this.update();
     demandKnownServices(this.record, this.#parts.serviceList);
@@ -116,10 +116,14 @@ export class UsedServices {
    * Exchanges all documents with the other nodes, if the cluster has documents. Does not wait for nodes with a problem, unless
    * this node leaves and no other node could take its documents.
    */
-  async synchronizeDocuments(deadline: Deadline, leaves = false): Promise<DocumentServer | undefined> {
+  async synchronizeDocuments(
+    deadline: Deadline,
+    leaves = false,
+    whileStopping = false,
+  ): Promise<DocumentServer | undefined> {
     if (!this.has("documents")) return undefined;
     const { host, membership } = this.#parts;
-    const documents = (await this.#catchUp("documents", deadline)) as DocumentServer;
+    const documents = (await this.#catchUp("documents", deadline, whileStopping)) as DocumentServer;
     const isHealthy = (id: NodeId): boolean =>
       id !== host.id && problemsOf(membership.member(id)?.metadata ?? {}).length === 0;
     const except = (id: NodeId): boolean =>
@@ -145,9 +149,9 @@ export class UsedServices {
     return services.open(name, origin.firstVotersOf(name, this.record.services[name]!));
   }
 
-  async #catchUp(name: string, deadline: Deadline): Promise<AsyncDisposable> {
+  async #catchUp(name: string, deadline: Deadline, whileStopping = false): Promise<AsyncDisposable> {
     const { life, services, quotas } = this.#parts;
-    life.demandOpen();
+    life.demandOpen(whileStopping && services.get(name) !== undefined);
     const service = await deadline.race(this.#open(name), `The service ${name} is still reading its data.`);
     await services.catchUp(name, deadline.rest());
     if (!this.#caughtUp.has(name)) await quotas.prepare(name, deadline.rest());
