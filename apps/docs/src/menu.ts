@@ -43,7 +43,7 @@ const contents: readonly Item[] = [
     "Operations",
     within(
       "operations",
-      "production security networks kubernetes monitoring tracing backup outages membership nodes upgrades troubleshooting",
+      "production security networks kubernetes monitoring tracing backup outages membership nodes upgrades troubleshooting known-issues",
     ),
   ),
   group("Compatible servers", "#servers", "conformance", "containers"),
