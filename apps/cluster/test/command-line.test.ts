@@ -5,7 +5,7 @@ import { createServer as createSocketServer } from "node:net";
 import { devNull } from "node:os";
 import { join } from "node:path";
 import { StoreClient } from "@coterie/server/internal";
-import { temporaryFolder } from "@coterie/test-support";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { createServer } from "../src/http/server.ts";
 import { freePorts } from "../src/lab/supervisor/ports.ts";
@@ -90,7 +90,7 @@ async function untilGone(pids: readonly number[]): Promise<void> {
       return false;
     }
   };
-  while (pids.some(lives)) await new Promise((resolve) => setTimeout(resolve, 20));
+  await until(() => !pids.some(lives));
 }
 
 /** The process ids and addresses in the table that `start` prints. */

@@ -1,5 +1,5 @@
 import { StoreClient } from "@coterie/server/internal";
-import { temporaryFolder } from "@coterie/test-support";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { labExtension } from "../src/lab/node/extension.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
@@ -29,8 +29,7 @@ test.serial("keys are distributed to new groups without a visible change for cli
   const groups = async (): Promise<readonly GroupView[]> =>
     ((await (await fetch(`${url}/report`)).json()) as OwnView).report.groups;
   await client.get(keyOf(0));
-  while (!(await groups()).every(({ keys, leaving }) => keys > 0 && leaving === undefined))
-    await new Promise((resolve) => setTimeout(resolve, 50));
+  await until(async () => (await groups()).every(({ keys, leaving }) => keys > 0 && leaving === undefined));
   for (const [key, revision] of revisions) {
     const found = await client.get(key);
     t.deepEqual([found?.revision, found?.value.length], [revision, 300_000], key);

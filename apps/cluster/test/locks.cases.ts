@@ -1,4 +1,4 @@
-import { temporaryFolder } from "@coterie/test-support";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { pino } from "pino";
 import { add, remove } from "../../../packages/servers/server/src/commands/members.ts";
@@ -24,9 +24,6 @@ test.serial("a lock has one holder in the whole cluster, and goes to a waiting c
   const log = pino({ level: "info" }, { write: (line: string) => said.push(line) });
   const changed = (voters: readonly string[]) =>
     said.some((line) => line.includes('"group":"locks"') && line.includes(JSON.stringify(voters)));
-  const until = async (isSo: () => boolean) => {
-    while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 20));
-  };
   const urlOf = ({ http }: typeof fourth & {}) => `http://127.0.0.1:${http.port}`;
   const ask = async (node: typeof fourth, method: string, query: string): Promise<Answer> => {
     const answer = await fetch(`${urlOf(node!)}/locks/jobs/a%20b?${query}`, { method });

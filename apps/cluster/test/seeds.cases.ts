@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { StoreClient } from "@coterie/server/internal";
-import { temporaryFolder } from "@coterie/test-support";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { pino } from "pino";
 import { layOut } from "../src/lab/supervisor/layout.ts";
@@ -20,7 +20,7 @@ test.serial(
     const name = `dns://localhost:${new URL(first!.listen).port}`;
     running.use(await startNode({ ...second!, seeds: [name] }, log));
     running.use(await startNode({ ...third!, seeds: [`file:${file}`] }, log));
-    while (said.length < 2) await new Promise((resolve) => setTimeout(resolve, 20));
+    await until(() => said.length >= 2);
     for (const line of said) t.regex(line, /^file:.*seeds has no addresses yet: ENOENT/);
 
     await writeFile(file, `# Where they are today.\n${third!.listen}\n${second!.listen}\n`);

@@ -1,5 +1,6 @@
 import { createDocument, documentSource } from "@coterie/crdt";
 import type { Host } from "@coterie/host";
+import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { createBareServer } from "../../src/http/bare.ts";
 import { type Documents, openDocuments } from "../../src/lab/documents/documents.ts";
@@ -45,8 +46,10 @@ test("edits through two nodes are merged, and survive a restart", async (t) => {
   t.is(bob.text.toString(), "Hello");
   bob.text.insert(5, ", Ann");
   ann.text.insert(0, "> ");
-  await Promise.all([ann.through(atA), bob.through(atB)]);
-  while (ann.text.toString() !== bob.text.toString()) await Promise.all([ann.through(atA), bob.through(atB)]);
+  await until(async () => {
+    await Promise.all([ann.through(atA), bob.through(atB)]);
+    return ann.text.toString() === bob.text.toString();
+  });
   t.is(ann.text.toString(), "> Hello, Ann");
 
   await atA[Symbol.asyncDispose]();

@@ -1,3 +1,4 @@
+import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { createBareServer } from "../../src/http/bare.ts";
 import type { Bank } from "../../src/lab/bank/bank.ts";
@@ -41,7 +42,7 @@ for (const fee of [0, 1])
     teller.on();
     const hasSeen = ({ sums, moved, missingCents }) =>
       sums > 0 && moved > 0 && (fee === 0 || missingCents !== 0);
-    while (!hasSeen(teller.view)) await new Promise((resolve) => setTimeout(resolve, 20));
+    await until(() => hasSeen(teller.view));
     await teller.off();
     const { isOn, moved, missingCents } = teller.view;
     t.deepEqual([isOn, moved > 0, missingCents < 0, opened()], [false, true, fee > 0, 1]);

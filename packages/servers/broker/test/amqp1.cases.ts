@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createConnection } from "node:net";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import rhea, { type Connection, type EventContext } from "rhea";
 import { keepEncoded, sectionCode, sectionsOf } from "../src/amqp1/sections.ts";
@@ -123,7 +124,7 @@ test.serial(
     // rhea would merge two outcomes of the same turn.
     await new Promise(setImmediate);
     deliveries[1]!.release();
-    while ((await old.channel.checkQueue("q")).messageCount < 3);
+    await until(async () => (await old.channel.checkQueue("q")).messageCount >= 3);
     t.deepEqual(bodies, ["1", "2"], "it has no credit");
     receiver.add_credit(10);
     while (bodies.length < 5) await next(receiver, "message");
@@ -134,7 +135,7 @@ test.serial(
     deliveries[2]!.accept();
     connection.close();
     await next(connection, "connection_close");
-    while ((await old.channel.checkQueue("q")).messageCount < 2);
+    await until(async () => (await old.channel.checkQueue("q")).messageCount >= 2);
     t.is(await old.take("q"), "3");
   },
 );
@@ -165,7 +166,7 @@ test.serial(
         await next(receiver, "receiver_open");
         receiver.add_credit(1);
         end(await next(receiver, "message"));
-        while ((await countOf(i === deliveries ? "dead" : "q")) === 0);
+        await until(async () => (await countOf(i === deliveries ? "dead" : "q")) !== 0);
         connection.close();
       }
       t.is(await old.take("dead"), way);

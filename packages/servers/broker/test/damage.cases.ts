@@ -1,6 +1,6 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import type { OpenLog } from "../src/options.ts";
 import { Brokers, Client, smallRaft } from "./brokers.ts";
@@ -27,7 +27,7 @@ for (const [count, log, source] of [
     await using file = await open(join(brokers.folderOf(0), "broker/waiting"), "r+");
     await file.write("/", 5_000);
     await health!.verify();
-    while (!reports.some((text) => text.includes(source))) await sleep(20);
+    await until(() => reports.some((text) => text.includes(source)));
     t.regex(reports.join(), /broker\/waiting is damaged at byte 0/);
     await using client = await Client.connect(address);
     for (const text of texts) t.true((await client.take("q")) === text);
@@ -46,7 +46,7 @@ test("a listing that meets a damaged message fails, and starts the repair", asyn
   await using file = await open(join(brokers.folderOf(0), "broker/waiting"), "r+");
   await file.write("/", 5_000);
   t.throws(() => node!.messages("q"), { code: "BROKER_CORRUPT" });
-  while (!reports.some((text) => text.includes("its log"))) await sleep(20);
+  await until(() => reports.some((text) => text.includes("its log")));
   await using again = await Client.connect(node!.address);
   t.is((await again.channel.checkQueue("q")).messageCount, node!.messages("q").length);
 });

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { memoryDisk } from "@coterie/storage";
+import { until } from "@coterie/test-support";
 import { connect as connectByAmqp, credentials } from "amqplib";
 import test from "ava";
 import { type BrokerOptions, createBroker } from "../src/index.ts";
@@ -94,7 +94,7 @@ test.serial("the latest rules take effect once every node knows them [slow]", as
   t.deepEqual(rules(), [0, 0, 0]);
   isUpgraded = true;
   await brokers.restart();
-  while (rules().includes(0)) await sleep(20);
+  await until(() => !rules().includes(0));
   await using again = await Client.connect(brokers.nodes[0]!.address);
   t.is(await again.take("q"), "x");
 });
@@ -178,7 +178,7 @@ test.serial(
     }
     await brokers.restart();
     const node = brokers.nodes[2]!;
-    while (node.messages("q").length === 0) await sleep(20);
+    await until(() => node.messages("q").length !== 0);
     t.like(node.metrics(), { messages: 1, delayed: 1 });
   },
 );

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { openCluster } from "@coterie/cluster";
 import { createConsole } from "@coterie/console";
 import { defineWorkflow } from "@coterie/objects/workflows";
-import { temporaryFolder } from "@coterie/test-support";
+import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { run } from "../src/run.ts";
 
@@ -117,7 +117,7 @@ test.serial("failed jobs and runs are retried, deleted and cancelled [slow]", as
   });
   const objects = await cluster.objects({ order });
   await objects.get("order", "7").start();
-  while (!(await ask("runs list order --status failed")).startsWith("7 failed"));
+  await until(async () => (await ask("runs list order --status failed")).startsWith("7 failed"));
   isBroken = false;
   t.is(await ask("runs retry order --status failed"), "7 retried");
   t.regex(await ask("runs resume order 7"), /^failed.*Only a parked run/);
@@ -132,11 +132,11 @@ test.serial("the commands for runs name the flag that a run needs [slow]", async
     defineWorkflow({ run: (run) => run.step(step, () => 1).then(() => run.waitForEvent("never")) });
   const old = await cluster.objects({ order: paying("pay now"), gone: awaiting("never") });
   for (const type of ["order", "gone"]) await old.get(type, "1").start();
-  while (!(await ask("runs get order 1")).includes("never"));
+  await until(async () => (await ask("runs get order 1")).includes("never"));
   await old[Symbol.asyncDispose]();
   const objects = await cluster.objects({ order: paying("check") });
   await objects.get("order", "1").send("never");
-  while (!(await ask("runs list order")).startsWith("1 blocked"));
+  await until(async () => (await ask("runs list order")).startsWith("1 blocked"));
   t.regex(await ask("runs retry order 1"), /pass --from 'pay now'\.$/);
   for (const type of ["order", "gone"]) {
     t.regex(await ask(`runs cancel ${type} 1`), /^1 cancelled\n.*cannot end.*--force/);

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
@@ -12,7 +12,7 @@ test.serial(
     const options = { configuration, readOnly: true, words: ["*"], tickMs: 1_000 };
     await using ensemble = await Ensemble.start(3, options);
     const [address] = ensemble.addresses;
-    for (const one of ensemble.addresses) while ((await ask(one, "isro")) !== "rw") await sleep(50);
+    for (const one of ensemble.addresses) await until(async () => (await ask(one, "isro")) === "rw");
     await using before = await Client.connect(address!, 20_000);
     await before.create("/a", "x");
     const servers = await before.call(op.getData, reading("/zookeeper/config"));
@@ -25,7 +25,7 @@ test.serial(
     for (const index of [1, 2]) await ensemble.stop(index);
     // The client is disconnected in time to find another server.
     t.is(await hasty.next(), undefined);
-    while ((await ask(address!, "isro")) !== "ro") await sleep(50);
+    await until(async () => (await ask(address!, "isro")) === "ro");
     t.regex(await ask(address!, "srvr"), /Mode: read-only/);
 
     await using reader = await Client.connect(address!, 20_000, undefined, true);

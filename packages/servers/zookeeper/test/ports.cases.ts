@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { connect } from "node:tls";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { code, op } from "../src/core/codes.ts";
 import { createZooKeeper } from "../src/index.ts";
@@ -124,7 +125,7 @@ test.serial(
     t.is((await get("/commands/dump", prometheusAddress)).status, 404);
     t.is((await get("/readyz")).status, 200);
     await ensemble.stop(1);
-    while ((await get("/readyz")).status === 200) await new Promise((resolve) => setTimeout(resolve, 50));
+    await until(async () => (await get("/readyz")).status !== 200);
     t.is((await get("/livez")).status, 200);
     t.regex((await run("ruok")).error, /not currently serving/);
 

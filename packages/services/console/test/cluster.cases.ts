@@ -1,6 +1,6 @@
 import { once } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, openCluster } from "@coterie/cluster";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { createConsole } from "../src/index.ts";
 import { clusterSubject } from "../src/panels/cluster.ts";
@@ -156,17 +156,17 @@ test("a leadership is handed over, a node is taken out, and silence is not shown
   const [b, c] = await Promise.all([join("b"), join("c")]);
   t.teardown(() => Promise.all([a, b, c].map((node) => node.close({ timeoutMs: 500 }))) as never);
   const main = () => a.status().groups.cluster!;
-  while (main().voters.length < 3) await sleep(50);
+  await until(() => main().voters.length >= 3);
   const d = await join("d");
   t.teardown(() => d[Symbol.asyncDispose]());
   const user = new Visitor(createConsole(a, { authorize: () => "write" }));
   await (await user.open("Members")).press("Make leader b");
   t.is(b.status().groups.cluster!.leader, "b");
-  while (main().leader !== "b") await sleep(10);
+  await until(() => main().leader === "b");
   await (await (await user.open("Groups")).press("Hand over cluster")).press("Hand over", { value: "a" });
   t.is(main().leader, "a");
   await (await (await user.open("Members")).press("Take out d")).press("Take out");
-  while (main().learners.includes("d")) await sleep(50);
+  await until(() => !main().learners.includes("d"));
   t.regex((await user.open("Done here")).text, /the cluster \(a\)/);
   await c[Symbol.asyncDispose]();
   t.regex((await user.open("Members")).rows[2]!, /^c voter .*no answer/);

@@ -1,3 +1,4 @@
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { patternOf } from "../src/panels/job-text.ts";
 import { fail, visited } from "./clusters.ts";
@@ -60,7 +61,7 @@ test("a running job shows its progress and its worker, and is cancelled", async 
     return new Promise((resolve) => signal.addEventListener("abort", resolve));
   });
   const caller = t.throwsAsync(tasks.run("report", 1), { name: "TaskCancelledError" });
-  while ((await tasks.get(1))?.progress === undefined) await new Promise((go) => setTimeout(go, 10));
+  await until(async () => (await tasks.get(1))?.progress !== undefined);
   t.regex((await user.open("Running jobs")).rows[0]!, /^report #1 a 40 % 1/);
   t.regex((await user.follow("report #1")).text, /running Cancel Progress 40 % .*Worker a/);
   t.regex((await (await user.press("Cancel")).press("Cancel")).text, /1 job was cancelled/);

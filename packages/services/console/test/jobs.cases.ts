@@ -1,4 +1,5 @@
 import { defineTask } from "@coterie/cluster";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { fail, visited } from "./clusters.ts";
 
@@ -91,7 +92,7 @@ test("jobs are rescheduled, started, moved and cancelled, and their caller is to
   t.like(await queues.inspect(1), { queue: "slow", state: "ready" });
   t.false((await queues.names()).includes("slwo"));
   const running = t.throwsAsync(tasks.run("mails", "y"), { name: "TaskCancelledError" });
-  while ((await user.open("Waiting jobs")).rows.length < 2) await queues.names();
+  await until(async () => (await user.open("Waiting jobs")).rows.length >= 2);
   for (const job of ["job 1", "job 2"]) await (await user.press(`Cancel ${job}`)).press("Cancel");
   await running;
   t.is(await queues.inspect(1), null);
