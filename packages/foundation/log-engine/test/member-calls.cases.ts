@@ -1,4 +1,5 @@
 // What callers and the protocol get from a whole member, until it stops.
+import { bytes } from "@coterie/state-machine";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { EntryKind, protocolErrors, TimeoutError } from "../src/index.ts";
@@ -351,3 +352,17 @@ test("a node that has not joined yet keeps the order of calls with different ver
   await group.clock.pass(200);
   await t.notThrowsAsync(group.agree("AbCd"));
 });
+
+for (const [wait, text] of Object.entries({ nothing: "xyz", session: "xyz", version: "XYZ", repair: "xyz" }))
+  test(`a caller may reuse the bytes of a command that waits for: ${wait}`, async (t) => {
+    const commands = { encode: bytes.encode, decode: (encoded) => String.fromCharCode(...encoded) };
+    const prepare = ({ members }) => members.map(({ machine }) => Object.assign(machine, { commands }));
+    const group = await Group.of("ab", { isOnDisk: true, sessions: { answersMax: 2 }, prepare });
+    const { node, machine } = group.b;
+    const log = wait === "session" ? await group.result(node.openSession()) : node;
+    if (wait === "repair") machine.damaged(damage());
+    const buffer = Buffer.alloc(1);
+    const calls = [...text].map((letter) => log.propose(buffer.fill(letter)));
+    buffer.fill("?");
+    t.is((await group.result(Promise.all(calls))).at(-1), text);
+  });

@@ -61,7 +61,7 @@ export class Session<Command, Result> {
    */
   async propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
     // A command that cannot be encoded gets no number, because the number would hold back later commands.
-    const encoded = this.#parts.encode(command);
+    let encoded = this.#parts.encode(command);
     if (this.#delayed === 0 && this.#mayGo(this.#sequence + 1)) {
       this.#lacksNumber = false;
       this.#unanswered.set(++this.#sequence, 0);
@@ -71,6 +71,8 @@ export class Session<Command, Result> {
     options.signal?.throwIfAborted();
     this.#admit(encoded.length);
     this.#lacksNumber = false;
+    // The codec may have returned the caller's own bytes, which can change during the wait.
+    encoded = new Uint8Array(encoded);
     const sequence = ++this.#sequence;
     this.#unanswered.set(sequence, 1);
     let timeoutMs: number;
