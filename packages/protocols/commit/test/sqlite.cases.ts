@@ -492,7 +492,7 @@ test("changes that a table's ON CONFLICT clause would lose on commit are not pre
   }
 });
 
-test("an ON CONFLICT clause does not affect transactions on other tables", async (t) => {
+test("an ON CONFLICT clause does not affect the changes of other tables", async (t) => {
   const { participant, query, rows } = await open(
     t,
     `CREATE TABLE tag (id INTEGER PRIMARY KEY, word UNIQUE ON CONFLICT IGNORE);
@@ -500,6 +500,7 @@ test("an ON CONFLICT clause does not affect transactions on other tables", async
   );
   await query(1, "INSERT INTO x VALUES (2, 5)");
   await query(1, "UPDATE x SET level = 6");
+  await query(1, "INSERT INTO tag VALUES (1, 'new')");
   await participant.prepare(id(1), []);
   await participant.commit(id(1));
   t.deepEqual(rows("SELECT * FROM x"), [[2, 6]]);

@@ -7,11 +7,18 @@ type Session = ReturnType<SqliteDatabase["createSession"]>;
 export class ChangeRecorder implements Disposable {
   readonly #main: Session;
   readonly #attached: readonly Session[];
+  readonly #tables: ReadonlyMap<string, Session>;
 
-  constructor(database: SqliteDatabase) {
+  /** The changes of `tables` are also recorded separately. */
+  constructor(database: SqliteDatabase, tables: readonly string[]) {
     const attached = database.prepare("SELECT name FROM pragma_database_list WHERE seq > 1").all();
     this.#main = database.createSession();
     this.#attached = attached.map(({ name }) => database.createSession({ db: name }));
+    this.#tables = new Map(tables.map((table) => [table, database.createSession({ table })]));
+  }
+
+  changesByTable(): Map<string, Uint8Array> {
+    return new Map([...this.#tables].map(([table, session]) => [table, session.changeset()]));
   }
 
   /** Throws `OptionError` if an attached database was changed. */
@@ -24,7 +31,7 @@ export class ChangeRecorder implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const session of [this.#main, ...this.#attached]) {
+    for (const session of [this.#main, ...this.#attached, ...this.#tables.values()]) {
       // `close` fails if the program has closed the database, because this also closes the database's sessions.
       try {
         session.close();

@@ -50,29 +50,36 @@ export function replayChanges(database: SqliteDatabase, changes: Uint8Array, res
   }
 }
 
-/**
- * Applies the changes and rolls them back. SQLite applies rows in an order of its own, in which UNIQUE values may collide. An
- * ON CONFLICT clause then drops a row without an error, so the effect is compared if a changed table has such a clause.
- */
-export function rehearseChanges(database: SqliteDatabase, changes: Uint8Array): void {
-  const tables = database
+/** Returns the tables whose ON CONFLICT clause drops a row without an error if UNIQUE values collide. */
+export function tablesThatDropRows(database: SqliteDatabase): string[] {
+  return database
     .prepare("SELECT name, sql FROM main.sqlite_schema WHERE type = 'table' AND sql LIKE '%UNIQUE%CONFLICT%'")
     .all()
-    .filter(({ sql }) => /\bON\s+CONFLICT\s+(?:IGNORE|REPLACE)\b/i.test(sql));
-  // A changeset contains the name of each changed table, followed by a zero byte.
-  const text = tables.length > 0 ? new TextDecoder().decode(changes) : "";
-  const mayDropRows = tables.some(({ name }) => text.includes(`${name}\0`));
-  const effect = mayDropRows ? database.createSession() : undefined;
+    .filter(({ sql }) => /\bON\s+CONFLICT\s+(?:IGNORE|REPLACE)\b/i.test(sql))
+    .map(({ name }) => name);
+}
+
+/**
+ * Applies the changes and rolls them back. SQLite applies rows in an order of its own, in which UNIQUE values may collide. So
+ * the effect on each table that may drop rows is compared with the changes in `expected`.
+ */
+export function rehearseChanges(
+  database: SqliteDatabase,
+  changes: Uint8Array,
+  expected: ReadonlyMap<string, Uint8Array>,
+): void {
+  const effects = new Map([...expected.keys()].map((table) => [table, database.createSession({ table })]));
   try {
     replayChanges(database, changes, () => {
-      if (effect && byteCounts(effect.changeset()) !== byteCounts(changes))
-        throw new Error(
-          "a table's ON CONFLICT clause would lose a row. Use OR IGNORE or OR REPLACE in the statements instead",
-        );
+      for (const [table, effect] of effects)
+        if (byteCounts(effect.changeset()) !== byteCounts(expected.get(table)!))
+          throw new Error(
+            `the ON CONFLICT clause of ${table} would lose a row. Use OR IGNORE or OR REPLACE in the statements instead`,
+          );
       rollBack(database);
     });
   } finally {
-    effect?.close();
+    for (const effect of effects.values()) effect.close();
   }
 }
 

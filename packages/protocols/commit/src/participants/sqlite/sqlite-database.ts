@@ -2,7 +2,7 @@
 export interface SqliteDatabase {
   exec(sql: string): void;
   prepare(sql: string): SqliteStatement;
-  createSession(options?: { db?: string }): { changeset(): Uint8Array; close(): void };
+  createSession(options?: { db?: string; table?: string }): { changeset(): Uint8Array; close(): void };
   applyChangeset(changeset: Uint8Array, options: { onConflict: (kind: number) => number }): boolean;
 }
 
