@@ -21,6 +21,13 @@ test("a journal refuses records that are not bytes, and stays usable", async (t)
   t.deepEqual((await openNumbered(disk)).numbers, [1, 2]);
 });
 
+test("a journal stores the records of an iterator", async (t) => {
+  const disk = memoryDisk();
+  await using journal = (await openNumbered(disk)).journal;
+  await journal.append([record(0), record(1)].values());
+  t.deepEqual((await openNumbered(disk)).numbers, [0, 1]);
+});
+
 test("an atomic file refuses a value that is not bytes, and keeps its own", async (t) => {
   const file = await openAtomicFile(memoryDisk(), "a");
   for (const value of ["", [1], record(1).buffer]) await file.replace(value);
