@@ -13,7 +13,10 @@ const garbageBytesMin = 32 * 2 ** 20;
 export interface JournaledState<Record> {
   /** Approximate number of records in the state. */
   readonly size: number;
-  /** The whole state as records. Later changes may be appended between two parts, but not before the first. */
+  /**
+   * The whole state as records. Later changes may be appended between two parts, but not before the first. So read each part
+   * from the current state when it is requested: a part of an earlier copy would undo those changes.
+   */
   parts(): Iterable<readonly Record[]>;
 }
 
