@@ -206,3 +206,23 @@ test("a difference credits repeated words to the user who added them", (t) => {
     t.deepEqual(changed, [{ change: "added", text: added, user: "bob" }]);
   }
 });
+
+test("a version keeps an item whose offline replacement lost before history was discarded", (t) => {
+  const content = schema.map({ items: schema.movableList() });
+  const server = createDocument(content, { replica: "server", history: true });
+  const page = createDocument(content, { replica: "page" });
+  server.root.items.push("first", "second");
+  learn(page, server);
+  page.root.items.set(0, "lost");
+  server.root.items.set(0, "won");
+  page.apply(server.forgetForAll());
+  learn(page, server);
+  learn(server, page);
+  const version = server.version();
+  server.root.items.set(0, "later");
+  t.deepEqual(server.diff(version, server.version())[0].steps, [
+    { index: 0, removed: 1, inserted: ["later"] },
+  ]);
+  restore(server, { content: server, version });
+  t.deepEqual(server.value(), { items: ["won", "second"] });
+});

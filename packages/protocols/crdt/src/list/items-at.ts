@@ -47,24 +47,18 @@ export class ItemsAt<T> {
     return this.#registers.place.get(keyOf(item)) ?? item;
   }
 
-  /** The value of an item; undefined if the value was not kept. */
-  valueOf(item: Element): { readonly value: T } | undefined {
-    const slot = this.#slotAt(this.holderOf(item));
-    return slot !== undefined && "value" in slot ? slot : undefined;
-  }
-
   /**
    * The latest value of an item that was kept. The latest record need not have one: if it has lost to a write whose history was
    * then discarded, it only looks newer than that write.
    */
   keptValueOf(item: Element): { readonly value: T } | undefined {
-    const slot = this.#slotAt(this.#keptValues.get(keyOf(item)) ?? item);
+    const slot = this.#slotAt(this.holderOf(item));
     return slot !== undefined && "value" in slot ? slot : undefined;
   }
 
   /** The element that contains an item's value. */
   holderOf(item: Element): Element {
-    return this.#registers.value.get(keyOf(item)) ?? item;
+    return this.#keptValues.get(keyOf(item)) ?? item;
   }
 
   /** The time of the last write to an item's register; 0 if there was no write. */
@@ -118,8 +112,8 @@ export function stepsBetween<T>(
     const { replica, seq: first, size } = tree;
     for (let seq = first; seq < first + size; seq++) {
       const [was, is] = [before?.itemAt({ replica, seq }), after.itemAt({ replica, seq })];
-      const value = is && after.valueOf(is);
-      const known = was && before?.valueOf(was);
+      const value = is && after.keptValueOf(is);
+      const known = was && before?.keptValueOf(was);
       const same = value && known && keyOf(before!.holderOf(was!)) === keyOf(after.holderOf(is!));
       if (known && !same) steps.removed(index, 1);
       if (value && !same) steps.inserted(index, [value.value]);
