@@ -270,3 +270,18 @@ for (const [name, [own, others, detour, expected]] of Object.entries(laterEdits)
       t.deepEqual(ann.toArray(), variant === "undone" ? [1, 2, 3] : expected, variant);
     }
   });
+
+test("a listener does not make a long insertion take quadratic time", (t) => {
+  const values = Array.from({ length: 20_000 }, (_, at) => at);
+  const events: unknown[] = [];
+  const [aloneMs, observedMs] = [false, true].map((isObserved) => {
+    const list = createMovableList(integer, { replica: "a" });
+    if (isObserved) list.onChange(({ steps }) => events.push(steps));
+    const start = process.cpuUsage();
+    list.push(...values);
+    const { user, system } = process.cpuUsage(start);
+    return (user + system) / 1000;
+  }) as [number, number];
+  t.true(observedMs < 5 * aloneMs + 500, `${observedMs} ms with a listener, ${aloneMs} ms without`);
+  t.deepEqual(events, [[{ index: 0, removed: 0, inserted: values }]]);
+});

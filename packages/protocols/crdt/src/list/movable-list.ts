@@ -19,6 +19,7 @@ import { ItemsAt, stepsBetween, valuesAt } from "./items-at.ts";
 import type { InsertsAll, ListOptions } from "./list.ts";
 import { MovableListObserver } from "./movable-list-observer.ts";
 import { isItem, type Slot, Slots } from "./slots.ts";
+import { joined } from "./values.ts";
 
 export interface MovableListOptions extends ListOptions {
   /** Keep removed values, replaced values and all positions, for `at` and `diff`. Without this option, both methods throw. */
@@ -94,7 +95,8 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
   readonly #restoredForOthers = new WeakSet<Element>();
 
   constructor(engine: Engine, slots: Slots<T>, codec: Codec<T>, retention: Retention) {
-    const join = (first: readonly T[], second: readonly T[]): readonly T[] => [...first, ...second];
+    const join = (first: readonly T[], second: readonly T[]): readonly T[] =>
+      joined(first as T[], second as T[]);
     const changes = new Changes<readonly T[]>(new Steps<readonly T[]>([], join), () => {});
     super(() => ({ engine, changes }));
     this.#slots = slots;
