@@ -155,3 +155,33 @@ test("undoing a step that replaces an item restores the old item", (t) => {
   for (const turn of ["undo", "redo", "undo"]) bobUndo[turn]();
   t.deepEqual(bob.value(), { s: box });
 });
+
+for (const [kind, { empty, key, add }] of Object.entries(containers))
+  test(`a new item of a ${kind} that stays after an undo keeps its first register values`, (t) => {
+    const figure = map({ type: lwwRegister(), fill: schema.mvRegister(), at: map({ x: lwwRegister() }) });
+    const { ann, bob, annUndo, bobUndo, sync } = pair(schema[kind](figure), empty);
+    ann.transact((root) => {
+      const { type, fill, at } = add(root);
+      type.set("circle");
+      fill.set("red");
+      at.x.set(1);
+    });
+    annUndo.undo();
+    t.deepEqual(ann.value(), empty);
+    annUndo.redo();
+    sync();
+    bob.root.at(key).at.x.set(5);
+    sync();
+    annUndo.undo();
+    sync();
+    t.deepEqual(bob.value()[key], { type: "circle", fill: ["red"], at: { x: 5 } });
+    bobUndo.undo();
+    t.deepEqual(bob.value()[key], { type: "circle", fill: ["red"], at: { x: 1 } });
+  });
+
+test("undoing an item that was created again brings back the hidden changes of the old one", (t) => {
+  const { ann, annUndo } = race();
+  ann.transact((root) => root.add("s").x.set(9));
+  for (const turn of ["undo", "redo", "undo", "undo"]) annUndo[turn]();
+  t.is(ann.value().s.x, 5);
+});

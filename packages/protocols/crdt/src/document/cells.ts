@@ -3,7 +3,7 @@ import type { Entry } from "./entry.ts";
 import type { Epoch } from "./epoch.ts";
 import { isBottom, opened } from "./lattices.ts";
 import type { Cell } from "./leaves/leaf.ts";
-import { markKeysAbove } from "./presence-marks.ts";
+import { keyAbove, markKeysAbove } from "./presence-marks.ts";
 import { marksOf } from "./reading.ts";
 import type { SequenceCell, SequencePart } from "./sequences.ts";
 import type { Writing } from "./writing.ts";
@@ -75,7 +75,11 @@ export class LatticeCell implements Cell<Causal<unknown>> {
     this.#checkNotRemoved();
     const entry = this.#entry.attached();
     const marks = entry.name === 0 || !isBottom(entry) ? [] : marksOf(entry);
-    writing.change(entry, mutate, this.#isUndone ? inverse : undefined);
+    const { kind } = entry.shape.schema;
+    const isRegister = kind === "lwwRegister" || kind === "mvRegister";
+    const ofItem = isRegister ? writing.newItems?.get(keyAbove(entry)!) : undefined;
+    writing.change(entry, mutate, this.#isUndone && !ofItem ? inverse : undefined);
+    if (this.#isUndone && inverse) ofItem?.push(inverse);
     if (!isBottom(entry)) markKeysAbove(writing, marks);
   }
 }

@@ -24,24 +24,35 @@ export function isItem(entry: Entry): boolean {
   return needsMark(entry) || (entry.isKey && entry.above!.above?.shape.isList === true);
 }
 
-/** Sets an item's mark. Undo keeps the mark if another replica has written into the item. */
+/** The value of the nearest record key at or above an entry. */
+export function keyAbove(entry: Entry | undefined): Entry | undefined {
+  return entry === undefined || entry.isKey ? entry : keyAbove(entry.above);
+}
+
+/**
+ * Sets an item's mark. Undo keeps the mark if another replica has written into the item. It then also keeps the first values of
+ * the item's registers, because programs rely on fields such as the type of a shape.
+ */
 function addItem(writing: Writing, mark: Entry, isShared: () => boolean): void {
   const { replica } = writing;
   const type = mark.shape.leaf!.type as FlagType;
   const turn = (to: "enable" | "disable", inverse: () => void): void =>
     writing.change(mark.attached(), (state) => type[to](state as Causal<DotSet>, replica), inverse);
   const undo = (): void => void writing.addedItems!.set(mark.current(), remove);
+  const registers: (() => void)[] = [];
   const redo = (): void => {
-    if (isBottom(mark.current())) turn("enable", undo);
+    if (isBottom(mark.current())) addItem(writing, mark, isShared);
   };
   const remove = (mayStay: boolean): boolean => {
     const current = mark.current();
-    if (isBottom(current)) return true;
-    if (mayStay && isShared()) return false;
-    if (isOwn(opened(current).store as DotSet, replica)) turn("disable", redo);
+    if (!isBottom(current) && mayStay && isShared()) return false;
+    for (const inverse of registers.toReversed()) inverse();
+    if (!isBottom(current) && isOwn(opened(current).store as DotSet, replica)) turn("disable", redo);
     return true;
   };
   turn("enable", undo);
+  writing.newItems ??= new Map();
+  writing.newItems.set(mark.current().above!, registers);
 }
 
 /** Makes all given keys present, after writing below them. */

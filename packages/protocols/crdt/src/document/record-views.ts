@@ -5,7 +5,7 @@ import { LatticeCell } from "./cells.ts";
 import type { Entry } from "./entry.ts";
 import { isBottom } from "./lattices.ts";
 import { hasOthersEvents, restoredForOthers } from "./others-content.ts";
-import { isItem, markKey, markKeysAbove } from "./presence-marks.ts";
+import { isItem, keyAbove, markKey, markKeysAbove } from "./presence-marks.ts";
 import { idsOf, isThere, keysOf, marksOf, needsMark, partsOf } from "./reading.ts";
 import type { ListOfView, ListView, RecordView } from "./schema.ts";
 import type { SequencePart } from "./sequences.ts";
@@ -65,6 +65,8 @@ function removeEvents(
   const dots = entry.shape.dots!;
   const isOthers = writing.isTracked && !isHidden && hasOthersEvents(entry.current(), writing.replica);
   restoredForOthers.delete(entry.current());
+  // Later writes must be reverted before this value is restored.
+  writing.newItems?.delete(keyAbove(entry.current())!);
   writing.change(
     entry.attached(),
     (state) => apply(dots, state, dots.bottom(), [...dots.dots(state.store)].filter(which)),

@@ -61,6 +61,8 @@ export class Writing extends UndoSteps<Step> {
    * unless the item may stay and has content by another replica.
    */
   addedItems: Map<Entry, (mayStay: boolean) => boolean> | undefined;
+  /** For each item that the current transaction has added: the inverses of the writes to its registers. */
+  newItems: Map<Entry, (() => void)[]> | undefined;
 
   constructor(
     replica: string,
@@ -237,6 +239,7 @@ export class Writing extends UndoSteps<Step> {
     this.#edited = [];
     this.#inverses = [];
     this.#ids = 0;
+    this.newItems = undefined;
     this.#joinsLast = false;
     try {
       this.#isIgnored = this.mode === "edit" && this.asks("ignores");
