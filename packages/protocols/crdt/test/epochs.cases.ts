@@ -191,3 +191,22 @@ test("an item keeps its value through two epochs, although an offline replacemen
   for (const one of [server, page])
     t.deepEqual(decodeDocument(type, one.encode(), { replica: "next" }).value(), { items: ["won"] });
 });
+
+test("a tree that loses nodes at the start of an epoch raises an event", (t) => {
+  const members = ["ann", "bob"];
+  const [ann, bob] = members.map((replica) => createDocument(schema.movableTree(), { replica, members }));
+  ann.root.move("folder");
+  ann.root.move("file", "folder");
+  ann.root.remove("folder");
+  bob.apply(ann.takeUpdate());
+  ann.observe("bob", bob.version());
+  t.true(ann.forget());
+  let shown = bob.value();
+  bob.onChange(({ changes }) => {
+    shown = changes[0].value;
+  });
+  bob.root.move("folder");
+  bob.apply(ann.updateSince(bob.version()));
+  t.false(bob.root.has("file"));
+  t.deepEqual(shown, bob.value());
+});

@@ -85,7 +85,13 @@ function rebaseAll(state: DocumentState, seen: Version): Map<SequencePart, Step<
 
 /** Removes all other references to the discarded history. */
 function discardReferences(state: DocumentState, base: Version): void {
-  if (discardsMoves(state)) state.contents.lattices.forget(sizeOf(base));
+  if (discardsMoves(state)) {
+    const { lattices } = state.contents;
+    // A tree node that has returned since the base loses its former children.
+    if (state.history.size > sizeOf(base))
+      for (const entry of lattices.entries()) if (entry.shape.leaf!.forget) state.events.touch(entry);
+    lattices.forget(sizeOf(base));
+  }
   // Undo steps refer to removed content.
   state.writing.forgetSteps();
   state.members?.clear();
