@@ -64,7 +64,7 @@ test.serial(
 );
 
 /** Crashes one of three nodes. Another one then runs an effect twice, and fails a put. Returns the verdicts. */
-async function verdictsWithout(role: "leader" | "follower"): Promise<string[]> {
+async function verdictsWithout(role: "leader" | "follower", afterMs = 2_000): Promise<string[]> {
   const verdicts: string[] = [];
   const note = (name: string): void => void verdicts.push(name);
   let deployment: Deployment;
@@ -73,7 +73,7 @@ async function verdictsWithout(role: "leader" | "follower"): Promise<string[]> {
     await deployment.on("n1", ({ cluster }) => cluster.transferLeadership({ to: "n1" }));
     await deployment.sleep(5_000);
     deployment.world.crash(role === "leader" ? "n1" : "n3");
-    await deployment.sleep(2_000);
+    await deployment.sleep(afterMs);
     const effect = { name: "app-note 1", key: "the same", signal: new AbortController().signal };
     for (let i = 0; i < 2; i++)
       await deployment.on("n2", (process) => deployment.track(process, effect, async () => {}));
@@ -106,6 +106,10 @@ async function verdictsWithout(role: "leader" | "follower"): Promise<string[]> {
 
 test.serial("the crash of an uninvolved follower excuses no doubled effect and no failed put", async (t) => {
   t.deepEqual(await verdictsWithout("follower"), ["repeated effect", "failure without a cause"]);
+});
+
+test.serial("a crashed leader excuses nothing once its successor has settled", async (t) => {
+  t.deepEqual(await verdictsWithout("leader", 10_000), ["repeated effect", "failure without a cause"]);
 });
 
 test.serial("the crash of a leader excuses both, and each excuse is counted", async (t) => {

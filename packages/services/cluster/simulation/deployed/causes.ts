@@ -88,7 +88,8 @@ export class Causes {
       return nameOf(outages.at(-1));
     // The write ends as soon as the transport reports a restart or a lost message. A pause loses none, so it must wait.
     const isLost = outages.some(({ kind, cause }) => /down|cut/.test(kind) && /own|gateway/.test(cause));
-    return this.#hasShards && what !== "get" && isLost ? "failure-by-lost-forward" : undefined;
+    const isForwarded = this.#hasShards && error.message.includes("may still be committed");
+    return isForwarded && isLost ? "failure-by-lost-forward" : undefined;
   }
 
   /** The outages since a time that can keep a process or its partners from reaching a leader. */
@@ -110,7 +111,7 @@ export class Causes {
     const all = [...own, ...partners, ...roles.relaysOf(partners, time)];
     const causeOf = ({ kind, machines, leaders, noMajorityAt }: Outage): Cause | undefined => {
       const isAmong = (ids: readonly NodeId[]): boolean =>
-        machines.every((one) => ids.includes(one) || leaders.has(one));
+        machines.every((one) => ids.includes(one) || (leaders.get(one) ?? Number.NEGATIVE_INFINITY) >= time);
       if (kind === "overload") return kind;
       if (isAmong(own)) {
         if (machines.includes(id)) return "own-outage";
@@ -130,7 +131,7 @@ export class Causes {
     const latest = this.#outages.all.toSorted((a, b) => b.to - a.to).slice(0, 6);
     const texts = latest.map(
       ({ kind, machines, from, to, leaders }) =>
-        `${kind} ${machines} ${from | 0}-${to | 0} (leaders: [${[...leaders]}])`,
+        `${kind} ${machines} ${from | 0}-${to | 0} (leaders: [${[...leaders.keys()]}])`,
     );
     return `The latest outages: ${texts.join("; ")}`;
   }

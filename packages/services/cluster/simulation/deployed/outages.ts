@@ -19,8 +19,8 @@ export interface Outage {
   readonly machines: readonly NodeId[];
   readonly from: number;
   to: number;
-  /** Those of the machines that have led a group meanwhile. */
-  readonly leaders: Set<NodeId>;
+  /** Those of the machines that have led a group meanwhile, and until when. */
+  readonly leaders: Map<NodeId, number>;
   /** The last time at which a group had no majority meanwhile. */
   noMajorityAt: number;
 }
@@ -82,7 +82,7 @@ export class Outages {
           machines,
           from: now - everyMs,
           to: now,
-          leaders: new Set(),
+          leaders: new Map(),
           noMajorityAt: Number.NEGATIVE_INFINITY,
         });
       this.#open.set(name, before.get(name) ?? this.all.at(-1)!);
@@ -103,7 +103,8 @@ export class Outages {
     for (const outage of recent) {
       if (!hasMajorities) outage.noMajorityAt = now + rolesMs;
       if (outage.to < lastAt) continue;
-      for (const id of outage.machines) if ((roles.ledAt.get(id) ?? -1) >= lastAt) outage.leaders.add(id);
+      for (const id of outage.machines)
+        if ((roles.ledAt.get(id) ?? -1) >= lastAt) outage.leaders.set(id, now + rolesMs);
     }
   }
 

@@ -5,12 +5,13 @@ import type { GroupStatus } from "../../src/index.ts";
 import type { Process } from "./processes.ts";
 
 export class Roles {
-  /** When each node was last seen as the leader of a group. */
+  /** When each node was last seen as the leader of a group. A leader keeps its role here until it has a successor. */
   readonly ledAt: Map<NodeId, number> = new Map();
   readonly #world: World<Process>;
   /** For each process, the nodes that pass its calls on, and until when. */
   readonly #relays: Map<NodeId, Map<NodeId, number>> = new Map();
   readonly #gateways: Map<NodeId, { dialed?: NodeId; admitted?: NodeId }> = new Map();
+  readonly #leaders: Map<string, readonly NodeId[]> = new Map();
   /** The groups, as each node sees them. */
   #views: GroupStatus[] = [];
   #isFounded = false;
@@ -21,18 +22,21 @@ export class Roles {
 
   observe(machines: readonly NodeId[]): void {
     const world = this.#world;
+    const leaders = new Map<string, NodeId[]>();
     this.#views = [];
     for (const id of machines) {
       this.#isFounded ||= world.node(id)?.application !== undefined;
       for (const [name, group] of Object.entries(world.node(id)?.node?.status().groups ?? {})) {
         const { leader, voters, lastIndex } = group;
         if (world.isPaused(id) && leader !== id) continue;
-        if (leader) this.ledAt.set(leader, world.now);
+        if (leader) leaders.set(name, [...(leaders.get(name) ?? []), leader]);
         if (voters.length > 0) this.#views.push(group);
         // A node asks any member of a shard that it does not hold.
         if (name.startsWith("store") && lastIndex === 0) for (const voter of voters) this.#relay(id, voter);
       }
     }
+    for (const [name, ids] of leaders) this.#leaders.set(name, ids);
+    for (const id of [...this.#leaders.values()].flat()) this.ledAt.set(id, world.now);
   }
 
   connect(client: NodeId, node: NodeId, stage: "dialed" | "admitted"): void {
