@@ -28,7 +28,8 @@ async function counting(seed, options = {}) {
       for (;;) {
         // A put through a node that fails has an unknown outcome.
         for (const key of counters)
-          while ((await codeOf(store.put(`${key}/${id}`, String(done[id] + 1)))) !== "done");
+          while ((await codeOf(store.put(`${key}/${id}`, String(done[id] + 1)))) !== "done")
+            await sleep(cluster, 1);
         await queue.put(null);
         done[id]++;
         await sleep(cluster, 20);
