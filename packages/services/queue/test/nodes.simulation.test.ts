@@ -5,6 +5,7 @@ import "./control.simulation.cases.ts";
 import "./delays.simulation.cases.ts";
 import "./ended.simulation.cases.ts";
 import "./failures.simulation.cases.ts";
+import "./forwarded-puts.simulation.cases.ts";
 import "./history.simulation.cases.ts";
 import "./queued-search.simulation.cases.ts";
 import "./interrupted.simulation.cases.ts";
