@@ -62,5 +62,30 @@ for (const groups of [1, 2])
         if (fault === "crash") world.start(id);
         await world.runFor(2_000);
       }
-      if (fault === "pause") t.deepEqual(failed, []);
+      if (fault === "pause" && groups > 1) t.deepEqual(failed, []);
     });
+
+for (const [lack, optionsOf] of Object.entries({
+  vote: (id) => ({ voters, votes: id !== "n4" }),
+  replica: () => ({ voters, members: () => voters.map((id) => ({ id })) }),
+}))
+  test(`without shards, a write of a node without a ${lack} does not succeed after a later one`, async (t) => {
+    const start = (host) => createStore(host, { log: createRaft, ...optionsOf(host.id) });
+    using world = new World({ seed: "overtaken", nodes: 4, start });
+    await world.runFor(2_000);
+    await world.call("n4", (store) => store.put("key", "first"));
+    let failed = 0;
+    for (const id of voters) {
+      world.pause(id);
+      let early = 0;
+      world.on("n4", async (store) => {
+        early = await store.put("key", "early").catch(() => void failed++);
+      });
+      await world.runFor(1_500);
+      const later = await world.call("n4", (store) => store.put("key", "later"));
+      world.resume(id);
+      await world.runFor(2_000);
+      t.false(early > later, id);
+    }
+    t.true(failed > 0);
+  });

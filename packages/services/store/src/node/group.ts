@@ -23,6 +23,8 @@ export interface GroupParts {
   readonly log: StoreLog;
   /** The option of the log, if it was set. */
   readonly commandBytesMax?: number | undefined;
+  /** Whether this node forwards writes whose order matters. Later writes would overtake one that waits for a silent member. */
+  readonly endsAtSilence?: boolean;
   /** Serves nodes without a vote. */
   readonly followers?: FollowedMember<unknown>["followers"];
 }
@@ -33,6 +35,7 @@ export class Group implements Base {
   readonly log: StoreLog;
   readonly commandBytesMax?: number | undefined;
   readonly #followers: GroupParts["followers"];
+  readonly #endsAtSilence: boolean;
   #isDraining = false;
   #upgradeAt = 0;
   readonly #logClock: LogClock<Command>;
@@ -41,13 +44,14 @@ export class Group implements Base {
 
   constructor(
     host: Host,
-    { machine, log, followers, commandBytesMax }: GroupParts,
+    { machine, log, followers, commandBytesMax, endsAtSilence = false }: GroupParts,
     onChange: (at?: LogPosition) => void,
   ) {
     this.#machine = machine;
     this.log = log;
     this.commandBytesMax = commandBytesMax;
     this.#followers = followers;
+    this.#endsAtSilence = endsAtSilence;
     this.#logClock = new LogClock<Command>(host, log, { type: "tick" }, () => {
       const { leases, time } = this.state;
       return { time, nextDue: leases.first?.deadline ?? Number.POSITIVE_INFINITY };
@@ -109,7 +113,8 @@ export class Group implements Base {
   }
 
   propose(command: Command, wait: Wait = {}): Promise<Result> {
-    return command.type === "compact" ? this.#compact(command, wait) : this.log.propose(command, wait);
+    if (command.type === "compact") return this.#compact(command, wait);
+    return this.log.propose(command, this.#endsAtSilence ? { ...wait, endsAtSilence: true } : wait);
   }
 
   /** Compacts in several steps if there is much to discard. */

@@ -159,9 +159,8 @@ export async function openStore(
     const parts = await (folder
       ? openFollowedOnDisk(host, openLog, options, diskMachine(host, folder, options.group, limits))
       : openInMemory(host, openLog, { ...options, votes }, machineOf() as Machine));
-    const base = new Group(host, { ...parts, commandBytesMax: options.commandBytesMax }, () =>
-      feed.onChange(),
-    );
+    const own = { ...parts, commandBytesMax: options.commandBytesMax, endsAtSilence: !votes };
+    const base = new Group(host, own, () => feed.onChange());
     return new StoreNode(host, base, feed);
   }
   const { group, voters, timeoutMs = 10_000, commandBytesMax = 2 ** 20 } = options;
@@ -169,7 +168,7 @@ export async function openStore(
   const opening = names.map(async (name, i): Promise<OpenedShard> => {
     // A node without a vote asks all first voters, because the shard may have moved among them.
     const first = votes ? firstVoters(voters, i, replicas) : voters;
-    const replica = { host, name, voters: first, timeoutMs };
+    const replica = { host, name, voters: first, timeoutMs, endsAtSilence: groups === 1 };
     const own = { ...options, group: name, voters: first };
     if (!votes)
       return {

@@ -33,6 +33,8 @@ export interface ShardReplicaParts {
   /** The initial members. */
   readonly voters: readonly NodeId[];
   readonly timeoutMs: number;
+  /** Whether the order of writes matters. Later writes would overtake one that waits for a silent member. */
+  readonly endsAtSilence?: boolean;
   /** Opens this node's replica; undefined if this node can never be a member. */
   readonly open?: () => Promise<GroupParts>;
 }
@@ -319,7 +321,8 @@ export class ShardReplica implements AsyncDisposable {
       const what = `A proposal to a replica that has left ${this.name}`;
       throw new LogTimeoutError(what, clock.now() - begun, this.status().leader, true);
     };
-    return this.#calls.add({ target, isWrite: true, instead }, target.propose(command, wait));
+    const options = this.#parts.endsAtSilence ? { ...wait, endsAtSilence: true } : wait;
+    return this.#calls.add({ target, isWrite: true, instead }, target.propose(command, options));
   }
 
   /** A replica without a leader may have been removed. It gets no write, because a write cannot be repeated elsewhere. */
