@@ -89,3 +89,18 @@ for (const [lack, optionsOf] of Object.entries({
     }
     t.true(failed > 0);
   });
+
+test("a transaction whose keys must migrate outlasts the member that has the migration's request", async (t) => {
+  const start = (host) => createStore(host, { log: createRaft, voters, groups: 2, votes: host.id !== "n4" });
+  using world = new World({ seed: "gathering", nodes: 4, start });
+  await world.call("n4", (store) => store.put("first", ""));
+  for (const id of voters) {
+    await world.call("n4", ({ base }) => base.migrate(0, { from: `z${id}`, to: `z${id}\0` }, 1));
+    await world.runFor(2_000);
+    world.pause(id);
+    const txn = { do: ["a", `z${id}`].map((key) => ({ put: key, value: id })) };
+    await t.notThrowsAsync(world.call("n4", (store) => store.txn(txn, { timeoutMs: 6_000 })));
+    world.resume(id);
+    await world.runFor(2_000);
+  }
+});

@@ -258,9 +258,11 @@ export class Shards implements Base {
       return sum("count") <= givenKeysMax && sum("bytes") <= givenBytesMax;
     });
     if (to === undefined) return { refused: "size", limit: givenKeysMax };
+    // The caller repeats a lost request, so it need not wait for a silent member.
+    const options = { ...wait, endsAtSilence: true };
     for (const { shard, around } of extents) {
       if (shard === to) continue;
-      const result = await this.migrate(shard, around, to, wait).catch(unlessUnknown);
+      const result = await this.migrate(shard, around, to, options).catch(unlessUnknown);
       if (result?.refused === "size" || result?.refused === "ranges") return result;
       // A shard migrates one range at a time.
       if (result === undefined || result.refused !== undefined) break;
