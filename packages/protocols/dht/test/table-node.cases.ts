@@ -362,3 +362,43 @@ test("kademlia: a write does not stay behind on a node that has left", async (t)
   await finish(b.leave());
   for (let i = 0; i < 24; i++) t.deepEqual((await finish([a, b][i % 2].put(`${i >> 1}`, i))).holders, ["a"]);
 });
+
+for (const others of ["have deleted the keys", "were off too", "are lost"])
+  test(`two nodes that meet each other first after a long outage, while the others ${others}`, async (t) => {
+    const hosts = new HandHosts();
+    const { clock } = hosts;
+    const wall = clock.wall.bind(clock);
+    clock.wall = () => Math.floor(wall());
+    let sides = ["abcde"];
+    const sideOf = (id) => [...(sides.find((side) => side.includes(id)) ?? id)];
+    hosts.loses = ({ from, to }) => !sideOf(from).includes(to);
+    const options = { keepDeletedMs: 60_000, repairIntervalMs: 10_000, membersIntervalMs: 1_000 };
+    const keys = Array.from({ length: 30 }, (_, i) => `k${i}`);
+    const tables = {};
+    const start = async (ids) => {
+      for (const id of ids)
+        tables[id] = await createDht(hosts.host(id), { ...options, members: () => sideOf(id) });
+      await clock.pass(1_500);
+    };
+    const forAll = (call) => hosts.finish(Promise.all(keys.map(call)));
+    const isDeleted = others === "have deleted the keys";
+    await start("abcde");
+    await forAll((key) => tables.a.put(key, 1));
+    const keptByTwo = await forAll(async (key) =>
+      (await tables.a.owners(key)).some((id) => "de".includes(id)),
+    );
+    for (const id of isDeleted ? "de" : "abcde") await tables[id][Symbol.asyncDispose]();
+    sides = ["abc", "de"];
+    await clock.pass(5_000);
+    if (isDeleted) await forAll((key) => tables.a.delete(key));
+    await clock.pass(100_000);
+    await start("ed");
+    if (others === "are lost") await hosts.finish(tables.d.acceptLoss());
+    else sides = ["abcde"];
+    if (others === "were off too") await start("abc");
+    await clock.pass(15_000);
+    t.deepEqual(
+      await forAll(async (key) => (await tables.d.get(key)).value === 1),
+      keptByTwo.map((isKept) => others === "were off too" || (others === "are lost" && isKept)),
+    );
+  });
