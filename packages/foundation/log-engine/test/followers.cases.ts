@@ -335,6 +335,55 @@ test("a command stops waiting for a silent member that refuses connections, or a
   }
 });
 
+/** Members whose calls end when the test says so. `sent` lists the commands, each with its member. */
+function askedByHand() {
+  const [host, open, sent] = [hostOf(), [], []];
+  const call = (to, method) =>
+    new Promise((resolve) => {
+      if (method !== "?") sent.push(`${method}${to}`);
+      open.push(() => resolve({}));
+    });
+  const members = new AskedMembers(host, ["a", "b"], { call }, { method: "?", isQuestion: true });
+  const send = (method, wait) => outcomeOf(members.send({ method }, { timeoutMs: 10_000, ...wait }));
+  const answer = (index) => {
+    open[index]();
+    return host.clock.pass(0);
+  };
+  return { clock: host.clock, members, sent, send, answer };
+}
+
+test("forwarded order: commands go to a new member in the order of their calls, whichever probe it answers first", async (t) => {
+  const { members, sent, send, answer } = askedByHand();
+  for (const name of "123") send(name);
+  await answer(1);
+  t.is(sent.join(), "1a,2a,3a");
+  members.moveOn("a", false);
+  send("4");
+  await answer(6);
+  // A late response of the previous member causes no further probe.
+  await answer(3);
+  send("5");
+  t.is(sent.join(), "1a,2a,3a,4b,5b");
+});
+
+test("forwarded order: after a move to the leader, commands wait up to 750 ms for those at the previous member", async (t) => {
+  for (const isAnswered of [true, false]) {
+    const { clock, members, sent, send, answer } = askedByHand();
+    send("1");
+    await answer(0);
+    members.moveTo("b");
+    const aborted = new AbortController();
+    const ended = [send("x", { timeoutMs: 100 }), send("y", { signal: aborted.signal })];
+    for (const name of "23") send(name);
+    aborted.abort();
+    await clock.pass(749);
+    t.deepEqual([sent.join(), ended[0].error?.mayCommit, ended[1].is], ["1a", false, "AbortError"]);
+    await (isAnswered ? answer(1) : clock.pass(1));
+    send("4");
+    t.is(sent.join(), "1a,2b,3b,4b");
+  }
+});
+
 test("the only member may be silent for five seconds before its pending renewals are given up", async (t) => {
   const host = hostOf();
   const call = (_to, method, _request, { signal }) =>

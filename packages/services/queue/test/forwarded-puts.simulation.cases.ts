@@ -30,11 +30,13 @@ async function putDuringPause(options) {
   return ids;
 }
 
-test("forwarded puts: those with a key are not confirmed behind later ones when their member pauses", async (t) => {
+test("forwarded puts: those with a key are confirmed only in their order when their member pauses", async (t) => {
   const ids = await putDuringPause({ key: "k" });
-  const [early, late] = [ids.slice(0, 16).flat(), ids.slice(20).flat()];
-  t.true(Math.max(...early) < Math.min(...late), ids.join());
-  t.is(late.length, 30);
+  t.deepEqual(
+    ids.flat(),
+    ids.flat().sort((one, other) => one - other),
+  );
+  t.is(ids.slice(20).flat().length, 30);
 });
 
 test("forwarded puts: those without a key wait for a member that pauses", async (t) => {

@@ -53,6 +53,13 @@ export class AskedMembers implements Disposable {
   #patient: PatientCommands | undefined;
   /** The current member, once it has responded. Until then, the group may not be open there yet. */
   #proved: NodeId | undefined;
+  /** How many requests have begun, and how many commands are at members. */
+  #begun = 0;
+  #open = 0;
+  /** Resumes each command that waits before it is sent, by the number of its request. */
+  readonly #held: Map<number, () => void> = new Map();
+  /** After `moveTo`, new commands wait for the open ones until this time. */
+  #holdsUntil: number | undefined;
   #leader: NodeId | null = null;
   /** When the current member last reported that it knows a leader. */
   #ledAt: number;
@@ -166,12 +173,39 @@ export class AskedMembers implements Disposable {
     return this.#members.includes(member);
   }
 
-  /** Switches to a member that has just responded. The previous member may still complete pending requests. */
+  /** Switches to a member that has just responded. New commands would overtake those at the previous member, so they wait. */
   moveTo(member: NodeId): void {
     if (member === this.current || !this.has(member)) return;
     this.#turnTo(this.#members.indexOf(member));
-    this.#proved = member;
     this.#moves++;
+    if (this.#open > 0) this.#holdsUntil = this.#host.clock.now() + silenceMs;
+    this.#onResponse(member);
+  }
+
+  #onResponse(member: NodeId): void {
+    if (member === this.current) this.#proved = member;
+    this.#resumeHeld();
+  }
+
+  /** Resumes the held commands in the order of their calls, if they can be sent. */
+  #resumeHeld(): void {
+    if (this.#holdsUntil !== undefined && this.#open > 0 && this.#host.clock.now() < this.#holdsUntil) return;
+    this.#holdsUntil = undefined;
+    if (this.#held.size === 0 || this.#proved !== this.current) return;
+    for (const [, resume] of [...this.#held].sort(([one], [other]) => one - other)) resume();
+    this.#held.clear();
+  }
+
+  /** Holds a command until `own` settles, or until all held commands resume. */
+  async #hold(number: number, own: Promise<void>): Promise<void> {
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#held.set(number, resolve);
+        own.then(resolve, reject);
+      });
+    } finally {
+      this.#held.delete(number);
+    }
   }
 
   /** If there is no other member, a short silence is tolerated. */
@@ -191,9 +225,12 @@ export class AskedMembers implements Disposable {
     signal?: AbortSignal,
   ): Promise<void> {
     if (refusals % this.#members.length > 0) return;
-    const { clock } = this.#host;
+    await this.#sleepUntil(Math.min(deadline, this.#host.clock.now() + pauseMs), signal);
+  }
+
+  #sleepUntil(time: number, signal: AbortSignal | undefined): Promise<void> {
     const ended = signal ? AbortSignal.any([this.closed, signal]) : this.closed;
-    await sleepUntil(clock, Math.min(deadline, clock.now() + pauseMs), ended).catch(() => {});
+    return sleepUntil(this.#host.clock, time, ended).catch(() => {});
   }
 
   /** Sends a request to a member. If the request certainly had no effect there, it is sent to another member. */
@@ -203,6 +240,7 @@ export class AskedMembers implements Disposable {
   ): Promise<ForwardResponse> {
     const { clock } = this.#host;
     const begun = clock.now();
+    const number = ++this.#begun;
     const timedOut = (mayCommit: boolean): Error =>
       new TimeoutError(errand.what, Math.round(clock.now() - begun), this.#leader, mayCommit);
     let tooOld: Error | undefined;
@@ -213,16 +251,32 @@ export class AskedMembers implements Disposable {
       if (this.closed.aborted) throw new StoppedError(false);
       const leftMs = begun + timeoutMs - clock.now();
       if (leftMs <= 0) throw tooOld ?? timedOut(false);
+      if (!errand.isQuestion && this.#holdsUntil !== undefined) {
+        const slept = this.#sleepUntil(Math.min(begun + timeoutMs, this.#holdsUntil), signal);
+        await this.#hold(
+          number,
+          slept.then(() => this.#resumeHeld()),
+        );
+        continue;
+      }
       const member = this.current;
       // A lost request must not be repeated if it may have changed something. So the member first gets a read-only request.
       const isProved = errand.isQuestion || this.#proved === member;
       // A read-only request is given up after a short silence, because it can be repeated.
       const sent = (isProved ? errand : this.#question) as Errand<unknown>;
+      if (!sent.isQuestion) this.#open++;
       try {
         const limits = sent.isQuestion ? this.#questionLimits(leftMs, patienceMs) : { timeoutMs: leftMs };
-        const response = await this.#call(member, sent, limits, signal);
-        this.#proved = member;
-        if (!isProved) continue;
+        const call = this.#call(member, sent, limits, signal);
+        if (!isProved) {
+          await this.#hold(
+            number,
+            call.then(() => this.#onResponse(member)),
+          );
+          continue;
+        }
+        const response = await call;
+        this.#onResponse(member);
         const { refusal } = response;
         if (refusal === undefined) return response;
         if (refusal.code === "STATE_MACHINE_RESULT_NOT_KEPT")
@@ -254,6 +308,8 @@ export class AskedMembers implements Disposable {
         if (hadNoEffect) this.moveOn(member, tooOld === undefined);
         // On slow links, a read through a follower may always take longer than the first timeout.
         else patienceMs = Math.min(2 * patienceMs, patienceMsMax);
+      } finally {
+        if (!sent.isQuestion && --this.#open === 0) this.#resumeHeld();
       }
       await this.pause(member === this.current ? 0 : ++refusals, begun + timeoutMs, signal);
     }
