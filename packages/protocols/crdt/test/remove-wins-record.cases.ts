@@ -185,3 +185,16 @@ test("undoing an item that was created again brings back the hidden changes of t
   for (const turn of ["undo", "redo", "undo", "undo"]) annUndo[turn]();
   t.is(ann.value().s.x, 5);
 });
+
+test("undoing a step that replaces an item restores the registers of its nested items", (t) => {
+  const before = { card: { due: "Monday" } };
+  const { ann, annUndo } = pair(removeWinsRecord(removeWinsRecord(lwwRegister())), before);
+  ann.transact((root) => {
+    root.delete("card");
+    root.add("card").add("due").set("Friday");
+  });
+  annUndo.undo();
+  t.deepEqual(ann.value(), before);
+  annUndo.redo();
+  t.deepEqual(ann.value(), { card: { due: "Friday" } });
+});

@@ -80,9 +80,10 @@ function removeEvents(
 /** Restores a removed value. Undoing the restoration removes only what this replica has written there since. */
 function restore(writing: Writing, entry: Entry, value: unknown, isHidden: boolean): void {
   const { replica, addedItems } = writing;
-  // If the step has added the key again, that is reverted first.
-  addedItems?.get(entry.current())?.(false);
-  addedItems?.delete(entry.current());
+  // If the step has added the key again, that is reverted first, so that its registers are empty.
+  const mark = keyAbove(entry.current())!.madeMark!;
+  addedItems?.get(mark)?.(false);
+  addedItems?.delete(mark);
   const leaf = entry.shape.leaf!;
   const cell = new LatticeCell(writing, entry, false);
   const first = entry.context.next(replica).counter;
