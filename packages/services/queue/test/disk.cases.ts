@@ -276,3 +276,33 @@ test("a synced state survives a power failure", async (t) => {
   world.start("n1");
   t.true(await world.call("n1", ({ records }) => records.has("kept")));
 });
+
+test("a member that restarts while a queue has no limits for keys agrees with the others when the limits return", async (t) => {
+  const keyRateWindowMs = 3_600_000;
+  const run = async (restarts) => {
+    const scene = await diskScene(t);
+    const deploy = (declared) => scene.open("q", { ...declared, declared });
+    const work = (key) => {
+      scene.put(key, { key });
+      if (scene.held.length > 0) scene.end(key);
+    };
+    scene.time = 1e9;
+    scene.do({ type: "upgrade", version: 12 });
+    deploy({ keyRateMax: 1, keyRateWindowMs });
+    scene.consume(scene.session("x", 1e9), 1);
+    work("a");
+    scene.pass(0.9 * keyRateWindowMs);
+    work("b");
+    deploy({ keyRateWindowMs });
+    if (restarts) await scene.restart();
+    const { idBytes } = scene.machine.state;
+    deploy({ keyRateMax: 1, keyRateWindowMs });
+    scene.pass(0.2 * keyRateWindowMs);
+    work("c");
+    work("b");
+    return { idBytes, waiting: scene.waiting() };
+  };
+  const control = await run(false);
+  t.deepEqual(control.waiting, ["b"]);
+  t.deepEqual(await run(true), control);
+});

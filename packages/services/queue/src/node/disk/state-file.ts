@@ -117,7 +117,9 @@ export class StateFile implements OpenState {
       ({ bytes, ids, ownIds, settings, keyLimits }): Counts => {
         const counts = [bytes, ...countsOf(ids)] as const;
         if (ownIds?.bytes) return [...counts, countsOf(keyLimits.deliveries), ownIds.bytes];
-        return hasKeyLimits(settings) ? [...counts, countsOf(keyLimits.deliveries)] : counts;
+        // A queue still remembers the deliveries of its keys after their limits were removed.
+        const hasDeliveries = keyLimits.deliveries.generations.some((one) => one.bytes > 0);
+        return hasKeyLimits(settings) || hasDeliveries ? [...counts, countsOf(keyLimits.deliveries)] : counts;
       },
     );
     const { bytes, suspects } = state;
