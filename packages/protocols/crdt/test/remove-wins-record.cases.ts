@@ -198,3 +198,56 @@ test("undoing a step that replaces an item restores the registers of its nested 
   annUndo.redo();
   t.deepEqual(ann.value(), { card: { due: "Friday" } });
 });
+
+const detours = {
+  "a replaced mvRegister": [schema.mvRegister(), (one) => one.set(1), (one) => one.set(2)],
+  "a cleared mvRegister": [schema.mvRegister(), (one) => one.set(1), (one) => one.clear()],
+  "a deleted element": [schema.orSet(), (one) => one.add(1), (one) => one.delete(1)],
+  "an element that was added again": [schema.removeWinsSet(), (one) => one.add(1), (one) => one.add(1)],
+  "a disabled flag": [schema.enableWinsFlag(), (one) => one.enable(), (one) => one.disable()],
+};
+for (const [name, [type, write, overwrite]] of Object.entries(detours))
+  test(`${name} of another user keeps a new item once an undo has restored it`, (t) => {
+    for (const isShared of [true, false]) {
+      const { ann, bob, annUndo, sync } = pair(removeWinsRecord(type), {});
+      ann.root.add("k");
+      sync();
+      write((isShared ? bob : ann).root.at("k"));
+      sync();
+      const expected = isShared ? ann.value() : {};
+      overwrite(ann.root.at("k"));
+      const last = ann.value();
+      for (const _ of [1, 2]) {
+        while (annUndo.undo());
+        t.deepEqual(ann.value(), expected);
+        while (annUndo.redo());
+        t.deepEqual(ann.value(), last);
+      }
+    }
+  });
+
+test("an earlier undo step keeps another user's mvRegister value that an undo has restored", (t) => {
+  const { ann, bob, annUndo, sync } = pair(schema.mvRegister(), []);
+  ann.root.set(1);
+  sync();
+  bob.root.set(2);
+  sync();
+  ann.root.set(3);
+  while (annUndo.undo());
+  t.deepEqual(ann.value(), [2]);
+  while (annUndo.redo());
+  t.deepEqual(ann.value(), [3]);
+});
+
+test("undoing an assignment to an mvRegister keeps another user's clear", (t) => {
+  const { ann, bob, annUndo, sync } = pair(schema.mvRegister(), [1]);
+  ann.assign([]);
+  annUndo.undo();
+  t.deepEqual(ann.value(), [1]);
+  ann.assign([2]);
+  sync();
+  bob.root.clear();
+  sync();
+  annUndo.undo();
+  t.deepEqual(ann.value(), []);
+});

@@ -1,11 +1,9 @@
 import type { Entry } from "./entry.ts";
 import { isEmpty, opened } from "./lattices.ts";
+import { restoredForOthers } from "./leaves/leaf.ts";
 import { latest } from "./leaves/register-undo.ts";
 import { isThere, partsOf } from "./reading.ts";
 import type { SequencePart } from "./sequences.ts";
-
-/** The lattices into which an undo has put content of other replicas back, as events of this replica. */
-export const restoredForOthers: WeakSet<Entry> = new WeakSet();
 
 /** Returns a function that tells whether a new item shows anything that another replica has written since. */
 export function watchForOthers(item: Entry, self: string): () => boolean {

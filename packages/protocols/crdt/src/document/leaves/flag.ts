@@ -1,7 +1,7 @@
 import type { FlagType } from "../../flags/flags.ts";
 import type { Causal } from "../../kernel/causal.ts";
 import type { DotSet } from "../../kernel/dot-set.ts";
-import { type Cell, isOwn, type Leaf } from "./leaf.ts";
+import { type Cell, isOwn, type Leaf, restoredForOthers } from "./leaf.ts";
 
 export interface FlagView {
   readonly value: boolean;
@@ -49,6 +49,7 @@ class Flag implements FlagView {
   #turn(to: boolean): void {
     const [type, cell] = [this.#type, this.#cell];
     const before = this.value;
+    if (cell.isUndone && !isOwn(cell.state.store, cell.replica)) restoredForOthers.add(cell.state);
     cell.change(
       (state) => (to ? type.enable : type.disable)(state, cell.replica),
       () => {

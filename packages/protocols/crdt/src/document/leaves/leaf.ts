@@ -38,6 +38,12 @@ export interface Leaf<View, Value> {
   compact?(state: unknown, replica: string): Causal<unknown> | undefined;
 }
 
+/**
+ * The lattices into which an undo has put content of other replicas back, as events of this replica. A set or flag is listed as
+ * soon as an undoable change replaces such content.
+ */
+export const restoredForOthers: WeakSet<object> = /* @__PURE__ */ new WeakSet();
+
 /** Whether all events were created by this replica. Changes by other replicas must not be undone. */
 export function isOwn(dots: DotSet | DotFun<unknown>, replica: string): boolean {
   return dots.every(({ id }) => id === replica);

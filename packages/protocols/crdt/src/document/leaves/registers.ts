@@ -5,7 +5,7 @@ import type { DotFun } from "../../kernel/dot-fun.ts";
 import { normalizeValue } from "../../kernel/normalize.ts";
 import { isNewer, readStamp, type Stamped, stampAfter, writeStamp } from "../../registers/lww-register.ts";
 import { type MVRegisterType, mvRegister } from "../../registers/mv-register.ts";
-import { type Cell, isOwn, type Leaf } from "./leaf.ts";
+import { type Cell, isOwn, type Leaf, restoredForOthers } from "./leaf.ts";
 import { forgetOwnWrites, latest, ownWrites, revert, writeAgain } from "./register-undo.ts";
 
 export interface RegisterView<T> {
@@ -169,27 +169,38 @@ export function siblingsLeaf<T>(codec: Codec<T>): Leaf<SiblingsView<T>, readonly
     restore: (view, values) => values.length > 0 && view.values.length === 0 && view.set(values[0]!),
     view(cell: Cell<State>): SiblingsWriter<T> {
       const values = (): T[] => type.values(cell.state);
-      // If there were several previous values, undo restores the first one, unless another replica has written or cleared since.
-      const set = (value: T): void => {
-        const before = values();
+      /** Unless another replica has written or cleared since, undo calls `back`. `isOthers` is true if the new values are not our own. */
+      const change = (
+        mutate: (state: State) => State,
+        isCleared: boolean,
+        isOthers: boolean,
+        back: (before: T[], wasOthers: boolean) => void,
+      ): void => {
+        const hasOthers = (): boolean =>
+          !isOwn(cell.state.store, cell.replica) ||
+          (cell.state.store.length > 0 && restoredForOthers.has(cell.state));
+        const [before, wasOthers] = [values(), hasOthers()];
         cell.change(
-          (state) => type.set(state, cell.replica, value),
+          (state) => {
+            const delta = mutate(state);
+            if (isOthers) restoredForOthers.add(state);
+            else restoredForOthers.delete(state);
+            return delta;
+          },
           () => {
-            if (cell.state.store.length === 0 || !isOwn(cell.state.store, cell.replica)) return;
-            if (before.length > 0) set(before[0]!);
-            else clear();
+            if (isCleared !== (cell.state.store.length === 0)) return;
+            if (isOthers ? isOwn(cell.state.store, cell.replica) : !hasOthers()) back(before, wasOthers);
           },
         );
       };
-      const clear = (): void => {
-        const before = values();
-        if (before.length === 0) return;
-        cell.change(type.clear, () => cell.state.store.length === 0 && set(before[0]!));
+      // If there were several previous values, undo restores the first one.
+      const setFirst = (all: readonly T[], isOthers: boolean): void => {
+        if (all.length > 0)
+          change((state) => type.set(state, cell.replica, all[0]!), false, isOthers, setFirst);
+        else if (cell.state.store.length > 0) change(type.clear, true, false, setFirst);
       };
-      const setAll = (all: readonly T[]): void => {
-        const before = values();
-        const undo = (): unknown => isOwn(cell.state.store, cell.replica) && setAll(before);
-        cell.change(type.clear, undo);
+      const setAll = (all: readonly T[], isOthers: boolean): void => {
+        change(type.clear, all.length === 0, isOthers, setAll);
         for (const value of all)
           cell.change((state) => {
             const one = { ...nextDot(state.context, cell.replica), value };
@@ -200,9 +211,9 @@ export function siblingsLeaf<T>(codec: Codec<T>): Leaf<SiblingsView<T>, readonly
         get values() {
           return values();
         },
-        set,
-        clear,
-        setAll,
+        set: (value) => setFirst([value], false),
+        clear: () => setFirst([], false),
+        setAll: (all) => setAll(all, false),
       };
     },
   };

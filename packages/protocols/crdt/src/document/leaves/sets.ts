@@ -3,7 +3,7 @@ import { type Codec, compareKeys, type Key } from "../../kernel/codec.ts";
 import { normalizeKey } from "../../kernel/normalize.ts";
 import { type ORSet, type ORSetType, orSet } from "../../sets/or-set.ts";
 import { type RemoveWinsSet, type RemoveWinsSetType, removeWinsSet } from "../../sets/remove-wins-set.ts";
-import { type Cell, isOwn, type Leaf } from "./leaf.ts";
+import { type Cell, isOwn, type Leaf, restoredForOthers } from "./leaf.ts";
 
 export interface GrowingSetView<T extends Key> extends Iterable<T> {
   readonly size: number;
@@ -58,10 +58,17 @@ interface SetMutators<State, T> extends SetReaders<State, T> {
   isOwn(state: State, element: T, replica: string): boolean;
 }
 
-function setView<State, T extends Key>(cell: Cell<State>, set: SetMutators<State, T>): SetView<T> {
+function setView<State extends object, T extends Key>(
+  cell: Cell<State>,
+  set: SetMutators<State, T>,
+): SetView<T> {
   const { replica } = cell;
+  const noteOthers = (element: T): void => {
+    if (cell.isUndone && !set.isOwn(cell.state, element, replica)) restoredForOthers.add(cell.state);
+  };
   const add = (element: T): void => {
     const had = set.has(cell.state, element);
+    if (had) noteOthers(element);
     const isNew = !set.isKnown(cell.state, element);
     cell.change(
       (state) => set.add(state, element, replica),
@@ -75,6 +82,7 @@ function setView<State, T extends Key>(cell: Cell<State>, set: SetMutators<State
   const remove = (element: T): void => revert(element, set.remove);
   const revert = (element: T, how: SetMutators<State, T>["remove"]): void => {
     if (!set.has(cell.state, element)) return;
+    noteOthers(element);
     cell.change(
       (state) => how(state, element, replica),
       () => add(element),
