@@ -1,4 +1,5 @@
 // The parts of a node without a vote, with members whose answers the test gives.
+import { getEventListeners } from "node:events";
 import { memoryDisk } from "@coterie/storage";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import { RemoteError, UnreachableError } from "@coterie/transport";
@@ -171,9 +172,11 @@ function follower(changes = {}) {
     self.request = Promise.withResolvers();
     return self.request.promise;
   };
-  const same = { encode: (value) => value, decode: (value) => value };
+  const buffer = new Uint8Array(1);
   const stateMachine = {
-    ...{ commands: same, results: same, query: () => self.state.join("") },
+    commands: { encode: (value) => buffer.fill(value), decode: (value) => value },
+    results: { decode: ([value]) => value },
+    query: () => self.state.join(""),
     apply: (command) => self.state.push(command),
     async restore(chunks) {
       self.state = [];
@@ -206,6 +209,13 @@ function follower(changes = {}) {
     self.answer({ upTo, forgotten, leader: "a", commands: commands.map((command) => ({ command })) });
   return self;
 }
+
+test("a follower copies the bytes of a command that waits for a member", async (t) => {
+  const node = follower();
+  node.committed = 5;
+  await node.answer([5, 1], 10);
+  t.deepEqual(await Promise.all([node.log.propose(2), node.log.propose(3)]), [2, 3]);
+});
 
 test("a follower never shows half a copy or an older state, and its callers see their own writes", async (t) => {
   const node = follower();
@@ -382,6 +392,31 @@ test("forwarded order: after a move to the leader, commands wait up to 750 ms fo
     send("4");
     t.is(sent.join(), "1a,2b,3b,4b");
   }
+});
+
+test("forwarded order: urgent commands wait for no others, and no command waits for them or for a silent member", async (t) => {
+  for (const first of ["ordinary", "urgent", "at a silent member"]) {
+    const { members, sent, send, answer } = askedByHand();
+    void members.send({ method: "1", isUrgent: first === "urgent" }, { timeoutMs: 10_000 });
+    await answer(0);
+    if (first === "at a silent member") for (const member of "ab") members.moveOn(member);
+    members.moveTo("b");
+    send("2");
+    void members.send({ method: "!", isUrgent: true }, { timeoutMs: 10_000 });
+    t.is(sent.join(), first === "ordinary" ? "1a,!b" : "1a,2b,!b", first);
+  }
+});
+
+test("forwarded order: the commands that wait after a move share one timer, and end on disposal", async (t) => {
+  const { clock, members, send, answer } = askedByHand();
+  send("1");
+  await answer(0);
+  members.moveTo("b");
+  const held = Array.from({ length: 100 }, () => send("2"));
+  t.true(getEventListeners(members.closed, "abort").length <= 2);
+  members[Symbol.dispose]();
+  await clock.pass(0);
+  t.true(held.every(({ is, error }) => is === "StoppedError" && !error.mayCommit));
 });
 
 test("the only member may be silent for five seconds before its pending renewals are given up", async (t) => {

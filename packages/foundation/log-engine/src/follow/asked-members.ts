@@ -1,4 +1,12 @@
-import { allowingForLinks, type Host, type NodeId, Patience, sleepUntil, type Wait } from "@coterie/host";
+import {
+  allowingForLinks,
+  endsWithin,
+  type Host,
+  type NodeId,
+  Patience,
+  sleepUntil,
+  type Wait,
+} from "@coterie/host";
 import { ResultNotKeptError } from "@coterie/state-machine";
 import {
   type CallOptions,
@@ -32,6 +40,8 @@ export interface Errand<Request> {
   readonly isQuestion: boolean;
   /** Whether a command fails once this node leaves a silent member. Otherwise it waits, because the member may only pause. */
   readonly endsAtSilence?: boolean | undefined;
+  /** Whether a command may overtake others, as a renewal may. */
+  readonly isUrgent?: boolean | undefined;
 }
 
 /** Sends the requests of a node without a vote to one member, and to the next member if there is no response. */
@@ -53,13 +63,14 @@ export class AskedMembers implements Disposable {
   #patient: PatientCommands | undefined;
   /** The current member, once it has responded. Until then, the group may not be open there yet. */
   #proved: NodeId | undefined;
-  /** How many requests have begun, and how many commands are at members. */
+  /** How many requests have begun. */
   #begun = 0;
-  #open = 0;
+  /** The numbers of the commands that are at members and should not be overtaken. */
+  readonly #open: Set<number> = new Set();
   /** Resumes each command that waits before it is sent, by the number of its request. */
   readonly #held: Map<number, () => void> = new Map();
-  /** After `moveTo`, new commands wait for the open ones until this time. */
-  #holdsUntil: number | undefined;
+  /** After `moveTo`, new commands wait for the open ones, at most until this resolves. */
+  #holding: Promise<void> | undefined;
   #leader: NodeId | null = null;
   /** When the current member last reported that it knows a leader. */
   #ledAt: number;
@@ -165,6 +176,7 @@ export class AskedMembers implements Disposable {
     if (!isSilent || this.#mayBeSlow()) return;
     this.#patient?.leftAt(from);
     this.#patient = undefined;
+    this.#open.clear();
     this.#left.abort();
     if (!this.closed.aborted) this.#left = new AbortController();
   }
@@ -178,7 +190,13 @@ export class AskedMembers implements Disposable {
     if (member === this.current || !this.has(member)) return;
     this.#turnTo(this.#members.indexOf(member));
     this.#moves++;
-    if (this.#open > 0) this.#holdsUntil = this.#host.clock.now() + silenceMs;
+    if (this.#open.size > 0) {
+      const holding: Promise<void> = this.#sleepUntil(this.#host.clock.now() + silenceMs).then(() => {
+        if (this.#holding === holding) this.#holding = undefined;
+        this.#resumeHeld();
+      });
+      this.#holding = holding;
+    }
     this.#onResponse(member);
   }
 
@@ -189,19 +207,19 @@ export class AskedMembers implements Disposable {
 
   /** Resumes the held commands in the order of their calls, if they can be sent. */
   #resumeHeld(): void {
-    if (this.#holdsUntil !== undefined && this.#open > 0 && this.#host.clock.now() < this.#holdsUntil) return;
-    this.#holdsUntil = undefined;
+    if (this.#holding !== undefined && this.#open.size > 0) return;
+    this.#holding = undefined;
     if (this.#held.size === 0 || this.#proved !== this.current) return;
     for (const [, resume] of [...this.#held].sort(([one], [other]) => one - other)) resume();
     this.#held.clear();
   }
 
   /** Holds a command until `own` settles, or until all held commands resume. */
-  async #hold(number: number, own: Promise<void>): Promise<void> {
+  async #hold(number: number, own: Promise<unknown>): Promise<void> {
     try {
       await new Promise<void>((resolve, reject) => {
         this.#held.set(number, resolve);
-        own.then(resolve, reject);
+        own.then(() => resolve(), reject);
       });
     } finally {
       this.#held.delete(number);
@@ -228,7 +246,7 @@ export class AskedMembers implements Disposable {
     await this.#sleepUntil(Math.min(deadline, this.#host.clock.now() + pauseMs), signal);
   }
 
-  #sleepUntil(time: number, signal: AbortSignal | undefined): Promise<void> {
+  #sleepUntil(time: number, signal?: AbortSignal): Promise<void> {
     const ended = signal ? AbortSignal.any([this.closed, signal]) : this.closed;
     return sleepUntil(this.#host.clock, time, ended).catch(() => {});
   }
@@ -241,6 +259,7 @@ export class AskedMembers implements Disposable {
     const { clock } = this.#host;
     const begun = clock.now();
     const number = ++this.#begun;
+    const keepsOrder = !errand.isQuestion && !errand.isUrgent;
     const timedOut = (mayCommit: boolean): Error =>
       new TimeoutError(errand.what, Math.round(clock.now() - begun), this.#leader, mayCommit);
     let tooOld: Error | undefined;
@@ -251,12 +270,11 @@ export class AskedMembers implements Disposable {
       if (this.closed.aborted) throw new StoppedError(false);
       const leftMs = begun + timeoutMs - clock.now();
       if (leftMs <= 0) throw tooOld ?? timedOut(false);
-      if (!errand.isQuestion && this.#holdsUntil !== undefined) {
-        const slept = this.#sleepUntil(Math.min(begun + timeoutMs, this.#holdsUntil), signal);
-        await this.#hold(
-          number,
-          slept.then(() => this.#resumeHeld()),
-        );
+      if (keepsOrder && this.#holding !== undefined) {
+        // Thousands of commands may share a signal, and each listener on it makes adding the next one slower.
+        const own = signal && AbortSignal.any([signal]);
+        const wait: Wait = leftMs < silenceMs ? { signal: own, timeoutMs: leftMs } : { signal: own };
+        await this.#hold(number, endsWithin(clock, this.#holding, wait));
         continue;
       }
       const member = this.current;
@@ -264,7 +282,7 @@ export class AskedMembers implements Disposable {
       const isProved = errand.isQuestion || this.#proved === member;
       // A read-only request is given up after a short silence, because it can be repeated.
       const sent = (isProved ? errand : this.#question) as Errand<unknown>;
-      if (!sent.isQuestion) this.#open++;
+      if (keepsOrder && isProved) this.#open.add(number);
       try {
         const limits = sent.isQuestion ? this.#questionLimits(leftMs, patienceMs) : { timeoutMs: leftMs };
         const call = this.#call(member, sent, limits, signal);
@@ -309,7 +327,7 @@ export class AskedMembers implements Disposable {
         // On slow links, a read through a follower may always take longer than the first timeout.
         else patienceMs = Math.min(2 * patienceMs, patienceMsMax);
       } finally {
-        if (!sent.isQuestion && --this.#open === 0) this.#resumeHeld();
+        if (this.#open.delete(number)) this.#resumeHeld();
       }
       await this.pause(member === this.current ? 0 : ++refusals, begun + timeoutMs, signal);
     }

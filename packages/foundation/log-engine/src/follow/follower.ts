@@ -278,13 +278,15 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const { timeoutMs = this.#timeoutMs, signal } = options;
     const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
     this.#counts.proposals++;
-    const bytes = this.#machine.commands.encode(command);
+    // The codec may return the caller's own bytes, which can change while the command waits for a member.
+    const bytes = new Uint8Array(this.#machine.commands.encode(command));
     const { isRenewed } = options.timeLimit ?? {};
     const wait = { signal, timeoutMs };
     // A renewal must reach another member before its lease ends.
-    const endsAtSilence = options.endsAtSilence || this.#machine.urgencyOf?.(command) === "first";
+    const isUrgent = this.#machine.urgencyOf?.(command) === "first";
+    const traits = { isUrgent, endsAtSilence: options.endsAtSilence || isUrgent };
     const send = (within: Wait & { readonly timeoutMs: number }): Promise<ForwardResponse> =>
-      this.#forward("A proposal", { command: bytes, signalMs: signal && 0 }, within, endsAtSilence);
+      this.#forward("A proposal", { command: bytes, signalMs: signal && 0 }, within, traits);
     const answer = isRenewed ? this.#renewed.run(send, bytes.length, wait) : send(wait);
     const { result, index, leader } = await answer;
     this.#leaderFinder.answered(this.#members.current, leader);
@@ -316,10 +318,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     what: string,
     request: ForwardRequest,
     wait: Wait & { readonly timeoutMs: number },
-    endsAtSilence: boolean = false,
+    traits?: Pick<Errand<unknown>, "endsAtSilence" | "isUrgent">,
   ): Promise<ForwardResponse> {
     const isQuestion = request.command === undefined;
-    return this.#members.send({ what, method: methods.forward, request, isQuestion, endsAtSilence }, wait);
+    return this.#members.send({ what, method: methods.forward, request, isQuestion, ...traits }, wait);
   }
 
   status(): LogStatus {

@@ -11,7 +11,7 @@ import {
   type ReadOptions,
   type ReplicatedLog,
 } from "@coterie/log-engine";
-import type { ByteCodec, LogPosition, StateMachine } from "@coterie/state-machine";
+import type { ByteCodec, LogPosition, StateMachine, Urgency } from "@coterie/state-machine";
 import { type Extent, extentOf } from "../core/balance.ts";
 import { compact } from "../core/codec.ts";
 import { type Command, isListing, type Query, type Result, type Transaction } from "../core/commands.ts";
@@ -133,6 +133,13 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
     if (holdings) this.owned = new OwnedRanges(holdings.now, holdings.past);
     this.#onChange();
     return null;
+  }
+
+  /** Renewals and queries wait neither for earlier writes nor for a silent member. Their senders repeat them. */
+  urgencyOf({ type }: Message): Urgency | undefined {
+    return type === "renew" || type === "read" || type === "history" || type === "extent"
+      ? "first"
+      : undefined;
   }
 
   query(): never {
@@ -312,9 +319,8 @@ export class RemoteShard implements AsyncDisposable {
 
   async propose(command: Command, wait: Wait = {}): Promise<Result> {
     try {
-      // Their senders repeat renewals, and the pieces of a migration.
-      const options =
-        command.type === "renew" || command.type === "take" ? { ...wait, endsAtSilence: true } : wait;
+      // The sender repeats the pieces of a migration.
+      const options = command.type === "take" ? { ...wait, endsAtSilence: true } : wait;
       return (await this.#log.propose(command, options)) as Result;
     } catch (error) {
       if (!foundNoMember(error)) throw error;
@@ -363,7 +369,6 @@ export class RemoteShard implements AsyncDisposable {
         const reply = await this.#log.propose(question, {
           signal,
           timeoutMs: Math.min(deadline - began, limitMs),
-          endsAtSilence: true,
         });
         this.#patience.succeeded(clock.now() - began);
         return reply;
