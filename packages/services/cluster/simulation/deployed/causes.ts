@@ -37,9 +37,13 @@ const waitErrors = /^(Timeout|LockTimeout|OutcomeUnknown|LeaseLost|LockLost|Memb
 export const isRefusal = (error: unknown): boolean =>
   /^(Store|Queue|Object|Documents)\w*(Limit|Full)Error/.test(String(error));
 
+/** Once a call has timed out, those that wait behind it are refused. */
+const isShed = ({ name, message }: Error): boolean =>
+  name === "BusyError" && message.includes("running out of time behind earlier ones");
+
 /** Whether any fault could cause this error, other than a refusal. */
-export const isFaultError = ({ name }: Error): boolean =>
-  waitErrors.test(name) || /^(Stopped|Disk|DiskFull)Error$/.test(name);
+export const isFaultError = (error: Error): boolean =>
+  waitErrors.test(error.name) || /^(Stopped|Disk|DiskFull)Error$/.test(error.name) || isShed(error);
 
 /** How much of a time lies within an outage, or at most `afterMs` after one. The outages are in the order of their starts. */
 function coveredMs(outages: readonly Outage[], afterMs: number, from: number, to: number): number {
@@ -78,8 +82,9 @@ export class Causes {
       nameOf(this.#concerning(caller, partners, from - afterMs).find(({ kind }) => kinds.test(kind)));
     if (isRefusal(error)) return ofDisk(/full/, limitsMs);
     if (error.name.startsWith("Disk")) return ofDisk(/full|failing/, recoveryMs);
-    if (error.name === "BusyError" && caller === this.overloader) return "failure-by-overload";
-    if (!waitErrors.test(error.name)) return undefined;
+    if (error.name === "BusyError" && this.overloader !== undefined)
+      return caller === this.overloader ? "failure-by-overload" : undefined;
+    if (!waitErrors.test(error.name) && !isShed(error)) return undefined;
     if (this.#hasShards && error.name === "OutcomeUnknownError" && (this.cutAt.get(caller) ?? -1) >= from)
       return "failure-by-cut-connection";
     const afterMs = recoveryMs + (promptKinds.test(what) ? 0 : leaseMs);

@@ -11,7 +11,7 @@ import type { Call } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
 import { Causes, type Failure, isFaultError, isRefusal, leaseMs, promptKinds } from "./causes.ts";
 import { type Attempt, Ledger } from "./ledger.ts";
-import { Outages } from "./outages.ts";
+import { Outages, recoveryMs } from "./outages.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
 import { clients, type DeployedSettings, isWorker, backupKey as key } from "./settings.ts";
 
@@ -123,12 +123,9 @@ export class Deployment implements Environment {
   /** Whether a watch of this machine may have fallen behind the history. Counts the exception. */
   excusesWatch(id: NodeId): boolean {
     const wasAbsent = (): boolean =>
-      this.outages
-        .since(this.#historyCutAt)
-        .some(
-          ({ kind, machines, from }) =>
-            ["paused", "cut"].includes(kind) && machines.includes(id) && from <= this.#historyCutAt,
-        );
+      this.causes
+        .hindering(id, [], this.#historyCutAt - recoveryMs)
+        .some(({ cause, from }) => /own|gateway/.test(cause) && from <= this.#historyCutAt);
     if (this.mayLackHistory) this.stage.except("watch-behind-history");
     else if (wasAbsent()) this.stage.except("watch-behind-by-own-outage");
     else return false;

@@ -26,6 +26,7 @@ export const excuses: Readonly<Record<string, string>> = {
     "An outage lost a write that was forwarded to a shard. Without a session, it cannot be sent again.",
   "repeat-by-failed-attempt": "An attempt threw, and the next one had the same key.",
   "repeat-by-restore": "A restore went back to before an outcome was stored. The key was the same.",
+  "repeat-by-removal": "A node left the cluster during an attempt, and lost its lease. The key was the same.",
   "dropped-call": "A call of the first phase was not made, because its process did not run.",
   "refused-incident": "The cluster refused or broke off an operator's action amid faults.",
   "gap-of-a-tiny-backlog": "The backup reports a gap, after faults with a backlog of 4 KiB.",
@@ -33,7 +34,7 @@ export const excuses: Readonly<Record<string, string>> = {
   "edit-on-a-lost-disk": "An edit of a document may have existed only on a disk that was lost.",
   "watch-behind-history": "A watch began again, after a procedure wrote more history than the store keeps.",
   "watch-behind-by-own-outage":
-    "A watch began again, because its machine was paused or had a cut link when the store deleted history for lack of space.",
+    "A watch began again, because its machine or its gateway had an outage when the store deleted history for lack of space.",
   "false-hint-moves-step":
     "Amid false hints of crashes and late messages, another node repeats a step that a healthy node still runs. The key is the same.",
   "late-full-copy":

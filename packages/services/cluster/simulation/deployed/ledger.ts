@@ -72,7 +72,8 @@ export class Ledger {
         .hindering(id, [], from - recoveryMs)
         .findLast(
           (outage) => outage.from <= to + storeMs && (hasEnded || this.#world.now - outage.from >= lapseMs),
-        )?.cause
+        )?.cause ??
+      (process.isLeaving ? "removal" : undefined)
     );
   }
 }

@@ -29,6 +29,8 @@ async function replaceNode(deployment: Deployment): Promise<void> {
     await deployment.stop(old, "power");
     deployment.loseEditsOf(old);
   }
+  const process = deployment.world.node(old);
+  if (process) process.isLeaving = true;
   const removal = deployment.on(how === "leave" ? old : "admin", ({ cluster }) => cluster.remove(old));
   await Promise.all([callsSucceed(deployment), removal.then(() => deployment.stop(old, "close"))]);
 }

@@ -128,8 +128,11 @@ export async function finishRuns(deployment: Deployment): Promise<void> {
       .catch((error: unknown) => {
         throw new Violation("no end of work", `after ${i} finished runs: ${error}`);
       });
-  for (let i = 0; i * filler.length < quotaBytes / 3; i++)
-    await deployment.until("no room", () => putFiller(deployment, "admin", i).then(() => undefined, String));
+  // Runs are deleted once a tenth of the quota is left. A value must fit into one shard's half of that.
+  for (let i = 0; i * text.length < quotaBytes / 3; i++)
+    await deployment.until("no room", () =>
+      putFiller(deployment, "admin", i, text).then(() => undefined, String),
+    );
   await deleteFillers(deployment);
   deployment.did("drop finished runs");
   await deployment.restart("admin", "close", 0);
