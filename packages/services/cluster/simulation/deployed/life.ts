@@ -27,6 +27,8 @@ const lifeMsMax = 900_000;
 
 /** The most that a step moves a wall clock. */
 const gainOf = (step: Step): number => (step.do === "jump" ? step.byMs : step.do === "drift" ? 500 : 0);
+/** A clock that stops during a pause jumps ahead when the clocks are set. */
+const lagOf = (step: Step): number => (step.do === "pause" && step.stopped ? step.forMs : 0);
 
 /** The phases of one world, from the first start of its cluster to the audit of the restored one. */
 export class Life {
@@ -60,7 +62,7 @@ export class Life {
         world.at(step.atMs, () =>
           this.#steps.push(this.#take(step.call, step.node).catch((error) => this.#fail(error))),
         );
-    for (const step of this.#plan.steps) this.#deployment.skewMs += Math.abs(gainOf(step));
+    for (const step of this.#plan.steps) this.#deployment.skewMs += Math.abs(gainOf(step)) + lagOf(step);
     this.#deployment.ledger.isReordering = this.#plan.network.reorder > 0;
     if (this.#plan.hints?.falseEveryMs) this.#deployment.ledger.falseHintsUntil = this.#plan.durationMs;
     if (settings.largeBurst === "at a fault") this.#steps.push(this.#burstAtFault());
