@@ -167,7 +167,7 @@ export class Deployment implements Environment {
     const excuse = hasEnded ? "failure-by-own-end" : this.causes.excuse(failure);
     if (excuse) return this.stage.except(excuse);
     const text = `${what} at ${failure.caller}, begun at ${from} ms: ${error}`;
-    this.stage.violate("failure without a cause", `${text}\n${this.causes.describe()}`);
+    this.stage.violate("failure without a cause", `${text}\n${this.causes.describe()}\n${this.#describe()}`);
   }
 
   /** Enters an attempt of a job or a step in the ledger, and runs it. */

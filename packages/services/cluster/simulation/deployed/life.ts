@@ -228,17 +228,21 @@ export class Life {
 
   /** As many nodes as can fail while every group keeps a majority, in the view of every node. */
   #drawMinority(): NodeId[] {
-    const { nodes, random, outages } = this.#deployment;
+    const { nodes, random, outages, settings } = this.#deployment;
     const { rebuilding } = outages;
     const groups = nodes.flatMap((id) =>
-      Object.values((this.#deployment.status(id) ?? this.#statuses.get(id))?.groups ?? {}),
+      Object.entries((this.#deployment.status(id) ?? this.#statuses.get(id))?.groups ?? {}),
     );
     const minority: NodeId[] = [];
     for (const id of rebuilding ? [rebuilding] : shuffle(random, nodes)) {
       const more = [...minority, id];
-      const keepsMajority = (voters: readonly NodeId[]): boolean =>
-        2 * voters.filter((one) => more.includes(one)).length < Math.max(1, voters.length);
-      if (keepsMajority(nodes) && groups.every(({ voters }) => keepsMajority(voters))) minority.push(id);
+      const keepsMajority = (voters: readonly NodeId[], joining: readonly NodeId[] = []): boolean =>
+        2 * [...voters, ...joining].filter((one) => more.includes(one)).length < Math.max(1, voters.length);
+      // The learner of a shard is about to replace a voter.
+      const isSafe = groups.every(([name, { voters, learners }]) =>
+        keepsMajority(voters, settings.shards > 1 && name.startsWith("store") ? learners : []),
+      );
+      if (keepsMajority(nodes) && isSafe) minority.push(id);
     }
     return minority;
   }
