@@ -69,7 +69,9 @@ async function overload({ objects }) {
 
 async function slowMethod({ objects }) {
   gate = Promise.withResolvers();
-  await objects.get("thing", "c", soon).wait().finally(gate.resolve);
+  // A call that times out before it is sent has another `mayCommit`.
+  await objects.get("thing", "c").take();
+  await objects.get("thing", "c", { timeoutMs: 500 }).wait().finally(gate.resolve);
 }
 
 async function slowRun({ objects }) {

@@ -19,11 +19,11 @@ test("the overview reports a blocked run, which continues with the newest versio
   await until(async () => /All is well/.test((await user.open()).text));
   await first[Symbol.asyncDispose]();
   await (await node.objects({ flow: defineWorkflow({ run, version: 2 }) })).get("flow", "f").send("go", 1);
-  await until(async () => /is blocked/.test((await user.open()).text));
   const [entry] = /1 run of flow is blocked with “The run has started with version 1.*?undoes nothing\./.exec(
     (await user.open()).text,
   )!;
-  await user.follow(entry);
+  // The console hears of the new worker a little later.
+  await until(async () => (await (await user.open()).follow(entry)).text.includes("the newest version"));
   await (await user.press("Retry with the newest version")).press("Retry with the newest version");
   await reached(node, "f", "completed", "flow");
   t.notRegex((await user.open()).text, /blocked/);
