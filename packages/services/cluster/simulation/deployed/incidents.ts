@@ -106,13 +106,15 @@ export const incidents = {
   "move the leaders": (deployment, id, random) =>
     deployment.on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership()),
   async "take a backup file"(deployment, id, random) {
-    const { world } = deployment;
-    const before = new Map(world.ids.map((one) => [one, world.host(one)]));
+    const { world, outages } = deployment;
+    const [before, from] = [new Map(world.ids.map((one) => [one, world.host(one)])), world.now];
+    const wasFull = (one: NodeId): boolean =>
+      outages.since(from).some(({ kind, machines }) => kind === "full disk" && machines.includes(one));
     await takeFile(deployment, pick(random, [id, "admin"])).catch((error: Error) => {
-      // A copy ends with the process that holds it. The error tells the operator to take the backup again.
+      // A copy ends with the process that holds it, or when its disk is full. The error says to take the backup again.
       const sender = /^(\w+) has not sent its copy/.exec(error.message)?.[1];
-      if (sender === undefined || (world.isUp(sender) && world.host(sender) === before.get(sender)))
-        throw error;
+      if (sender === undefined) throw error;
+      if (world.isUp(sender) && world.host(sender) === before.get(sender) && !wasFull(sender)) throw error;
       deployment.stage.except("refused-incident");
       deployment.did("lose the sender of a backup file", sender);
     });
