@@ -92,7 +92,7 @@ export class Causes {
     if (!error.name.endsWith("TimeoutError") || coveredMs(outages, afterMs, from, to) >= stallMs)
       return nameOf(outages.at(-1));
     // The write ends as soon as the transport reports a restart or a lost message. A pause loses none, so it must wait.
-    const isLost = outages.some(({ kind, cause }) => /down|cut/.test(kind) && /own|gateway/.test(cause));
+    const isLost = outages.some(({ kind, cause }) => /down|cut|link/.test(kind) && /own|gateway/.test(cause));
     const isForwarded = this.#hasShards && error.message.includes("may still be committed");
     return isForwarded && isLost ? "failure-by-lost-forward" : undefined;
   }
