@@ -1,6 +1,7 @@
 // Records when each machine had which fault. It reads the world's state, so a fault that hits nothing leaves no record.
 import type { NodeId } from "@coterie/host";
 import type { World } from "@coterie/simulation";
+import { floorOf } from "../../src/core/disk-budget.ts";
 import type { Process } from "./processes.ts";
 import { Roles } from "./roles.ts";
 import { clients, thinLink } from "./settings.ts";
@@ -118,12 +119,12 @@ export class Outages {
       }
     this.#processes = new Map(machines.map((id) => [id, world.node(id)]));
     for (const [id, process] of this.#processes) {
-      const { full, freeBytes, failingSyncs, model } = world.platter(id);
+      const { full, freeBytes, sizeBytes, failingSyncs, model } = world.platter(id);
       if (process?.cluster && !process.isClosing) this.planned.delete(id);
       else if (!this.planned.has(id)) yield ["down", id];
       if (world.isPaused(id)) yield ["paused", id];
       if (this.overloaded.has(id)) yield ["overload", id];
-      if (full || freeBytes < 2 ** 20) yield ["full disk", id];
+      if (full || freeBytes < Math.max(2 ** 20, floorOf(sizeBytes))) yield ["full disk", id];
       if (failingSyncs > 0) yield ["failing disk", id];
       if (process?.node && Math.max(model.sync.meanMs, model.read.meanMs) >= slowMs) yield ["slow disk", id];
       for (const other of machines) {
