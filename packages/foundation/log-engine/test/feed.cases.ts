@@ -133,10 +133,22 @@ test("a state on disk is copied only while all its commands are stored, and not 
       apply: () => (state = "applied"),
       store: async () => (state = await "stored"),
     });
-    feed.open({ status: () => ({ appliedIndex: 1 }) });
+    feed.open({ status: () => ({ appliedIndex: 1 + kept.length }) });
     feed.machine.apply(null, { index: 1, time: 0 });
     const copy = feed.storedCopy();
     await end(feed.machine);
     t.deepEqual(await copy, expected);
   }
+});
+
+test("followers get a command as it was, although the state machine has changed its bytes since", (t) => {
+  const kept: Uint8Array[] = [];
+  const same = { encode: (bytes) => bytes, decode: (bytes) => bytes };
+  const apply = (command) => void kept.push(command);
+  const feed = new Feed({ commands: same, results: same, apply, snapshot: () => [] });
+  feed.open({ status: () => ({ appliedIndex: 1 + kept.length }) });
+  feed.copy();
+  feed.machine.apply(Uint8Array.of(1), { index: 2, time: 0 });
+  kept[0][0] = 11;
+  t.deepEqual([...feed.after(1).commands[0].command], [1]);
 });

@@ -211,7 +211,8 @@ export class Feed<Command, Result, Query, Answer> {
 
   #keep(command: Command, { index, time, term }: LogPosition): void {
     if (this.#keptFrom < index) {
-      const bytes = this.#inner.commands.encode(command);
+      // The codec may return the command's own bytes, which the state machine may keep and change.
+      const bytes = new Uint8Array(this.#inner.commands.encode(command));
       this.#commands.push({ index, time, term, command: bytes });
       this.#bytes += bytes.length;
       // Drops half of the commands at a time, so that the cost per command does not depend on how many are kept.
