@@ -61,3 +61,19 @@ test("journals that collect their records ignore replayReuses", async (t) => {
   await journal[Symbol.asyncDispose]();
   t.deepEqual([replayed, found.map(numberOf)], [numbers, numbers]);
 });
+
+test("a compacting journal stores the changes of an iterator", async (t) => {
+  const disk = memoryDisk();
+  const codec = {
+    encode: (number) => ({ finish: () => Uint8Array.of(number) }),
+    decode: ([number]) => number,
+  };
+  const options = { folder: "j", codec, recordBytesMax: 100, segmentBytes: 65_536, onFailure: t.fail };
+  {
+    await using journal = (await openCompactingJournal(disk, options)).journal;
+    await journal.append([1, 2].values(), { size: 2, parts: () => [[1, 2]] });
+  }
+  const { journal, found } = await openCompactingJournal(disk, options);
+  await using _ = journal;
+  t.deepEqual(found, [1, 2]);
+});

@@ -87,7 +87,9 @@ class StateJournal<Record> implements CompactingJournal<Record> {
     this.#onFailure = onFailure;
   }
 
-  async append(changes: readonly Record[], state: JournaledState<Record>): Promise<void> {
+  async append(given: readonly Record[], state: JournaledState<Record>): Promise<void> {
+    // An iterator has no length, and would count as empty.
+    const changes: readonly Record[] = Array.isArray(given) ? given : [...given];
     this.#latest.state = state;
     if (changes.length > 0) this.#lastAppend = this.#journal.append(changes);
     const written = this.#lastAppend;
