@@ -133,7 +133,7 @@ test("a state on disk is copied only while all its commands are stored, and not 
       apply: () => (state = "applied"),
       store: async () => (state = await "stored"),
     });
-    feed.open({ status: () => ({ appliedIndex: 1 + kept.length }) });
+    feed.open({ status: () => ({ appliedIndex: 1 }) });
     feed.machine.apply(null, { index: 1, time: 0 });
     const copy = feed.storedCopy();
     await end(feed.machine);
