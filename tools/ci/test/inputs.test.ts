@@ -46,7 +46,7 @@ test("nx hashes the dependencies, the messages and the borrowed files of a proje
     "pnpm-lock.yaml",
     "packages/foundation/storage/src/index.ts",
     "packages/protocols/raft/proto/raft.proto",
-    "packages/services/queue/test/calm-raft.ts",
+    "packages/protocols/raft/test/support/calm-raft.ts",
     "packages/services/store/test/disk.cases.ts",
   ])
     t.true(files.includes(file), file);

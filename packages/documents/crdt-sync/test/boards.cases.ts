@@ -3,7 +3,7 @@ import { createDocument, createText, documentSource, schema } from "@coterie/crd
 import { raiseFormat } from "@coterie/host";
 import test from "ava";
 import { Histories } from "../src/history/server.ts";
-import { Pages, Server } from "./pages.ts";
+import { Pages, Server } from "./support/pages.ts";
 
 const { record, map, text, lwwRegister, enableWinsFlag } = schema;
 const boardWith = (more) => record(map({ title: text(), x: lwwRegister(), y: lwwRegister(), ...more }));

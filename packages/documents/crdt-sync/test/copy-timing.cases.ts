@@ -3,7 +3,7 @@ import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";
 import { encodeAll, isEmpty } from "../src/client/local-copy-writer.ts";
 import { byToken, is, kept, served, shows, write } from "./page-steps.ts";
-import { Pages } from "./pages.ts";
+import { Pages } from "./support/pages.ts";
 
 /** Leaves a copy with "stored, offline" in the browser. The server has only the first word. */
 async function leaveCopy(world, options) {

@@ -6,7 +6,7 @@ import { memoryDisk } from "@coterie/storage";
 import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { started } from "../../../testing/simulation/test/services.ts";
+import { started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { requestIn } from "../src/client/requests.ts";
 import { Archive, archiveSchema } from "../src/history/archive.ts";
 import { serveDocuments } from "../src/index.ts";

@@ -2,7 +2,7 @@ import { ok } from "node:assert/strict";
 import { World } from "@coterie/simulation";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
 import test from "ava";
-import { workAndRecover } from "../../../testing/simulation/test/recovery.ts";
+import { workAndRecover } from "../../../testing/simulation/test/support/recovery.ts";
 import { assemble } from "./servers.ts";
 
 test.serial(

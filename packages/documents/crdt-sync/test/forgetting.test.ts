@@ -6,7 +6,7 @@ import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { LocalCopy } from "../src/client/local-copy.ts";
 import { is, served } from "./page-steps.ts";
-import { Pages } from "./pages.ts";
+import { Pages } from "./support/pages.ts";
 
 const notes = schema.map({
   text: schema.text(),

@@ -2,7 +2,7 @@
 import { createText } from "@coterie/crdt";
 import test from "ava";
 import { byToken, is, kept, served, shows, write } from "./page-steps.ts";
-import { Pages } from "./pages.ts";
+import { Pages } from "./support/pages.ts";
 
 test.serial("a user who may not open a document does not see the previous user's copy", async (t) => {
   using world = new Pages();

@@ -4,7 +4,7 @@ import { createDocument, decodeDocumentVersion, encodeDocumentVersion, schema } 
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import { settles, sleep, started } from "../../../testing/simulation/test/services.ts";
+import { settles, sleep, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { serveDocuments } from "../src/index.ts";
 import { Connection } from "../src/server/connection.ts";
 import { DocumentStore } from "../src/server/document-store.ts";

@@ -2,7 +2,7 @@
 import { createText, encodeVersion } from "@coterie/crdt";
 import { clientMessages, serverMessages } from "../src/wire/messages.ts";
 import { Inbox } from "../src/wire/outbox.ts";
-import { Server } from "./pages.ts";
+import { Server } from "./support/pages.ts";
 
 export const byToken = async (_, user) => (user === "" ? undefined : { mayWrite: true, user });
 export const kept = { keep: "app" };

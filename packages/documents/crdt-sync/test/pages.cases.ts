@@ -3,7 +3,7 @@ import { createDocument, createRichText, createText, schema } from "@coterie/crd
 import test from "ava";
 import { Inbox, Outbox } from "../src/wire/outbox.ts";
 import { byToken, is, join, kinds, rawPage, served, shows, write } from "./page-steps.ts";
-import { Pages, turn } from "./pages.ts";
+import { Pages, turn } from "./support/pages.ts";
 
 test.serial(
   "a page joins once a document can be opened, although its connection was lost in between",

@@ -2,7 +2,7 @@
 import { createDocument, schema } from "@coterie/crdt";
 import test from "ava";
 import { is, served } from "./page-steps.ts";
-import { Pages } from "./pages.ts";
+import { Pages } from "./support/pages.ts";
 
 const notes = schema.map({ text: schema.text() });
 

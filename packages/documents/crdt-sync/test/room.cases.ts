@@ -9,7 +9,7 @@ import { sourceOf } from "../src/content.ts";
 import { RefusedError } from "../src/errors.ts";
 import { historyOf } from "../src/history/index.ts";
 import { clientMessages } from "../src/wire/messages.ts";
-import { Pages } from "./pages.ts";
+import { Pages } from "./support/pages.ts";
 
 function scripted(world, { content = createText({ replica: "page" }), token = () => "" } = {}) {
   const sent = [];

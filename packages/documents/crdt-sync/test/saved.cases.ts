@@ -3,7 +3,7 @@ import { createDocument, createText, encodeVersion, schema } from "@coterie/crdt
 import test from "ava";
 import { clientMessages, serverMessages } from "../src/wire/messages.ts";
 import { Outbox } from "../src/wire/outbox.ts";
-import { Pages, Server } from "./pages.ts";
+import { Pages, Server } from "./support/pages.ts";
 
 const note = schema.map({ body: schema.text(), done: schema.enableWinsFlag() });
 const kinds = {

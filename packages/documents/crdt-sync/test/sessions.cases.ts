@@ -3,7 +3,7 @@ import { deepStrictEqual as equal } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import { Pages, Server } from "./pages.ts";
+import { Pages, Server } from "./support/pages.ts";
 
 const wordsOf = (text) => text.split(" ").filter(Boolean);
 

@@ -2,7 +2,7 @@
 import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";
 import { is, join, kinds, rawPage, served, shows, write } from "./page-steps.ts";
-import { Pages } from "./pages.ts";
+import { Pages } from "./support/pages.ts";
 
 test.serial(
   "changes on their way to a slow disk belong to a document that is opened in the meantime",

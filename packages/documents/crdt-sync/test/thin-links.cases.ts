@@ -4,7 +4,7 @@ import { seededRandom } from "@coterie/node-kit";
 import test from "ava";
 import { requestIn } from "../src/client/requests.ts";
 import { is, served, write } from "./page-steps.ts";
-import { Pages } from "./pages.ts";
+import { Pages } from "./support/pages.ts";
 import { thinLink } from "./thin-links.ts";
 
 const HOUR_MS = 3_600_000;

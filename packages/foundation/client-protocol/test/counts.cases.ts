@@ -3,7 +3,7 @@ import { seededRandom } from "@coterie/host";
 import { depth } from "@coterie/test-support";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
 import test from "ava";
-import { countsOf } from "../../../testing/simulation/test/counts.ts";
+import { countsOf } from "../../transport/test/support/counts.ts";
 import { echo, gatewaysOf, never } from "./gateways.ts";
 
 /** Totals, and estimates of speed. */

@@ -3,7 +3,7 @@ import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { EntryKind } from "../src/gen/log.ts";
 import { ApplyPause } from "../src/node/apply-pause.ts";
-import { forEachSeed } from "./draws.ts";
+import { forEachSeed } from "./support/draws.ts";
 
 test("pauses copy the state at exactly their index, and each entry is applied once and in order", async (t) => {
   const situations = new Situations("inside a slice", "too late", "members change", "held entries replaced");

@@ -9,7 +9,7 @@ import { EntryKind } from "../src/gen/log.ts";
 import { JournalRepair } from "../src/journal/journal-repair.ts";
 import { Applier } from "../src/node/applier.ts";
 import { Repair } from "../src/node/repair.ts";
-import { forEachSeed } from "./draws.ts";
+import { forEachSeed } from "./support/draws.ts";
 
 const damage = () => Object.assign(new Error("damaged"), { code: "STATE_CORRUPT" });
 /** Every third entry is no command, and every second one is from this member. */

@@ -4,7 +4,7 @@ import { ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { Snapshots } from "../src/snapshots/exchange.ts";
-import { forEachSeed } from "./draws.ts";
+import { forEachSeed } from "./support/draws.ts";
 
 const situations = new Situations(
   "all transfers in use",

@@ -2,7 +2,7 @@ import { StoppedError, seededRandom, TimeoutError } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../log-engine/test/draws.ts";
+import { forEachSeed } from "../../log-engine/test/support/draws.ts";
 import { SessionKeeper } from "../src/internal.ts";
 
 const leaseMs = 900;

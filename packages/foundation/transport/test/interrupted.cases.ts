@@ -10,7 +10,7 @@ import {
   memoryNetwork,
 } from "@coterie/transport";
 import test from "ava";
-import { countsOf, variablesOf } from "../../../testing/simulation/test/counts.ts";
+import { countsOf, variablesOf } from "./support/counts.ts";
 import { ManualClock } from "./support/manual-clock.ts";
 import { text, textMethod } from "./support/text.ts";
 

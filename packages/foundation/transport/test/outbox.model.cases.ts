@@ -4,10 +4,10 @@ import { channelId } from "@coterie/node-kit/wire";
 import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { countsOf } from "../../../testing/simulation/test/counts.ts";
 import { Counters } from "../src/metrics.ts";
 import { Outbox, outboxLimits } from "../src/outbox.ts";
 import { frameBytes } from "../src/wire/frame.ts";
+import { countsOf } from "./support/counts.ts";
 import { textsIn } from "./support/frames.ts";
 import { text } from "./support/text.ts";
 

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import type { Bench } from "@coterie/bench";
 import { createHost } from "@coterie/host";
 import type { Pool } from "pg";
+import { PostgresServer, postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import { createCoordinator, postgres } from "../src/index.ts";
-import { PostgresServer, postgresPrograms } from "../test/support/postgres-server.ts";
 import { load } from "./load.ts";
 
 type Answer = "everywhere" | "decided";

@@ -1,7 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
+import { PostgresServer } from "../../../../tools/test-support/src/postgres-server.ts";
 import { MariadbServer } from "../test/support/mariadb-server.ts";
-import { PostgresServer } from "../test/support/postgres-server.ts";
 
 type Rows = (sql: string) => Promise<Record<string, unknown>[]>;
 

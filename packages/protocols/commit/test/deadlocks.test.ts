@@ -5,10 +5,14 @@ import { needs, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import oldestMysql from "oldest-mysql2/promise";
 import oldestPg from "oldest-pg";
+import {
+  postgresPrograms,
+  sharedServers,
+  stopSharedServers,
+} from "../../../../tools/test-support/src/postgres-server.ts";
 import { asPgPool, keyValues, mysql, postgres, via } from "../src/index.ts";
 import { hasMariadb, MariadbServer } from "./support/mariadb-server.ts";
 import { pgbouncer, startPgbouncer } from "./support/pgbouncer.ts";
-import { postgresPrograms, sharedServers, stopSharedServers } from "./support/postgres-server.ts";
 import { createAccounts, openTransfers } from "./support/transfers.ts";
 
 let mariadb: MariadbServer | undefined;

@@ -4,7 +4,7 @@ import { collectionSizes } from "@coterie/simulation";
 import { idle } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { keyValues, openReplicatedKeyValues } from "../src/index.ts";
 import { Locks } from "../src/participants/key-values/locks.ts";
 import { ReadTurns } from "../src/participants/key-values/read-turns.ts";

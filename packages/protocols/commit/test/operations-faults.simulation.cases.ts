@@ -3,7 +3,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import { settles, started } from "../../../testing/simulation/test/services.ts";
+import { settles, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { commitInvariants } from "../simulation/invariants.ts";
 import { startMember, storeAt } from "../simulation/member.ts";
 

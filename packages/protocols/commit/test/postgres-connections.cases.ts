@@ -2,12 +2,12 @@ import { createHost } from "@coterie/host";
 import { needs, temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { Client, Pool } from "pg";
+import { postgresPrograms, sharedServers } from "../../../../tools/test-support/src/postgres-server.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { createCoordinator, keyValues, type Participant, type PostgresPool, postgres } from "../src/index.ts";
 import { type Break, brokenPool } from "./support/broken-pool.ts";
 import { diskHost } from "./support/disk-host.ts";
 import { pgbouncer, startPgbouncer } from "./support/pgbouncer.ts";
-import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 
 /** Real servers may be slow on a busy machine. */
 const patienceMs = 300_000;

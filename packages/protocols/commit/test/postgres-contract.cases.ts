@@ -1,9 +1,9 @@
 import { needs } from "@coterie/test-support";
 import test from "ava";
+import { postgresPrograms, sharedServers } from "../../../../tools/test-support/src/postgres-server.ts";
 import { type ParticipantUnderTest, participantContract } from "../src/contract.ts";
 import { type PostgresSession, postgres } from "../src/index.ts";
 import { diskHost } from "./support/disk-host.ts";
-import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 
 const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { needs } from "@coterie/test-support";
 import test from "ava";
+import { postgresPrograms, sharedServers } from "../../../../tools/test-support/src/postgres-server.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { postgres } from "../src/index.ts";
 import { diskHost } from "./support/disk-host.ts";
-import { postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 
 const id = (serial: number): string => transactionId({ node: "a", log: "log", startedAt: 1_000, serial });
 

@@ -7,8 +7,12 @@ import { createHost } from "@coterie/host";
 import { needs, temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import type { Pool } from "pg";
+import {
+  type PostgresServer,
+  postgresPrograms,
+  sharedServers,
+} from "../../../../tools/test-support/src/postgres-server.ts";
 import { moneyOfEach, openBank, phases, trapped } from "./support/bank.ts";
-import { type PostgresServer, postgresPrograms, sharedServers } from "./support/postgres-server.ts";
 
 /** Real servers and processes may be slow on a busy machine. */
 const patienceMs = 600_000;

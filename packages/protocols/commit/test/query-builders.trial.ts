@@ -11,6 +11,7 @@ import test from "ava";
 import knex from "knex";
 import type { Pool as MysqlPool } from "mysql2/promise";
 import type { Pool } from "pg";
+import { PostgresServer, postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import {
   asMysqlPool,
   asPgPool,
@@ -25,7 +26,6 @@ import {
   via,
 } from "../src/index.ts";
 import { hasMariadb, MariadbServer } from "./support/mariadb-server.ts";
-import { PostgresServer, postgresPrograms } from "./support/postgres-server.ts";
 import { type Dialect, itemTables, libraries } from "./support/query-builders.ts";
 import { runExample } from "./support/run-example.ts";
 

@@ -6,7 +6,7 @@ import { collectionSizes } from "@coterie/simulation";
 import { idle } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { ConflictError } from "../src/index.ts";
 import { ReplayedWork } from "../src/node/replayed-work.ts";
 import { Retries } from "../src/node/retries.ts";

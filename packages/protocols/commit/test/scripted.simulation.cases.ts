@@ -3,7 +3,7 @@ import { deepEqual } from "node:assert/strict";
 import { withHost } from "@coterie/host";
 import { collectionSizes, World } from "@coterie/simulation";
 import test from "ava";
-import { sleep, started } from "../../../testing/simulation/test/services.ts";
+import { sleep, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { ConflictError, createCoordinator, LostError, via } from "../src/index.ts";
 import { CoordinatorLog } from "../src/node/coordinator-log.ts";
 

@@ -4,8 +4,12 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { needs, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
+import {
+  postgresPrograms,
+  sharedServers,
+  stopSharedServers,
+} from "../../../../tools/test-support/src/postgres-server.ts";
 import { postgres } from "../src/index.ts";
-import { postgresPrograms, sharedServers, stopSharedServers } from "./support/postgres-server.ts";
 import { createAccounts, openTransfers } from "./support/transfers.ts";
 
 test.after.always(stopSharedServers);

@@ -2,7 +2,7 @@
 import { jsonCodec } from "@coterie/host";
 import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { HandHosts } from "../../gossip/test/hand-hosts.ts";
+import { HandHosts } from "../../gossip/test/support/hand-hosts.ts";
 import { identifierOf } from "../src/core/identifiers.ts";
 import { createChord, createMulticast } from "../src/index.ts";
 

@@ -2,8 +2,8 @@ import { SendWindow } from "@coterie/log-engine";
 import { createRaft } from "@coterie/raft";
 import { calmNetwork } from "@coterie/simulation";
 import test from "ava";
+import { burst, kinds, linkOf, loadedGroup } from "../../raft/test/support/loaded-group.ts";
 import { createPaxos } from "../src/index.ts";
-import { burst, kinds, linkOf, loadedGroup } from "./loaded-group.ts";
 
 const work = (length) => new Uint8Array(length).fill(7, 1);
 const many = (length, act) => Array.from({ length }, act);

@@ -1,7 +1,7 @@
 import test from "ava";
 import { createRaft, createRaftGroups } from "../src/index.ts";
-import { filtered, founded, inGroups, slowSnapshots, testAddVoter } from "./add-voter.ts";
 import { link } from "./placement/scene.ts";
+import { filtered, founded, inGroups, slowSnapshots, testAddVoter } from "./support/add-voter.ts";
 
 testAddVoter("Raft", createRaft);
 testAddVoter("Raft groups", inGroups(createRaftGroups));

@@ -2,8 +2,8 @@ import { FirstEntry, firstEntryHeadBytes } from "@coterie/log-engine";
 import { json } from "@coterie/state-machine";
 import test from "ava";
 import { beginFrom, createRaft, createRaftGroups } from "../src/index.ts";
-import { all, list, scene, testBeginning, thrice } from "./beginning.ts";
-import { testSecondGroup } from "./second-group.ts";
+import { all, list, scene, testBeginning, thrice } from "./support/beginning.ts";
+import { testSecondGroup } from "./support/second-group.ts";
 
 testBeginning("Raft", createRaft, beginFrom);
 testSecondGroup("Raft", createRaft, createRaftGroups, beginFrom);

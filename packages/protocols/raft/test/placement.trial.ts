@@ -1,7 +1,7 @@
 import test from "ava";
 import { createRaft, createRaftGroups } from "../src/index.ts";
 import { scene } from "./placement/scene.ts";
-import { longStories, tell } from "./placement/stories.ts";
+import { longStories, tell } from "./support/placement-stories.ts";
 
 const raft = { create: createRaft, createGroups: createRaftGroups };
 

@@ -1,5 +1,5 @@
 import test from "ava";
-import { groups, tryRoles } from "../../paxos/test/roles.ts";
+import { groups, tryRoles } from "../../raft/test/support/roles.ts";
 import { Cores } from "./cores.ts";
 
 for (const group of groups)

@@ -2,7 +2,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { writeProperties } from "../src/amqp/properties.ts";
 import { limits } from "../src/core/access/changing.ts";
 import { checkTopic } from "../src/core/access/checking.ts";

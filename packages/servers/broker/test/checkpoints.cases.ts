@@ -3,7 +3,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { DiskFullError, memoryDisk } from "@coterie/storage";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { DiskOverflow } from "../src/node/disk-overflow.ts";

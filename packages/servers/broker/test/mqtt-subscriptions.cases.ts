@@ -2,7 +2,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { readProperties, writeProperties } from "../src/amqp/properties.ts";
 import { FloatValue } from "../src/amqp/table.ts";
 import { fromMqtt, mqttPropertiesOf } from "../src/mqtt/messages.ts";

@@ -4,7 +4,7 @@ import { createRaft } from "@coterie/raft";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import { settles, sleep } from "../../../testing/simulation/test/services.ts";
+import { settles, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { Client, nothingKnown, queue } from "../simulation/client.ts";
 import { latestRules } from "../src/core/rules.ts";
 import { DiskOverflow } from "../src/node/disk-overflow.ts";

@@ -4,7 +4,7 @@ import { calmNetwork } from "@coterie/simulation";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import rhea from "rhea";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { importDefinitions } from "../src/management/import.ts";
 import { publish, startBrokers, VirtualClient } from "./clients.ts";
 import { declare, operation, subscribe } from "./harness.ts";

@@ -2,7 +2,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { Cluster } from "./cluster.ts";
 import { EtcdModel, within } from "./model.ts";
 import { bytes, calls, plain, withWireIds } from "./requests.ts";

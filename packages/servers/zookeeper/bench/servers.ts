@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "@coterie/test-support";
-import { Client } from "../test/client.ts";
+import { Client } from "../test/support/client.ts";
 
 /** The path in Debian's package `zookeeper`. */
 const jar = "/usr/share/java/zookeeper.jar";

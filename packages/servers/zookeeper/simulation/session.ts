@@ -3,7 +3,7 @@ import { JuteReader } from "../src/jute/reader.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
 import { admit } from "../src/node/connection.ts";
 import type { Server } from "../src/node/server.ts";
-import { creating, reading, readStat, setting } from "../test/client.ts";
+import { creating, reading, readStat, setting } from "../test/support/client.ts";
 import { MemorySocket } from "./memory-socket.ts";
 
 const eventXid = -1;

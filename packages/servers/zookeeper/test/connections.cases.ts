@@ -11,8 +11,8 @@ import { admit } from "../src/node/connection.ts";
 import { Latency } from "../src/node/latency.ts";
 import { Server } from "../src/node/server.ts";
 import { settingsOf } from "../src/options.ts";
-import { creating, reading, setting } from "./client.ts";
 import { HeldServer } from "./held-server.ts";
+import { creating, reading, setting } from "./support/client.ts";
 
 async function open(nodes, options = {}) {
   const world = new World({

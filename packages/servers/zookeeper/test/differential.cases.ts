@@ -10,9 +10,9 @@ import { freePorts, needs } from "@coterie/test-support";
 import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { type Answer, Client, creating, deleting, reading, readStat, setting } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
 import { readAll } from "./read-all.ts";
+import { type Answer, Client, creating, deleting, reading, readStat, setting } from "./support/client.ts";
 
 /** The path in Debian's package `zookeeper`. */
 const jar = "/usr/share/java/zookeeper.jar";

@@ -1,6 +1,6 @@
 import { op } from "../src/core/codes.ts";
 import type { Command } from "../src/core/commands.ts";
-import { creating, deleting, setting } from "./client.ts";
+import { creating, deleting, setting } from "./support/client.ts";
 
 const password = new Uint8Array(16).fill(7);
 const write = (...operations: (readonly [number, Uint8Array])[]): Command => ({

@@ -2,9 +2,9 @@ import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { ZooKeeperImportError } from "../src/index.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { Client, deleting, reading, setting } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
 import { readAll } from "./read-all.ts";
+import { Client, deleting, reading, setting } from "./support/client.ts";
 
 const secret = "ann:secret";
 

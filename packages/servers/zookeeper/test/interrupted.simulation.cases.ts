@@ -8,7 +8,7 @@ import { JuteWriter } from "../src/jute/writer.ts";
 import { admit } from "../src/node/connection.ts";
 import { Server } from "../src/node/server.ts";
 import { settingsOf } from "../src/options.ts";
-import { creating, deleting, reading, setting } from "./client.ts";
+import { creating, deleting, reading, setting } from "./support/client.ts";
 
 const sessionMs = 1_000;
 

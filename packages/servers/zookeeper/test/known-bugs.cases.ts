@@ -3,9 +3,9 @@ import { code, op } from "../src/core/codes.ts";
 import type { Command, Operation } from "../src/core/commands.ts";
 import { JuteReader } from "../src/jute/reader.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { creating, deleting, setting } from "./client.ts";
 import { history } from "./history.ts";
 import { apply, contents, machine, restored } from "./machines.ts";
+import { creating, deleting, setting } from "./support/client.ts";
 
 // Bugs that ZooKeeper has had in its tree and its sessions, by their numbers in its issue tracker. Those of its protocol are in the
 // tests of @coterie/zab.

@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import test from "ava";
 import { code, op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { creating, setting } from "./client.ts";
 import { HeldServer } from "./held-server.ts";
+import { creating, setting } from "./support/client.ts";
 
 const users = { ann: "pä", 安: "x", admin: "x" };
 const superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";

@@ -3,8 +3,8 @@ import { until } from "@coterie/test-support";
 import { createZab } from "@coterie/zab";
 import test from "ava";
 import type { Server } from "../src/node/server.ts";
-import { Client } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
+import { Client } from "./support/client.ts";
 
 async function start(options = {}) {
   const ensemble = await Ensemble.start(3, { admin: { port: 0 }, ...options });

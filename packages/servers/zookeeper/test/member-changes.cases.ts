@@ -4,8 +4,8 @@ import { MembersChangeError, NotLeaderError } from "@coterie/log-engine";
 import test from "ava";
 import { code, op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { creating, reading, readStat } from "./client.ts";
 import { HeldServer } from "./held-server.ts";
+import { creating, reading, readStat } from "./support/client.ts";
 
 const line = (id, role = "participant") => `server.${id}=h${id}:1:2:${role};0.0.0.0:3`;
 const configuration = `${line(1)}\n${line(2)}\nversion=0`;

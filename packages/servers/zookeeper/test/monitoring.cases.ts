@@ -5,8 +5,8 @@ import { op } from "../src/core/codes.ts";
 import { runCommand } from "../src/node/admin-commands.ts";
 import { answerWord } from "../src/node/four-letter-words.ts";
 import { adminListener } from "../src/node/http.ts";
-import { creating, reading } from "./client.ts";
 import { HeldServer } from "./held-server.ts";
+import { creating, reading } from "./support/client.ts";
 
 test("each word describes the sessions, their watches and their nodes", async (t) => {
   const held = await HeldServer.start({ words: ["*"] });

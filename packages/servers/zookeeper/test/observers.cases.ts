@@ -3,8 +3,8 @@ import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
 import { withObservers } from "../src/run/observers.ts";
-import { Client, reading, readStat } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
+import { Client, reading, readStat } from "./support/client.ts";
 
 test.serial(
   "an observer serves clients without a vote: writes get the same zxids as elsewhere, and watches fire",

@@ -2,8 +2,8 @@ import { until } from "@coterie/test-support";
 import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { ask, Client, reading } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
+import { ask, Client, reading } from "./support/client.ts";
 
 test.serial(
   "a server without a majority serves read-only clients, and reports its mode [slow]",

@@ -1,8 +1,8 @@
 import { createConsole } from "@coterie/console";
 import test from "ava";
 import { zooKeeperPanels } from "../src/panels.ts";
-import { Client } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
+import { Client } from "./support/client.ts";
 
 test.serial("the console shows nodes by path, and ends a session", async (t) => {
   await using ensemble = await Ensemble.start(1);

@@ -7,10 +7,10 @@ import test from "ava";
 import { code, op } from "../src/core/codes.ts";
 import { createZooKeeper } from "../src/index.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { Client, creating, reading } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
 import { HeldServer } from "./held-server.ts";
 import { certificate, plan, stores } from "./plans.ts";
+import { Client, creating, reading } from "./support/client.ts";
 
 /** As `whoami` of ZooKeeper 3.8 prints it. */
 const ada =

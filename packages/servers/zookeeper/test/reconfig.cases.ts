@@ -7,7 +7,7 @@ import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { createZooKeeper } from "../src/index.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { ask, Client, reading } from "./client.ts";
+import { ask, Client, reading } from "./support/client.ts";
 
 const asking = (joining: string, leaving: string, members = "", from = -1): JuteWriter =>
   new JuteWriter().text(joining).text(leaving).text(members).long(from);

@@ -1,8 +1,8 @@
 import test from "ava";
 import { op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { Client, reading } from "./client.ts";
 import { Ensemble } from "./ensemble.ts";
+import { Client, reading } from "./support/client.ts";
 
 test.serial(
   "a session can move to another server with its ephemeral nodes, and the old connection can no longer write [slow]",

@@ -2,8 +2,8 @@
 import test from "ava";
 import { code, op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { creating, deleting, reading, readStat, setting } from "./client.ts";
 import { HeldServer } from "./held-server.ts";
+import { creating, deleting, reading, readStat, setting } from "./support/client.ts";
 
 const [ephemeral, container, withTtl] = [1, 4, 5];
 const root = () => new JuteWriter().text("/");

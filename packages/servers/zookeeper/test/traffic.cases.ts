@@ -2,13 +2,13 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { code, op } from "../src/core/codes.ts";
 import { JuteReader } from "../src/jute/reader.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { creating, reading, setting } from "./client.ts";
 import { HeldServer } from "./held-server.ts";
 import { contents, machine } from "./machines.ts";
+import { creating, reading, setting } from "./support/client.ts";
 
 const range = (count) => Array.from({ length: count }, (_, i) => i);
 

@@ -5,7 +5,7 @@ import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { MemorySocket } from "../simulation/memory-socket.ts";
 import { code, event, op } from "../src/core/codes.ts";
 import { JuteReader } from "../src/jute/reader.ts";
@@ -13,9 +13,9 @@ import { JuteWriter } from "../src/jute/writer.ts";
 import { admit } from "../src/node/connection.ts";
 import { Server } from "../src/node/server.ts";
 import { settingsOf } from "../src/options.ts";
-import { reading } from "./client.ts";
 import { ZooKeeperModel } from "./model.ts";
 import { readStat, recordOf } from "./records.ts";
+import { reading } from "./support/client.ts";
 
 /** As in ZooKeeper's client, `exists` is a data watch of a missing node. The order is that of `setWatches2`. */
 const kinds = ["data", "exists", "child", "persistent", "recursive"];

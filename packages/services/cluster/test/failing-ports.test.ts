@@ -4,7 +4,7 @@ import { NodeHealth } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
 import test from "ava";
-import { workAndRecover } from "../../../testing/simulation/test/recovery.ts";
+import { workAndRecover } from "../../../testing/simulation/test/support/recovery.ts";
 import { startCluster } from "../src/index.ts";
 import { measureMachine } from "../src/node/quota/capacity.ts";
 import { backupTo, problemsOf, TestBucket } from "./backups.ts";

@@ -6,7 +6,7 @@ import { answerSafely } from "@coterie/server-shell/internal/http";
 import { calmNetwork, World } from "@coterie/simulation";
 import { Replica } from "@coterie/state-machine";
 import test from "ava";
-import { burst, callersOf, linkOf, slowHost } from "../../../protocols/paxos/test/loaded-group.ts";
+import { burst, callersOf, linkOf, slowHost } from "../../../protocols/raft/test/support/loaded-group.ts";
 import { linkTo, serveClients } from "../simulation/deployed/connections.ts";
 import { clients } from "../simulation/deployed/settings.ts";
 import { openClient } from "../src/client/connect.ts";

@@ -1,7 +1,7 @@
 // Clients with access rights, which learn everything from the answers of members.
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { OutsideLog, sleep } from "../../../testing/simulation/test/services.ts";
+import { OutsideLog, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createCoordination } from "../src/index.ts";
 import { endOf } from "./lagging-nodes.ts";
 

@@ -3,8 +3,8 @@ import { deepEqual, ok } from "node:assert/strict";
 import { BusyError, StoppedError, TimeoutError } from "@coterie/host";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
-import { sleep } from "../../../testing/simulation/test/services.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
+import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { endOf, laggingNodes, lowerLimits, never } from "./lagging-nodes.ts";
 
 const forever = { timeoutMs: Number.POSITIVE_INFINITY };

@@ -4,7 +4,12 @@ import { createRaft } from "@coterie/raft";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
+import {
+  OutsideLog,
+  settles,
+  sleep,
+  started,
+} from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createCoordination } from "../src/index.ts";
 
 async function open({ nodes = 3, isRaft = false, program = () => {} } = {}) {

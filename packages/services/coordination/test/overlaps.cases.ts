@@ -5,7 +5,7 @@ import { TimeoutError } from "@coterie/host";
 import { idle, ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
 import { passBarrier } from "../src/node/barrier.ts";

@@ -3,7 +3,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { allTrials, depth } from "@coterie/test-support";
 import test from "ava";
-import { sleep, started } from "../../../testing/simulation/test/services.ts";
+import { sleep, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { readSigner } from "../src/core/keys.ts";
 import { createKey, verifierOf, verifyReceipt } from "../src/index.ts";
 import { openLedger } from "../src/node/open-ledger.ts";

@@ -6,7 +6,12 @@ import { createStore } from "@coterie/store";
 import { createTasks } from "@coterie/tasks";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
+import {
+  OutsideLog,
+  settles,
+  sleep,
+  started,
+} from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createObjects } from "../src/index.ts";
 import { connectTasks, defineWorkflow, resultOf } from "../src/workflows/index.ts";
 

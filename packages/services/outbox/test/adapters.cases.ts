@@ -11,7 +11,7 @@ import { drizzle } from "drizzle-orm/node-postgres";
 import knex from "knex";
 import { Kysely, PostgresDialect, SqliteDialect } from "kysely";
 import { z } from "zod";
-import { postgresPrograms } from "../../../protocols/commit/test/support/postgres-server.ts";
+import { postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import { defineTask } from "../../tasks/src/index.ts";
 import { fromDrizzle, fromKnex, fromKysely, openPostgresOutbox, openSqliteOutbox } from "../src/index.ts";
 import { begin, services } from "./contract.ts";

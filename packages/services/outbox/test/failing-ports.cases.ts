@@ -3,9 +3,9 @@ import { DatabaseSync } from "node:sqlite";
 import { createQueues } from "@coterie/queue";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
 import test from "ava";
+import { OutsideLog } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { World } from "../../../testing/simulation/src/index.ts";
-import { workAndRecover } from "../../../testing/simulation/test/recovery.ts";
-import { OutsideLog } from "../../../testing/simulation/test/services.ts";
+import { workAndRecover } from "../../../testing/simulation/test/support/recovery.ts";
 import { openOutbox } from "../src/outbox.ts";
 import { Layout } from "../src/table.ts";
 

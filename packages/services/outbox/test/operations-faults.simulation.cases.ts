@@ -4,8 +4,13 @@ import { DatabaseSync } from "node:sqlite";
 import { createQueues } from "@coterie/queue";
 import { allTrials, isShort } from "@coterie/test-support";
 import test from "ava";
+import {
+  OutsideLog,
+  settles,
+  sleep,
+  started,
+} from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { faultAtEveryStep, outsideStep, World } from "../../../testing/simulation/src/index.ts";
-import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
 import { createTasks } from "../../tasks/src/index.ts";
 import { openOutbox } from "../src/outbox.ts";
 import { Layout } from "../src/table.ts";

@@ -3,7 +3,7 @@ import { testCluster } from "@coterie/cluster/testing";
 import { needs, until } from "@coterie/test-support";
 import test from "ava";
 import { Pool, type PoolClient } from "pg";
-import { PostgresServer, postgresPrograms } from "../../../protocols/commit/test/support/postgres-server.ts";
+import { PostgresServer, postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import { type OutboxOptions, openPostgresOutbox } from "../src/index.ts";
 import { begin, checkRows, contract, host, services, withPut } from "./contract.ts";
 

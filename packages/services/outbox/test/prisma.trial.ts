@@ -9,7 +9,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { needs } from "@coterie/test-support";
 import test from "ava";
-import { PostgresServer, postgresPrograms } from "../../../protocols/commit/test/support/postgres-server.ts";
+import { PostgresServer, postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import { fromPrisma, openPostgresOutbox, openSqliteOutbox } from "../src/index.ts";
 import { checkLibrary } from "./libraries.ts";
 

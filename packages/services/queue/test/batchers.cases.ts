@@ -4,7 +4,7 @@ import { StoppedError, TimeoutError } from "@coterie/host";
 import { idle, ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { AckBatcher } from "../src/node/ack-batcher.ts";
 import { Downtime } from "../src/node/downtime.ts";
 import { Scene } from "./scene.ts";

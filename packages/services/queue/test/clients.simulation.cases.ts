@@ -3,12 +3,12 @@ import { Access } from "@coterie/client-protocol/internal/gateway";
 import { simulatedLink } from "@coterie/client-protocol/internal/testing";
 import { World } from "@coterie/simulation";
 import test from "ava";
+import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { serve } from "../simulation/clients.ts";
 import { limits } from "../src/core/limits.ts";
 import { createQueues } from "../src/index.ts";
 import { queueTable } from "../src/options.ts";
 import { remoteQueues } from "../src/remote.ts";
-import { calmRaft } from "./calm-raft.ts";
 import { lowerLimits } from "./lagging-nodes.ts";
 
 /** Gateways `g1` and so on, and the clients `a` and `b`. `scopes` limits `b`. */

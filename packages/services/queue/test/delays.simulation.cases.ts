@@ -1,7 +1,7 @@
 import test from "ava";
+import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { Machine } from "../src/core/machine.ts";
 import { openQueues } from "../src/node/queues.ts";
-import { calmRaft } from "./calm-raft.ts";
 import { nodeOf, roleWorld } from "./role-world.ts";
 
 const ids = ["n1", "n2", "n3"];

@@ -1,11 +1,11 @@
 import { values } from "@coterie/state-machine";
 import test from "ava";
+import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
 import { isSameFlow } from "../src/core/shapes.ts";
 import { openQueues } from "../src/node/queues.ts";
 import { encodeError } from "../src/node/stored-error.ts";
-import { calmRaft } from "./calm-raft.ts";
 import { roleWorld } from "./role-world.ts";
 import { testOnNodes } from "./roles.ts";
 

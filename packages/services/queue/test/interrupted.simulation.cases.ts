@@ -1,7 +1,7 @@
 import { interruptCall } from "@coterie/simulation";
 import test from "ava";
+import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { createQueues } from "../src/index.ts";
-import { calmRaft } from "./calm-raft.ts";
 import { roleWorld } from "./role-world.ts";
 
 /** Three nodes with a queue. */

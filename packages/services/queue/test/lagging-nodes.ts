@@ -1,13 +1,13 @@
 import { chooseOptions, seededRandom } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
-import { LaggingLog } from "../../../foundation/service-blocks/test/lagging-log.ts";
+import { LaggingLog } from "../../../foundation/service-blocks/test/support/lagging-log.ts";
 import { connect, serve } from "../simulation/clients.ts";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
 import { QueuesNode } from "../src/node/queues.ts";
 import { queuesTable } from "../src/options.ts";
-import { addSessions } from "./log-sessions.ts";
 import { throughClients } from "./roles.ts";
+import { addSessions } from "./support/log-sessions.ts";
 
 /** Returns a function that makes the transport of a host. Its messages take no time. */
 function network() {

@@ -3,7 +3,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { faultAtEveryStep } from "@coterie/simulation";
 import { allTrials, isShort } from "@coterie/test-support";
 import test from "ava";
-import { settles, sleep } from "../../../testing/simulation/test/services.ts";
+import { settles, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { open } from "./outside.ts";
 import { testOnNodes } from "./roles.ts";
 

@@ -1,9 +1,9 @@
-import { OutsideLog, started } from "../../../testing/simulation/test/services.ts";
+import { OutsideLog, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { Machine } from "../src/core/machine.ts";
 import { openQueues } from "../src/node/queues.ts";
-import { withSessions } from "./log-sessions.ts";
 import { roleWorld } from "./role-world.ts";
 import { throughClients } from "./roles.ts";
+import { withSessions } from "./support/log-sessions.ts";
 
 /** `clusters` has the options of each node. Nodes with the same `cluster` share a log. */
 export async function open(clusters, program = () => {}) {

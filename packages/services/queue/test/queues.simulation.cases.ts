@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import type { Clock, NodeId } from "@coterie/host";
 import { World } from "@coterie/simulation";
+import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { connect, serve } from "../simulation/clients.ts";
 import {
   createQueues,
@@ -12,7 +13,6 @@ import {
   QueueInUseError,
   type Queues,
 } from "../src/index.ts";
-import { calmRaft } from "./calm-raft.ts";
 import { test, testOnNodes } from "./roles.ts";
 
 const ids = ["n1", "n2", "n3"];

@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import { seededRandom, TimeoutError } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { sleep } from "../../../testing/simulation/test/services.ts";
+import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { Entry } from "../src/entry.ts";
 import { apiOf, leaseFields } from "../src/face.ts";

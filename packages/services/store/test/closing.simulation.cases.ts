@@ -2,7 +2,7 @@
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { sleep } from "../../../testing/simulation/test/services.ts";
+import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createStore } from "../src/index.ts";
 
 const voters = ["n1", "n2", "n3"];

@@ -1,7 +1,7 @@
 import { World } from "@coterie/simulation";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { calmRaft } from "../../queue/test/calm-raft.ts";
+import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { createStore } from "../src/index.ts";
 import { noteLeftShard } from "../src/node/left-shards.ts";
 import { run } from "./support/run.ts";

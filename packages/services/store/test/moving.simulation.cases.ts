@@ -1,8 +1,8 @@
 // Callers, watches and leases while the replicas of a shard move.
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { sleep } from "../../../testing/simulation/test/services.ts";
-import { calmRaft } from "../../queue/test/calm-raft.ts";
+import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
+import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { createStore } from "../src/index.ts";
 
 const idsOf = (digits) => [...digits].map((digit) => `n${digit}`);

@@ -2,7 +2,7 @@
 import { deepEqual } from "node:assert/strict";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { OutsideLog, sleep } from "../../../testing/simulation/test/services.ts";
+import { OutsideLog, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { allKeys } from "../src/core/key-range.ts";
 import { historyOf } from "../src/core/shard-summary.ts";
 import { createStore } from "../src/index.ts";

@@ -2,7 +2,7 @@
 import { World } from "@coterie/simulation";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { calmRaft } from "../../queue/test/calm-raft.ts";
+import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { openStore } from "../src/node/open.ts";

@@ -2,8 +2,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
-import { sleep } from "../../../testing/simulation/test/services.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
+import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { sizeOf } from "../src/core/versions.ts";
 import { CompactedError } from "../src/index.ts";

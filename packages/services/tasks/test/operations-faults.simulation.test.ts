@@ -4,7 +4,12 @@ import { createQueues } from "@coterie/queue";
 import { faultAtEveryStep } from "@coterie/simulation";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import { OutsideLog, settles, sleep, started } from "../../../testing/simulation/test/services.ts";
+import {
+  OutsideLog,
+  settles,
+  sleep,
+  started,
+} from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { outsideOn, roleWorld, throughClients } from "./through-clients.ts";
 
 // The simulator reads a stack trace each time that croner creates a date.

@@ -1,6 +1,6 @@
 import { deepEqual } from "node:assert/strict";
 import { createQueues } from "@coterie/queue";
-import { OutsideLog, sleep } from "../../../testing/simulation/test/services.ts";
+import { OutsideLog, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { outsideOn, roleWorld } from "./through-clients.ts";
 
 /**

@@ -2,7 +2,7 @@ import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { withSessions } from "../../queue/test/log-sessions.ts";
+import { withSessions } from "../../queue/test/support/log-sessions.ts";
 import { connect, serve } from "../simulation/clients.ts";
 import { createTasks } from "../src/index.ts";
 

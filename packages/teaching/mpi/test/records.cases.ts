@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { temporaryFolder } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/draws.ts";
+import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { Outgoing } from "../src/local-transport/outgoing.ts";
 import { RecordReader } from "../src/local-transport/records.ts";
 import { takeRemainder } from "../src/local-transport/remainder.ts";

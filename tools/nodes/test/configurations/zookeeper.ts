@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { code, op } from "../../../../packages/servers/zookeeper/src/core/codes.ts";
 import { JuteWriter } from "../../../../packages/servers/zookeeper/src/jute/writer.ts";
-import { Client, creating, reading } from "../../../../packages/servers/zookeeper/test/client.ts";
+import { Client, creating, reading } from "../../../../packages/servers/zookeeper/test/support/client.ts";
 import { type Configuration, flags, mainOfServer, recoverServer } from "../configuration.ts";
 import type { Node } from "../node.ts";
 import { limitMs, requestMs, until } from "../waiting.ts";

@@ -4,7 +4,7 @@ import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { countsOf } from "../../../../testing/simulation/test/counts.ts";
+import { countsOf } from "../support/counts.ts";
 import { step } from "../support/hand-network.ts";
 import { HandSockets } from "../support/hand-sockets.ts";
 

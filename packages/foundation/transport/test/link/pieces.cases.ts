@@ -4,12 +4,12 @@ import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { countsOf } from "../../../../testing/simulation/test/counts.ts";
 import { Channels } from "../../src/channels.ts";
 import { bytesCodec } from "../../src/codecs.ts";
 import { Counters } from "../../src/metrics.ts";
 import { Outbox, outboxLimits } from "../../src/outbox.ts";
 import { Assembly, pieceHeader, unfinishedBytesMax } from "../../src/wire/pieces.ts";
+import { countsOf } from "../support/counts.ts";
 import { arrived } from "../support/hand-sockets.ts";
 
 const lasting = "Backlog.#overtaken FastWriter";

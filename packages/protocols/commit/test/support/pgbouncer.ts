@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Pool } from "pg";
+import { type PostgresServer, user } from "../../../../../tools/test-support/src/postgres-server.ts";
 import { findProgram } from "./find-program.ts";
-import { type PostgresServer, user } from "./postgres-server.ts";
 
 export const pgbouncer: string | undefined = findProgram("pgbouncer");
 

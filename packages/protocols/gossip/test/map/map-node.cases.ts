@@ -4,7 +4,7 @@ import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { News } from "../../src/gen/dissemination.ts";
 import { createReplicatedMap } from "../../src/index.ts";
-import { HandHosts } from "../hand-hosts.ts";
+import { HandHosts } from "../support/hand-hosts.ts";
 
 const open = (host, options) =>
   createReplicatedMap(host, { peers: ["a", "b"], codec: jsonCodec(), treeDepth: 1, ...options });

@@ -1,7 +1,7 @@
 import test from "ava";
 import { State } from "../../src/gen/membership.ts";
 import { AddressBook } from "../../src/node/address-book.ts";
-import { HandHosts } from "../hand-hosts.ts";
+import { HandHosts } from "../support/hand-hosts.ts";
 
 /** An address book on a disk that takes 100 ms to sync a file. */
 async function addressBook(prepare = () => {}) {

@@ -4,7 +4,7 @@ import test from "ava";
 import { hashText } from "../../src/core/membership/member-list.ts";
 import { State } from "../../src/gen/membership.ts";
 import { createMembership } from "../../src/index.ts";
-import { HandHosts } from "../hand-hosts.ts";
+import { HandHosts } from "../support/hand-hosts.ts";
 
 /** The member a. `hear` gives it a record as gossip. */
 function alone(options = {}, changes = {}) {

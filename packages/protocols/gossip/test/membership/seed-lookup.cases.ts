@@ -6,7 +6,7 @@ import { type Host, systemClock, type Wait } from "@coterie/host";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { addressesOfSeed, isSeed, withSeedLookup } from "../../src/index.ts";
-import { HandHosts } from "../hand-hosts.ts";
+import { HandHosts } from "../support/hand-hosts.ts";
 
 function seedFile(t: ExecutionContext, content: string | Uint8Array): string {
   const folder = temporaryFolder(t);

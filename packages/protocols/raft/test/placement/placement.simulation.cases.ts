@@ -1,7 +1,7 @@
 import test from "ava";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
+import { quickStories, tell } from "../support/placement-stories.ts";
 import { scene } from "./scene.ts";
-import { quickStories, tell } from "./stories.ts";
 
 const raft = { create: createRaft, createGroups: createRaftGroups };
 

@@ -1,9 +1,9 @@
 import { InputCoverage } from "@coterie/test-support/search/inputs";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import { Message } from "../../src/gen/raft.ts";
-import { timers } from "./called-node.ts";
-import { inputScopes } from "./input-scopes.ts";
-import { scopesOf } from "./member-scopes.ts";
+import { timers } from "../support/search/called-node.ts";
+import { inputScopes } from "../support/search/input-scopes.ts";
+import { scopesOf } from "../support/search/member-scopes.ts";
 
 const protocol = { createCore: (...parts) => new RaftCore(...parts), codec: Message };
 const scope = scopesOf(protocol);

@@ -3,7 +3,7 @@ import { deepEqual } from "node:assert/strict";
 import { withHost } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import { createStore } from "@coterie/store";
-import { OutsideLog, sleep } from "../../../../testing/simulation/test/services.ts";
+import { OutsideLog, sleep } from "../../../../foundation/log-engine/test/support/outside-log.ts";
 import { createObjects } from "../../src/index.ts";
 
 export const upTo = (count, first = 0) => Array.from({ length: count }, (_, i) => first + i);

@@ -1,6 +1,6 @@
 import { createQueues } from "@coterie/queue";
 import { createTasks } from "@coterie/tasks";
-import { OutsideLog } from "../../../../testing/simulation/test/services.ts";
+import { OutsideLog } from "../../../../foundation/log-engine/test/support/outside-log.ts";
 import { defineObject } from "../../src/index.ts";
 import { defineWorkflow } from "../../src/workflows/index.ts";
 import { cluster, sleep } from "./world.ts";

@@ -1,7 +1,7 @@
 import { seededRandom } from "@coterie/host";
 import { FileNotFoundError } from "@coterie/storage";
 import { idle, ManualClock } from "@coterie/test-support";
-import { areZeros, SparseBytes } from "../../../testing/simulation/src/disk/bytes.ts";
+import { areZeros, SparseBytes } from "../../../../testing/simulation/src/disk/bytes.ts";
 
 /** A disk in memory that does not store zeros, because a journal begins with 16 MiB of them. */
 function sparseDisk() {

@@ -3,11 +3,11 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { createText } from "@coterie/crdt";
 import { seededRandom } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
-import { connectDocuments } from "../src/client.ts";
-import { Connection } from "../src/server/connection.ts";
-import { DocumentStore } from "../src/server/document-store.ts";
-import { Documents } from "../src/server/documents.ts";
-import { clientMessages, serverMessages } from "../src/wire/messages.ts";
+import { connectDocuments } from "../../src/client.ts";
+import { Connection } from "../../src/server/connection.ts";
+import { DocumentStore } from "../../src/server/document-store.ts";
+import { Documents } from "../../src/server/documents.ts";
+import { clientMessages, serverMessages } from "../../src/wire/messages.ts";
 
 /** The page or server whose code is running. Everything that a killed one has begun stops. */
 const owner = new AsyncLocalStorage();

@@ -1,5 +1,5 @@
 // For model tests of other packages that cannot use `checkStateMachine`, because they drive a whole server.
-import { createRun } from "../src/testing/check-run.ts";
+import { createRun } from "../../src/testing/check-run.ts";
 
 /** Calls `play` once for each seed, with the means to draw that `checkStateMachine` has. `FC_SEED` selects other seeds. */
 export async function forEachSeed(seeds, play) {

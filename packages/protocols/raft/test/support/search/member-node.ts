@@ -1,8 +1,8 @@
 import { EntryKind, logStart, Recovery } from "@coterie/log-engine";
 import { fingerprint } from "@coterie/test-support/search/fingerprint";
 import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";
-import { defaultLeaderOptions, HardState } from "../../src/leader.ts";
-import { recordsOf } from "../../src/testing/cores.ts";
+import { defaultLeaderOptions, HardState } from "../../../src/leader.ts";
+import { recordsOf } from "../../../src/testing/cores.ts";
 
 const electionTimeoutMs = 1_000;
 /** The messages that a member ignores or refuses while it hears from a leader. */

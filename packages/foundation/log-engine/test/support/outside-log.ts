@@ -1,8 +1,8 @@
 // For tests of the services on a replicated log, with `faultAtEveryStep`.
 import { equal } from "node:assert/strict";
 import { type Host, TimeoutError, type Wait } from "@coterie/host";
-import { OutcomeUnknownError } from "../../../foundation/log-engine/src/errors.ts";
-import { outsideStep } from "../src/index.ts";
+import { outsideStep } from "../../../../testing/simulation/src/index.ts";
+import { OutcomeUnknownError } from "../../src/errors.ts";
 
 export const sleep = ({ clock }: Host, ms: number): Promise<void> =>
   new Promise((resolve) => clock.wake(clock.now() + ms, resolve));

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
-import { op } from "../src/core/codes.ts";
-import { Frames, frameOf } from "../src/jute/frames.ts";
-import { JuteReader } from "../src/jute/reader.ts";
-import { JuteWriter } from "../src/jute/writer.ts";
+import { op } from "../../src/core/codes.ts";
+import { Frames, frameOf } from "../../src/jute/frames.ts";
+import { JuteReader } from "../../src/jute/reader.ts";
+import { JuteWriter } from "../../src/jute/writer.ts";
 
 export interface Answer {
   readonly xid: number;

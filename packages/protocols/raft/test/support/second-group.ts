@@ -1,9 +1,9 @@
 // No second group begins in silence, after `beginFrom` or on a host with many groups.
 import { simulatedAddress, World } from "@coterie/simulation";
 import test from "ava";
-import { placeLeaders } from "../src/internal.ts";
+import { placeLeaders } from "../../src/internal.ts";
+import { smallJournal } from "../small-journal.ts";
 import { all, list } from "./beginning.ts";
-import { smallJournal } from "./small-journal.ts";
 
 export function testSecondGroup(name, create, createGroups, beginFrom) {
   function hosts() {

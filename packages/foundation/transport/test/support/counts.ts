@@ -1,7 +1,7 @@
 // Finds the counts of an object by itself, so that a test can demand that all of them return to their start.
-import { isCollection, reachedValues } from "../src/collection-sizes.ts";
+import { isCollection, reachedValues } from "../../../../testing/simulation/src/collection-sizes.ts";
 
-export { variablesOf } from "../src/collection-sizes.ts";
+export { variablesOf } from "../../../../testing/simulation/src/collection-sizes.ts";
 
 const counted = new Map();
 
