@@ -1,7 +1,7 @@
 // How long a provider's connection and rooms stay open, in virtual time and without React.
 import { createRichText, createText } from "@coterie/crdt";
+import { Pages, Server } from "@coterie/crdt-sync/test/pages";
 import test from "ava";
-import { Pages, Server } from "../../crdt-sync/test/support/pages.ts";
 import { Session } from "../src/session.ts";
 
 let replicas = 0;

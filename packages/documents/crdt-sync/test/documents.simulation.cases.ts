@@ -2,11 +2,11 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createDocument, createText, schema } from "@coterie/crdt";
 import { World } from "@coterie/simulation";
+import { started } from "@coterie/simulation/test/waiting";
 import { memoryDisk } from "@coterie/storage";
 import { depth, isShort } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { requestIn } from "../src/client/requests.ts";
 import { Archive, archiveSchema } from "../src/history/archive.ts";
 import { serveDocuments } from "../src/index.ts";

@@ -1,8 +1,8 @@
 import { ok } from "node:assert/strict";
 import { World } from "@coterie/simulation";
+import { workAndRecover } from "@coterie/simulation/test/recovery";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
 import test from "ava";
-import { workAndRecover } from "../../../testing/simulation/test/support/recovery.ts";
 import { assemble } from "./servers.ts";
 
 test.serial(

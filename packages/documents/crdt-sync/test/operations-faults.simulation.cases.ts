@@ -2,9 +2,9 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createDocument, decodeDocumentVersion, encodeDocumentVersion, schema } from "@coterie/crdt";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { settles, sleep, started } from "@coterie/simulation/test/waiting";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import { settles, sleep, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { serveDocuments } from "../src/index.ts";
 import { Connection } from "../src/server/connection.ts";
 import { DocumentStore } from "../src/server/document-store.ts";

@@ -2,7 +2,7 @@
 import { createText } from "@coterie/crdt";
 import { withHost } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
-import { sleep, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
+import { sleep, started } from "@coterie/simulation/test/waiting";
 import { sourceOf } from "../src/content.ts";
 import { Histories } from "../src/history/server.ts";
 import { chooseServeOptions } from "../src/options.ts";

@@ -2,8 +2,8 @@ import { equal } from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
 import { depth } from "@coterie/test-support";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
+import { countsOf } from "@coterie/transport/test/counts";
 import test from "ava";
-import { countsOf } from "../../transport/test/support/counts.ts";
 import { echo, gatewaysOf, never } from "./gateways.ts";
 
 /** Totals, and estimates of speed. */

@@ -1,6 +1,6 @@
 import { pick, World } from "@coterie/simulation";
+import { countsOf } from "@coterie/transport/test/counts";
 import test from "ava";
-import { countsOf } from "../../transport/test/support/counts.ts";
 import { Registers } from "../src/contract/registers.ts";
 import { createFixedLeaderLog } from "../src/testing/test-log.ts";
 

@@ -1,11 +1,11 @@
 // Two groups write their logs at once, to journals of their own or to a shared one, on a slow disk that loses power.
 import assert from "node:assert/strict";
+import { CrashDisk, chance } from "@coterie/storage/test/crash-disk";
+import { idle, slowDisk, turns } from "@coterie/storage/test/slow-disk";
 import { depth, isShort } from "@coterie/test-support";
 import { origins, Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
-import { CrashDisk, chance } from "../../storage/test/support/crash-disk.ts";
-import { idle, slowDisk, turns } from "../../storage/test/support/slow-disk.ts";
 import { logStart } from "../src/core/log.ts";
 import * as errors from "../src/errors.ts";
 import { EntryKind } from "../src/gen/log.ts";

@@ -1,5 +1,5 @@
+import { CrashDisk } from "@coterie/storage/test/crash-disk";
 import test from "ava";
-import { CrashDisk } from "../../storage/test/support/crash-disk.ts";
 import { Feed } from "../src/follow/feed.ts";
 import { destroyLog, removeEpoch } from "../src/journal/destroyed.ts";
 import { RequiredVersion } from "../src/journal/required-version.ts";

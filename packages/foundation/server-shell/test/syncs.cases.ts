@@ -2,10 +2,10 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Marker } from "@coterie/service-blocks/internal";
 import { fileDisk } from "@coterie/storage";
+import { CrashDisk } from "@coterie/storage/test/crash-disk";
 import { temporaryFolder } from "@coterie/test-support";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
-import { CrashDisk } from "../../storage/test/support/crash-disk.ts";
 import { RunningNode } from "../src/node/node.ts";
 
 const withFolders = test.serial.runIf(syncsFolders);

@@ -1,8 +1,8 @@
 import { StoppedError, seededRandom, TimeoutError } from "@coterie/host";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../log-engine/test/support/draws.ts";
 import { SessionKeeper } from "../src/internal.ts";
 
 const leaseMs = 900;

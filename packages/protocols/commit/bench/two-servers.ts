@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Bench } from "@coterie/bench";
 import { createHost } from "@coterie/host";
+import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
 import type { Pool } from "pg";
-import { PostgresServer, postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import { createCoordinator, postgres } from "../src/index.ts";
 import { load } from "./load.ts";
 

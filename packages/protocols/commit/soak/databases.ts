@@ -1,6 +1,6 @@
 import { deepEqual } from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
-import { PostgresServer } from "../../../../tools/test-support/src/postgres-server.ts";
+import { PostgresServer } from "@coterie/test-support/postgres-server";
 import { MariadbServer } from "../test/support/mariadb-server.ts";
 
 type Rows = (sql: string) => Promise<Record<string, unknown>[]>;

@@ -1,7 +1,7 @@
 // Sends SIGKILL to nodes and database servers at every step of transactions over PostgreSQL, MariaDB and SQLite. Fails if a
 // transaction is half done, contradicts its reported outcome, or is in doubt a minute after the process is running again.
 import { parseArgs } from "node:util";
-import { postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
+import { postgresPrograms } from "@coterie/test-support/postgres-server";
 import { hasMariadb } from "../test/support/mariadb-server.ts";
 import { type Round, World } from "./world.ts";
 

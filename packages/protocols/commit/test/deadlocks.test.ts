@@ -2,14 +2,10 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { needs, temporaryFolder, until } from "@coterie/test-support";
+import { postgresPrograms, sharedServers, stopSharedServers } from "@coterie/test-support/postgres-server";
 import test from "ava";
 import oldestMysql from "oldest-mysql2/promise";
 import oldestPg from "oldest-pg";
-import {
-  postgresPrograms,
-  sharedServers,
-  stopSharedServers,
-} from "../../../../tools/test-support/src/postgres-server.ts";
 import { asPgPool, keyValues, mysql, postgres, via } from "../src/index.ts";
 import { hasMariadb, MariadbServer } from "./support/mariadb-server.ts";
 import { pgbouncer, startPgbouncer } from "./support/pgbouncer.ts";

@@ -1,10 +1,10 @@
 // Transactions that overlap in one store: locks, turns of readers, and writes that are not durable yet.
 import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { collectionSizes } from "@coterie/simulation";
 import { idle } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { keyValues, openReplicatedKeyValues } from "../src/index.ts";
 import { Locks } from "../src/participants/key-values/locks.ts";
 import { ReadTurns } from "../src/participants/key-values/read-turns.ts";

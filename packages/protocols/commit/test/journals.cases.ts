@@ -1,8 +1,8 @@
 // A journal's snapshot counts only once the older segments are gone. So these tests fill or damage segments.
 import { deepEqual, equal } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { openKeyValues } from "../src/index.ts";
 import { CoordinatorLog } from "../src/node/coordinator-log.ts";

@@ -1,9 +1,9 @@
 // Transactions, repeated with a fault at each write and each message.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { settles, started } from "@coterie/simulation/test/waiting";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import { settles, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { commitInvariants } from "../simulation/invariants.ts";
 import { startMember, storeAt } from "../simulation/member.ts";
 

@@ -1,8 +1,8 @@
 import { createHost } from "@coterie/host";
 import { needs, temporaryFolder } from "@coterie/test-support";
+import { postgresPrograms, sharedServers } from "@coterie/test-support/postgres-server";
 import test, { type ExecutionContext } from "ava";
 import { Client, Pool } from "pg";
-import { postgresPrograms, sharedServers } from "../../../../tools/test-support/src/postgres-server.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { createCoordinator, keyValues, type Participant, type PostgresPool, postgres } from "../src/index.ts";
 import { type Break, brokenPool } from "./support/broken-pool.ts";

@@ -1,6 +1,6 @@
 import { needs } from "@coterie/test-support";
+import { postgresPrograms, sharedServers } from "@coterie/test-support/postgres-server";
 import test from "ava";
-import { postgresPrograms, sharedServers } from "../../../../tools/test-support/src/postgres-server.ts";
 import { type ParticipantUnderTest, participantContract } from "../src/contract.ts";
 import { type PostgresSession, postgres } from "../src/index.ts";
 import { diskHost } from "./support/disk-host.ts";

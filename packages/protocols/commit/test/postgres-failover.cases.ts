@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { needs } from "@coterie/test-support";
+import { postgresPrograms, sharedServers } from "@coterie/test-support/postgres-server";
 import test from "ava";
-import { postgresPrograms, sharedServers } from "../../../../tools/test-support/src/postgres-server.ts";
 import { transactionId } from "../src/core/transaction-id.ts";
 import { postgres } from "../src/index.ts";
 import { diskHost } from "./support/disk-host.ts";

@@ -5,13 +5,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { createHost } from "@coterie/host";
 import { needs, temporaryFolder } from "@coterie/test-support";
+import { type PostgresServer, postgresPrograms, sharedServers } from "@coterie/test-support/postgres-server";
 import test, { type ExecutionContext } from "ava";
 import type { Pool } from "pg";
-import {
-  type PostgresServer,
-  postgresPrograms,
-  sharedServers,
-} from "../../../../tools/test-support/src/postgres-server.ts";
 import { moneyOfEach, openBank, phases, trapped } from "./support/bank.ts";
 
 /** Real servers and processes may be slow on a busy machine. */

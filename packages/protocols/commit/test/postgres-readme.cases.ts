@@ -1,6 +1,6 @@
 import { needs } from "@coterie/test-support";
+import { postgresPrograms, sharedServers } from "@coterie/test-support/postgres-server";
 import test from "ava";
-import { postgresPrograms, sharedServers } from "../../../../tools/test-support/src/postgres-server.ts";
 import { runExample } from "./support/run-example.ts";
 
 const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);

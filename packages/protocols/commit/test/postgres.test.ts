@@ -5,6 +5,6 @@ import "./postgres-contract.cases.ts";
 import "./postgres-failover.cases.ts";
 import "./postgres-killed.cases.ts";
 import "./postgres-readme.cases.ts";
-import { stopSharedServers } from "../../../../tools/test-support/src/postgres-server.ts";
+import { stopSharedServers } from "@coterie/test-support/postgres-server";
 
 test.after.always(stopSharedServers);

@@ -7,11 +7,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inspect, promisify } from "node:util";
 import { createHost } from "@coterie/host";
 import { needs } from "@coterie/test-support";
+import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
 import test from "ava";
 import knex from "knex";
 import type { Pool as MysqlPool } from "mysql2/promise";
 import type { Pool } from "pg";
-import { PostgresServer, postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import {
   asMysqlPool,
   asPgPool,

@@ -2,11 +2,11 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { BusyError } from "@coterie/host";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { collectionSizes } from "@coterie/simulation";
 import { idle } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { ConflictError } from "../src/index.ts";
 import { ReplayedWork } from "../src/node/replayed-work.ts";
 import { Retries } from "../src/node/retries.ts";

@@ -2,8 +2,8 @@
 import { deepEqual } from "node:assert/strict";
 import { withHost } from "@coterie/host";
 import { collectionSizes, World } from "@coterie/simulation";
+import { sleep, started } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import { sleep, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { ConflictError, createCoordinator, LostError, via } from "../src/index.ts";
 import { CoordinatorLog } from "../src/node/coordinator-log.ts";
 

@@ -3,12 +3,8 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { needs, temporaryFolder } from "@coterie/test-support";
+import { postgresPrograms, sharedServers, stopSharedServers } from "@coterie/test-support/postgres-server";
 import test from "ava";
-import {
-  postgresPrograms,
-  sharedServers,
-  stopSharedServers,
-} from "../../../../tools/test-support/src/postgres-server.ts";
 import { postgres } from "../src/index.ts";
 import { createAccounts, openTransfers } from "./support/transfers.ts";
 

@@ -1,8 +1,9 @@
 // What a ring and a multicast ask of their host, and how their calls end.
+
+import { HandHosts } from "@coterie/gossip/test/hand-hosts";
 import { jsonCodec } from "@coterie/host";
 import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { HandHosts } from "../../gossip/test/support/hand-hosts.ts";
 import { identifierOf } from "../src/core/identifiers.ts";
 import { createChord, createMulticast } from "../src/index.ts";
 

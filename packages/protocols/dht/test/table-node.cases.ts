@@ -1,8 +1,9 @@
 // What a table promises its callers about disks, limits, timeouts and stopping.
+
+import { HandHosts } from "@coterie/gossip/test/hand-hosts";
 import { jsonCodec } from "@coterie/host";
 import { idle, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { HandHosts } from "../../gossip/test/support/hand-hosts.ts";
 import { createDht, createKademlia } from "../src/index.ts";
 
 const kinds = {

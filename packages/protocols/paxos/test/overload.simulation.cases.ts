@@ -1,8 +1,8 @@
 import { SendWindow } from "@coterie/log-engine";
 import { createRaft } from "@coterie/raft";
+import { burst, kinds, linkOf, loadedGroup } from "@coterie/raft/test/loaded-group";
 import { calmNetwork } from "@coterie/simulation";
 import test from "ava";
-import { burst, kinds, linkOf, loadedGroup } from "../../raft/test/support/loaded-group.ts";
 import { createPaxos } from "../src/index.ts";
 
 const work = (length) => new Uint8Array(length).fill(7, 1);

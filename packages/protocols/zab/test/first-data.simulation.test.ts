@@ -1,4 +1,4 @@
-import { testFirstData } from "../../raft/test/support/first-data.ts";
+import { testFirstData } from "@coterie/raft/test/first-data";
 import { beginFrom, createZab } from "../src/index.ts";
 
 testFirstData("Zab", createZab, beginFrom);

@@ -1,6 +1,6 @@
-import { testAddVoter } from "../../raft/test/support/add-voter.ts";
-import { testBeginning } from "../../raft/test/support/beginning.ts";
-import { testSecondGroup } from "../../raft/test/support/second-group.ts";
+import { testAddVoter } from "@coterie/raft/test/add-voter";
+import { testBeginning } from "@coterie/raft/test/beginning";
+import { testSecondGroup } from "@coterie/raft/test/second-group";
 import { beginFrom, createZab, createZabGroups } from "../src/index.ts";
 
 testAddVoter("Zab", createZab);

@@ -1,5 +1,5 @@
+import { groups, tryRoles } from "@coterie/raft/test/roles";
 import test from "ava";
-import { groups, tryRoles } from "../../raft/test/support/roles.ts";
 import { Cores } from "./cores.ts";
 
 for (const group of groups)

@@ -1,8 +1,8 @@
 // Compares `admin` with a model of users, vhosts, permissions, policies and parameters, which restored members must match too.
 import { deepEqual, equal } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { writeProperties } from "../src/amqp/properties.ts";
 import { limits } from "../src/core/access/changing.ts";
 import { checkTopic } from "../src/core/access/checking.ts";

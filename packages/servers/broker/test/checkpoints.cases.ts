@@ -1,9 +1,9 @@
 // A member keeps working while its disk is slow or full. After a crash at any point, it has exactly the state of a checkpoint.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { DiskFullError, memoryDisk } from "@coterie/storage";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
 import { DiskMachine } from "../src/node/disk-machine.ts";
 import { DiskOverflow } from "../src/node/disk-overflow.ts";

@@ -1,8 +1,8 @@
 // Which messages an MQTT client gets, and with which flags and properties.
 import { deepEqual, equal } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { readProperties, writeProperties } from "../src/amqp/properties.ts";
 import { FloatValue } from "../src/amqp/table.ts";
 import { fromMqtt, mqttPropertiesOf } from "../src/mqtt/messages.ts";

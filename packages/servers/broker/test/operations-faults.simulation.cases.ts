@@ -2,9 +2,9 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { createRaft } from "@coterie/raft";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { settles, sleep } from "@coterie/simulation/test/waiting";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import { settles, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { Client, nothingKnown, queue } from "../simulation/client.ts";
 import { latestRules } from "../src/core/rules.ts";
 import { DiskOverflow } from "../src/node/disk-overflow.ts";

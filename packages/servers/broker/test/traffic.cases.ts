@@ -1,10 +1,10 @@
 // What a node does at its limits, and while its log or its clients are slow.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { calmNetwork } from "@coterie/simulation";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import rhea from "rhea";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { importDefinitions } from "../src/management/import.ts";
 import { publish, startBrokers, VirtualClient } from "./clients.ts";
 import { declare, operation, subscribe } from "./harness.ts";

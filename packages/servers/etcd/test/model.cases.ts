@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { EtcdError } from "../src/errors.ts";
 import { Cluster } from "./cluster.ts";
 import { EtcdModel, expired, Refused } from "./model.ts";

@@ -1,8 +1,8 @@
 // Locks and elections with several clients that wait.
 import { deepEqual, equal } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { Cluster, interject } from "./cluster.ts";
 import { bytes, calls, plain } from "./requests.ts";
 

@@ -1,8 +1,8 @@
 // etcd's guarantees for watches: events are ordered, unique, complete and atomic, and a client can resume after any of them.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { Cluster } from "./cluster.ts";
 import { EtcdModel, within } from "./model.ts";
 import { bytes, calls, plain, withWireIds } from "./requests.ts";

@@ -1,8 +1,8 @@
 // What a server does at its limits, and while its log or its clients are slow.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { code, op } from "../src/core/codes.ts";
 import { JuteReader } from "../src/jute/reader.ts";
 import { JuteWriter } from "../src/jute/writer.ts";

@@ -1,11 +1,11 @@
 // ZooKeeper's guarantees for watches: a client hears of each change that it watches, once, in order, and before it can read the
 // change. A client that reconnects hears of what it has missed. Every read is compared with the model, too.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { MemorySocket } from "../simulation/memory-socket.ts";
 import { code, event, op } from "../src/core/codes.ts";
 import { JuteReader } from "../src/jute/reader.ts";

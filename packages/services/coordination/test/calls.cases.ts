@@ -1,7 +1,7 @@
 // The calls on files, caches, barriers, names and rights: their limits, their errors, and their conditions.
 import { StoppedError, TimeoutError } from "@coterie/host";
+import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createCoordination } from "../src/index.ts";
 import { endOf, laggingNodes, lowerLimits, never } from "./lagging-nodes.ts";
 

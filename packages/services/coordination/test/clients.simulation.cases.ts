@@ -1,7 +1,9 @@
 // Clients with access rights, which learn everything from the answers of members.
+
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { World } from "@coterie/simulation";
+import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import { OutsideLog, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createCoordination } from "../src/index.ts";
 import { endOf } from "./lagging-nodes.ts";
 

@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { serveClients, unsteadyLink } from "../simulation/gateways.ts";
 import { type Coordination, createCoordination } from "../src/index.ts";
 import { remoteCoordination } from "../src/remote.ts";

@@ -1,5 +1,5 @@
+import { HeldLocks } from "@coterie/server-shell/internal/http";
 import test from "ava";
-import { HeldLocks } from "../../../foundation/server-shell/src/http-api/held-locks.ts";
 import { Group } from "./group.ts";
 
 /** `n1` holds a lock for an HTTP client, and `n2` waits for it. The node's lease is shorter than the client's. */

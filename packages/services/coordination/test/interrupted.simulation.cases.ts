@@ -1,6 +1,6 @@
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { createCoordination } from "../src/index.ts";
 
 /** Three members, and `n4`, which has no vote. */

@@ -1,5 +1,5 @@
+import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
-import { LaggingLog } from "../../../foundation/service-blocks/test/support/lagging-log.ts";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
 import { CoordinationNode } from "../src/node/coordination.ts";

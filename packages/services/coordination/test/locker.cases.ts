@@ -1,10 +1,10 @@
 // How a node gets and loses locks when commands and their answers are late, lost or refused.
 import { deepEqual, ok } from "node:assert/strict";
 import { BusyError, StoppedError, TimeoutError } from "@coterie/host";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
+import { sleep } from "@coterie/simulation/test/waiting";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { endOf, laggingNodes, lowerLimits, never } from "./lagging-nodes.ts";
 
 const forever = { timeoutMs: Number.POSITIVE_INFINITY };

@@ -1,15 +1,11 @@
 // Whole operations, repeated with a fault at each of their steps.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { createRaft } from "@coterie/raft";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { settles, sleep, started } from "@coterie/simulation/test/waiting";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import {
-  OutsideLog,
-  settles,
-  sleep,
-  started,
-} from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createCoordination } from "../src/index.ts";
 
 async function open({ nodes = 3, isRaft = false, program = () => {} } = {}) {

@@ -2,10 +2,10 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { TimeoutError } from "@coterie/host";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { idle, ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
 import { passBarrier } from "../src/node/barrier.ts";

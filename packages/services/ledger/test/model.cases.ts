@@ -1,8 +1,8 @@
 import { seededRandom } from "@coterie/host";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { memoryDisk } from "@coterie/storage";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { writeBundle } from "../src/core/bundle.ts";
 import { readSigner } from "../src/core/keys.ts";
 import { MerkleTree } from "../src/core/merkle-tree.ts";

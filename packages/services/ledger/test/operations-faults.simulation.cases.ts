@@ -1,9 +1,9 @@
 // Whole operations, repeated with a fault at each write.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { sleep, started } from "@coterie/simulation/test/waiting";
 import { allTrials, depth } from "@coterie/test-support";
 import test from "ava";
-import { sleep, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { readSigner } from "../src/core/keys.ts";
 import { createKey, verifierOf, verifyReceipt } from "../src/index.ts";
 import { openLedger } from "../src/node/open-ledger.ts";

@@ -1,7 +1,7 @@
+import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
 import fc from "fast-check";
 import { z } from "zod";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { defineObject } from "../src/index.ts";
 import { namedWorkflows } from "../src/remote/index.ts";
 import { messageFields } from "../src/remote/valid.ts";

@@ -1,17 +1,13 @@
 // Whole operations, repeated with a fault at each of their steps.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { createQueues } from "@coterie/queue";
 import { faultAtEveryStep, World } from "@coterie/simulation";
+import { settles, sleep, started } from "@coterie/simulation/test/waiting";
 import { createStore } from "@coterie/store";
 import { createTasks } from "@coterie/tasks";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import {
-  OutsideLog,
-  settles,
-  sleep,
-  started,
-} from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createObjects } from "../src/index.ts";
 import { connectTasks, defineWorkflow, resultOf } from "../src/workflows/index.ts";
 

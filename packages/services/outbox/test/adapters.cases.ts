@@ -2,7 +2,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { defineTask } from "@coterie/tasks";
 import { needs, until } from "@coterie/test-support";
+import { postgresPrograms } from "@coterie/test-support/postgres-server";
 import test from "ava";
 import Database from "better-sqlite3";
 import { sql } from "drizzle-orm";
@@ -11,8 +13,6 @@ import { drizzle } from "drizzle-orm/node-postgres";
 import knex from "knex";
 import { Kysely, PostgresDialect, SqliteDialect } from "kysely";
 import { z } from "zod";
-import { postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
-import { defineTask } from "../../tasks/src/index.ts";
 import { fromDrizzle, fromKnex, fromKysely, openPostgresOutbox, openSqliteOutbox } from "../src/index.ts";
 import { begin, services } from "./contract.ts";
 import { checkLibrary } from "./libraries.ts";

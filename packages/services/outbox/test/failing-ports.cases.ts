@@ -1,11 +1,11 @@
 import { deepEqual } from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { createQueues } from "@coterie/queue";
+import { World } from "@coterie/simulation";
+import { workAndRecover } from "@coterie/simulation/test/recovery";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
 import test from "ava";
-import { OutsideLog } from "../../../foundation/log-engine/test/support/outside-log.ts";
-import { World } from "../../../testing/simulation/src/index.ts";
-import { workAndRecover } from "../../../testing/simulation/test/support/recovery.ts";
 import { openOutbox } from "../src/outbox.ts";
 import { Layout } from "../src/table.ts";
 

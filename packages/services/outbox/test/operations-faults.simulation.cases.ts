@@ -1,17 +1,13 @@
 // Relays in virtual time, repeated with a fault at each statement and at each call to the queues.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { createQueues } from "@coterie/queue";
+import { faultAtEveryStep, outsideStep, World } from "@coterie/simulation";
+import { settles, sleep, started } from "@coterie/simulation/test/waiting";
+import { createTasks } from "@coterie/tasks";
 import { allTrials, isShort } from "@coterie/test-support";
 import test from "ava";
-import {
-  OutsideLog,
-  settles,
-  sleep,
-  started,
-} from "../../../foundation/log-engine/test/support/outside-log.ts";
-import { faultAtEveryStep, outsideStep, World } from "../../../testing/simulation/src/index.ts";
-import { createTasks } from "../../tasks/src/index.ts";
 import { openOutbox } from "../src/outbox.ts";
 import { Layout } from "../src/table.ts";
 

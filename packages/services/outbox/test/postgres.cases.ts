@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { testCluster } from "@coterie/cluster/testing";
 import { needs, until } from "@coterie/test-support";
+import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
 import test from "ava";
 import { Pool, type PoolClient } from "pg";
-import { PostgresServer, postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import { type OutboxOptions, openPostgresOutbox } from "../src/index.ts";
 import { begin, checkRows, contract, host, services, withPut } from "./contract.ts";
 

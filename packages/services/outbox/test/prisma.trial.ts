@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { needs } from "@coterie/test-support";
+import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
 import test from "ava";
-import { PostgresServer, postgresPrograms } from "../../../../tools/test-support/src/postgres-server.ts";
 import { fromPrisma, openPostgresOutbox, openSqliteOutbox } from "../src/index.ts";
 import { checkLibrary } from "./libraries.ts";
 

@@ -1,10 +1,10 @@
 // The parts of a node that gather many changes into few commands, on a log that the test controls.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { StoppedError, TimeoutError } from "@coterie/host";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { idle, ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { AckBatcher } from "../src/node/ack-batcher.ts";
 import { Downtime } from "../src/node/downtime.ts";
 import { Scene } from "./scene.ts";

@@ -1,7 +1,7 @@
 // Amounts at and beyond each limit of a batch or a page, through whole nodes.
 import { equal, ok } from "node:assert/strict";
+import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { Clusters } from "../src/node/clusters.ts";
 import { open } from "./outside.ts";
 import { nodeOf } from "./role-world.ts";

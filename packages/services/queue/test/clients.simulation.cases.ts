@@ -1,9 +1,9 @@
 import { AccessDeniedError, RemoteLog } from "@coterie/client-protocol/internal";
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import { simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { serve } from "../simulation/clients.ts";
 import { limits } from "../src/core/limits.ts";
 import { createQueues } from "../src/index.ts";

@@ -1,5 +1,5 @@
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { Machine } from "../src/core/machine.ts";
 import { openQueues } from "../src/node/queues.ts";
 import { nodeOf, roleWorld } from "./role-world.ts";

@@ -1,6 +1,6 @@
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { values } from "@coterie/state-machine";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
 import { isSameFlow } from "../src/core/shapes.ts";

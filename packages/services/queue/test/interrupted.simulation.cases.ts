@@ -1,6 +1,6 @@
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { interruptCall } from "@coterie/simulation";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { createQueues } from "../src/index.ts";
 import { roleWorld } from "./role-world.ts";
 

@@ -1,6 +1,6 @@
 import { chooseOptions, seededRandom } from "@coterie/host";
+import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
-import { LaggingLog } from "../../../foundation/service-blocks/test/support/lagging-log.ts";
 import { connect, serve } from "../simulation/clients.ts";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";

@@ -1,9 +1,9 @@
 // Whole operations, repeated with a fault at each of their steps.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { faultAtEveryStep } from "@coterie/simulation";
+import { settles, sleep } from "@coterie/simulation/test/waiting";
 import { allTrials, isShort } from "@coterie/test-support";
 import test from "ava";
-import { settles, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { open } from "./outside.ts";
 import { testOnNodes } from "./roles.ts";
 

@@ -1,4 +1,5 @@
-import { OutsideLog, started } from "../../../foundation/log-engine/test/support/outside-log.ts";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
+import { started } from "@coterie/simulation/test/waiting";
 import { Machine } from "../src/core/machine.ts";
 import { openQueues } from "../src/node/queues.ts";
 import { roleWorld } from "./role-world.ts";

@@ -1,7 +1,7 @@
 import { inspect } from "node:util";
 import type { Clock, NodeId } from "@coterie/host";
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { connect, serve } from "../simulation/clients.ts";
 import {
   createQueues,

@@ -1,9 +1,9 @@
 // The calls of one node: their limits, leases, the API for servers, and the id of the history.
 import { inspect } from "node:util";
 import { seededRandom, TimeoutError } from "@coterie/host";
+import { sleep } from "@coterie/simulation/test/waiting";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { Entry } from "../src/entry.ts";
 import { apiOf, leaseFields } from "../src/face.ts";

@@ -1,8 +1,8 @@
 // A member closes cleanly, pauses or crashes while other nodes forward their writes to it.
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
+import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createStore } from "../src/index.ts";
 
 const voters = ["n1", "n2", "n3"];

@@ -1,10 +1,10 @@
 // What the leader of a shard does by itself: it moves replicas, keys and the leadership.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
+import { sleep } from "@coterie/simulation/test/waiting";
 import { ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { placeReplicas } from "../src/core/placement.ts";
 import { Balancer } from "../src/node/balancer.ts";
 import { LeaderColocation } from "../src/node/leader-colocation.ts";

@@ -1,7 +1,7 @@
 import type { Raft } from "@coterie/raft";
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { Machine } from "../src/core/machine.ts";
 import { type StateLimits, stateLimits } from "../src/core/state.ts";
 import {

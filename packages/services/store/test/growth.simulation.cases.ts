@@ -1,7 +1,7 @@
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { createStore } from "../src/index.ts";
 import { noteLeftShard } from "../src/node/left-shards.ts";
 import { run } from "./support/run.ts";

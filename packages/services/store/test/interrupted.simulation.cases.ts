@@ -1,6 +1,6 @@
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { interruptCall, World } from "@coterie/simulation";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { createStore } from "../src/index.ts";
 
 /** Three nodes with a store. */

@@ -1,8 +1,9 @@
 // Callers, watches and leases while the replicas of a shard move.
+
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
+import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { createStore } from "../src/index.ts";
 
 const idsOf = (digits) => [...digits].map((digit) => `n${digit}`);

@@ -1,8 +1,9 @@
 // Pages and histories that come from several shards, or from another node, in answers that are limited in size.
 import { deepEqual } from "node:assert/strict";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { World } from "@coterie/simulation";
+import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import { OutsideLog, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { allKeys } from "../src/core/key-range.ts";
 import { historyOf } from "../src/core/shard-summary.ts";
 import { createStore } from "../src/index.ts";

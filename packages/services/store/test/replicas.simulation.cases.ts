@@ -1,8 +1,9 @@
 // A node that joins and leaves a shard, and asks its members in the meantime.
+
+import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
 import { World } from "@coterie/simulation";
+import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
-import { LaggingLog } from "../../../foundation/service-blocks/test/support/lagging-log.ts";
 import { allKeys } from "../src/core/key-range.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";

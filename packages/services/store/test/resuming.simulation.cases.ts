@@ -1,8 +1,9 @@
 // Readers stop at every point, and resume on another member from what they were told.
+
+import { calmRaft } from "@coterie/raft/test/calm-raft";
 import { World } from "@coterie/simulation";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { calmRaft } from "../../../protocols/raft/test/support/calm-raft.ts";
 import { Machine } from "../src/core/machine.ts";
 import { stateLimits } from "../src/core/state.ts";
 import { openStore } from "../src/node/open.ts";

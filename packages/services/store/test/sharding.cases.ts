@@ -1,9 +1,9 @@
 // Whole nodes of a sharded store, whose replicas are behind by different amounts while keys migrate.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
+import { sleep } from "@coterie/simulation/test/waiting";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { allKeys, oneKey } from "../src/core/key-range.ts";
 import { sizeOf } from "../src/core/versions.ts";
 import { CompactedError } from "../src/index.ts";

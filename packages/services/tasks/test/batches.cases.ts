@@ -1,10 +1,10 @@
 // More tasks than a page or a warning holds, and reports that arrive while an earlier one is on its way.
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
+import { sleep } from "@coterie/simulation/test/waiting";
 import { idle, ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
-import { sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { addedTasksOf, flowsOf } from "../src/flows.ts";
 import { ProgressReports } from "../src/progress.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";

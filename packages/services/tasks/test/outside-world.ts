@@ -1,6 +1,7 @@
 import { deepEqual } from "node:assert/strict";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { createQueues } from "@coterie/queue";
-import { OutsideLog, sleep } from "../../../foundation/log-engine/test/support/outside-log.ts";
+import { sleep } from "@coterie/simulation/test/waiting";
 import { outsideOn, roleWorld } from "./through-clients.ts";
 
 /**

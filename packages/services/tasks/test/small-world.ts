@@ -1,7 +1,7 @@
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
-import { OutsideLog } from "../../../foundation/log-engine/test/support/outside-log.ts";
 import { createTasks } from "../src/index.ts";
 import { startAround, throughClients } from "./through-clients.ts";
 

@@ -1,8 +1,8 @@
 import { createQueues } from "@coterie/queue";
+import { withSessions } from "@coterie/queue/test/log-sessions";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { withSessions } from "../../queue/test/support/log-sessions.ts";
 import { connect, serve } from "../simulation/clients.ts";
 import { createTasks } from "../src/index.ts";
 

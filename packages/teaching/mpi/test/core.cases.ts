@@ -1,7 +1,7 @@
 import { seededRandom } from "@coterie/host";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../foundation/log-engine/test/support/draws.ts";
 import { Processes } from "./processes.ts";
 
 const long = "x".repeat(101);

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
+import { Client, creating, reading } from "@coterie/zookeeper/test/client";
 import { code, op } from "../../../../packages/servers/zookeeper/src/core/codes.ts";
 import { JuteWriter } from "../../../../packages/servers/zookeeper/src/jute/writer.ts";
-import { Client, creating, reading } from "../../../../packages/servers/zookeeper/test/support/client.ts";
 import { type Configuration, flags, mainOfServer, recoverServer } from "../configuration.ts";
 import type { Node } from "../node.ts";
 import { limitMs, requestMs, until } from "../waiting.ts";

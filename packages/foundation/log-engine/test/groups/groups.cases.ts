@@ -2,9 +2,9 @@
 import { getEventListeners } from "node:events";
 import { jsonCodec } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
+import { CrashDisk, chance } from "@coterie/storage/test/crash-disk";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { CrashDisk, chance } from "../../../storage/test/support/crash-disk.ts";
 import { discardGroups, GroupDisk, openGroups } from "../../src/index.ts";
 import { Hosts, limits, openMember, protocol, StoredText, spoil, Text } from "../hand-group.ts";
 

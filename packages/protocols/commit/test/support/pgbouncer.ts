@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { type PostgresServer, user } from "@coterie/test-support/postgres-server";
 import { Pool } from "pg";
-import { type PostgresServer, user } from "../../../../../tools/test-support/src/postgres-server.ts";
 import { findProgram } from "./find-program.ts";
 
 export const pgbouncer: string | undefined = findProgram("pgbouncer");

@@ -1,7 +1,7 @@
+import { CalledNode, timers } from "@coterie/raft/test/search/called-node";
+import { inputScopes } from "@coterie/raft/test/search/input-scopes";
+import { scopesOf } from "@coterie/raft/test/search/member-scopes";
 import { InputCoverage } from "@coterie/test-support/search/inputs";
-import { CalledNode, timers } from "../../../raft/test/support/search/called-node.ts";
-import { inputScopes } from "../../../raft/test/support/search/input-scopes.ts";
-import { scopesOf } from "../../../raft/test/support/search/member-scopes.ts";
 import { PaxosCore } from "../../src/core/log/paxos-core.ts";
 import { SynodCore } from "../../src/core/synod/synod-core.ts";
 import { Message, SynodMessage } from "../../src/gen/paxos.ts";

@@ -1,9 +1,10 @@
 // One node in virtual time, on a store whose calls a test can delay or fail.
 import { deepEqual } from "node:assert/strict";
 import { withHost } from "@coterie/host";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { World } from "@coterie/simulation";
+import { sleep } from "@coterie/simulation/test/waiting";
 import { createStore } from "@coterie/store";
-import { OutsideLog, sleep } from "../../../../foundation/log-engine/test/support/outside-log.ts";
 import { createObjects } from "../../src/index.ts";
 
 export const upTo = (count, first = 0) => Array.from({ length: count }, (_, i) => first + i);

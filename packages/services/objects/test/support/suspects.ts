@@ -1,6 +1,6 @@
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { createQueues } from "@coterie/queue";
 import { createTasks } from "@coterie/tasks";
-import { OutsideLog } from "../../../../foundation/log-engine/test/support/outside-log.ts";
 import { defineObject } from "../../src/index.ts";
 import { defineWorkflow } from "../../src/workflows/index.ts";
 import { cluster, sleep } from "./world.ts";

@@ -1,7 +1,7 @@
 import { type Host, withHost } from "@coterie/host";
+import { OutsideLog } from "@coterie/log-engine/test/outside-log";
 import { World } from "@coterie/simulation";
 import { createStore } from "@coterie/store";
-import { OutsideLog } from "../../../../foundation/log-engine/test/support/outside-log.ts";
 import { createObjects, type Definitions, type Objects, type ObjectsOptions } from "../../src/index.ts";
 
 export const sleep = ({ clock }: Host, ms: number) =>

@@ -1,5 +1,5 @@
+import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
-import { LaggingLog } from "../../../../foundation/service-blocks/test/support/lagging-log.ts";
 import { Machine } from "../../src/core/machine.ts";
 import { stateLimits } from "../../src/core/state.ts";
 import { ChangeFeed } from "../../src/node/change-feed.ts";

@@ -1,7 +1,7 @@
 import { deepEqual } from "node:assert/strict";
+import { forEachSeed } from "@coterie/log-engine/test/draws";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { forEachSeed } from "../../../../foundation/log-engine/test/support/draws.ts";
 import { draftPayment } from "../../src/core/ledger/draft-payment.ts";
 import { idOf, serializeTransaction } from "../../src/core/ledger/transaction.ts";
 import { attempt } from "../../src/errors.ts";
