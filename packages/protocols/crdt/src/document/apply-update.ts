@@ -5,14 +5,14 @@ import type { Contents } from "./contents.ts";
 import { encodeDocument } from "./document-format.ts";
 import { DocumentState } from "./document-state.ts";
 import { epochAfter } from "./epoch.ts";
-import { type Checked, check, commit, missingCause } from "./exchange.ts";
+import { type Checked, check, commit, missingCause, missingChangesIn } from "./exchange.ts";
 import { beginEpoch } from "./forgetting/new-epoch.ts";
 import { countOf } from "./history.ts";
 import { applyKeystroke } from "./keystroke.ts";
 import { decodeLong } from "./lengths.ts";
 import { withLocalKeys } from "./local-keys.ts";
 import { decodeShort, isShort, startOf, type UnknownReplica } from "./short-format.ts";
-import { adoptStored, isStored, missingChangesIn, readStored } from "./stored-document.ts";
+import { adoptStored, isStored, readStored } from "./stored-document.ts";
 import { COMPACT_FORMAT, type Section, type Update, withoutRuns } from "./update-format.ts";
 import { BASE } from "./version.ts";
 

@@ -1,25 +1,28 @@
 import { Reader } from "../bytes/reader.ts";
 import { areEqual } from "../collections.ts";
 import {
+  CorruptBytesError,
   HistoryForgottenError,
   InvalidUpdateError,
   LimitExceededError,
   ReplicaReusedError,
 } from "../errors.ts";
+import type { SequenceOptions } from "../sequence/options.ts";
 import type { MissingCause } from "../sequence/replicas.ts";
 import { covers, type Version } from "../sequence/version.ts";
 import { Change } from "./change.ts";
 import type { Contents } from "./contents.ts";
 import type { Epoch } from "./epoch.ts";
 import type { Events } from "./events.ts";
-import { countOf, type History, isDiscarded, type Run, withoutDeltas } from "./history.ts";
+import { countOf, History, isDiscarded, type Run, withoutDeltas } from "./history.ts";
 import { encodeKinds, kindsOf } from "./kinds.ts";
 import { latticePlugin } from "./lattice-plugin.ts";
 import type { Deltas, ForeignLattices, LatticeState } from "./lattices.ts";
 import { readNew, updateOfNew } from "./new-texts.ts";
-import type { SequencePart } from "./sequences.ts";
+import { decodedPart, type SequencePart, sequenceOptionsOf } from "./sequences.ts";
 import { encodeShort } from "./short-format.ts";
-import { encodeUpdate, type Operations, type Section, type Update } from "./update-format.ts";
+import type { StoredDocument } from "./stored-document.ts";
+import { encodeUpdate, type Operations, type Section, type Update, withoutRuns } from "./update-format.ts";
 import type { DocumentVersion } from "./version.ts";
 
 /** A replica that lacks more lattice changes, and has sent a summary, gets only their result. */
@@ -68,7 +71,7 @@ export function ownUpdate(
 }
 
 /** Something from which an update can be created: a document, or its encoded form. */
-export interface Source {
+interface Source {
   readonly epoch: Epoch;
   readonly history: History;
   partAt(key: string): SequencePart;
@@ -102,7 +105,7 @@ function asSource({ contents, history, epoch }: Replica): Source {
  * The operations that a replica at a version lacks. Throws HistoryForgottenError if these operations were discarded. The result
  * is empty if the other replica has discarded more history: this replica must discard the same history first.
  */
-export function missingAt(source: Source, version: DocumentVersion): Update<Uint8Array> {
+function missingAt(source: Source, version: DocumentVersion): Update<Uint8Array> {
   const { history, epoch } = source;
   if (version.epoch > epoch.number)
     return { epoch, withBase: false, causes: new Map(), lattices: undefined, parts: new Map(), sections: [] };
@@ -120,6 +123,42 @@ export function missingAt(source: Source, version: DocumentVersion): Update<Uint
     if (seen > 0 && Math.min(seen, next) !== epoch.base.get(id)) causes.set(id, Math.min(seen, next));
   }
   return { ...operationsFrom(source, firsts, causes), withBase };
+}
+
+/**
+ * The changes in a stored document that a replica lacks. Only texts and lists with new operations are decoded. If the document
+ * is from an earlier epoch, its content cannot be used, so the result only lists the operations.
+ */
+export function missingChangesIn(stored: StoredDocument, replica: Replica, options: SequenceOptions): Update {
+  const { epoch, sections } = stored;
+  const { contents, history } = replica;
+  const { number, mark } = replica.epoch;
+  if (epoch.number < number)
+    return { epoch, withBase: false, causes: new Map(), lattices: undefined, parts: new Map(), sections };
+  const source = sourceOf(stored, contents, sequenceOptionsOf(options));
+  const update = missingAt(source, { epoch: number, mark, seen: history.version() });
+  return lacksDeltas(update) ? { ...update, lattices: stored.lattices, lengths: stored.lengths } : update;
+}
+
+function sourceOf(stored: StoredDocument, contents: Contents, options: SequenceOptions): Source {
+  const { epoch, keys, parts } = stored;
+  const sections = contents.lattices.skipsUnknown
+    ? withoutRuns(stored.sections, (key) => !contents.has(key))
+    : stored.sections;
+  const history = new History(Number.POSITIVE_INFINITY, epoch.base);
+  for (const { replica, from, runs } of sections) {
+    if (from !== history.next(replica)) throw new CorruptBytesError("its operations are not consecutive");
+    history.add(replica, runs);
+  }
+  const numbers = new Map(keys.map((key, at) => [key, at]));
+  return {
+    epoch,
+    history,
+    partAt(key) {
+      const entry = contents.sequences.get(key)?.entry ?? contents.at(key);
+      return decodedPart(entry, parts[numbers.get(key)!]!, options);
+    },
+  };
 }
 
 /** Encodes the operations of some replicas, each from the given number on. */
@@ -141,7 +180,7 @@ function operationsFrom(source: Source, firsts: Version, causes: Version): Updat
   return { epoch, withBase: false, causes, lattices: undefined, parts, sections };
 }
 
-export function lacksDeltas({ sections }: Update): boolean {
+function lacksDeltas({ sections }: Update): boolean {
   return sections.some(({ runs }) => runs.some(isDiscarded));
 }
 

@@ -3,16 +3,13 @@ import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError } from "../errors.ts";
 import { type Compression, inflate } from "../sequence/body.ts";
-import type { SequenceOptions } from "../sequence/options.ts";
 import type { Contents } from "./contents.ts";
 import type { Epoch } from "./epoch.ts";
-import { lacksDeltas, missingAt, type Replica, type Source } from "./exchange.ts";
 import { adoptKinds } from "./hidden-fields.ts";
-import { type Base, History } from "./history.ts";
+import type { Base } from "./history.ts";
 import { LENGTHS_FORMAT, readLengths } from "./lengths.ts";
 import { renamedSections } from "./local-keys.ts";
-import { decodedPart, sequenceOptionsOf } from "./sequences.ts";
-import { readSections, type Section, type Update, withoutRuns } from "./update-format.ts";
+import { readSections, type Section } from "./update-format.ts";
 import { readVersion } from "./version.ts";
 
 export const DOCUMENT = 0xc9;
@@ -113,40 +110,4 @@ export function inflated(bytes: Uint8Array, compression: Compression | undefined
   const body = inflate(reader, compression);
   writer.raw(body.raw(body.left));
   return writer.sealed();
-}
-
-/**
- * The changes in a stored document that a replica lacks. Only texts and lists with new operations are decoded. If the document
- * is from an earlier epoch, its content cannot be used, so the result only lists the operations.
- */
-export function missingChangesIn(stored: StoredDocument, replica: Replica, options: SequenceOptions): Update {
-  const { epoch, sections } = stored;
-  const { contents, history } = replica;
-  const { number, mark } = replica.epoch;
-  if (epoch.number < number)
-    return { epoch, withBase: false, causes: new Map(), lattices: undefined, parts: new Map(), sections };
-  const source = sourceOf(stored, contents, sequenceOptionsOf(options));
-  const update = missingAt(source, { epoch: number, mark, seen: history.version() });
-  return lacksDeltas(update) ? { ...update, lattices: stored.lattices, lengths: stored.lengths } : update;
-}
-
-function sourceOf(stored: StoredDocument, contents: Contents, options: SequenceOptions): Source {
-  const { epoch, keys, parts } = stored;
-  const sections = contents.lattices.skipsUnknown
-    ? withoutRuns(stored.sections, (key) => !contents.has(key))
-    : stored.sections;
-  const history = new History(Number.POSITIVE_INFINITY, epoch.base);
-  for (const { replica, from, runs } of sections) {
-    if (from !== history.next(replica)) throw new CorruptBytesError("its operations are not consecutive");
-    history.add(replica, runs);
-  }
-  const numbers = new Map(keys.map((key, at) => [key, at]));
-  return {
-    epoch,
-    history,
-    partAt(key) {
-      const entry = contents.sequences.get(key)?.entry ?? contents.at(key);
-      return decodedPart(entry, parts[numbers.get(key)!]!, options);
-    },
-  };
 }
