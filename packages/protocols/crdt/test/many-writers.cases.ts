@@ -14,7 +14,6 @@ import {
 } from "../src/index.ts";
 import { inCanonicalOrder } from "../src/sequence/canonical-order.ts";
 import { ROOT } from "../src/sequence/log.ts";
-import { EngineReplica } from "../src/sequence/replicated.ts";
 
 const content = schema.map({ note: schema.text(), visits: schema.counter(), tags: schema.orSet<number>() });
 
@@ -101,7 +100,7 @@ test("the canonical order is that of visiting all writers in rounds", (t) => {
           if (at % 4 === 0 && text.length > 0) text.remove(at % text.length, 1);
           else text.insert(at % (text.length + 1), "xy");
         }
-        const { sequence } = EngineReplica.inside(texts[steps.at(-1)![0]] as never).engine;
+        const { sequence } = texts[steps.at(-1)![0]].internals().engine;
         const { log, replicas } = sequence;
         const expected: number[] = [];
         const places = replicas.sorted().map(() => 0);

@@ -43,9 +43,9 @@ export class DocumentReplica {
     this.root = viewOf(writing, contents.top);
   }
 
-  /** Gives the entry `@coterie/crdt/history` access to the internals of a document. */
-  static stateOf(document: DocumentReplica): DocumentState {
-    return document.#state;
+  /** For `trackValue` and the entry `@coterie/crdt/history`. */
+  internals(): DocumentState {
+    return this.#state;
   }
 
   get pendingBytes(): number {

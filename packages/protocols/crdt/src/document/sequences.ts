@@ -7,7 +7,7 @@ import { type EncodeOptions, isWritten } from "../sequence/body.ts";
 import type { Changes, Joinable, Step } from "../sequence/changes.ts";
 import type { Engine } from "../sequence/engine.ts";
 import { SEQUENCE_OPTIONS, type SequenceOptions } from "../sequence/options.ts";
-import { EngineReplica, type Started } from "../sequence/replicated.ts";
+import type { EngineReplica, Started } from "../sequence/replicated.ts";
 import type { Undo } from "../sequence/undo.ts";
 import type { Version } from "../sequence/version.ts";
 import type { Text, TextFactory } from "../text/text.ts";
@@ -187,7 +187,7 @@ export class SequencePart {
   /** Creates the engine, so that edits can be observed. */
   open(): Started<Joinable> {
     if (this.#inside === undefined) {
-      this.#inside = EngineReplica.inside(this.sequence as unknown as EngineReplica<Joinable>);
+      this.#inside = (this.sequence as unknown as EngineReplica<Joinable>).internals();
       this.opened?.(this);
     }
     return this.#inside;

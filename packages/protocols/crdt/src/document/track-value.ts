@@ -1,4 +1,4 @@
-import { DocumentReplica } from "./document-replica.ts";
+import type { DocumentReplica } from "./document-replica.ts";
 import type { Entry } from "./entry.ts";
 import { idsOf, isThere, keysOf } from "./reading.ts";
 import type { AnyChange } from "./schema.ts";
@@ -25,7 +25,7 @@ export function trackValue(
   document: object,
   reuse: (before: unknown, next: unknown) => unknown,
 ): () => unknown {
-  const { contents, events } = DocumentReplica.stateOf(document as DocumentReplica);
+  const { contents, events } = (document as DocumentReplica).internals();
   const top: Snapshot = {};
   let pending: Changed | undefined = true;
   let count = 0;

@@ -6,7 +6,7 @@ import type { DocumentVersion } from "../document/version.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import type { Engine } from "../sequence/engine.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
-import { EngineReplica } from "../sequence/replicated.ts";
+import type { EngineReplica } from "../sequence/replicated.ts";
 import type { Version } from "../sequence/version.ts";
 import { createText, decodeText, EngineText, type Text } from "../text/text.ts";
 
@@ -19,7 +19,7 @@ export type VersionOf<C extends Content> = C extends Text ? Version : DocumentVe
 
 /** The internals of a document; undefined for a text. Throws InvalidArgumentError for anything else. */
 export function stateOf(content: object): DocumentState | undefined {
-  if (content instanceof DocumentReplica) return DocumentReplica.stateOf(content);
+  if (content instanceof DocumentReplica) return content.internals();
   if (content instanceof EngineText && !("runs" in content)) return undefined;
   throw new InvalidArgumentError(
     `History needs a plain text or a document, not ${describe(content)}. Put a rich text or list into a document.`,
@@ -27,7 +27,7 @@ export function stateOf(content: object): DocumentState | undefined {
 }
 
 export function engineOf(text: Content): Engine {
-  return EngineReplica.inside(text as unknown as EngineReplica<string>).engine;
+  return (text as unknown as EngineReplica<string>).internals().engine;
 }
 
 /** The number of operations of each replica. `version()` of a text reports fewer if two writers have shared an id. */

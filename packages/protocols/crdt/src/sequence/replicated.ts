@@ -89,25 +89,21 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
   }
 
   protected get engine(): Engine {
-    return this.#parts().engine;
+    return this.internals().engine;
   }
 
   protected get changes(): Changes<Inserted> {
-    return this.#parts().changes;
+    return this.internals().changes;
   }
 
-  #parts(): Started<Inserted> {
+  /** Documents call this too, because a document replicates several sequences together. */
+  internals(): Started<Inserted> {
     if (this.#started === undefined) {
       this.#started = this.#start!();
       // The function may hold the bytes from which the text was loaded.
       this.#start = undefined;
     }
     return this.#started;
-  }
-
-  /** Gives documents access to the internals of a sequence, because a document replicates several sequences together. */
-  static inside<Inserted extends Joinable>(sequence: EngineReplica<Inserted>): Started<Inserted> {
-    return sequence.#parts();
   }
 
   get replica(): string {
@@ -132,7 +128,7 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
   }
 
   apply(updates: Uint8Array | readonly Uint8Array[]): ApplyReport {
-    const { engine, changes } = this.#parts();
+    const { engine, changes } = this.internals();
     const before = changes.begin("remote");
     try {
       return engine.apply(updates);
