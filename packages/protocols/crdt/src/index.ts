@@ -1,5 +1,6 @@
 /** Conflict-free replicated data types: replicas change data independently and always converge. */
 export type { ReadonlyCausalContext } from "@coterie/clocks";
+export { schema } from "./all-parts.ts";
 export {
   type Awareness,
   type AwarenessChange,
@@ -22,9 +23,13 @@ export { type GCounterType, gCounter } from "./counters/g-counter.ts";
 export { type PNCounter, type PNCounterType, pnCounter } from "./counters/pn-counter.ts";
 export type { Hunk } from "./diff/hunks.ts";
 export { textHunks } from "./diff/text-hunks.ts";
-export { schema } from "./document/all-parts.ts";
 export { createDocument, type Document, decodeDocument } from "./document/document.ts";
 export type { DocumentEvent, DocumentListener } from "./document/events.ts";
+export {
+  type DocumentVersion,
+  decodeDocumentVersion,
+  encodeDocumentVersion,
+} from "./document/history/version.ts";
 export type { BoundedCounterView } from "./document/leaves/bounded.ts";
 export type { CounterView } from "./document/leaves/counter.ts";
 export type { ExtremeView } from "./document/leaves/extreme.ts";
@@ -54,11 +59,10 @@ export type {
   ValueAt,
   ValueOf,
   ViewOf,
-} from "./document/schema.ts";
-export type { EditorUndo, EditorUndoOptions } from "./document/text-in.ts";
-export { type EditableRichText, type EditableText, textIn } from "./document/text-in.ts";
-export { trackValue } from "./document/track-value.ts";
-export { type DocumentVersion, decodeDocumentVersion, encodeDocumentVersion } from "./document/version.ts";
+} from "./document/schema/schema.ts";
+export type { EditorUndo, EditorUndoOptions } from "./document/views/text-in.ts";
+export { type EditableRichText, type EditableText, textIn } from "./document/views/text-in.ts";
+export { trackValue } from "./document/views/track-value.ts";
 export {
   CorruptBytesError,
   CrdtError,
@@ -118,16 +122,16 @@ export {
   type RichTextOptions,
 } from "./rich/rich-text.ts";
 export type { FormattedRange } from "./rich/runs.ts";
-export type { Compression, EncodeOptions } from "./sequence/body.ts";
-export type { ChangeEvent, ChangeListener, Step } from "./sequence/changes.ts";
 export type { ElementId } from "./sequence/content.ts";
 export type { Cursor, CursorSide } from "./sequence/cursor.ts";
 export type { ApplyReport } from "./sequence/engine.ts";
+export type { ChangeEvent, ChangeListener, Step } from "./sequence/events/changes.ts";
+export type { Compression, EncodeOptions } from "./sequence/formats/body.ts";
+export { decodeVersion, encodeVersion, type Version } from "./sequence/history/version.ts";
 export type { SequenceLimits } from "./sequence/options.ts";
 export type { MissingCause } from "./sequence/replicas.ts";
 export type { Editable, Replicated, TimeTravel } from "./sequence/replicated.ts";
-export type { GroupingUndo, Undo, UndoOptions } from "./sequence/undo.ts";
-export { decodeVersion, encodeVersion, type Version } from "./sequence/version.ts";
+export type { GroupingUndo, Undo, UndoOptions } from "./sequence/undo/undo.ts";
 export { type GSetType, gSet } from "./sets/g-set.ts";
 export { type ORSet, type ORSetType, orSet } from "./sets/or-set.ts";
 export { type RemoveWinsSet, type RemoveWinsSetType, removeWinsSet } from "./sets/remove-wins-set.ts";

@@ -14,10 +14,10 @@ import {
   schema,
   text,
 } from "../src/index.ts";
-import { kinds, sample } from "./hostile/sequences.ts";
-import { attack } from "./hostile/target.ts";
-import { targets } from "./hostile/targets.ts";
-import { resealed } from "./worlds/mutations.ts";
+import { kinds, sample } from "./support/hostile/sequences.ts";
+import { attack } from "./support/hostile/target.ts";
+import { targets } from "./support/hostile/targets.ts";
+import { resealed } from "./support/mutations.ts";
 
 // Mutated bytes with a correct checksum, for every function that accepts bytes: they must be rejected or
 // applied completely.

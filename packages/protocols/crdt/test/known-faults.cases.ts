@@ -20,8 +20,8 @@ import {
   schema,
   text,
 } from "../src/index.ts";
-import { resealed } from "./worlds/mutations.ts";
-import { backAndForth } from "./worlds/undo-rounds.ts";
+import { resealed } from "./support/mutations.ts";
+import { backAndForth } from "./support/undo-rounds.ts";
 
 // Faults of other libraries, each with the shortest history that shows it.
 

@@ -3,7 +3,7 @@ export const planted = [
   {
     name: "waiting-keeps-the-buffer",
     what: "keeps a waiting update in the caller's buffer",
-    file: "src/sequence/pending.ts",
+    file: "src/sequence/exchange/pending.ts",
     find: "this.#held.push({ bytes: new Uint8Array(bytes), missing });",
     replace: "this.#held.push({ bytes, missing });",
     test: "test/replicas.test.ts",

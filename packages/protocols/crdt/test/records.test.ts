@@ -1,4 +1,4 @@
 // Runs these tests in one process.
-import "./remove-wins-record.cases.ts";
-import "./forgetting-moves.cases.ts";
-import "./proxies.cases.ts";
+import "./document/views/remove-wins-record.cases.ts";
+import "./document/forgetting/forgetting-moves.cases.ts";
+import "./document/views/proxies.cases.ts";

@@ -13,7 +13,7 @@ import {
   json,
   schema,
 } from "../src/index.ts";
-import { resealed } from "./worlds/mutations.ts";
+import { resealed } from "./support/mutations.ts";
 
 const { map, record, listOf } = schema;
 const part = map({

@@ -2,28 +2,33 @@ import { checkFunction, checkReturned } from "../arguments.ts";
 import { isBytes } from "../bytes/is-bytes.ts";
 import { CrdtError, InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
-import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo.ts";
-import { covers, type Tally } from "../sequence/version.ts";
-import { expanded } from "./apply-update.ts";
+import { covers, type Tally } from "../sequence/history/version.ts";
+import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo/undo.ts";
 import type { ValuePath } from "./assign/assignment.ts";
 import { assign } from "./assign/plan.ts";
-import { encodeDocument } from "./document-format.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
 import type { DocumentListener } from "./events.ts";
-import { missingCause, ownUpdate, updateFrom, updateSince } from "./exchange.ts";
+import { expanded } from "./exchange/apply-update.ts";
+import { missingCause, ownUpdate, updateFrom, updateSince } from "./exchange/exchange.ts";
+import { applyWaiting, openState, receiveUpdate } from "./exchange/receive-update.ts";
 import { epochOf } from "./forgetting/epoch-of.ts";
 import { beginEpoch, beginEpochForAll } from "./forgetting/new-epoch.ts";
-import { countOf, isDiscarded } from "./history.ts";
-import { latticePlugin } from "./lattice-plugin.ts";
+import { encodeDocument } from "./formats/document-format.ts";
+import { decodeShort } from "./formats/short-format.ts";
+import { DOCUMENT } from "./formats/stored-document.ts";
+import { COMPACT_FORMAT, FORMAT, UPDATE } from "./formats/update-format.ts";
+import { countOf, isDiscarded } from "./history/history.ts";
+import { changesBetween, readingAt } from "./history/time-travel.ts";
+import {
+  checkDocumentVersion,
+  type DocumentVersion,
+  isLengthsNeeded,
+  needsLengths,
+} from "./history/version.ts";
+import { latticePlugin } from "./lattices/lattice-plugin.ts";
 import type { DocumentEncodeOptions } from "./options.ts";
-import { changesBetween, readingAt } from "./past.ts";
-import { applyWaiting, openState, receiveUpdate } from "./receive-update.ts";
-import type { Schema } from "./schema.ts";
-import { decodeShort } from "./short-format.ts";
-import { DOCUMENT } from "./stored-document.ts";
-import { COMPACT_FORMAT, FORMAT, UPDATE } from "./update-format.ts";
-import { checkDocumentVersion, type DocumentVersion, isLengthsNeeded, needsLengths } from "./version.ts";
-import { viewOf } from "./views.ts";
+import type { Schema } from "./schema/schema.ts";
+import { viewOf } from "./views/views.ts";
 
 export class DocumentReplica {
   readonly replica: string;

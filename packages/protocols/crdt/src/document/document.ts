@@ -1,13 +1,13 @@
 import { CorruptBytesError } from "../errors.ts";
-import type { Compression } from "../sequence/body.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
-import type { GroupingUndo, UndoOptions } from "../sequence/undo.ts";
+import type { Compression } from "../sequence/formats/body.ts";
+import type { GroupingUndo, UndoOptions } from "../sequence/undo/undo.ts";
 import { DocumentReplica } from "./document-replica.ts";
 import type { DocumentListener } from "./events.ts";
+import type { DocumentVersion } from "./history/version.ts";
 import { checkOptions, type DocumentEncodeOptions, type DocumentOptions } from "./options.ts";
-import type { ChangeOf, Schema, ValueAt, ValueOf, ViewOf } from "./schema.ts";
-import { checkDocumentSchema } from "./shape.ts";
-import type { DocumentVersion } from "./version.ts";
+import type { ChangeOf, Schema, ValueAt, ValueOf, ViewOf } from "./schema/schema.ts";
+import { checkDocumentSchema } from "./schema/shape.ts";
 
 /** A document with schema `S`, which is replicated as a whole. */
 export interface Document<in out S extends Schema> {

@@ -1,8 +1,8 @@
 import { checkBoolean, checkCount, checkOptions as checkNames, describe } from "../arguments.ts";
 import { InvalidArgumentError } from "../errors.ts";
-import type { EncodeOptions } from "../sequence/body.ts";
+import type { EncodeOptions } from "../sequence/formats/body.ts";
 import { limitsOf, SEQUENCE_OPTIONS, type SequenceOptions } from "../sequence/options.ts";
-import { checkDocumentReplica } from "./version.ts";
+import { checkDocumentReplica } from "./history/version.ts";
 
 export interface DocumentOptions extends SequenceOptions {
   /**

@@ -10,6 +10,7 @@ import { removeWinsSet as removeWins } from "../sets/remove-wins-set.ts";
 import { planBoundedCounter } from "./assign/plan-bounded-counter.ts";
 import { includePlanner } from "./assign/plan-lattices.ts";
 import { planTree } from "./assign/plan-tree.ts";
+import { type SequenceKind, useKind } from "./contents/sequences.ts";
 import { boundedCounterLeaf } from "./leaves/bounded.ts";
 import { counterLeaf } from "./leaves/counter.ts";
 import { highestLeaf, lowestLeaf } from "./leaves/extreme.ts";
@@ -27,11 +28,10 @@ import type {
   Schema,
   SchemaParts,
   SequenceSchema,
-} from "./schema.ts";
+} from "./schema/schema.ts";
+import { checkSchema } from "./schema/shape.ts";
+import { includeCodecs, type Maker, makers } from "./schema/signature.ts";
 import { formattedText, movableValues, plainText, values } from "./sequence-kinds.ts";
-import { type SequenceKind, useKind } from "./sequences.ts";
-import { checkSchema } from "./shape.ts";
-import { includeCodecs, type Maker, makers } from "./signature.ts";
 import { includeLattices } from "./with-lattices.ts";
 
 /** A map with fixed fields. */

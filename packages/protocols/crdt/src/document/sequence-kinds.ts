@@ -7,12 +7,12 @@ import { TextFactory } from "../text/text.ts";
 import { planText } from "./assign/plan.ts";
 import { planList, planMovableList } from "./assign/plan-lists.ts";
 import { planRichText } from "./assign/plan-rich-text.ts";
+import type { SequenceKind } from "./contents/sequences.ts";
 import { Rebase } from "./forgetting/rebase.ts";
 import { MovableListRebase } from "./forgetting/rebase-movable-list.ts";
 import { RichTextRebase } from "./forgetting/rebase-rich-text.ts";
-import type { ListSchema, MovableListSchema, RichTextSchema, TextSchema } from "./schema.ts";
-import { FormattedTextView, ItemsView, PlainTextView, ValuesView } from "./sequence-views.ts";
-import type { SequenceKind } from "./sequences.ts";
+import type { ListSchema, MovableListSchema, RichTextSchema, TextSchema } from "./schema/schema.ts";
+import { FormattedTextView, ItemsView, PlainTextView, ValuesView } from "./views/sequence-views.ts";
 
 const factories = new WeakMap<SequenceOptions, TextFactory>();
 

@@ -1,25 +1,25 @@
 import { enableWinsFlag } from "../flags/flags.ts";
 import { OrderedLookup } from "../kernel/ordered-lookup.ts";
 import { planLattice } from "./assign/plan-lattices.ts";
-import { LatticeCell } from "./cells.ts";
-import { deltaWriter, writeDeltas } from "./change.ts";
-import { readChange, writeChange } from "./change-format.ts";
-import { includeLatticeFormat } from "./document-format.ts";
-import { markShape } from "./entry.ts";
-import { recordLookup } from "./key-lookup.ts";
-import { latticeChange, latticeChanges } from "./lattice-changes.ts";
-import { latticePlugin } from "./lattice-plugin.ts";
-import { Lattices } from "./lattices.ts";
+import { dropEmpty, marksOf, recordValue } from "./contents/reading.ts";
+import { latticeAccess } from "./contents/writing.ts";
+import { markShape } from "./entries/entry.ts";
+import { recordLookup } from "./entries/key-lookup.ts";
+import { stateSince, summaryOf } from "./exchange/summary.ts";
+import { readChange, writeChange } from "./formats/change-format.ts";
+import { includeLatticeFormat } from "./formats/document-format.ts";
+import { withLengths } from "./formats/lengths.ts";
+import { deltaWriter, writeDeltas } from "./lattices/change.ts";
+import { latticeChange, latticeChanges } from "./lattices/lattice-changes.ts";
+import { latticePlugin } from "./lattices/lattice-plugin.ts";
+import { Lattices } from "./lattices/lattices.ts";
 import { type FlagView, flagLeaf } from "./leaves/flag.ts";
-import { withLengths } from "./lengths.ts";
-import { markKeysAbove } from "./presence-marks.ts";
-import { dropEmpty, marksOf, recordValue } from "./reading.ts";
-import { listOfView, recordView, removalCheck } from "./record-views.ts";
-import type { LeafSchema } from "./schema.ts";
-import { shapeOf } from "./shape.ts";
-import { includeCodecs } from "./signature.ts";
-import { stateSince, summaryOf } from "./summary.ts";
-import { latticeAccess } from "./writing.ts";
+import type { LeafSchema } from "./schema/schema.ts";
+import { shapeOf } from "./schema/shape.ts";
+import { includeCodecs } from "./schema/signature.ts";
+import { LatticeCell } from "./views/cells.ts";
+import { markKeysAbove } from "./views/presence-marks.ts";
+import { listOfView, recordView, removalCheck } from "./views/record-views.ts";
 
 /** The presence mark of a record key, which keeps the key even if its value is empty. */
 const presence: LeafSchema<"presence", FlagView, boolean> = {

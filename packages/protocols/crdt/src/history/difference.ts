@@ -1,5 +1,5 @@
 import { hunksBetween } from "../diff/hunks.ts";
-import type { Schema } from "../document/schema.ts";
+import type { Schema } from "../document/schema/schema.ts";
 import { type AuthoredText, authors, type UserOf, type ValuePath } from "./authors.ts";
 import { stateOf } from "./content.ts";
 import { type Moment, valueAt } from "./restore.ts";

@@ -1,8 +1,8 @@
-import { isDiscarded } from "../document/history.ts";
-import { decodedPart, type SequencePart, sequenceOptionsOf } from "../document/sequences.ts";
+import { decodedPart, type SequencePart, sequenceOptionsOf } from "../document/contents/sequences.ts";
+import { isDiscarded } from "../document/history/history.ts";
+import { dropRemoved } from "../sequence/history/time-travel.ts";
+import type { Version } from "../sequence/history/version.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
-import { dropRemoved } from "../sequence/past.ts";
-import type { Version } from "../sequence/version.ts";
 import { type Content, decodeLike, engineOf, stateOf } from "./content.ts";
 
 /**

@@ -1,6 +1,6 @@
-import { type Step, Steps } from "../sequence/changes.ts";
+import { type Step, Steps } from "../sequence/events/changes.ts";
+import type { Past } from "../sequence/history/time-travel.ts";
 import { INSERT_LEFT } from "../sequence/log.ts";
-import type { Past } from "../sequence/past.ts";
 import type { Sequence } from "../sequence/sequence.ts";
 import { type Element, type ElementKey, isNewer, keyOf, type Latest } from "./items.ts";
 import { isItem, type Slot, type Slots } from "./slots.ts";

@@ -1,6 +1,6 @@
 import type { ElementId } from "../sequence/content.ts";
+import { dropRemoved, eachRemoved } from "../sequence/history/time-travel.ts";
 import { INSERT_LEFT } from "../sequence/log.ts";
-import { dropRemoved, eachRemoved } from "../sequence/past.ts";
 import type { Sequence } from "../sequence/sequence.ts";
 import { isItem, type Moved, type New, type Replaced, type Slot, type Slots, withoutValue } from "./slots.ts";
 

@@ -1,7 +1,7 @@
 import type { Codec } from "../kernel/codec.ts";
 import { normalizeValue } from "../kernel/normalize.ts";
-import type { Compression } from "../sequence/body.ts";
 import { Engine } from "../sequence/engine.ts";
+import type { Compression } from "../sequence/formats/body.ts";
 import { type SequenceOptions, sequenceOptions } from "../sequence/options.ts";
 import { type Editable, EngineSequence, type Replicated, type TimeTravel } from "../sequence/replicated.ts";
 import { Values } from "./values.ts";

@@ -1,4 +1,4 @@
-import type { Changes } from "../sequence/changes.ts";
+import type { Changes } from "../sequence/events/changes.ts";
 import type { Sequence, SequenceObserver } from "../sequence/sequence.ts";
 import { type Element, type ElementKey, type Items, keyOf } from "./items.ts";
 import { isItem } from "./slots.ts";

@@ -3,7 +3,7 @@ import { Writer } from "../bytes/writer.ts";
 import { areEqual } from "../collections.ts";
 import { type Codec, checkedCodec } from "../kernel/codec.ts";
 import { PlainContent } from "../sequence/content.ts";
-import type { ShownContent } from "../sequence/watch.ts";
+import type { ShownContent } from "../sequence/events/watch.ts";
 
 /** Replaces erased values. */
 const GONE: unique symbol = Symbol("gone");

@@ -1,4 +1,4 @@
-import type { Changes } from "../sequence/changes.ts";
+import type { Changes } from "../sequence/events/changes.ts";
 import type { Sequence } from "../sequence/sequence.ts";
 import type { Anchor } from "./mark.ts";
 import type { AppliedMark, RichUnits } from "./rich-units.ts";

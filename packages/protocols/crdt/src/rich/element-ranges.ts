@@ -1,4 +1,4 @@
-import type { ReplacementOf } from "../sequence/changes.ts";
+import type { ReplacementOf } from "../sequence/events/changes.ts";
 import type { Sequence } from "../sequence/sequence.ts";
 
 /** Consecutive elements of a replica. Unlike indexes, they identify the same characters after other edits. */

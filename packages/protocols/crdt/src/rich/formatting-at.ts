@@ -1,9 +1,9 @@
 import { canonicalJson } from "../kernel/codec.ts";
 import type { ElementId } from "../sequence/content.ts";
-import { type ElementPosition, ElementsAt } from "../sequence/elements-at.ts";
-import { insertedBefore, type Past, pastOf } from "../sequence/past.ts";
+import { type ElementPosition, ElementsAt } from "../sequence/history/elements-at.ts";
+import { insertedBefore, type Past, pastOf } from "../sequence/history/time-travel.ts";
+import type { Version } from "../sequence/history/version.ts";
 import type { Sequence } from "../sequence/sequence.ts";
-import type { Version } from "../sequence/version.ts";
 import type { Anchor, Attributes } from "./mark.ts";
 import type { AppliedMark, RichUnits } from "./rich-units.ts";
 import { type FormattedRange, runsOf } from "./runs.ts";

@@ -1,4 +1,4 @@
-import type { Step } from "../sequence/changes.ts";
+import type { Step } from "../sequence/events/changes.ts";
 
 /** The ranges of inserted text after all steps have been applied. Steps in ascending or descending order take O(1) each. */
 export function insertedRanges(steps: readonly Step<string>[]): [from: number, to: number][] {

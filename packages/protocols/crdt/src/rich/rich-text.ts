@@ -1,14 +1,14 @@
 import { InvalidArgumentError } from "../errors.ts";
 import { frozen } from "../kernel/codec.ts";
 import { TIME_MAX } from "../registers/lww-register.ts";
-import type { Compression, EncodeOptions } from "../sequence/body.ts";
-import type { ChangeEvent } from "../sequence/changes.ts";
 import type { Cursor, CursorSide } from "../sequence/cursor.ts";
 import { Engine } from "../sequence/engine.ts";
+import type { ChangeEvent } from "../sequence/events/changes.ts";
+import type { Compression, EncodeOptions } from "../sequence/formats/body.ts";
+import { dropRemoved } from "../sequence/history/time-travel.ts";
+import type { Version } from "../sequence/history/version.ts";
 import { INSERT_RIGHT, ROOT } from "../sequence/log.ts";
 import { type SequenceLimits, sequenceOptions } from "../sequence/options.ts";
-import { dropRemoved } from "../sequence/past.ts";
-import type { Version } from "../sequence/version.ts";
 import {
   checkText,
   EngineText,

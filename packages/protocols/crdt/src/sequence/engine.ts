@@ -2,19 +2,25 @@ import { isBytes } from "../bytes/is-bytes.ts";
 import { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { InvalidArgumentError, LimitExceededError, ReplicaReusedError } from "../errors.ts";
-import { bodyOf, type Compression, type EncodeOptions, sealBody } from "./body.ts";
 import { noBytes } from "./columns.ts";
 import type { Content } from "./content.ts";
-import { COMPRESSED, DOCUMENT, DOCUMENT_FORMAT, DocumentWriter, WITH_HISTORY } from "./document-format.ts";
-import { DocumentReader } from "./document-reader.ts";
+import { Pending } from "./exchange/pending.ts";
+import { type OwnOperations, Stage } from "./exchange/stage.ts";
+import { bodyOf, type Compression, type EncodeOptions, sealBody } from "./formats/body.ts";
+import {
+  COMPRESSED,
+  DOCUMENT,
+  DOCUMENT_FORMAT,
+  DocumentWriter,
+  WITH_HISTORY,
+} from "./formats/document-format.ts";
+import { DocumentReader } from "./formats/document-reader.ts";
+import { UpdateWriter } from "./formats/update-format.ts";
+import type { Tally, Version } from "./history/version.ts";
 import { SEQ_MAX } from "./log.ts";
 import type { SequenceLimits } from "./options.ts";
-import { Pending } from "./pending.ts";
 import { AMBIGUOUS, checkReplicaId, findReplica, type MissingCause, Replicas } from "./replicas.ts";
 import { Sequence } from "./sequence.ts";
-import { type OwnOperations, Stage } from "./stage.ts";
-import { UpdateWriter } from "./update-format.ts";
-import type { Tally, Version } from "./version.ts";
 
 /** The result of `apply`. */
 export interface ApplyReport {

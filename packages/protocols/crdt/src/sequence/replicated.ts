@@ -1,12 +1,12 @@
 import { checkFunction, checkReturned, checkVersion, rangeError } from "../arguments.ts";
-import type { EncodeOptions } from "./body.ts";
-import type { ChangeListener, Changes, Joinable, Step } from "./changes.ts";
 import { type Cursor, type CursorSide, cursorAt, indexOfCursor } from "./cursor.ts";
 import type { ApplyReport, Engine } from "./engine.ts";
-import { contentAt, difference } from "./past.ts";
-import { type GroupingUndo, type Undoable, UndoHistory, type UndoOptions } from "./undo.ts";
-import type { Tally, Version } from "./version.ts";
-import { type ShownContent, watch } from "./watch.ts";
+import type { ChangeListener, Changes, Joinable, Step } from "./events/changes.ts";
+import { type ShownContent, watch } from "./events/watch.ts";
+import type { EncodeOptions } from "./formats/body.ts";
+import { contentAt, difference } from "./history/time-travel.ts";
+import type { Tally, Version } from "./history/version.ts";
+import { type GroupingUndo, type Undoable, UndoHistory, type UndoOptions } from "./undo/undo.ts";
 
 /**
  * Replication of texts, rich texts and lists. Replicas that have applied the same updates have the same state, regardless of

@@ -1,9 +1,9 @@
-import { FugueTree } from "./fugue-tree.ts";
+import { FugueTree } from "./fugue/fugue-tree.ts";
+import type { Element } from "./fugue/siblings.ts";
 import { INSERT_LEFT, INSERT_RIGHT, type Kind, Log, REMOVE_BACKWARD, REMOVE_FORWARD, ROOT } from "./log.ts";
 import { OpenEdit } from "./open-edit.ts";
 import type { Replicas } from "./replicas.ts";
-import type { Element } from "./siblings.ts";
-import { SpanTree } from "./span-tree.ts";
+import { SpanTree } from "./spans/span-tree.ts";
 
 /** Observes visible changes. During each call, the tree's cursor is at the change. */
 export interface SequenceObserver {

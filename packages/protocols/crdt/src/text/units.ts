@@ -2,7 +2,7 @@ import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { grown, noUnits } from "../sequence/columns.ts";
 import { PlainContent } from "../sequence/content.ts";
-import type { ShownContent } from "../sequence/watch.ts";
+import type { ShownContent } from "../sequence/events/watch.ts";
 
 /**
  * Replaces erased code units. Well-formed text never has a low surrogate without a high surrogate, so this value cannot occur

@@ -1,4 +1,4 @@
-import type { Entry } from "../entry.ts";
+import type { Entry } from "../entries/entry.ts";
 
 /** Field names, record keys and list indexes that lead to a value. */
 export type ValuePath = readonly (string | number)[];

@@ -1,9 +1,9 @@
 import { checkRights } from "../../counters/bounded-counter.ts";
-import { checkedValue } from "../../diff/fingerprint.ts";
 import { integer } from "../../kernel/codec.ts";
+import type { Target } from "../contents/writing.ts";
+import { checkedValue } from "../fingerprint.ts";
 import type { BoundedCounterView } from "../leaves/bounded.ts";
-import { viewOf } from "../views.ts";
-import type { Target } from "../writing.ts";
+import { viewOf } from "../views/views.ts";
 import type { Write } from "./assignment.ts";
 
 export function planBoundedCounter({ writing, entry, value }: Target): Write<BoundedCounterView> {

@@ -1,15 +1,15 @@
 import { describe } from "../../arguments.ts";
-import { checkedValue, fingerprint } from "../../diff/fingerprint.ts";
 import { CrdtError, InvalidArgumentError } from "../../errors.ts";
 import { boolean, type Codec, INTEGER_MAX, integer, type Key } from "../../kernel/codec.ts";
 import type { DotFun } from "../../kernel/dot-fun.ts";
 import { normalizeKey } from "../../kernel/normalize.ts";
+import type { Target } from "../contents/writing.ts";
+import { checkedValue, fingerprint } from "../fingerprint.ts";
 import type { CounterView } from "../leaves/counter.ts";
 import type { ExtremeView } from "../leaves/extreme.ts";
 import type { FlagView } from "../leaves/flag.ts";
 import type { RegisterView, SiblingsWriter } from "../leaves/registers.ts";
 import type { SetView } from "../leaves/sets.ts";
-import type { Target } from "../writing.ts";
 import type { Write } from "./assignment.ts";
 import { checkedValues } from "./plan-lists.ts";
 import { planListOf, planRecord } from "./plan-records.ts";

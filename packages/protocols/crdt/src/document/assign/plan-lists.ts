@@ -1,8 +1,8 @@
 import { getOrCreate } from "../../collections.ts";
-import { checkedValue, fingerprint } from "../../diff/fingerprint.ts";
 import { type Hunk, hunksBetween } from "../../diff/hunks.ts";
 import type { Codec } from "../../kernel/codec.ts";
-import type { ListSchema, ListView, MovableListView } from "../schema.ts";
+import { checkedValue, fingerprint } from "../fingerprint.ts";
+import type { ListSchema, ListView, MovableListView } from "../schema/schema.ts";
 import type { Assignment, Write } from "./assignment.ts";
 import { arrayOf, checkAt } from "./plan.ts";
 

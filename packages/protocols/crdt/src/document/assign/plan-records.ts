@@ -2,11 +2,11 @@ import { describe } from "../../arguments.ts";
 import { isBytes } from "../../bytes/is-bytes.ts";
 import { hunksBetween } from "../../diff/hunks.ts";
 import { InvalidArgumentError, InvalidValueError } from "../../errors.ts";
-import { Entry } from "../entry.ts";
-import { idsOf, isThere, keysOf, needsMark } from "../reading.ts";
-import { checkedKey } from "../record-views.ts";
-import type { ListOfView, RecordView } from "../schema.ts";
-import type { Target } from "../writing.ts";
+import { idsOf, isThere, keysOf, needsMark } from "../contents/reading.ts";
+import type { Target } from "../contents/writing.ts";
+import { Entry } from "../entries/entry.ts";
+import type { ListOfView, RecordView } from "../schema/schema.ts";
+import { checkedKey } from "../views/record-views.ts";
 import type { Write } from "./assignment.ts";
 import { all, arrayOf, planBelow, propertiesOf } from "./plan.ts";
 

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from "../../errors.ts";
 import { type Attributes, NOTHING, toMarks } from "../../rich/mark.ts";
 import type { FormattedText } from "../../rich/rich-text.ts";
 import { checkText } from "../../text/text.ts";
-import type { RichTextView } from "../schema.ts";
+import type { RichTextView } from "../schema/schema.ts";
 import type { Assignment, Write } from "./assignment.ts";
 import { arrayOf, checkAt, objectOf } from "./plan.ts";
 

@@ -1,14 +1,14 @@
 import { checkBoolean, describe } from "../../arguments.ts";
 import { getOrCreate } from "../../collections.ts";
-import { checkedValue } from "../../diff/fingerprint.ts";
 import { hunksBetween } from "../../diff/hunks.ts";
 import { InvalidArgumentError } from "../../errors.ts";
 import { text } from "../../kernel/codec.ts";
 import type { MovableTree } from "../../tree/movable-tree.ts";
 import { type MoveLog, treeRoot } from "../../tree/move-log.ts";
+import { latticeAccess, type Target } from "../contents/writing.ts";
+import { checkedValue } from "../fingerprint.ts";
 import type { Cell } from "../leaves/leaf.ts";
 import { send, type TreeNode, type TreeView } from "../leaves/tree.ts";
-import { latticeAccess, type Target } from "../writing.ts";
 import type { Write } from "./assignment.ts";
 import { arrayOf, objectOf } from "./plan.ts";
 

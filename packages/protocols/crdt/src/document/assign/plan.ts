@@ -1,11 +1,11 @@
 import { describe } from "../../arguments.ts";
 import { InvalidArgumentError, InvalidValueError } from "../../errors.ts";
 import { checkText } from "../../text/text.ts";
-import type { Entry } from "../entry.ts";
-import type { TextView } from "../schema.ts";
-import { kindOf } from "../sequences.ts";
-import { viewOf } from "../views.ts";
-import { latticeAccess, type Target, type Writing } from "../writing.ts";
+import { kindOf } from "../contents/sequences.ts";
+import { latticeAccess, type Target, type Writing } from "../contents/writing.ts";
+import type { Entry } from "../entries/entry.ts";
+import type { TextView } from "../schema/schema.ts";
+import { viewOf } from "../views/views.ts";
 import type { Assignment, ValuePath, Write } from "./assignment.ts";
 
 /** Validates a whole value first, and then writes the difference in one transaction. */

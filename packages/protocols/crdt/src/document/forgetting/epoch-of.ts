@@ -1,8 +1,8 @@
 import { Reader } from "../../bytes/reader.ts";
 import { readDigest } from "../../sequence/replicas.ts";
-import { decodeLong } from "../lengths.ts";
-import { isShort } from "../short-format.ts";
-import { isStored, readStored } from "../stored-document.ts";
+import { decodeLong } from "../formats/lengths.ts";
+import { isShort } from "../formats/short-format.ts";
+import { isStored, readStored } from "../formats/stored-document.ts";
 
 /** The epoch of an update or a document; undefined if the bytes are damaged, or a raw, compact or compressed document. */
 export function epochOf(bytes: Uint8Array): number | undefined {

@@ -1,12 +1,12 @@
-import type { Joinable, Step } from "../../sequence/changes.ts";
-import type { Version } from "../../sequence/version.ts";
-import { Change } from "../change.ts";
-import { hasHistory } from "../document-format.ts";
+import type { Joinable, Step } from "../../sequence/events/changes.ts";
+import type { Version } from "../../sequence/history/version.ts";
+import { emptyPart, kindOf, type SequencePart, sequenceOptionsOf } from "../contents/sequences.ts";
 import type { DocumentState } from "../document-state.ts";
 import { epochAfter } from "../epoch.ts";
-import { History, sizeOf } from "../history.ts";
-import { baseAt } from "../past.ts";
-import { emptyPart, kindOf, type SequencePart, sequenceOptionsOf } from "../sequences.ts";
+import { hasHistory } from "../formats/document-format.ts";
+import { History, sizeOf } from "../history/history.ts";
+import { baseAt } from "../history/time-travel.ts";
+import { Change } from "../lattices/change.ts";
 import type { Rebase } from "./rebase.ts";
 import { rebaseSteps } from "./rebase-steps.ts";
 

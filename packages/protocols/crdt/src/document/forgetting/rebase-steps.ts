@@ -1,7 +1,7 @@
-import { fingerprint } from "../../diff/fingerprint.ts";
-import type { Joinable, Step } from "../../sequence/changes.ts";
-import type { SequencePart } from "../sequences.ts";
-import { BASE } from "../version.ts";
+import type { Joinable, Step } from "../../sequence/events/changes.ts";
+import type { SequencePart } from "../contents/sequences.ts";
+import { fingerprint } from "../fingerprint.ts";
+import { BASE } from "../history/version.ts";
 import type { Outcome } from "./rebase.ts";
 
 /**

@@ -1,0 +1,195 @@
+import { Reader } from "../../bytes/reader.ts";
+import type { Entry, ReadablePart } from "../entries/entry.ts";
+import { KeyLookup, UnknownPartError } from "../entries/key-lookup.ts";
+import { latticePlugin } from "../lattices/lattice-plugin.ts";
+import { type AnyLattices, isBottom, isEmpty, opened } from "../lattices/lattices.ts";
+import { NoLattices } from "../lattices/no-lattices.ts";
+import type { RecordSchema, Schema } from "../schema/schema.ts";
+import { shapeOf } from "../schema/shape.ts";
+
+/** The content of a document at the current or an earlier version. */
+export class Reading<Part extends ReadablePart> {
+  readonly top: Entry;
+  readonly lattices: AnyLattices;
+  readonly #sequences = new Map<string, Part>();
+  /** Entries with texts and lists that are not yet in `#sequences`, which needs their keys. Writing does not. */
+  #unlisted: Entry[] = [];
+
+  /** Creates a reading without content, or with the given encoded state of the lattices. */
+  constructor(root: Schema, lattices?: Uint8Array) {
+    const shape = shapeOf(root);
+    this.lattices = latticePlugin.provided?.lattices(shape) ?? new NoLattices(shape);
+    this.top = this.lattices.top;
+    if (lattices !== undefined) this.lattices.merge(this.lattices.read(new Reader(lattices)));
+  }
+
+  get root(): Schema {
+    return this.top.shape.schema;
+  }
+
+  get sequences(): ReadonlyMap<string, Part> {
+    if (this.#unlisted.length > 0) {
+      for (const entry of this.#unlisted) this.#sequences.set(entry.key, entry.part as Part);
+      this.#unlisted = [];
+    }
+    return this.#sequences;
+  }
+
+  protected get sequenceCount(): number {
+    return this.#sequences.size + this.#unlisted.length;
+  }
+
+  /** The part at a key. Throws if the key is not a path, or if the schema has no part there. */
+  at(key: string): Entry {
+    return new KeyLookup(this.top).at(key);
+  }
+
+  /** Whether the schema has a part at a key. */
+  has(key: string): boolean {
+    try {
+      return this.at(key) !== undefined;
+    } catch (error) {
+      if (error instanceof UnknownPartError) return false;
+      throw error;
+    }
+  }
+
+  putSequence(entry: Entry, part: Part, key?: string): void {
+    const place = entry.attached();
+    place.part = part;
+    if (key === undefined) this.#unlisted.push(place);
+    else this.#sequences.set(key, part);
+  }
+
+  protected clearSequences(): void {
+    for (const key of this.sequences.keys()) this.at(key).part = undefined;
+    this.#sequences.clear();
+    latticePlugin.provided?.dropEmpty(this.top);
+  }
+
+  /** The content at an entry, as plain data. */
+  value(entry: Entry): unknown {
+    return plainValue(entry.current());
+  }
+}
+
+/** The present keys of a record, sorted. */
+export function keysOf(record: Entry): string[] {
+  return entriesOf(record).map(({ name }) => name as string);
+}
+
+/** The entries of the present keys, sorted. */
+function entriesOf(record: Entry): Entry[] {
+  const { keys, shape } = record;
+  if (keys === undefined) return [];
+  const there: Entry[] = [];
+  let isSorted = true;
+  for (const entry of keys.values()) {
+    if (!isThere(entry)) continue;
+    // The keys of a decoded document are already sorted.
+    if (there.length > 0 && there[there.length - 1]!.name >= entry.name) isSorted = false;
+    there.push(entry);
+  }
+  // If a removed key has no texts or lists and no hidden content, it need not be stored.
+  if (there.length < keys.size && !shape.values!.holdsSequences) dropEmpty(record);
+  return isSorted ? there : there.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Whether an entry is a key of a `removeWinsRecord`. Without its presence mark, the content under such a key is hidden. */
+export function needsMark(entry: Entry): boolean {
+  return entry.isKey && (entry.above!.shape.schema as RecordSchema<Schema>).removeWins === true;
+}
+
+/** Whether a record key is present: it has a presence mark, or there is visible content under it. */
+export function isThere(entry: Entry): boolean {
+  const { madeMark } = entry;
+  return (madeMark !== undefined && !isBottom(madeMark)) || (!needsMark(entry) && isSeen(entry));
+}
+
+/** The missing presence marks that a write to a part sets, outermost first. */
+export function marksOf(part: Entry): readonly Entry[] {
+  const marks: Entry[] = [];
+  for (let at: Entry | undefined = part; at !== undefined; at = at.above) {
+    if (needsMark(at)) break;
+    if (at.isKey && !isThere(at)) marks.unshift(at.mark);
+  }
+  return marks;
+}
+
+/** Whether `like` returns true for any part at or below an entry, including presence marks. */
+function holds(entry: Entry, like: (entry: Entry) => boolean): boolean {
+  const { shape, fields, keys } = entry;
+  if (shape.isPart) return like(entry);
+  if (fields !== undefined) {
+    for (const field of fields) if (field !== undefined && holds(field, like)) return true;
+  } else if (keys !== undefined)
+    for (const below of keys.values())
+      if ((below.madeMark !== undefined && like(below.madeMark)) || holds(below, like)) return true;
+  return false;
+}
+
+/** All parts at and below an entry that were ever written to. Includes presence marks, except the entry's own mark. */
+export function partsOf(entry: Entry): Entry[] {
+  const found: Entry[] = [];
+  holds(entry, (part) => {
+    found.push(part);
+    return false;
+  });
+  return found;
+}
+
+function isSeen(entry: Entry): boolean {
+  const { shape, fields, keys } = entry;
+  if (shape.isPart) return shape.leaf === undefined ? (entry.part?.length ?? 0) > 0 : !isEmpty(entry);
+  if (keys !== undefined) for (const below of keys.values()) if (isThere(below)) return true;
+  return fields?.some((field) => field !== undefined && !field.isHidden && isSeen(field)) === true;
+}
+
+/** Whether a part has content, visible or hidden, or was emptied by the current transaction. */
+function isInUse(entry: Entry): boolean {
+  if (entry.delta !== undefined) return true;
+  return entry.shape.leaf === undefined ? entry.part !== undefined : !isBottom(entry);
+}
+
+/** Removes record keys without any content, visible or hidden. */
+export function dropEmpty(entry: Entry): void {
+  for (const field of entry.fields ?? []) if (field !== undefined) dropEmpty(field);
+  for (const [key, below] of entry.keys ?? []) {
+    dropEmpty(below);
+    const marked = below.madeMark !== undefined && isInUse(below.madeMark);
+    if (!marked && !holds(below, isInUse)) entry.drop(key);
+  }
+}
+
+function plainValue(entry: Entry): unknown {
+  const { shape, part } = entry;
+  if (shape.leaf !== undefined) return shape.leaf.value(opened(entry));
+  if (shape.sequence !== undefined) return part?.value() ?? (shape.sequence.kind === "text" ? "" : []);
+  if (shape.isList || shape.values !== undefined) return latticePlugin.required.recordValue(entry);
+  const values: Record<string, unknown> = {};
+  for (let at = 0; at < shape.names.length; at++) put(values, shape.names[at]!, plainValue(entry.field(at)));
+  return values;
+}
+
+/** The value of a record, or of a list of nested values. */
+export function recordValue(entry: Entry): unknown {
+  if (entry.shape.isList) {
+    const items = entry.field(entry.shape.numberOf("items")!);
+    return idsOf(entry).map((id) => plainValue(items.under(id)));
+  }
+  const values: Record<string, unknown> = {};
+  for (const below of entriesOf(entry)) put(values, below.name as string, plainValue(below));
+  return values;
+}
+
+/** The ids of a list's nested values, in order. */
+export function idsOf(list: Entry): string[] {
+  const { part } = list.field(list.shape.numberOf("order")!);
+  return part === undefined ? [] : [...(part.value() as readonly string[])];
+}
+
+/** Sets a property, including one named `__proto__`. */
+function put(values: Record<string, unknown>, name: string, value: unknown): void {
+  if (name !== "__proto__") values[name] = value;
+  else Object.defineProperty(values, name, { value, configurable: true, enumerable: true, writable: true });
+}

@@ -1,0 +1,292 @@
+import { InvalidUpdateError } from "../../errors.ts";
+import type { List } from "../../list/list.ts";
+import type { MovableList } from "../../list/movable-list.ts";
+import type { FormattedText, RichText } from "../../rich/rich-text.ts";
+import type { FormattedRange } from "../../rich/runs.ts";
+import type { Engine } from "../../sequence/engine.ts";
+import type { Changes, Joinable, Step } from "../../sequence/events/changes.ts";
+import { type EncodeOptions, isWritten } from "../../sequence/formats/body.ts";
+import type { Version } from "../../sequence/history/version.ts";
+import { SEQUENCE_OPTIONS, type SequenceOptions } from "../../sequence/options.ts";
+import type { EngineReplica, Started } from "../../sequence/replicated.ts";
+import type { Undo } from "../../sequence/undo/undo.ts";
+import type { Text, TextFactory } from "../../text/text.ts";
+import type { FirstInsertion, LoadedText } from "../../text/unopened-text.ts";
+import type { Assignment, Write } from "../assign/assignment.ts";
+import type { Entry } from "../entries/entry.ts";
+import type { Epoch } from "../epoch.ts";
+import { notIncluded } from "../feature.ts";
+import type { Path, SequenceSchema } from "../schema/schema.ts";
+
+export type AnySequence = Text | RichText | List<unknown> | MovableList<unknown>;
+
+/**
+ * A text or list of a document. Most texts consist of a single insertion, and only this insertion is stored until an engine is
+ * needed. Decoded texts and lists can also be read without an engine. `opened` is called when the engine is created, before any
+ * edit.
+ */
+export class SequencePart {
+  readonly entry: Entry;
+  readonly schema: SequenceSchema;
+  opened: ((part: SequencePart) => void) | undefined = undefined;
+  undo: Undo | undefined = undefined;
+  /** The first sequence number of the current transaction; negative if the transaction has not edited this part. */
+  editedFrom = -1;
+  /** Whether the current transaction has made the first edit, without an engine. */
+  isFilling = false;
+  /** Whether the current transaction has called `changes.begin`. */
+  isCollecting = false;
+  /** The encoded kinds of an update that changes only this part. */
+  kinds: Uint8Array | undefined = undefined;
+  readonly #texts: TextFactory | undefined;
+  #first: FirstInsertion | undefined;
+  #loaded: LoadedText | undefined;
+  #sequence: AnySequence | undefined;
+  #key: string | undefined = undefined;
+  #path: Path | undefined = undefined;
+  #inside: Started<Joinable> | undefined = undefined;
+
+  /** Takes either a text or list, or a factory and the single insertion or loaded content from which it creates a text. */
+  constructor(
+    entry: Entry,
+    schema: SequenceSchema,
+    sequence: AnySequence | undefined,
+    texts?: TextFactory,
+    first?: FirstInsertion,
+    loaded?: LoadedText,
+  ) {
+    this.entry = entry;
+    this.schema = schema;
+    this.#sequence = sequence;
+    this.#texts = texts;
+    this.#first = first;
+    this.#loaded = loaded;
+  }
+
+  get sequence(): AnySequence {
+    if (this.#sequence === undefined) {
+      this.#sequence = this.#loaded
+        ? this.#texts!.decoded(this.#loaded.bytes, this.#loaded)
+        : this.#texts!.open(this.#first!);
+      this.#loaded = undefined;
+      this.#first = undefined;
+    }
+    return this.#sequence;
+  }
+
+  /** Stores the first insertion in compact form. Returns false if the text cannot be stored in this form. */
+  begin(index: number, text: string): boolean {
+    if (this.#first?.text !== "" || index !== 0) return false;
+    const begun = this.#texts!.firstInsertion(text);
+    if (begun === undefined) return false;
+    this.#first = begun;
+    return true;
+  }
+
+  get key(): string {
+    this.#key ??= this.entry.key;
+    return this.#key;
+  }
+
+  set key(key: string) {
+    this.#key = key;
+  }
+
+  get path(): Path {
+    this.#path ??= this.entry.path;
+    return this.#path;
+  }
+
+  get isOpen(): boolean {
+    return this.#inside !== undefined;
+  }
+
+  get engine(): Engine {
+    return this.open().engine;
+  }
+
+  get changes(): Changes<Joinable> {
+    return this.open().changes;
+  }
+
+  get length(): number {
+    return (this.#first ?? this.#loaded)?.text.length ?? this.sequence.length;
+  }
+
+  /** The next sequence number of a replica. */
+  next(replica: string): number {
+    const first = this.#first;
+    if (first !== undefined) return first.writer === replica ? first.text.length : 0;
+    if (this.#loaded !== undefined) return this.#loaded.version.get(replica) ?? 0;
+    return (this.sequence as unknown as EngineReplica<Joinable>).countOf(replica);
+  }
+
+  get writers(): number {
+    if (this.#first !== undefined) return this.#first.text === "" ? 0 : 1;
+    if (this.#loaded !== undefined) return this.#loaded.version.size;
+    return (this.sequence as unknown as EngineReplica<Joinable>).writers;
+  }
+
+  encode(options: EncodeOptions): Uint8Array {
+    if (this.#loaded && isWritten(this.#loaded.bytes, options)) return this.#loaded.bytes.slice();
+    const isWhole = this.#first !== undefined && options.history !== true;
+    return isWhole ? this.#texts!.encoded(this.#first!) : this.sequence.encode(options);
+  }
+
+  /** The content of a text that has at most one insertion, and no engine yet. */
+  get first(): FirstInsertion | undefined {
+    return this.#first;
+  }
+
+  /** The single insertion of a text, or else the encoding. */
+  stored(): FirstInsertion | Uint8Array {
+    if (this.#first !== undefined) return this.#first;
+    const bytes = this.encode({});
+    return this.#loaded ? bytes : (this.#texts?.readFirstInsertion(bytes) ?? bytes);
+  }
+
+  get text(): string {
+    return (this.#first ?? this.#loaded)?.text ?? this.sequence.toString();
+  }
+
+  clear(): void {
+    if (this.length > 0) this.sequence.remove(0, this.length);
+  }
+
+  value(): unknown {
+    if (this.schema.kind === "text") return this.text;
+    if (this.schema.kind === "richText") return (this.sequence as RichText).runs();
+    return (this.sequence as List<unknown> | MovableList<unknown>).toArray();
+  }
+
+  valueAt(version: Version): Joinable {
+    return this.schema.kind === "richText"
+      ? (this.sequence as RichText).runsAt(version)
+      : this.sequence.at(version);
+  }
+
+  /** The whole content, as a change to an empty part. */
+  get inserted(): PartChange {
+    const value = this.value();
+    if (this.schema.kind !== "richText") return { steps: insertion(value as Joinable) };
+    const formatted: FormattedRange[] = [];
+    let text = "";
+    for (const { insert, attributes } of value as readonly FormattedText[]) {
+      formatted.push({ index: text.length, length: insert.length, attributes });
+      text += insert;
+    }
+    return { steps: insertion(text), formatted };
+  }
+
+  changesBetween(before: Version, after: Version): PartChange {
+    const steps = this.sequence.diff(before, after);
+    if (this.schema.kind !== "richText") return { steps };
+    return { steps, formatted: (this.sequence as RichText).formatDiff(before, after) };
+  }
+
+  /** Creates the engine, so that edits can be observed. */
+  open(): Started<Joinable> {
+    if (this.#inside === undefined) {
+      this.#inside = (this.sequence as unknown as EngineReplica<Joinable>).internals();
+      this.opened?.(this);
+    }
+    return this.#inside;
+  }
+}
+
+function insertion(inserted: Joinable): readonly Step<Joinable>[] {
+  return Object.freeze([Object.freeze({ index: 0, removed: 0, inserted })]);
+}
+
+export interface PartChange {
+  readonly steps: readonly Step<Joinable>[];
+  readonly formatted?: readonly FormattedRange[];
+}
+
+/** Gives a view access to its text or list. */
+export interface SequenceCell {
+  readonly epoch: Epoch;
+  readonly part: SequencePart;
+  edit(change: (part: SequencePart) => void): void;
+}
+
+/** Everything a document needs to know about a type of text or list. */
+export interface SequenceKind<S extends SequenceSchema = SequenceSchema> {
+  readonly name: SequenceSchema["kind"];
+  /** Only for plain texts: creates the compact form of a text with a single insertion. Most texts have only one insertion. */
+  readonly factory?: (options: SequenceOptions) => TextFactory;
+  empty(schema: S, options: SequenceOptions): AnySequence;
+  decoded(schema: S, bytes: Uint8Array, options: SequenceOptions): AnySequence;
+  readonly View: new (cell: SequenceCell) => unknown;
+  /** Compares a text or list with a value that is assigned to it. */
+  plan(target: Assignment): Write;
+  /** Fills an empty text or list when history is discarded. */
+  readonly Rebase: new (
+    old: Engine,
+    at: Version,
+    fresh: Engine,
+  ) => { run(): void };
+}
+
+/**
+ * The registered types by schema kind. Schemas are plain data and do not refer to their type. A static table would add every
+ * type to every bundle.
+ */
+const kinds = new Map<string, SequenceKind>();
+
+export function useKind(kind: SequenceKind): void {
+  kinds.set(kind.name, kind);
+}
+
+export function kindOf({ kind }: SequenceSchema): SequenceKind {
+  const known = kinds.get(kind);
+  if (known === undefined) throw notIncluded(kind);
+  return known;
+}
+
+/** The options of a document that also apply to each of its texts and lists. */
+export function sequenceOptionsOf(options: SequenceOptions): SequenceOptions {
+  const theirs = Object.entries(options).filter(
+    // Short updates are written only for the document as a whole.
+    ([name]) => SEQUENCE_OPTIONS.includes(name) && name !== "shortUpdates",
+  );
+  return Object.fromEntries(theirs) as unknown as SequenceOptions;
+}
+
+/** Creates an empty text or list. Throws InvalidUpdateError if the schema has no text or list there. */
+export function emptyPart(entry: Entry, options: SequenceOptions): SequencePart {
+  const schema = sequenceSchema(entry);
+  const kind = kindOf(schema);
+  const texts = kind.factory?.(options);
+  return texts === undefined
+    ? new SequencePart(entry, schema, kind.empty(schema, options))
+    : new SequencePart(entry, schema, undefined, texts, texts.nothing);
+}
+
+export function decodedPart(entry: Entry, bytes: Uint8Array, options: SequenceOptions): SequencePart {
+  const schema = sequenceSchema(entry);
+  const kind = kindOf(schema);
+  const texts = kind.factory?.(options);
+  const first = texts?.readFirstInsertion(bytes);
+  const loaded = first === undefined ? texts?.load(bytes) : undefined;
+  return first === undefined && loaded === undefined
+    ? new SequencePart(entry, schema, kind.decoded(schema, bytes, options))
+    : new SequencePart(entry, schema, undefined, texts, first, loaded);
+}
+
+/** A text with one insertion; undefined if the part or the insertion is unsuitable for that form. */
+export function insertedPart(
+  entry: Entry,
+  first: FirstInsertion,
+  options: SequenceOptions,
+): SequencePart | undefined {
+  const schema = sequenceSchema(entry);
+  const texts = kindOf(schema).factory?.(options);
+  return texts?.firstInsertion(first.text) && new SequencePart(entry, schema, undefined, texts, first);
+}
+
+function sequenceSchema(entry: Entry): SequenceSchema {
+  const { sequence } = entry.shape;
+  if (sequence !== undefined) return sequence;
+  throw new InvalidUpdateError(`there is no text or list at ${entry.key}`);
+}

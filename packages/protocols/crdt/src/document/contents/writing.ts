@@ -1,0 +1,290 @@
+import type { Causal } from "../../kernel/causal.ts";
+import { runThenNotify } from "../../sequence/events/listeners.ts";
+import { never, type UndoHistory, type UndoOptions, UndoSteps } from "../../sequence/undo/undo.ts";
+import type { Assignment, Write } from "../assign/assignment.ts";
+import type { Entry } from "../entries/entry.ts";
+import type { Events } from "../events.ts";
+import { Feature } from "../feature.ts";
+import type { History } from "../history/history.ts";
+import { Change } from "../lattices/change.ts";
+import { type Deltas, opened } from "../lattices/lattices.ts";
+import type { Cell } from "../leaves/leaf.ts";
+import type { Contents } from "./contents.ts";
+import type { SequencePart } from "./sequences.ts";
+
+/** An assignment, and the document that it changes. */
+export interface Target extends Assignment {
+  readonly writing: Writing;
+}
+
+/** What local changes need for lattices and records. */
+export interface LatticeAccess {
+  cell(writing: Writing, entry: Entry): Cell<Causal<unknown>>;
+  /** The view of a record, or of a list of nested values. */
+  recordView(writing: Writing, entry: Entry): unknown;
+  /** If there is a nested value above the entry, returns a function that throws if that value was removed from its list. */
+  removalCheck(writing: Writing, entry: Entry): (() => void) | undefined;
+  /** The missing presence marks that a write to a part sets. */
+  marksOf(part: Entry): readonly Entry[];
+  markKeysAbove(writing: Writing, marks: readonly Entry[]): void;
+  /** Compares a lattice, a record or a list of nested values with a value that is assigned to it. */
+  plan(target: Target): Write;
+}
+
+export const latticeAccess: Feature<LatticeAccess> = new Feature();
+
+/** An undo step: the texts and lists that a transaction edited, and functions that revert its other changes. */
+interface Step {
+  readonly sequences: Set<SequencePart>;
+  readonly inverses: (() => void)[];
+}
+
+/** Runs local transactions. Each transaction becomes operations in the history, one event and one undo step. */
+export class Writing extends UndoSteps<Step> {
+  readonly replica: string;
+  readonly contents: Contents;
+  readonly #history: () => History;
+  readonly #events: Events;
+  readonly #now: () => number;
+  #isOpen = false;
+  /** The current transaction: edited texts and lists, changed lattices with their deltas, and inverses. */
+  #edited: SequencePart[] = [];
+  #changed: [Entry, Causal<unknown>][] = [];
+  #inverses: (() => void)[] = [];
+  #ids = 0;
+  /** Whether the transaction that is ending joins the previous undo step. */
+  #joinsLast = false;
+  /** Whether the transaction that is ending stays out of the undo history. */
+  #isIgnored = false;
+  /**
+   * While a step is reverted: the presence marks of the items that it has added. Each function removes its item and returns true,
+   * unless the item may stay and has content by another replica.
+   */
+  addedItems: Map<Entry, (mayStay: boolean) => boolean> | undefined;
+  /** For each item that the current transaction has added: the inverses of the writes to its registers. */
+  newItems: Map<Entry, (() => void)[]> | undefined;
+
+  constructor(
+    replica: string,
+    contents: Contents,
+    history: () => History,
+    events: Events,
+    now: () => number,
+  ) {
+    super();
+    this.replica = replica;
+    this.contents = contents;
+    this.#history = history;
+    this.#events = events;
+    this.#now = now;
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  transact<T>(edits: () => T): T {
+    if (this.#isOpen) return edits();
+    return runThenNotify(
+      () => this.#hold(edits),
+      () => this.#events.notify(),
+    );
+  }
+
+  #hold<T>(edits: () => T): T {
+    this.#isOpen = true;
+    try {
+      return edits();
+    } finally {
+      this.#isOpen = false;
+      this.#commit();
+    }
+  }
+
+  /** Inserts a unique id into a list. A refused insertion must not count, or the next transaction would repeat an id. */
+  freshId(insert: (id: string) => void): string {
+    const id = `${this.replica} ${this.#history().next(this.replica) + this.#ids}`;
+    insert(id);
+    this.#ids++;
+    return id;
+  }
+
+  /** Returns a function that throws if a nested value above the entry has been removed from its list. */
+  removalCheck(entry: Entry): () => void {
+    return latticeAccess.provided?.removalCheck(this, entry) ?? nothing;
+  }
+
+  /** Whether the current transaction is neither an undo nor a redo. */
+  get isEdited(): boolean {
+    return this.mode === "edit";
+  }
+
+  edit(entry: Entry, edit: (part: SequencePart) => void): void {
+    if (this.#isOpen) this.#edit(entry, edit);
+    else this.transact(() => this.#edit(entry, edit));
+  }
+
+  #edit(entry: Entry, edit: (part: SequencePart) => void): void {
+    const part = this.contents.sequence(entry);
+    // If a part has content, all record keys above it are already present.
+    const marks = part.length > 0 ? undefined : latticeAccess.provided?.marksOf(part.entry.current());
+    // Most texts of a board get one insertion, so a listener alone does not make them build an engine.
+    const { hasListeners } = this.#events;
+    if (this.stepsMax === 0 && part.first?.text === "") part.isFilling = hasListeners;
+    else if (this.stepsMax > 0 || hasListeners) part.open();
+    if (part.editedFrom < 0) {
+      part.editedFrom = part.next(this.replica);
+      this.#edited.push(part);
+      if (part.isOpen) this.#begin(part);
+    }
+    edit(part);
+    // If the part is still empty, do not make the keys present. An undo leaves it empty if others have removed the content.
+    if (marks && part.length > 0) latticeAccess.required.markKeysAbove(this, marks);
+  }
+
+  get time(): number {
+    return this.#now();
+  }
+
+  get operations(): number {
+    return this.#history().size;
+  }
+
+  /** Records a function that reverts the latest changes. */
+  addInverse(inverse: () => void): void {
+    this.#inverses.push(inverse);
+  }
+
+  get isTracked(): boolean {
+    return this.stepsMax > 0;
+  }
+
+  trackUndo({ stepsMax, joins, ignores }: Required<UndoOptions>): void {
+    // A toolbar that asks for the history later must not remove the earlier rules.
+    if (joins !== never || !this.isTracked) this.joins = joins;
+    if (ignores !== never || !this.isTracked) this.ignores = ignores;
+    this.stepsMax = stepsMax;
+    for (const part of this.contents.sequences.values()) this.follow(part);
+  }
+
+  /** Starts to collect the edits of a text or list in this transaction. */
+  #begin(part: SequencePart): void {
+    part.isCollecting = this.mode === "edit";
+    if (part.isCollecting) part.changes.begin("local");
+  }
+
+  /** Called for every text and list when its engine is created. */
+  opened(part: SequencePart): void {
+    if (part.editedFrom >= 0) this.#begin(part);
+    this.follow(part);
+  }
+
+  /** Starts the undo history of a text or list, if the document has one. */
+  follow(part: SequencePart): void {
+    if (this.stepsMax === 0 || !part.isOpen) return;
+    // The undo history of this part must join two steps exactly when the document joins the steps that contain them.
+    const joins = (): boolean => this.#joinsLast && this.undoable.at(-1)!.sequences.has(part);
+    part.undo ??= part.sequence.trackUndo({ stepsMax: this.stepsMax, joins, ignores: () => this.#isIgnored });
+  }
+
+  stop(): void {
+    this.stepsMax = 0;
+    for (const part of this.contents.sequences.values()) {
+      part.undo?.stop();
+      part.undo = undefined;
+    }
+    this.forgetSteps();
+  }
+
+  protected override revert({ sequences, inverses }: Step): void {
+    const turn = this.mode === "undo" ? "undo" : "redo";
+    this.transact(() => {
+      this.addedItems = new Map();
+      for (const inverse of inverses.toReversed()) inverse();
+      const orders: Entry[] = [];
+      for (const { entry } of sequences)
+        if (entry.above?.shape.isList) orders.push(entry);
+        else this.edit(entry, ({ undo }) => undo?.[turn]());
+      // Only now is it known what remains in each item. An item of a `listOf` that stays also keeps its place.
+      const kept = new Set<unknown>();
+      for (const [mark, remove] of this.addedItems) if (!remove(true)) kept.add(mark.above!.name);
+      this.addedItems = undefined;
+      for (const entry of orders)
+        this.edit(entry, ({ undo, sequence }) => {
+          if (undo === undefined) return;
+          const ids = sequence as unknown as { get(index: number): string };
+          (undo as UndoHistory<never>).spares = (index) => kept.has(ids.get(index));
+          undo[turn]();
+        });
+    });
+  }
+
+  /** Changes a lattice, whose entry must be attached. */
+  change(
+    entry: Entry,
+    mutate: (state: Causal<unknown>) => Causal<unknown>,
+    inverse: (() => void) | undefined,
+  ): void {
+    const delta = mutate(opened(entry));
+    if (entry.delta === undefined) {
+      entry.delta = delta;
+      this.#changed.push([entry, delta]);
+    } else entry.shape.leaf!.type.merge(entry.delta, delta);
+    this.#events.touch(entry);
+    if (this.stepsMax > 0 && inverse !== undefined) this.#inverses.push(inverse);
+  }
+
+  #commit(): void {
+    const [edited, deltas, inverses] = [this.#edited, this.#takeDeltas(), this.#inverses];
+    this.#edited = [];
+    this.#inverses = [];
+    this.#ids = 0;
+    this.newItems = undefined;
+    this.#joinsLast = false;
+    try {
+      this.#isIgnored = this.mode === "edit" && this.asks("ignores");
+      this.#joinsLast = !this.#isIgnored && this.joinsLast();
+    } finally {
+      // The content has already changed, so the history must follow even if one of these callbacks throws.
+      this.#record(edited, deltas, inverses);
+    }
+  }
+
+  #record(edited: readonly SequencePart[], deltas: Deltas, inverses: Step["inverses"]): void {
+    const sequences = new Set<SequencePart>();
+    for (const part of edited) {
+      const before = part.editedFrom;
+      part.editedFrom = -1;
+      const size = part.next(this.replica) - before;
+      if (size > 0) this.#history().addPartOperations(this.replica, part.key, before, size);
+      // A text adds a redo step for each undo, even if the undo changed nothing, so the document must add one, too.
+      if (this.stepsMax > 0 && (size > 0 || this.mode !== "edit")) sequences.add(part);
+      if (part.isCollecting) part.changes.end("local");
+      if (part.isFilling) this.#events.filled(part);
+      part.isFilling = part.isCollecting = false;
+    }
+    if (deltas.length > 0) this.#history().addLatticeChanges(this.replica, 1, Change.of(deltas));
+    // An undo without effect is still recorded, so that it can be redone.
+    if (this.isTracked && !this.#isIgnored && (sequences.size + inverses.length > 0 || this.mode !== "edit"))
+      this.addStep({ sequences, inverses }, this.#joinsLast ? joined : undefined);
+    // If a listener changes the document afterwards, that change does not belong to the undo.
+    this.mode = "edit";
+    this.#isIgnored = false;
+    this.#events.raise("local");
+  }
+
+  #takeDeltas(): Deltas {
+    const deltas = this.#changed;
+    for (const [entry] of deltas) entry.delta = undefined;
+    this.#changed = [];
+    return deltas;
+  }
+}
+
+function joined(first: Step, second: Step): Step {
+  for (const part of second.sequences) first.sequences.add(part);
+  for (const inverse of second.inverses) first.inverses.push(inverse);
+  return first;
+}
+
+const nothing = (): void => {};

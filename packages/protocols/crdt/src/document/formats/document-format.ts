@@ -1,0 +1,253 @@
+import { openSealed, Reader } from "../../bytes/reader.ts";
+import { Writer } from "../../bytes/writer.ts";
+import { areEqual } from "../../collections.ts";
+import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
+import { type Compression, inflate, sealBody } from "../../sequence/formats/body.ts";
+import { writeVersion } from "../../sequence/history/version.ts";
+import type { SequenceOptions } from "../../sequence/options.ts";
+import type { Contents } from "../contents/contents.ts";
+import { Reading } from "../contents/reading.ts";
+import { decodedPart, type SequencePart, sequenceOptionsOf } from "../contents/sequences.ts";
+import type { Entry } from "../entries/entry.ts";
+import { KeyLookup, UnknownPartError } from "../entries/key-lookup.ts";
+import type { Epoch } from "../epoch.ts";
+import type { Replica } from "../exchange/exchange.ts";
+import { Feature } from "../feature.ts";
+import { type Base, countOf, History, withoutDeltas } from "../history/history.ts";
+import { BASE, readVersion } from "../history/version.ts";
+import type { DocumentEncodeOptions } from "../options.ts";
+import { addHidden } from "../schema/hidden-fields.ts";
+import { decodeKinds, encodeKinds, type Kinds, kindsOf } from "../schema/kinds.ts";
+import { isCustom } from "../schema/signature.ts";
+import { readParts, writeParts } from "./compact-parts.ts";
+import { documentWithLengths } from "./lengths.ts";
+import {
+  adoptStored,
+  COMPRESSED,
+  DOCUMENT,
+  FORMAT,
+  readStored,
+  type StoredDocument,
+  WITH_HISTORY,
+} from "./stored-document.ts";
+import { COMPACT_FORMAT, readSections, type Section, withoutRuns, writeSections } from "./update-format.ts";
+
+/** Only programs with lattices contain the compact format. Other documents have few parts, and would gain little. */
+const latticeFormat = new Feature<{
+  hasCustomCodec: typeof hasCustomCodec;
+  writeParts: typeof writeParts;
+  loadCompact: typeof loadCompact;
+  pastLattices: typeof pastLattices;
+  checkHistory: typeof checkHistory;
+}>();
+
+/** Provides the code for compact documents and for the stored history of lattices. */
+export function includeLatticeFormat(): void {
+  latticeFormat.provided ??= { hasCustomCodec, writeParts, loadCompact, pastLattices, checkHistory };
+}
+
+/**
+ * Encodes a whole document. Equal states have equal bytes.
+ *
+ * Layout: DOCUMENT, format, flags, then the (optionally compressed) body: epoch, lattices, texts and lists [key, document], and
+ * the operations since history was last discarded; finally a checksum. With history, the body starts with the version at which
+ * the history begins, and the lattices at that version. Lattice changes then include their deltas, unless these were discarded.
+ * All this is wrapped with the lengths and the kinds of the parts.
+ *
+ * A compact body has the epoch, the lattices without entries, the kinds, the tree of all parts, and the operations.
+ */
+export function encodeDocument(replica: Replica, options: DocumentEncodeOptions): Uint8Array {
+  const { contents, history, epoch } = replica;
+  const { compression } = options;
+  const base = options.history ? history.base : undefined;
+  const parts = [...contents.sequences.values()].filter(hasHistory);
+  const entries = contents.lattices.entries();
+  const used = [...entries, ...parts.map(({ entry }) => entry.current())];
+  const past = base && latticeFormat.provided?.pastLattices(replica, base);
+  const kinds = encodeKinds(kindsOf(contents.top, past ? [...used, ...past] : used));
+  const isCompact =
+    options.compact &&
+    !contents.top.context.isEmpty &&
+    !base &&
+    !latticeFormat.required.hasCustomCodec(decodeKinds(kinds));
+  const writer = new Writer(1024);
+  if (base) {
+    writeVersion(writer, base.seen);
+    writer.block(base.lattices ?? new Uint8Array(0));
+  }
+  writer.uint(epoch.number);
+  writer.uint(epoch.mark);
+  writeVersion(writer, epoch.base);
+  const { lattices, lengths } = contents.lattices.state(isCompact ? [] : entries);
+  writer.block(lattices);
+  if (isCompact) writer.block(kinds);
+  const numbers = isCompact
+    ? latticeFormat.required.writeParts(writer, contents.top, decodeKinds(kinds), used)
+    : writeSequences(writer, parts, base !== undefined);
+  if (numbers === undefined) return encodeDocument(replica, { ...options, compact: false });
+  const sections = [...history.replicas()].sort().flatMap((replica) => {
+    const from = epoch.base.get(replica) ?? 0;
+    const all = history.since(replica, from);
+    return all.length === 0 ? [] : [{ replica, from, runs: base ? all : withoutDeltas(all) }];
+  });
+  writeSections(writer, sections, (part) => numbers.get(part)!, base ? "some" : "none");
+  const flags = (compression === undefined ? 0 : COMPRESSED) | (base ? WITH_HISTORY : 0);
+  const document = sealBody(
+    [DOCUMENT, isCompact ? COMPACT_FORMAT : FORMAT, flags],
+    writer.bytes(),
+    compression,
+  );
+  return isCompact ? document : documentWithLengths(document, lengths, kinds);
+}
+
+/** The lattices that the history refers to. */
+function* pastLattices({ contents: { lattices }, history }: Replica, base: Base): Iterable<Entry> {
+  if (base.lattices) yield* lattices.read(new Reader(base.lattices)).places;
+  for (const replica of history.replicas())
+    for (const { delta } of history.since(replica, 0))
+      for (const [entry] of delta?.deltasIn(lattices) ?? []) yield entry;
+}
+
+/** A reader without such a codec needs the lengths of the parts. */
+function hasCustomCodec({ signature, fields }: Kinds): boolean {
+  return isCustom(signature) || [...fields.values()].some(hasCustomCodec);
+}
+
+function writeSequences(writer: Writer, parts: SequencePart[], history: boolean): Map<string, number> {
+  writer.uint(parts.length);
+  for (const part of parts.sort((a, b) => (a.key < b.key ? -1 : 1))) {
+    writer.text(part.key);
+    writer.block(part.encode({ history }));
+  }
+  return new Map(parts.map(({ key }, at) => [key, at + 1]));
+}
+
+/** Whether a text or list has any operations that were not discarded. */
+export function hasHistory(part: SequencePart): boolean {
+  return part.length > 0 || part.writers > (part.next(BASE) > 0 ? 1 : 0);
+}
+
+export interface DecodeOptions extends SequenceOptions {
+  readonly compression?: Compression;
+  readonly historyBytesMax: number;
+}
+
+/** Decodes a document into `contents`. Throws CorruptBytesError, InvalidUpdateError or LimitExceededError. */
+export function decodeInto(
+  contents: Contents,
+  bytes: Uint8Array,
+  options: DecodeOptions,
+): { readonly history: History; readonly epoch: Epoch } {
+  const isCompact = bytes?.[1] === COMPACT_FORMAT;
+  if (isCompact && (contents.lattices.skipsUnknown || !latticeFormat.provided))
+    throw new UnknownPartError("a type of part in a compact document");
+  const load = isCompact ? latticeFormat.required.loadCompact : loadKeyed;
+  const { base: storedBase, epoch, sections } = load(contents, bytes, options);
+  const base = options.history ? (storedBase ?? baseHere(contents, sections, epoch)) : undefined;
+  const history = new History(options.historyBytesMax, epoch.base, base);
+  for (const { replica, from, runs } of sections) {
+    if (from !== history.next(replica)) throw new InvalidUpdateError("its operations are not consecutive");
+    for (const { delta } of runs) delta?.readIn(contents.lattices);
+    history.add(replica, runs);
+  }
+  checkNexts(contents, history, epoch);
+  // If unknown parts were skipped, the history does not result in the stored lattices, so there is nothing to check.
+  if (storedBase !== undefined && !contents.lattices.skipsUnknown)
+    latticeFormat.provided?.checkHistory(contents, storedBase, sections);
+  return { history, epoch };
+}
+
+type Loaded = Pick<StoredDocument, "base" | "epoch" | "sections">;
+
+function loadKeyed(contents: Contents, bytes: Uint8Array, options: DecodeOptions): Loaded {
+  const stored = adoptStored(readable(readStored(bytes, options.compression), contents), contents);
+  const { base: storedBase, epoch, lattices, keys, parts, sections: all } = stored;
+  if (storedBase?.lattices !== undefined) contents.lattices.read(new Reader(storedBase.lattices));
+  contents.lattices.load(new Reader(lattices), stored.lengths);
+  contents.admitParts(keys.length, 0);
+  const partOptions = sequenceOptionsOf(options);
+  const places = new KeyLookup(contents.top, true);
+  const unknown = new Set<string>();
+  let nonEmpty = 0;
+  for (const [at, key] of keys.entries()) {
+    if (contents.lattices.skipsUnknown && !contents.has(key)) {
+      unknown.add(key);
+      continue;
+    }
+    const part = decodedPart(places.at(key), parts[at]!, partOptions);
+    if (part.length > 0) contents.admitNonEmpty(++nonEmpty);
+    contents.adopt(part, key);
+  }
+  const sections = unknown.size === 0 ? all : withoutRuns(all, (key) => unknown.has(key));
+  return { base: storedBase, epoch, sections };
+}
+
+/** The document without its history, if that has unknown lattices. They have no lengths there. */
+function readable(stored: StoredDocument, contents: Contents): StoredDocument {
+  const { lattices } = contents;
+  if (!lattices.skipsUnknown || stored.base === undefined) return stored;
+  try {
+    const { base, sections } = adoptStored(stored, contents);
+    if (base?.lattices) lattices.read(new Reader(base.lattices));
+    for (const { runs } of sections) for (const { delta } of runs) delta?.readIn(lattices);
+    return stored;
+  } catch (error) {
+    if (!(error instanceof UnknownPartError)) throw error;
+    const sections = stored.sections.map((one) => ({ ...one, runs: withoutDeltas(one.runs) }));
+    return { ...stored, base: undefined, sections };
+  }
+}
+
+function loadCompact(contents: Contents, bytes: Uint8Array, options: DecodeOptions): Loaded {
+  const reader = openSealed(bytes, DOCUMENT, COMPACT_FORMAT, "they are not a document");
+  const flags = reader.byte();
+  if (flags > COMPRESSED) throw new CorruptBytesError("they have unknown flags");
+  const body = flags === COMPRESSED ? inflate(reader, options.compression) : reader;
+  const epoch = { number: body.uint(), mark: body.uint(), base: readVersion(body) };
+  contents.lattices.load(body.section());
+  const kinds = decodeKinds(body.block());
+  addHidden(contents.lattices, kinds);
+  const keys = readParts(body, contents, kinds, sequenceOptionsOf(options));
+  const sections = readSections(body, (number) => keys[number - 1], "none");
+  body.finish();
+  return { base: undefined, epoch, sections };
+}
+
+/** Checks that a stored history leads from its initial state to the stored lattices. */
+function checkHistory({ root, lattices }: Contents, base: Base, sections: readonly Section[]): void {
+  const { lattices: again } = new Reading(root, base.lattices);
+  for (const { replica, runs } of sections)
+    for (const { part, from, delta } of runs) {
+      if (part !== undefined || from < (base.seen.get(replica) ?? 0)) continue;
+      if (delta === undefined) return;
+      again.apply(delta.readIn(again));
+    }
+  if (!areEqual(lattices.encoded(), again.encoded()))
+    throw new InvalidUpdateError("its history does not match its content");
+}
+
+/** If no history was stored, the history begins with the current state. */
+function baseHere({ lattices }: Contents, sections: readonly Section[], epoch: Epoch): Base {
+  const nexts = sections.map(({ replica, from, runs }) => [replica, from + countOf(runs)] as const);
+  return { seen: new Map([...epoch.base, ...nexts]), lattices: lattices.encoded() };
+}
+
+/** The operations listed in the history must match the operations in the texts and lists. */
+function checkNexts({ sequences }: Contents, history: History, epoch: Epoch): void {
+  let listed = 0;
+  for (const replica of history.replicas()) {
+    /** The next expected sequence number in each part whose operations by this replica have only partly been listed. */
+    const begun = new Map<string, number>();
+    for (const { part, seq, size } of history.since(replica, epoch.base.get(replica) ?? 0)) {
+      if (part === undefined) continue;
+      const next = begun.size > 0 ? (begun.get(part) ?? 0) : 0;
+      if (next !== seq) throw new InvalidUpdateError("its operations are not consecutive");
+      if (next > 0) begun.delete(part);
+      if (sequences.get(part)!.next(replica) === seq + size) listed++;
+      else begun.set(part, seq + size);
+    }
+    for (const key of begun.keys()) throw new InvalidUpdateError(`its history does not match ${key}`);
+  }
+  for (const part of sequences.values()) listed -= part.writers - (part.next(BASE) > 0 ? 1 : 0);
+  if (listed !== 0) throw new InvalidUpdateError("its history lacks writers of its texts and lists");
+}

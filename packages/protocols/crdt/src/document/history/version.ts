@@ -1,0 +1,125 @@
+import { checkVersion, describe } from "../../arguments.ts";
+import { Reader } from "../../bytes/reader.ts";
+import { Writer } from "../../bytes/writer.ts";
+import { CorruptBytesError, InvalidArgumentError, InvalidUpdateError } from "../../errors.ts";
+import { type Version, writeVersion } from "../../sequence/history/version.ts";
+import { REPLICAS_MAX } from "../../sequence/options.ts";
+import { checkReplicaId } from "../../sequence/replicas.ts";
+
+/** The id that owns the content kept when history was discarded. In an ApplyReport, it means that an epoch is missing. */
+export const BASE = "~";
+
+/** The maximum size of an id in bytes. Version vectors have this limit, and also that of REPLICAS_MAX. */
+const REPLICA_ID_BYTES_MAX = 255;
+const utf8 = new TextEncoder();
+
+/** The operations that a replica has seen, and its epoch: the number of times that history was discarded. */
+export interface DocumentVersion {
+  readonly epoch: number;
+  readonly mark: number;
+  /** The number of operations by replica id. */
+  readonly seen: Version;
+}
+
+const VERSION = 0xc8;
+const FORMAT = 1;
+
+/** A replica with unknown parts adds this id to its version, to request the lengths that are needed to skip the parts. */
+const LENGTHS = "~lengths";
+const needingLengths = new WeakSet<DocumentVersion>();
+
+/** Marks a version as a request for lengths. Older releases treat it like any other version. */
+export function needsLengths(version: DocumentVersion): DocumentVersion {
+  needingLengths.add(version);
+  return version;
+}
+
+export function isLengthsNeeded(version: DocumentVersion): boolean {
+  return needingLengths.has(version);
+}
+
+/** Encodes a version, to request missing changes from a peer. Equal versions have equal bytes. Throws InvalidArgumentError. */
+export function encodeDocumentVersion(version: DocumentVersion): Uint8Array {
+  checkDocumentVersion(version);
+  const { epoch, mark, seen } = version;
+  const writer = new Writer();
+  writer.byte(VERSION);
+  writer.byte(FORMAT);
+  writer.uint(epoch);
+  writer.uint(mark);
+  writeVersion(writer, isLengthsNeeded(version) ? new Map([...seen, [LENGTHS, 1]]) : seen);
+  return writer.sealed();
+}
+
+/** Decodes a version. Throws CorruptBytesError or InvalidUpdateError for other bytes. */
+export function decodeDocumentVersion(bytes: Uint8Array): DocumentVersion {
+  const reader = Reader.sealed(bytes);
+  if (reader.byte() !== VERSION || reader.byte() !== FORMAT)
+    throw new CorruptBytesError("they do not hold the version of a document");
+  const [epoch, mark, seen] = [reader.uint(), reader.uint(), readVersion(reader)];
+  reader.finish();
+  return seen.delete(LENGTHS) ? needsLengths({ epoch, mark, seen }) : { epoch, mark, seen };
+}
+
+export function checkDocumentVersion(version: DocumentVersion): void {
+  if (version === null || typeof version !== "object" || !("seen" in version))
+    throw new InvalidArgumentError(
+      `A document's version must come from version() or decodeDocumentVersion(bytes), not ${describe(version)}.`,
+    );
+  checkVersion(version.seen);
+}
+
+export function joinOf(a: Version, b: Version): Map<string, number> {
+  const joined = new Map(a);
+  for (const [replica, count] of b) joined.set(replica, Math.max(count, joined.get(replica) ?? 0));
+  return joined;
+}
+
+export function readVersion(reader: Reader): Map<string, number> {
+  const version = new Map<string, number>();
+  let before = "";
+  const size = reader.count(3);
+  if (size > REPLICAS_MAX) throw new CorruptBytesError(`a version names more than ${REPLICAS_MAX} replicas`);
+  for (let left = size; left > 0; left--) {
+    const replica = readReplica(reader);
+    if (replica <= before) throw new CorruptBytesError("the replica ids are not sorted");
+    before = replica;
+    const count = reader.uint();
+    if (count === 0) throw new CorruptBytesError("it contains a replica without operations");
+    version.set(replica, count);
+  }
+  return version;
+}
+
+/** Consecutive updates usually have the same writer, and comparing its id is faster than decoding and hashing it. */
+let lastReplica: string | undefined;
+
+export function readReplica(reader: Reader): string {
+  const size = reader.uint();
+  if (size === lastReplica?.length && reader.skipLetters(lastReplica)) return lastReplica;
+  const replica = reader.textOf(size);
+  checkReceivedReplica(replica);
+  lastReplica = replica;
+  return replica;
+}
+
+/** Throws InvalidUpdateError unless the id is valid for a replica of a document. */
+export function checkReceivedReplica(replica: string): void {
+  try {
+    checkDocumentReplica(replica);
+  } catch (cause) {
+    throw new InvalidUpdateError("a replica id in it is not allowed", { cause });
+  }
+}
+
+/** Throws unless the id is valid for a replica of a document. Causal contexts limit its size in bytes. */
+export function checkDocumentReplica(replica: string): void {
+  checkReplicaId(replica);
+  // A UTF-16 code unit takes at most three bytes, so the size of short ids need not be computed.
+  const isLong =
+    3 * replica.length > REPLICA_ID_BYTES_MAX && utf8.encode(replica).length > REPLICA_ID_BYTES_MAX;
+  if (replica === BASE || isLong)
+    throw new InvalidArgumentError(
+      `A replica id in a document must not be ${BASE} or exceed ${REPLICA_ID_BYTES_MAX} bytes of UTF-8.`,
+    );
+}

@@ -1,0 +1,85 @@
+import type { Causal } from "../../kernel/causal.ts";
+import { marksOf } from "../contents/reading.ts";
+import type { SequenceCell, SequencePart } from "../contents/sequences.ts";
+import type { Writing } from "../contents/writing.ts";
+import type { Entry } from "../entries/entry.ts";
+import type { Epoch } from "../epoch.ts";
+import { isBottom, opened } from "../lattices/lattices.ts";
+import type { Cell } from "../leaves/leaf.ts";
+import { keyAbove, markKeysAbove } from "./presence-marks.ts";
+
+export class PartCell implements SequenceCell {
+  readonly #writing: Writing;
+  readonly #entry: Entry;
+  readonly #checkNotRemoved: () => void;
+
+  constructor(writing: Writing, entry: Entry) {
+    this.#writing = writing;
+    this.#entry = entry;
+    this.#checkNotRemoved = writing.removalCheck(entry);
+  }
+
+  get epoch(): Epoch {
+    return this.#writing.contents.epoch();
+  }
+
+  get part(): SequencePart {
+    return this.#writing.contents.readable(this.#entry);
+  }
+
+  edit(change: (part: SequencePart) => void): void {
+    this.#checkNotRemoved();
+    this.#writing.edit(this.#entry, change);
+  }
+}
+
+export class LatticeCell implements Cell<Causal<unknown>> {
+  readonly replica: string;
+  readonly #writing: Writing;
+  readonly #entry: Entry;
+  readonly #isUndone: boolean;
+  readonly #checkNotRemoved: () => void;
+
+  /** If `isUndone` is true, the view provides an inverse for each of its changes. */
+  constructor(writing: Writing, entry: Entry, isUndone: boolean) {
+    this.replica = writing.replica;
+    this.#writing = writing;
+    this.#entry = entry;
+    this.#isUndone = isUndone;
+    this.#checkNotRemoved = writing.removalCheck(entry);
+  }
+
+  get state(): Entry {
+    return opened(this.#entry.current());
+  }
+
+  get time(): number {
+    return this.#writing.time;
+  }
+
+  get operations(): number {
+    return this.#writing.operations;
+  }
+
+  get isUndone(): boolean {
+    return this.#isUndone && this.#writing.isTracked;
+  }
+
+  change(mutate: (state: Causal<unknown>) => Causal<unknown>, inverse?: () => void): void {
+    if (this.#writing.isOpen) this.#change(mutate, inverse);
+    else this.#writing.transact(() => this.#change(mutate, inverse));
+  }
+
+  #change(mutate: (state: Causal<unknown>) => Causal<unknown>, inverse: (() => void) | undefined): void {
+    const writing = this.#writing;
+    this.#checkNotRemoved();
+    const entry = this.#entry.attached();
+    const marks = entry.name === 0 || !isBottom(entry) ? [] : marksOf(entry);
+    const { kind } = entry.shape.schema;
+    const isRegister = kind === "lwwRegister" || kind === "mvRegister";
+    const ofItem = isRegister ? writing.newItems?.get(keyAbove(entry)!) : undefined;
+    writing.change(entry, mutate, this.#isUndone && !ofItem ? inverse : undefined);
+    if (this.#isUndone && inverse) ofItem?.push(inverse);
+    if (!isBottom(entry)) markKeysAbove(writing, marks);
+  }
+}

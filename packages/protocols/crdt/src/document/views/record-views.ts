@@ -1,0 +1,164 @@
+import type { Dot } from "@coterie/clocks";
+import { InvalidArgumentError, RemovedValueError } from "../../errors.ts";
+import { apply } from "../../kernel/causal.ts";
+import { idsOf, isThere, keysOf, marksOf, needsMark, partsOf } from "../contents/reading.ts";
+import type { SequencePart } from "../contents/sequences.ts";
+import type { Writing } from "../contents/writing.ts";
+import type { Entry } from "../entries/entry.ts";
+import { isBottom } from "../lattices/lattices.ts";
+import { restoredForOthers } from "../leaves/leaf.ts";
+import type { ListOfView, ListView, RecordView } from "../schema/schema.ts";
+import { LatticeCell } from "./cells.ts";
+import { hasOthersEvents } from "./others-content.ts";
+import { isItem, keyAbove, markKey, markKeysAbove } from "./presence-marks.ts";
+import { mapView, viewOf } from "./views.ts";
+
+export function recordView(writing: Writing, record: Entry): RecordView<unknown> {
+  const under = (key: string): Entry => record.current().under(checkedKey(key));
+  return {
+    get size() {
+      return keysOf(record.current()).length;
+    },
+    at: (key) => viewOf(writing, under(key)),
+    add(key) {
+      const entry = under(key);
+      writing.transact(() => {
+        const isNew = needsMark(entry) && !isThere(entry);
+        // Changes that lost against a removal are still stored, and must not appear in the new value.
+        const hidden = isNew ? partsOf(entry) : [];
+        const above = isNew ? marksOf(record.current()) : [];
+        markKey(writing, entry.mark);
+        markKeysAbove(writing, above);
+        for (const part of hidden) reset(writing, part, true);
+      });
+      return viewOf(writing, entry);
+    },
+    has: (key) => isThere(under(key)),
+    keys: () => keysOf(record.current()),
+    delete(key) {
+      const entry = under(key);
+      if (!isThere(entry) && !needsMark(entry)) return;
+      writing.transact(() => {
+        for (const part of [...partsOf(entry), entry.mark]) reset(writing, part);
+      });
+    },
+  };
+}
+
+/** Removes everything that this replica has seen of a part. */
+function reset(writing: Writing, entry: Entry, isHidden = false): void {
+  const { leaf } = entry.shape;
+  if (leaf === undefined) {
+    const part = entry.part as SequencePart | undefined;
+    if (part !== undefined && part.length > 0) writing.edit(entry, () => part.clear());
+  } else if (!isBottom(entry))
+    removeEvents(writing, entry, leaf.saved?.(entry) ?? leaf.value(entry), () => true, isHidden);
+}
+
+/** Removes events of a lattice; undo restores the value. */
+function removeEvents(
+  writing: Writing,
+  entry: Entry,
+  value: unknown,
+  which: (event: Dot) => boolean,
+  isHidden: boolean,
+): void {
+  const dots = entry.shape.dots!;
+  const isOthers = writing.isTracked && !isHidden && hasOthersEvents(entry.current(), writing.replica);
+  restoredForOthers.delete(entry.current());
+  // Later writes must be reverted before this value is restored.
+  writing.newItems?.delete(keyAbove(entry.current())!);
+  writing.change(
+    entry.attached(),
+    (state) => apply(dots, state, dots.bottom(), [...dots.dots(state.store)].filter(which)),
+    () => {
+      restore(writing, entry, value, isHidden);
+      if (isOthers) restoredForOthers.add(entry.current());
+    },
+  );
+}
+
+/** Restores a removed value. Undoing the restoration removes only what this replica has written there since. */
+function restore(writing: Writing, entry: Entry, value: unknown, isHidden: boolean): void {
+  const { replica, addedItems } = writing;
+  // If the step has added the key again, that is reverted first, so that its registers are empty.
+  const mark = keyAbove(entry.current())!.madeMark!;
+  addedItems?.get(mark)?.(false);
+  addedItems?.delete(mark);
+  const leaf = entry.shape.leaf!;
+  const cell = new LatticeCell(writing, entry, false);
+  const first = entry.context.next(replica).counter;
+  leaf.restore(leaf.view(cell), value, cell, isHidden);
+  writing.addInverse(() =>
+    removeEvents(writing, entry, value, ({ id, counter }) => id === replica && counter >= first, isHidden),
+  );
+}
+
+export function listOfView(writing: Writing, list: Entry): ListOfView<unknown> {
+  const { order, items } = mapView(writing, list) as {
+    readonly order: ListView<string>;
+    readonly items: RecordView<unknown>;
+  };
+  const insert = (index: number): unknown =>
+    writing.transact(() => items.add(writing.freshId((id) => order.insert(index, id))));
+  return {
+    get length() {
+      return order.length;
+    },
+    at(index) {
+      const id = order.get(index);
+      return id === undefined ? undefined : items.at(id);
+    },
+    insert,
+    push: () => insert(order.length),
+    remove: (index, count = 1) =>
+      writing.transact(() => {
+        const removed: string[] = [];
+        for (let at = index; at < index + count && order.get(at) !== undefined; at++)
+          removed.push(order.get(at)!);
+        order.remove(index, count);
+        // An item that two replicas have restored is listed twice. Its other place still needs the content.
+        const listed = new Set(removed.some((id) => isRestoredByOthers(list, id)) ? order : []);
+        for (const id of removed) if (!listed.has(id)) items.delete(id);
+      }),
+    *[Symbol.iterator]() {
+      for (const id of order.toArray()) yield items.at(id);
+    },
+  };
+}
+
+/** Whether an item of a `listOf` was made present by a replica other than its creator, with whose name its id begins. */
+function isRestoredByOthers(list: Entry, item: string): boolean {
+  const { mark } = list.current().field(list.shape.numberOf("items")!).under(item);
+  const creator = item.slice(0, item.lastIndexOf(" "));
+  return ((mark.store ?? []) as readonly Dot[]).some(({ id }) => id !== creator);
+}
+
+export function checkedKey(key: string): string {
+  if (typeof key === "string" && key.isWellFormed()) return key;
+  throw new InvalidArgumentError("The key of a record must be well-formed text.");
+}
+
+/** If the entry is in a value of a `listOf` or `removeWinsRecord`, returns a function that throws if that value is missing. */
+export function removalCheck(writing: Writing, entry: Entry): (() => void) | undefined {
+  const items = itemsAbove(entry);
+  if (items.length === 0) return undefined;
+  return () => {
+    if (!writing.isEdited) return;
+    for (const item of items) {
+      // The presence mark is cheap to check, and agrees with the list's order except while several changes are undone together.
+      if (!isBottom(item.current().mark)) continue;
+      if (needsMark(item)) throw new RemovedValueError(item.above!.key);
+      const list = item.above!.above!;
+      if (!idsOf(list.current()).includes(item.name as string)) throw new RemovedValueError(list.key);
+    }
+  };
+}
+
+/** The values above a part whose removal wins, outermost first. The presence mark of a value is not inside that value. */
+function itemsAbove(part: Entry): Entry[] {
+  const found: Entry[] = [];
+  for (let at = part.name === 0 ? part.above!.above : part; at !== undefined; at = at.above)
+    if (isItem(at)) found.unshift(at);
+  return found;
+}
