@@ -1,9 +1,9 @@
 import { createText, encodeVersion, type Text } from "@coterie/crdt";
 import type { Host } from "@coterie/node-kit";
-import { Connection } from "../src/server/connection.ts";
-import { Copier } from "../src/server/copier.ts";
-import { DocumentStore } from "../src/server/document-store.ts";
-import { Documents } from "../src/server/documents.ts";
+import { Connection } from "../src/server/connections/connection.ts";
+import { Documents } from "../src/server/documents/documents.ts";
+import { Copier } from "../src/server/replication/copier.ts";
+import { DocumentStore } from "../src/server/storage/document-store.ts";
 import { clientMessages, serverMessages, type ToClient, type ToServer } from "../src/wire/messages.ts";
 import { Inbox, type Later } from "../src/wire/outbox.ts";
 

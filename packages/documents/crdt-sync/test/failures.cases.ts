@@ -2,7 +2,7 @@
 import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";
 import { requestIn } from "../src/client/requests.ts";
-import { is, kept, write } from "./page-steps.ts";
+import { is, kept, write } from "./support/page-steps.ts";
 import { Pages, Server } from "./support/pages.ts";
 
 const hasProblem = (world, page, code) => world.until(() => page.room.status.problem?.code === code);

@@ -2,7 +2,7 @@
 import { createDocument, createRichText, createText, schema } from "@coterie/crdt";
 import test from "ava";
 import { Inbox, Outbox } from "../src/wire/outbox.ts";
-import { byToken, is, join, kinds, rawPage, served, shows, write } from "./page-steps.ts";
+import { byToken, is, join, kinds, rawPage, served, shows, write } from "./support/page-steps.ts";
 import { Pages, turn } from "./support/pages.ts";
 
 test.serial(

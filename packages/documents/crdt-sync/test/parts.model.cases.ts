@@ -10,7 +10,7 @@ import test from "ava";
 import { LocalCopy } from "../src/client/local-copy.ts";
 import { LocalSync } from "../src/client/local-sync.ts";
 import { UnstoredUpdates } from "../src/client/unstored.ts";
-import { DocumentStore } from "../src/server/document-store.ts";
+import { DocumentStore } from "../src/server/storage/document-store.ts";
 import { Inbox, Outbox, PART_BYTES } from "../src/wire/outbox.ts";
 
 /** Runs `count` cases. Each gets a function that draws an integer below a bound, and one that runs drawn steps. */

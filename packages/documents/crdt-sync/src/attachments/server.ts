@@ -4,9 +4,9 @@ import type { Clock, Wait } from "@coterie/node-kit";
 import { isBytes } from "@coterie/node-kit";
 import { RequestError } from "../errors.ts";
 import { Companions } from "../server/companions.ts";
-import type { Documents } from "../server/documents.ts";
+import type { Handlers } from "../server/connections/requests.ts";
+import type { Documents } from "../server/documents/documents.ts";
 import { checkedName } from "../server/names.ts";
-import type { Handlers } from "../server/requests.ts";
 import { timedCall } from "../server/timed-call.ts";
 import { TurnsByName } from "../server/turns.ts";
 

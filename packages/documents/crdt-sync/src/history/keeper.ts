@@ -6,7 +6,7 @@ import type { Content } from "../content.ts";
 import { DocumentDeletedError } from "../errors.ts";
 import type { HistoryOptions } from "../options.ts";
 import { Companions } from "../server/companions.ts";
-import type { Documents } from "../server/documents.ts";
+import type { Documents } from "../server/documents/documents.ts";
 import { companionName } from "../server/names.ts";
 import { Turns, TurnsByName } from "../server/turns.ts";
 import { Archive, type ArchiveSchema, archiveSchema, type Entry } from "./archive.ts";

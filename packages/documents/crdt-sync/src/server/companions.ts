@@ -1,6 +1,6 @@
 import type { Document, Schema } from "@coterie/crdt";
 import { DocumentDeletedError } from "../errors.ts";
-import type { Documents } from "./documents.ts";
+import type { Documents } from "./documents/documents.ts";
 import { companionName } from "./names.ts";
 
 /**

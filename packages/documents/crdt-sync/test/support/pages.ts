@@ -4,9 +4,9 @@ import { createText } from "@coterie/crdt";
 import { seededRandom } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
 import { connectDocuments } from "../../src/client.ts";
-import { Connection } from "../../src/server/connection.ts";
-import { DocumentStore } from "../../src/server/document-store.ts";
-import { Documents } from "../../src/server/documents.ts";
+import { Connection } from "../../src/server/connections/connection.ts";
+import { Documents } from "../../src/server/documents/documents.ts";
+import { DocumentStore } from "../../src/server/storage/document-store.ts";
 import { clientMessages, serverMessages } from "../../src/wire/messages.ts";
 
 /** The page or server whose code is running. Everything that a killed one has begun stops. */

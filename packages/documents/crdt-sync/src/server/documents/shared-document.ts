@@ -1,0 +1,202 @@
+import type { ApplyReport } from "@coterie/crdt";
+import { mayKeepHistory, readsCompact } from "../../catch-up.ts";
+import type { Content } from "../../content.ts";
+import type { Recorder } from "../../history/recorder.ts";
+import type { Sender } from "../../history/witness.ts";
+import type { PackedContent } from "./packing.ts";
+
+/** A client that has the document open. */
+export interface Member {
+  readonly replica: string;
+  /** User name returned by `authorize`. */
+  readonly user: string;
+  /** Receives an update from others. */
+  update(update: Uint8Array): void;
+  /** Receives the presence state of another client; empty when that client has left. */
+  presence(replica: string, state: string, user: string): void;
+  /** Called when the document has been closed. `isFinal`: joining again will not help. */
+  refuse(isFinal: boolean, code: string, reason: string): void;
+}
+
+export interface Presence {
+  readonly state: string;
+  readonly user: string;
+}
+
+/** Stores a document's updates, and is notified of its events. */
+export interface DocumentHooks {
+  /** Resolves once the update is on disk. If that fails, the document is closed. */
+  store(update: Uint8Array): Promise<void>;
+  /** Called when a client, with its user, or this process has changed the document. */
+  changed(update: Uint8Array, user?: string): void;
+  /** Called when the program changes the document after it was closed. */
+  readonly changedLate?: () => void;
+  /** Called when a client's presence state has changed. */
+  presenceChanged(replica: string): void;
+  /** Called when the first client has joined, or the last client has left. */
+  membersChanged(): void;
+}
+
+/** An open document on the server. Each change by a member goes to the disk and to all other members. */
+export class SharedDocument {
+  readonly name: string;
+  readonly source: PackedContent;
+  /** Undefined if the server keeps no history of this document. */
+  readonly recorder: Recorder | undefined;
+  isClosed = false;
+  readonly #hooks: DocumentHooks;
+  readonly #members = new Map<string, Member>();
+  /** The members that read the compact encoding. */
+  readonly #compact = new WeakSet<Sender>();
+  /** Presence states by replica, of members here and on other servers. */
+  readonly #presences = new Map<string, Presence>();
+  /** Updates that are being written to disk. */
+  readonly #storing = new Set<Promise<void>>();
+
+  constructor(name: string, source: PackedContent, hooks: DocumentHooks, recorder?: Recorder) {
+    this.recorder = recorder;
+    this.name = name;
+    this.source = source;
+    this.#hooks = hooks;
+    source.onOwnChange = () => this.forwardOwnChanges();
+  }
+
+  get content(): Content {
+    return this.source.content;
+  }
+
+  get members(): number {
+    return this.#members.size;
+  }
+
+  hasMember(replica: string): boolean {
+    return this.#members.has(replica);
+  }
+
+  /** Presence states of this server's members. */
+  get presences(): ReadonlyMap<string, Presence> {
+    return new Map([...this.#presences].filter(([replica]) => this.hasMember(replica)));
+  }
+
+  /** Adds a client, and returns the changes that it lacks. Throws if the version is invalid, or older than the kept history. */
+  join(member: Member, version: Uint8Array, summary?: Uint8Array): Uint8Array | undefined {
+    this.forwardOwnChanges();
+    const other = { version, summary };
+    const whole = mayKeepHistory(other) ? this.recorder?.wholeFor(version) : undefined;
+    const missing = whole ?? this.source.missingIn(other);
+    if (readsCompact(this.source, other)) this.#compact.add(member);
+    const { replica } = member;
+    // Usually this is the same client, whose old connection has not timed out yet.
+    this.#members
+      .get(replica)
+      ?.refuse(true, "replaced", `Another page uses the replica id ${replica}. Give each page its own.`);
+    this.#members.set(replica, member);
+    for (const [other, { state, user }] of this.#presences)
+      if (other !== replica) member.presence(other, state, user);
+    if (this.#members.size === 1) this.#hooks.membersChanged();
+    return missing;
+  }
+
+  leave(member: Member): void {
+    if (this.#members.get(member.replica) !== member) return;
+    this.setMemberPresence(member, "");
+    this.#members.delete(member.replica);
+    if (this.#members.size === 0) this.#hooks.membersChanged();
+  }
+
+  /**
+   * Applies a member's update, and resolves once it is on disk. Returns undefined if it depends on missing changes. Throws if the
+   * update is invalid, and then changes nothing.
+   */
+  write(member: Sender, update: Uint8Array): Promise<void> | undefined {
+    const { held, storing } = this.#apply(update, member);
+    // All tabs of a browser send the same updates. Only the first copy of each is new.
+    return held > 0 ? undefined : (storing ?? this.whenStored() ?? Promise.resolve());
+  }
+
+  /** Resolves once all changes so far are on disk; rejects if that fails. Undefined if they already are. */
+  whenStored(): Promise<void> | undefined {
+    return this.#storing.size === 0 ? undefined : Promise.all(this.#storing).then(() => {});
+  }
+
+  /** Applies an update from another server or from a backup. */
+  applyFromServer(update: Uint8Array): ApplyReport {
+    return this.#apply(update);
+  }
+
+  setMemberPresence(member: Member, state: string): void {
+    const { replica, user } = member;
+    this.setPresence(replica, { state, user });
+    this.#hooks.presenceChanged(replica);
+  }
+
+  /** Sets the presence state of a client on this or another server. */
+  setPresence(replica: string, { state, user }: Presence): void {
+    const known = this.#presences.get(replica);
+    if ((known?.state ?? "") === state) return;
+    if (state === "") this.#presences.delete(replica);
+    else this.#presences.set(replica, { state, user });
+    for (const [other, member] of this.#members) if (other !== replica) member.presence(replica, state, user);
+  }
+
+  /** Closes the document for all members. */
+  close(isFinal: boolean, code: string, reason: string): void {
+    this.isClosed = true;
+    this.source.close(this.#hooks.changedLate);
+    this.recorder?.close();
+    const members = [...this.#members.values()];
+    this.#members.clear();
+    for (const member of members) member.refuse(isFinal, code, reason);
+  }
+
+  /** Forwards changes made by the server's own program. */
+  forwardOwnChanges(): void {
+    const update = this.isClosed ? undefined : this.source.take();
+    if (update === undefined) return;
+    this.recorder?.ownChange();
+    const portable = this.source.portable(update);
+    this.#broadcast(update, portable);
+    this.#hooks.changed(portable);
+    void this.#store(portable);
+  }
+
+  #apply(update: Uint8Array, from?: Sender): ApplyReport & { readonly storing: Promise<void> | undefined } {
+    const { source, recorder } = this;
+    // The update may depend on a change that had no event.
+    this.forwardOwnChanges();
+    const { pendingBytes } = source;
+    const before = pendingBytes > 0 ? source.version() : undefined;
+    let report!: ApplyReport;
+    const apply = (): number => {
+      report = source.apply(update);
+      return report.applied;
+    };
+    try {
+      const applied = recorder === undefined ? apply() : recorder.observe(from, apply);
+      if (applied === 0) return { ...report, storing: undefined };
+      // Pending updates are neither stored nor forwarded until they are applied. Their senders still have them.
+      const released = source.pendingBytes < pendingBytes ? source.since(before!) : undefined;
+      const portable = released ?? source.portable(update);
+      this.#broadcast(released ?? update, portable, released ? undefined : from);
+      if (from !== undefined) this.#hooks.changed(portable, from.user);
+      return { ...report, storing: this.#store(portable) };
+    } finally {
+      // The program's listeners may have changed the document, or thrown after the update was applied.
+      this.forwardOwnChanges();
+    }
+  }
+
+  #store(update: Uint8Array): Promise<void> {
+    const storing = this.#hooks.store(update);
+    this.#storing.add(storing);
+    const finish = (): void => void this.#storing.delete(storing);
+    // A failure closes the document, so callers may ignore the promise.
+    storing.then(finish, finish);
+    return storing;
+  }
+
+  #broadcast(update: Uint8Array, portable: Uint8Array, from?: Sender): void {
+    for (const member of this.#members.values())
+      if (member !== from) member.update(this.#compact.has(member) ? update : portable);
+  }
+}

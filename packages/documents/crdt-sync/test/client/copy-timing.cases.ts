@@ -1,0 +1,185 @@
+// A browser's copy that is slow, withheld or cleared, and changes that reach a tab in an unusual way.
+import { createDocument, createText, schema } from "@coterie/crdt";
+import test from "ava";
+import { encodeAll, isEmpty } from "../../src/client/local-copy-writer.ts";
+import { byToken, is, kept, served, shows, write } from "../support/page-steps.ts";
+import { Pages } from "../support/pages.ts";
+
+/** Leaves a copy with "stored, offline" in the browser. The server has only the first word. */
+async function leaveCopy(world, options) {
+  const page = world.open("first", options);
+  write(page, "stored");
+  await is(world, page, "isStored");
+  world.isOffline = true;
+  world.cut();
+  write(page, ", offline");
+  await is(world, page, "isKept");
+  page.close();
+  world.isOffline = false;
+}
+
+for (const account of [undefined, "1"])
+  test.serial(
+    `a copy that is read after the page has joined is shown and sent: account ${account}`,
+    async (t) => {
+      using world = new Pages();
+      const server = await served(world, { authorize: byToken });
+      const options = { ...kept, token: "Ann", account };
+      await leaveCopy(world, options);
+      world.browser.openMs = 10_000;
+      const page = world.open("page", options);
+      t.true(await world.until(() => page.room.status.isConnected, 4_000));
+      t.deepEqual([`${page.content}`, page.room.status.isKept], ["stored", false]);
+      t.true(await shows(world, page, "stored, offline"));
+      t.false(page.room.status.isStored);
+      t.true(await is(world, page, "isStored"));
+      t.is(await server.read(), "stored, offline");
+    },
+  );
+
+test.serial("a withheld copy is shown if no server answers, but not while one checks the user", async (t) => {
+  using world = new Pages();
+  let authorize = byToken;
+  await served(world, { authorize: (...values) => authorize(...values) });
+  const options = { ...kept, token: "Ann" };
+  await leaveCopy(world, options);
+  authorize = () => new Promise(() => {});
+  const checked = world.open("checked", options);
+  await world.runFor(10_000);
+  t.is(`${checked.content}`, "");
+  world.isOffline = true;
+  world.cut();
+  t.true(await world.until(() => checked.content.length > 0, 100));
+  world.browser.openMs = 50;
+  const late = world.open("late", options);
+  t.true(await world.until(() => late.content.length > 0, 100));
+  globalThis.WebSocket = class {
+    close() {}
+  };
+  const hanging = world.open("hanging", options);
+  await world.settle(hanging.room.loaded);
+  t.is(`${hanging.content}`, "stored, offline");
+});
+
+test.serial(
+  "a withheld copy does not delete other entries of a database that was cleared in the meantime",
+  async (t) => {
+    using world = new Pages();
+    let delayMs = 0;
+    const authorize = (...values) =>
+      new Promise((resolve) => world.later(delayMs, () => resolve(byToken(...values))));
+    await served(world, { authorize });
+    const options = { ...kept, token: "Ann" };
+    await leaveCopy(world, options);
+    delayMs = 2_000;
+    const page = world.open("page", options);
+    await world.runFor(100);
+    world.browser.clear();
+    const other = world.open("other", { ...options, name: "other" });
+    for (const letter of "abcdef") await world.runFor(0.9).then(() => write(other, letter));
+    await world.runFor(20);
+    other.kill();
+    t.true(await shows(world, page, "stored, offline"));
+    t.true(await is(world, page, "isKept"));
+    page.kill();
+    world.isOffline = true;
+    for (const [name, words] of [
+      ["notes", "stored, offline"],
+      ["other", "abcdef"],
+    ])
+      t.true(await shows(world, world.open("again", { ...options, name }), words), name);
+  },
+);
+
+test.serial(
+  "a copy has the changes from before the room was opened, and those that the program took",
+  async (t) => {
+    for (const kind of ["text", "document", "document without its history"]) {
+      using world = new Pages();
+      const create = (replica) =>
+        kind === "text" ? createText({ replica }) : createDocument(schema.text(), { replica });
+      const content = create("page");
+      const text = content.root ?? content;
+      t.true(isEmpty(content));
+      text.insert(0, "before");
+      if (kind.endsWith("history")) content.forgetForAll();
+      content.takeUpdate();
+      const page = world.open("page", { ...kept, content });
+      const copied = async () => {
+        await is(world, page, "isKept");
+        const copy = create("copy");
+        for (const { update } of world.browser.kept) copy.apply(update);
+        return String(copy.root ?? copy);
+      };
+      t.is(await copied(), "before", kind);
+      page.do(() => text.insert(6, " taken") ?? content.takeUpdate());
+      t.is(await copied(), "before taken", kind);
+      page.close();
+      text.insert(0, "late");
+      t.false(page.room.status.isKept);
+    }
+    t.is(encodeAll({ updateSince: () => JSON.parse("") }), undefined);
+  },
+);
+
+test.serial("a tab stores and sends the updates of a closed tab that had to wait for others", async (t) => {
+  using world = new Pages();
+  const server = await served(world);
+  const page = world.open("page", { ...kept, account: "1" });
+  t.true(await is(world, page, "isStored"));
+  const tab = new BroadcastChannel(
+    JSON.stringify(["coterie", '["coterie","app","1"]', "ws://s/", "", "notes"]),
+  );
+  const text = createText({ replica: "tab" });
+  const [a, b, c, d] = [..."abcd"].map((letter) => text.insert(text.length, letter) ?? text.takeUpdate());
+  for (const [order, words] of [
+    [[b, d, a], "ab"],
+    [[c], "abcd"],
+  ]) {
+    for (const update of order) tab.postMessage(update);
+    t.true(await shows(world, page, words));
+    t.true(await world.until(() => page.room.status.isStored && page.room.status.isKept));
+    const copy = createText({ replica: "copy" });
+    for (const { update } of world.browser.kept) copy.apply(update);
+    t.deepEqual([await server.read(), String(copy)], [words, words]);
+  }
+});
+
+test.serial("tabs exchange what they wrote before the server named their user", async (t) => {
+  using world = new Pages();
+  await served(world, { authorize: async (_, user) => ({ mayWrite: false, user }) });
+  const first = world.open("first", { ...kept, token: "Ann" });
+  t.true(await is(world, first, "isConnected"));
+  world.isOffline = true;
+  const second = world.open("second", { ...kept, token: "Ann" });
+  await world.runFor(100);
+  write(first, "early");
+  await world.runFor(100);
+  t.is(`${second.content}`, "");
+  world.online();
+  t.true(await shows(world, second, "early"));
+});
+
+test.serial(
+  "a server that rejects a page's messages ends all its rooms, and an earlier one only the largest",
+  async (t) => {
+    for (const protocol of ["coterie.2", "coterie"]) {
+      using world = new Pages();
+      const server = await served(world);
+      const page = world.open("page");
+      const text = createText({ replica: "long" });
+      const long = page.do(() => page.client.open("long", text));
+      t.true(await world.until(() => long.status.isStored && page.room.status.isStored));
+      for (const socket of world.sockets) socket.protocol = protocol;
+      page.do(() => text.insert(0, "x".repeat(70_000)));
+      await world.runFor(0);
+      write(page, "short");
+      for (const connection of server.connections) connection.close(1008, "Invalid message.");
+      await world.runFor(10_000);
+      t.deepEqual(
+        [page.room, long].map(({ status }) => status.error?.code ?? status.isStored),
+        protocol === "coterie" ? [true, "too-large"] : ["invalid", "invalid"],
+      );
+    }
+  },
+);

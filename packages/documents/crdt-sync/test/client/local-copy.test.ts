@@ -1,0 +1,205 @@
+// Copies in a real browser's database, and connections through a real proxy. pages.test.ts has everything that needs no browser.
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { fileURLToPath } from "node:url";
+import { chromium, chromiumFlags } from "@coterie/browser";
+import type { Text } from "@coterie/crdt";
+import { needs, temporaryFolder, until } from "@coterie/test-support";
+import anyTest, { type ExecutionContext, type TestFn } from "ava";
+import { build } from "esbuild";
+import { type Browser, chromium as browser, type Page } from "playwright-core";
+import type { ConnectOptions, DocumentClient, Room } from "../../src/client.ts";
+import type { ServeOptions } from "../../src/index.ts";
+import { nginx, startNginx } from "../support/nginx.ts";
+import { serve } from "../support/served.ts";
+
+interface Context {
+  readonly browser: Browser;
+  readonly address: string;
+}
+
+/** Globals set by the page's program. */
+declare global {
+  var client: DocumentClient;
+  var room: Room;
+  var text: Text;
+  var wasLost: boolean;
+  function begin(url: string, options: ConnectOptions): Promise<void>;
+  function fill(isFull: boolean): void;
+}
+
+const test = anyTest as TestFn<Context>;
+const inBrowser = needs("Chromium", chromium, test.serial);
+
+const program = `
+  import { createText } from "@coterie/crdt";
+  import { connectDocuments } from "../../src/client.ts";
+  const add = IDBObjectStore.prototype.add;
+  Object.assign(window, {
+    begin(url, options) {
+      const text = createText({ replica: Math.random().toString(36).slice(2, 10) });
+      const client = connectDocuments(url, { keep: "app", ...options });
+      Object.assign(window, { text, client, room: client.open("notes", text) });
+    },
+    fill(isFull) {
+      IDBObjectStore.prototype.add = isFull ? function (...values) {
+        const request = add.apply(this, values);
+        this.transaction.abort();
+        return request;
+      } : add;
+    },
+  });`;
+
+if (chromium !== undefined) {
+  const executablePath = chromium;
+  test.before(async (t) => {
+    const { outputFiles } = await build({
+      stdin: { contents: program, resolveDir: fileURLToPath(new URL("..", import.meta.url)) },
+      bundle: true,
+      write: false,
+      format: "iife",
+      conditions: ["@coterie/source"],
+    });
+    const script = outputFiles[0]!.text.replaceAll("</script", "<\\/script");
+    const pages = createServer((_, response) => {
+      response.setHeader("content-type", "text/html; charset=utf-8");
+      response.end(`<!doctype html><script>${script}</script>`);
+    });
+    await once(pages.listen(0, "127.0.0.1").unref(), "listening");
+    t.context = {
+      browser: await browser.launch({
+        executablePath,
+        args: [...chromiumFlags, "--host-resolver-rules=MAP *.example.test 127.0.0.1"],
+      }),
+      address: `http://127.0.0.1:${(pages.address() as AddressInfo).port}/`,
+    };
+  });
+  test.after.always(({ context }) => context.browser?.close());
+}
+
+/** Opens tabs of one browser profile. */
+async function profile(t: ExecutionContext<Context>) {
+  const context = await t.context.browser.newContext();
+  context.setDefaultTimeout(60_000);
+  t.teardown(() => context.close());
+  return async (url: string, options: ConnectOptions = {}, address = t.context.address): Promise<Page> => {
+    const page = await context.newPage();
+    await page.goto(address);
+    await page.evaluate(([url, options]) => begin(url, options), [url, options] as const);
+    return page;
+  };
+}
+
+const shown = (page: Page): Promise<string> => page.evaluate(() => text.toString());
+const write = (page: Page, words: string): Promise<void> =>
+  page.evaluate((words) => text.insert(text.length, words), words);
+const shows = async (page: Page, words: string): Promise<void> =>
+  void (await page.waitForFunction((words) => text.toString() === words, words));
+const is = async (page: Page, name: "isKept" | "isStored" | "isConnected"): Promise<void> =>
+  void (await page.waitForFunction((name) => room.status[name], name));
+/** Counts the updates in all databases of the browser. */
+const countKept = (page: Page): Promise<number> =>
+  page.evaluate(async () => {
+    const wait = <T>(request: IDBRequest<T>): Promise<T> =>
+      new Promise((resolve) => {
+        request.onsuccess = () => resolve(request.result);
+      });
+    let count = 0;
+    for (const { name } of await indexedDB.databases()) {
+      const database = await wait(indexedDB.open(name!));
+      count += await wait(database.transaction("updates").objectStore("updates").count());
+      database.close();
+    }
+    return count;
+  });
+
+const served = async (
+  t: ExecutionContext<Context>,
+  options: ServeOptions & { port?: number } = {},
+  folder?: string,
+) => serve(t, folder ?? temporaryFolder(t), { origins: ["*"], ...options });
+
+inBrowser(
+  "a real browser keeps copies until it or the program deletes them, and then writes them again",
+  async (t) => {
+    const { url, stop } = await served(t);
+    const open = await profile(t);
+    const page = await open(url);
+    // Enough updates to be combined into one.
+    await page.evaluate(async () => {
+      for (let number = 0; number < 250; number++) {
+        text.insert(text.length, `${number} `);
+        await Promise.resolve();
+      }
+    });
+    await Promise.all([is(page, "isStored"), is(page, "isKept")]);
+    t.true((await countKept(page)) < 100);
+    await stop();
+    await page.evaluate(() => fill(true));
+    await write(page, "offline");
+    await page.waitForFunction(() => !room.status.isKept);
+    await page.evaluate(() => fill(false));
+    await is(page, "isKept");
+    const session = await page.context().newCDPSession(page);
+    const storage = { origin: new URL(t.context.address).origin, storageTypes: "indexeddb" };
+    await page.evaluate(() => {
+      globalThis.wasLost = false;
+      room.onStatus(({ isKept }) => {
+        wasLost ||= !isKept;
+      });
+    });
+    await session.send("Storage.clearDataForOrigin", storage);
+    await page.waitForFunction(() => wasLost);
+    await is(page, "isKept");
+    const words = await shown(page);
+    const other = await open(url);
+    await shows(other, words);
+    await page.evaluate(() => client.deleteKept());
+    await other.waitForFunction(() => !room.status.isKept);
+    t.is(await countKept(page), 0);
+  },
+);
+
+needs(
+  "nginx and Chromium",
+  nginx && chromium,
+  test.serial,
+)(
+  "behind nginx, the site's own pages connect, and other pages and a missing upgrade are reported",
+  async (t) => {
+    const { port: server, host } = await serve(t, temporaryFolder(t));
+    const warnings: string[] = [];
+    Object.assign(host, { warn: (text: string) => warnings.push(text) });
+    const port = await startNginx(t, server, Number(new URL(t.context.address).port));
+    const open = await profile(t);
+    const own = await open("/sync/", {}, `http://app.example.test:${port}/`);
+    await write(own, "through nginx");
+    await shows(await open("/sync/", {}, `http://127.0.0.1:${port}/`), "through nginx");
+    t.deepEqual(warnings, []);
+    const url = `ws://app.example.test:${port}/sync/`;
+    for (const site of ["other.example.test", "127.0.0.1"]) {
+      const other = await open(url, {}, `http://${site}:${port}/`);
+      await other.waitForFunction(() => (room.status.error as { code?: string })?.code === "origin");
+      // A page that does not use the client sends all the cookies that it can read or set.
+      const code = await other.evaluate(
+        ([url, protocol]) =>
+          new Promise((resolve) => {
+            // biome-ignore lint/suspicious/noDocumentCookie: pages without HTTPS have no other way.
+            document.cookie = "coterie-origin-0=1; Domain=example.test";
+            const socket = new WebSocket(url, protocol);
+            socket.onopen = () => socket.send(document.cookie.replaceAll(/=1;?/g, ""));
+            socket.onmessage = () => resolve("accepted");
+            socket.onclose = ({ code }) => resolve(code);
+          }),
+        [url, "coterie.2.check"] as const,
+      );
+      t.deepEqual([code, await shown(other)], [4403, ""]);
+    }
+    const plain = await open("/plain/", {}, `http://127.0.0.1:${port}/`);
+    await plain.waitForFunction(() => room.status.problem?.code === "no-upgrade");
+    await until(() => warnings.length > 1);
+    t.is(warnings.length, 2);
+    t.regex(warnings.join("\n"), /other\.example\.test.*option origins.*\n.*plain HTTP request/);
+  },
+);
