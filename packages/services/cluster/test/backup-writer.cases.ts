@@ -1,5 +1,4 @@
 import test from "ava";
-import { committedLogs } from "../../../protocols/raft/src/node/backup-access.ts";
 import { RefusedError } from "../src/backup/bucket.ts";
 import { hasWrites } from "../src/backup/own-writes.ts";
 import { running, Site } from "./backup-site.ts";
@@ -266,8 +265,7 @@ test("the thirtieth deployment makes at most twice the requests of the second, a
 });
 
 test("own writes: each command that changes data is one, also among routine commands", (t) => {
-  const group = {};
-  committedLogs.set(group, { commandOf: (entry) => entry });
+  const group = { committedLog: { commandOf: (entry) => entry } };
   const counts = (command) =>
     hasWrites(
       new Map([

@@ -1,11 +1,10 @@
 import type { CommittedLog } from "@coterie/log-engine";
+import type { ConsensusNode } from "./member.ts";
 
-export const committedLogs: WeakMap<object, CommittedLog> = new WeakMap();
+type AnyMember = ConsensusNode<never, never, unknown, never, unknown>;
 
 /** The committed entries of a member that this package has opened. For backups. */
-export const committedLogOf = (member: object): CommittedLog => committedLogs.get(member)!;
-
-export const holders: WeakMap<object, () => () => void> = new WeakMap();
+export const committedLogOf = (member: object): CommittedLog => (member as AnyMember).committedLog;
 
 /** Keeps a member that this package has opened from appending commands, until the result is called once. For backups. */
-export const holdProposals = (member: object): (() => void) => holders.get(member)!();
+export const holdProposals = (member: object): (() => void) => (member as AnyMember).holdProposals();

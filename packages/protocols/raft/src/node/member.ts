@@ -29,7 +29,6 @@ import type { LeaderCore } from "../core/leader-core.ts";
 import { defaultLeaderOptions, type LeaderOptions } from "../core/leader-options.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { AddVoterCalls } from "./add-voter.ts";
-import { committedLogs, holders } from "./backup-access.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
 import { contactPeers, hasPeers } from "./earlier-groups.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
@@ -92,6 +91,7 @@ const placingMsMax = 60_000;
 export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Answer>
   implements ConsensusHandle<Command, Result, Query, Answer>
 {
+  readonly committedLog: CommittedLog;
   readonly #host: Omit<Host, "epoch">;
   readonly #protocol: ConsensusProtocol<Body>;
   readonly #group: string;
@@ -171,14 +171,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       });
     const random = host.random.fork(`${name}/${group}`);
     this.#core = protocol.createCore(coreOptions, random, durable.recovered, clock.now());
-    committedLogs.set(this, new CommittedLog(opened as never, () => this.#core.inspection));
-    holders.set(this, () => {
-      this.#core.holdProposals();
-      return () => {
-        this.#core.releaseProposals(clock.now());
-        this.#log.touch();
-      };
-    });
+    this.committedLog = new CommittedLog(opened as never, () => this.#core.inspection);
     this.#transfers = new LeadershipTransfers(clock, this.#core, errors);
     const membership: MembershipParts = {
       errors,
@@ -377,6 +370,14 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   pause(): Pause {
     return this.#log.pause();
+  }
+
+  holdProposals(): () => void {
+    this.#core.holdProposals();
+    return () => {
+      this.#core.releaseProposals(this.#host.clock.now());
+      this.#log.touch();
+    };
   }
 
   /** Calls `listener` with all members, now and after each change. */
