@@ -1924,6 +1924,9 @@ importers:
       '@coterie/checker':
         specifier: workspace:*
         version: link:../../testing/checker
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -2203,6 +2206,9 @@ importers:
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
+      '@coterie/server-shell':
+        specifier: workspace:^
+        version: link:../../foundation/server-shell
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -2338,6 +2344,15 @@ importers:
       '@coterie/cluster':
         specifier: workspace:^
         version: link:../cluster
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
+      '@coterie/simulation':
+        specifier: workspace:^
+        version: link:../../testing/simulation
+      '@coterie/tasks':
+        specifier: workspace:^
+        version: link:../tasks
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
@@ -2454,6 +2469,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
@@ -2494,6 +2512,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../protocols/raft
@@ -2565,6 +2586,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -2603,6 +2627,9 @@ importers:
       '@coterie/bench':
         specifier: workspace:*
         version: link:../../../tools/bench
+      '@coterie/log-engine':
+        specifier: workspace:^
+        version: link:../../foundation/log-engine
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
@@ -3281,6 +3308,13 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+    devDependencies:
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
 
   tools/typing:
     dependencies:
