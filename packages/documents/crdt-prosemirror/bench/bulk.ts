@@ -3,7 +3,7 @@ import { createRichText } from "@coterie/crdt";
 import { selectAll, toggleMark } from "prosemirror-commands";
 import { type Command, EditorState } from "prosemirror-state";
 import { marksFor, undo } from "../src/index.ts";
-import { commands, Editor, schema } from "../test/editor.ts";
+import { commands, Editor, schema } from "../test/support/editor.ts";
 
 const count = Number(process.argv[2] ?? 2_000);
 const rounds = Number(process.argv[3] ?? 3);

@@ -1,4 +1,4 @@
 export { type EditableRichText, type Others, type Person, type Presence, textIn } from "@coterie/crdt";
-export { assign } from "./assign.ts";
-export { carets } from "./carets.ts";
 export { append, documentOf, marksFor, redo, redoDepth, replicated, undo, undoDepth } from "./plugin.ts";
+export { carets } from "./selections/carets.ts";
+export { assign } from "./writing/assign.ts";

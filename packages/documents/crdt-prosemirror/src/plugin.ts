@@ -2,14 +2,14 @@ import type { EditableRichText, Expand } from "@coterie/crdt";
 import type { Node, Schema } from "prosemirror-model";
 import { type Command, type EditorState, Plugin, PluginKey } from "prosemirror-state";
 import type { EditorView } from "prosemirror-view";
-import { blockEndOf, blockName, formatOf, inlinePieces, leavesOf, nodeName } from "./block-text.ts";
-import { Blocks, type ReadableText } from "./blocks.ts";
-import { createId } from "./containers.ts";
-import { DocumentReader } from "./document-reader.ts";
+import { blockEndOf, blockName, formatOf, inlinePieces, leavesOf, nodeName } from "./blocks/block-text.ts";
+import { Blocks, type ReadableText } from "./blocks/blocks.ts";
+import { createId } from "./blocks/containers.ts";
+import { insertAll } from "./blocks/edits.ts";
 import { bindingOf, EditorBinding } from "./editor-binding.ts";
-import { insertAll } from "./edits.ts";
+import { DocumentReader } from "./reading/document-reader.ts";
 import { type LogEntry, withEntry } from "./transaction-log.ts";
-import { closesStep, type Turn } from "./undo-history.ts";
+import { closesStep, type Turn } from "./undo/undo-history.ts";
 
 const key = new PluginKey<LogEntry | undefined>("coterie");
 

@@ -12,7 +12,7 @@ const inBrowser = needs("Chromium", chromium, test);
 
 inBrowser("two users edit one document with real keys [slow]", async (t) => {
   const { outputFiles } = await build({
-    entryPoints: [fileURLToPath(new URL("page.ts", import.meta.url))],
+    entryPoints: [fileURLToPath(new URL("programs/page.ts", import.meta.url))],
     bundle: true,
     write: false,
     format: "iife",

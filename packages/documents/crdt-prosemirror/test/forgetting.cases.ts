@@ -1,8 +1,8 @@
 import { createDocument, schema as parts, textIn } from "@coterie/crdt";
 import test from "ava";
 import { append, marksFor } from "../src/index.ts";
-import { commands, Editor, schema } from "./editor.ts";
-import { documentWith } from "./team.ts";
+import { commands, Editor, schema } from "./support/editor.ts";
+import { documentWith } from "./support/team.ts";
 
 const notes = parts.map({ body: parts.richText(marksFor(schema)) });
 const bodyOf = (document) => textIn(document, document.root.body);

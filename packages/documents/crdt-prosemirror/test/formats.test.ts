@@ -13,8 +13,8 @@ import { tableNodes } from "prosemirror-tables";
 import { fromHtml, type Loss, toHtml } from "../src/formats/html.ts";
 import { fromMarkdown, toMarkdown } from "../src/formats/markdown.ts";
 import { append, assign, documentOf, marksFor } from "../src/index.ts";
-import { convert } from "./formats-page.ts";
-import { after, team } from "./team.ts";
+import { convert } from "./programs/formats-page.ts";
+import { after, team } from "./support/team.ts";
 
 const schema = new Schema({
   nodes: addListNodes(basic.spec.nodes, "paragraph block*", "block").append(
@@ -388,7 +388,7 @@ inBrowser("a browser converts like a server, and runs no code of the file", asyn
   const html = `<style>.c1{font-weight:700}</style><H2>A &amp; B</H2><p style="white-space:pre-wrap">two  <span class=c1>spaces</span><p><b>open <i>tags</b> stay</i>
 <a href="javascript:go()">link</a><img src="data:image/png;base64,AA" onerror="window.ran = true"><script>window.ran = true</script><table><td>a<td>b</table><pre>\n\ncode</pre>`;
   const { outputFiles } = await build({
-    entryPoints: [fileURLToPath(new URL("formats-page.ts", import.meta.url))],
+    entryPoints: [fileURLToPath(new URL("programs/formats-page.ts", import.meta.url))],
     bundle: true,
     write: false,
     globalName: "formats",

@@ -3,8 +3,8 @@ import { createRichText } from "@coterie/crdt";
 import test from "ava";
 import { Plugin } from "prosemirror-state";
 import { append, marksFor, replicated, undo, undoDepth } from "../src/index.ts";
-import { commands, schema } from "./editor.ts";
-import { after, documentWith, linesIn, team } from "./team.ts";
+import { commands, schema } from "./support/editor.ts";
+import { after, documentWith, linesIn, team } from "./support/team.ts";
 
 test("an editor that moves to another text changes neither, and a closed one is left alone", async (t) => {
   const { ann, bob, texts } = await team(["one"]);

@@ -4,8 +4,8 @@ import { wrapIn } from "prosemirror-commands";
 import { Schema } from "prosemirror-model";
 import { AllSelection, EditorState, NodeSelection, Plugin } from "prosemirror-state";
 import { marksFor, redo, redoDepth, replicated, textIn, undo, undoDepth } from "../src/index.ts";
-import { commands, Editor, schema } from "./editor.ts";
-import { after, caretIn, linesIn, team } from "./team.ts";
+import { commands, Editor, schema } from "./support/editor.ts";
+import { after, caretIn, linesIn, team } from "./support/team.ts";
 
 const rebuilds: Record<string, (editor: Editor, plugin: Plugin) => void> = {
   "a plugin is added together with an edit"(editor) {

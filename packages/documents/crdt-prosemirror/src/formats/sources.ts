@@ -1,6 +1,6 @@
 import { type EditableRichText, InvalidArgumentError } from "@coterie/crdt";
 import type { Node, Schema } from "prosemirror-model";
-import { blockName, nodeName, removedPrefix } from "../block-text.ts";
+import { blockName, nodeName, removedPrefix } from "../blocks/block-text.ts";
 import { documentOf } from "../plugin.ts";
 import type { Conversion } from "./options.ts";
 
