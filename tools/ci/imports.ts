@@ -1,6 +1,6 @@
 // Rejects import cycles between source files, including type-only imports. In apps/cluster, rejects product files that import
-// the laboratory. Rejects packages that import a tool by its path, and sources that import the code for tests or a package
-// that their users do not install.
+// the laboratory. Rejects imports of a tool or of another package's tests by path, and sources that import the code for tests or
+// a package that their users do not install.
 //
 //   node tools/ci/imports.ts                  checks all apps, packages and tools
 //   node tools/ci/imports.ts packages/protocols/raft    checks one folder
@@ -69,7 +69,7 @@ function findLabImports(imports: Imports): readonly string[] {
 }
 
 /**
- * Finds wrong uses of the tools in a file, whose path is relative to the repository. An import by path hides a dependency from
+ * Finds wrong uses of the tools and of test code in a file, whose path is relative to the repository. An import by path hides a dependency from
  * pnpm and nx. Scripts that build are exempt: `tools/launch`, `tools/bundle` and `packages/coterie`.
  */
 export function findToolImports(from: string, text: string): readonly string[] {
@@ -78,13 +78,20 @@ export function findToolImports(from: string, text: string): readonly string[] {
     isPackage
       ? /^tools\/(?!launch\/|bundle\/)/.test(target)
       : target.startsWith(testSupport) && !from.startsWith(testSupport);
-  const found = [...importsOf(resolve(root, from), text)]
-    .filter(([target]) => isForbidden(pathOf(target)))
-    .map(
-      ([, line]) => `${from}:${line} imports a tool by its path: add it to devDependencies, and use its name`,
-    );
-  if (/^(apps|packages\/[^/]+)\/[^/]+\/src\//.test(from) && text.includes('"@coterie/test-support'))
-    found.push(`${from} must not import @coterie/test-support, which is not published`);
+  const found: string[] = [];
+  for (const [file, line] of importsOf(resolve(root, from), text)) {
+    const target = pathOf(file);
+    const owner = /^(packages\/[^/]+\/([^/]+)\/)test\//.exec(target);
+    if (isForbidden(target))
+      found.push(`${from}:${line} imports a tool by its path: add it to devDependencies, and use its name`);
+    else if (owner && !from.startsWith(owner[1]!))
+      found.push(
+        `${from}:${line} imports test code by its path: use @coterie/${owner[2]}/test/NAME for test/support/NAME.ts`,
+      );
+  }
+  const testCode = /"(@coterie\/(?:test-support|[\w-]+\/test\/[^"]+))/.exec(text)?.[1];
+  if (/^(apps|packages\/[^/]+)\/[^/]+\/src\//.test(from) && testCode)
+    found.push(`${from} must not import ${testCode}, which is not published`);
   return found;
 }
 

@@ -15,3 +15,6 @@ export function packagePath(name: string, ...inside: string[]): string;
 
 /** Whether an entry point, such as `./internal` or `@coterie/store/internal`, is only for our own packages. */
 export function isInternal(entry: string): boolean;
+
+/** Parses a package.json without the entry `./test/*`, which only the tests of this repository import. */
+export function publishedManifest(text: string): unknown;

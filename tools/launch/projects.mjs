@@ -10,6 +10,12 @@ export const groups = ["foundation", "testing", "protocols", "teaching", "docume
 
 export const isInternal = (entry) => /\/internal(\/|$)/.test(entry);
 
+export function publishedManifest(text) {
+  const manifest = JSON.parse(text);
+  delete manifest.exports?.["./test/*"];
+  return manifest;
+}
+
 /** Git may leave a moved project's folder behind, so only folders with a package.json count. */
 function projectsIn(parent, workspace) {
   if (!existsSync(join(workspace, parent))) return [];

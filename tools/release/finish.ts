@@ -1,6 +1,7 @@
 import { copyFile, cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
 import { create, extract } from "tar";
+import { publishedManifest } from "../launch/projects.mjs";
 import { rewriteLinks } from "./links.ts";
 import { type Manifest, type Package, workspace } from "./packages.ts";
 import { type Repository, repositoryFields } from "./repository.ts";
@@ -49,7 +50,7 @@ export function finishTarball(tarball: string, of: Package, options: FinishOptio
     for (const path of packed.filter((name) => name.endsWith(".md")))
       await edit(path, (text) => rewriteLinks(text, { directory, path, packed }, repository));
     await edit("package.json", (text) => {
-      const manifest = JSON.parse(text) as Manifest;
+      const manifest = publishedManifest(text) as Manifest;
       const dependencies = Object.entries(manifest.dependencies ?? {}).map(([name, range]) => [
         name,
         ranges?.get(name) ?? range,

@@ -1,6 +1,6 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { packageFolders } from "../launch/projects.mjs";
+import { packageFolders, publishedManifest } from "../launch/projects.mjs";
 
 /** The fields of a package.json that these tools read. */
 export interface Manifest {
@@ -36,7 +36,7 @@ export async function publishedPackages(root: string): Promise<Package[]> {
   const found: Package[] = [];
   for (const path of packageFolders(root).values()) {
     const folder = join(root, path);
-    const manifest = JSON.parse(await readFile(join(folder, "package.json"), "utf8")) as Manifest;
+    const manifest = publishedManifest(await readFile(join(folder, "package.json"), "utf8")) as Manifest;
     if (!manifest.private) found.push({ manifest, folder });
   }
   return found;

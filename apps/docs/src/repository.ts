@@ -1,7 +1,13 @@
 // What the site needs to know about the repository: its pages and its published packages.
 import { globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-import { groups, packageFolders, projectFolders, root } from "../../../tools/launch/projects.mjs";
+import {
+  groups,
+  packageFolders,
+  projectFolders,
+  publishedManifest,
+  root,
+} from "../../../tools/launch/projects.mjs";
 import { isPlumbing } from "./plumbing.ts";
 
 export { groups, root };
@@ -71,7 +77,7 @@ function sourceOf(target: Target): string | undefined {
 
 export function publishedPackages(): Package[] {
   return [...packageFolders()].flatMap(([folder, place]) => {
-    const manifest = JSON.parse(read(`${place}/package.json`)) as Manifest;
+    const manifest = publishedManifest(read(`${place}/package.json`)) as Manifest;
     if (manifest.private) return [];
     const entries = Object.entries(manifest.exports ?? {}).flatMap(([path, target]) => {
       const source = sourceOf(target);

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
-import { packageFolders, root } from "../../launch/projects.mjs";
+import { packageFolders, publishedManifest, root } from "../../launch/projects.mjs";
 import { bundle } from "../main.ts";
 import "./client.cases.ts";
 import "./command.cases.ts";
@@ -87,7 +87,9 @@ test("a command is bundled, old chunks are removed, and the files of tsc stay", 
 
 test("every entry of every package has a bundle, and its build writes it", (t) => {
   for (const folder of packageFolders().values()) {
-    const { name, exports, scripts } = JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8"));
+    const { name, exports, scripts } = publishedManifest(
+      readFileSync(join(root, folder, "package.json"), "utf8"),
+    );
     if (name === "coterie" || name === "@coterie/client") continue;
     t.regex(scripts.build, /tools\/bundle\/main\.ts/, name);
     for (const [path, target] of Object.entries<Record<string, string>>(exports)) {

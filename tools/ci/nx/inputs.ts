@@ -1,5 +1,5 @@
-// nx knows a project's dependencies from its package.json. Tests also reach other files by relative paths, such as a fake of
-// another package or a page of the manual. This file finds those, so that the cache never hides a change to one.
+// nx knows a project's dependencies from its package.json. Tests also reach other files, such as the test code of another
+// package or a page of the manual. This file finds those, so that the cache never hides a change to one.
 import { globSync, readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
 import { packageFolders } from "../../launch/projects.mjs";
@@ -7,7 +7,8 @@ import { packageFolders } from "../../launch/projects.mjs";
 export type Input = string | { readonly runtime: string };
 
 /** A string with a relative path, or an import of one of our packages. Of a template, it matches the fixed part. */
-const reference = /(?:["`]|dirname\}\/)(\.\.?\/[^"`$\s]*)|(?:from |import[ (])"@coterie\/([\w-]+)/g;
+const reference =
+  /(?:["`]|dirname\}\/)(\.\.?\/[^"`$\s]*)|(?:from |import[ (])"@coterie\/([\w-]+)(?:\/test\/([^"]+))?/g;
 
 /** The inputs of a project's tests that lie outside its folder. */
 export function outsideInputs(workspace: string, project: string): Input[] {
@@ -44,9 +45,10 @@ export function outsideInputs(workspace: string, project: string): Input[] {
   }
 
   for (const file of pending)
-    for (const [, path, name] of read(file).matchAll(reference)) {
+    for (const [, path, name, testCode] of read(file).matchAll(reference)) {
       if (path !== undefined) addPath(posix.join(file, "..", path).replace(/\/$/, ""));
       else addPackage(name!);
+      if (testCode !== undefined) addPath(`${packages.get(name!)}/test/support/${testCode}.ts`);
     }
   return [...found.keys()].sort().map((path) => found.get(path)!);
 }

@@ -28,6 +28,11 @@ test("packages import tools by name, and only their tests import the code for te
     ["packages/protocols/raft/test/a.ts", "@coterie/test-support", 0],
     ["packages/protocols/raft/src/a.ts", "@coterie/test-support/leaks", 1],
     ["packages/protocols/raft/bench/a.ts", "../../../../tools/launch/projects.mjs", 0],
+    ["packages/protocols/zab/test/a.ts", "../../raft/test/support/b.ts", 1],
+    ["packages/protocols/raft/bench/a.ts", "../test/support/b.ts", 0],
+    ["packages/protocols/zab/test/a.ts", "@coterie/raft/test/b", 0],
+    ["packages/protocols/zab/src/a.ts", "@coterie/raft/test/b", 1],
+    ["packages/protocols/zab/src/a.ts", "@coterie/raft/testing", 0],
     ["tools/bench/src/a.ts", "../../test-support/src/ports.ts", 1],
   ])
     t.is(findToolImports(file, `import "${target}";`).length, count, `${file}: ${target}`);

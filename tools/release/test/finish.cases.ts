@@ -61,7 +61,11 @@ test("the repository's address is normalized, and rejected if it is not a web ad
     t.throws(() => repositoryUrl(bad), { message: /COTERIE_REPOSITORY must have the form/ });
 });
 
-const manifest = { name: "@coterie/raft", version: "1.0.0" };
+const manifest = {
+  name: "@coterie/raft",
+  version: "1.0.0",
+  exports: { ".": "./main.js", "./test/*": "./test/support/*.ts" },
+};
 const raft = { manifest, folder: join(workspace, "packages/protocols/raft") };
 
 async function tarballOf(t: ExecutionContext, files: Record<string, string>): Promise<string> {
@@ -90,14 +94,15 @@ test("a finished tarball has its license, its repository and working links", asy
   ]);
   await finishTarball(tarball, raft, { repository });
   t.deepEqual(await contentProblems(tarball, repository, workspace), []);
-  t.like(
-    JSON.parse(await withExtracted(tarball, (folder) => readFile(join(folder, "package.json"), "utf8"))),
-    {
-      homepage: `${repository.url}/tree/HEAD/packages/protocols/raft#readme`,
-      bugs: { url: `${repository.url}/issues` },
-      repository: { url: `git+${repository.url}.git`, directory: "packages/protocols/raft" },
-    },
+  const finished = JSON.parse(
+    await withExtracted(tarball, (folder) => readFile(join(folder, "package.json"), "utf8")),
   );
+  t.deepEqual(finished.exports, { ".": "./main.js" });
+  t.like(finished, {
+    homepage: `${repository.url}/tree/HEAD/packages/protocols/raft#readme`,
+    bugs: { url: `${repository.url}/issues` },
+    repository: { url: `git+${repository.url}.git`, directory: "packages/protocols/raft" },
+  });
   await list({
     file: tarball,
     onReadEntry({ type, path, mode = 0 }) {
