@@ -1,6 +1,6 @@
 // In a bundle for browsers, each import of `#node/...` leads to this file.
 import { NodeOnlyError } from "@coterie/host";
-import { needsLookup } from "./node/seed-patterns.ts";
+import { needsLookup } from "./node/seeds/seed-patterns.ts";
 
 export async function addressesOfSeed(seed: string): Promise<readonly string[]> {
   if (!needsLookup(seed)) return [seed];

@@ -1,11 +1,11 @@
-export { addressesOfSeed } from "#node/node/seed-addresses";
+export { addressesOfSeed } from "#node/node/seeds/seed-addresses";
 export { fingerprint } from "./core/membership/fingerprint.ts";
 export { type MembershipSettings, type Preset, presets } from "./core/membership/settings.ts";
 export * from "./core/membership/split-brain.ts";
 export { ringNeighbours } from "./core/overlay.ts";
 export type { Peers } from "./core/peers.ts";
 export * from "./errors.ts";
-export * from "./node/gossip-channel.ts";
+export * from "./node/dissemination/gossip-channel.ts";
 export { createReplicatedMap, type MapChange, type MapVersion, type ReplicatedMap } from "./node/map-node.ts";
 export type {
   ClusterEvent,
@@ -17,11 +17,11 @@ export type {
   Membership,
   MembershipEvents,
   ReadyOptions,
-} from "./node/membership.ts";
-export { createMembership } from "./node/membership-node.ts";
-export type { Answer, QueryOptions } from "./node/queries.ts";
-export { isSeed } from "./node/seed-patterns.ts";
-export { withSeedLookup } from "./node/seeds.ts";
+} from "./node/membership/membership.ts";
+export { createMembership } from "./node/membership/membership-node.ts";
+export type { Answer, QueryOptions } from "./node/membership/queries.ts";
+export { isSeed } from "./node/seeds/seed-patterns.ts";
+export { withSeedLookup } from "./node/seeds/seeds.ts";
 export type {
   BroadcastOptions,
   FloodingOptions,

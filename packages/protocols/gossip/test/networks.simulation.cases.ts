@@ -1,6 +1,6 @@
 import { HashRing } from "@coterie/hashing";
 import test from "ava";
-import { burst, catchUp, members, networkOf, secondsUntil } from "./networks.ts";
+import { burst, catchUp, members, networkOf, secondsUntil } from "./support/networks.ts";
 
 for (const detector of ["swim", "phi"] as const)
   test(`${detector}: at round trips of 3 s, members join, and only one that crashes fails`, async (t) => {

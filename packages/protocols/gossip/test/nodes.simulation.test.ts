@@ -8,4 +8,4 @@ import "./membership/new-members.simulation.cases.ts";
 import "./networks.simulation.cases.ts";
 import "./replaced.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
-import "./failing-ports.cases.ts";
+import "./seeds/failing-ports.cases.ts";

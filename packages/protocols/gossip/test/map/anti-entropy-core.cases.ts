@@ -1,5 +1,5 @@
 import test from "ava";
-import { exchange, node, shown, write } from "./nodes.ts";
+import { exchange, node, shown, write } from "../support/map-nodes.ts";
 
 const pair = (options = {}) => {
   const a = node("a", { peers: ["b"], ...options });

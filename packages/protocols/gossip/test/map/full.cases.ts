@@ -1,6 +1,6 @@
 // A full map, after its peers have garbage-collected tombstones.
 import test from "ava";
-import { exchange, type Node, node, shown, write } from "./nodes.ts";
+import { exchange, type Node, node, shown, write } from "../support/map-nodes.ts";
 
 function between(x: Node, y: Node, now: number): void {
   for (let tries = 0; tries < 60; tries++) if (exchange(x, y, now + tries * 10_000).length > 0) return;

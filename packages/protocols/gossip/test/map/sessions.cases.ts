@@ -4,7 +4,7 @@ import test from "ava";
 import { entryBytes } from "../../src/core/map/entry.ts";
 import { MapClock } from "../../src/core/map/map-clock.ts";
 import { SyncState } from "../../src/core/map/sync-state.ts";
-import { exchange, node, shown, write } from "./nodes.ts";
+import { exchange, node, shown, write } from "../support/map-nodes.ts";
 
 const pair = (ofA = {}, ofB = ofA) => [
   node("a", { peers: ["b"], ...ofA }),

@@ -1,5 +1,5 @@
 import test from "ava";
-import { exchange, type Node, node, shown, write } from "./nodes.ts";
+import { exchange, type Node, node, shown, write } from "../support/map-nodes.ts";
 
 const trio = (options = {}) =>
   ["a", "b", "c"].map((id) => node(id, { peers: ["a", "b", "c"].filter((p) => p !== id), ...options })) as [

@@ -1,9 +1,9 @@
 import { getEventListeners } from "node:events";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { AsyncQueue } from "../../src/node/async-queue.ts";
-import { openMembershipChannel } from "../../src/node/membership-channel.ts";
-import { Query } from "../../src/node/queries.ts";
+import { AsyncQueue } from "../../src/node/membership/async-queue.ts";
+import { openMembershipChannel } from "../../src/node/membership/membership-channel.ts";
+import { Query } from "../../src/node/membership/queries.ts";
 
 test("a slow reader loses the oldest items, and gets the others before the error", async (t) => {
   let ends = 0;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { eventually } from "@coterie/test-support";
 import test from "ava";
-import { ProcessCluster } from "../processes/cluster.ts";
+import { ProcessCluster } from "../support/cluster.ts";
 
 /**
  * Real processes over ZeroMQ. The short form is part of `.ci/run`. It does not depend on the speed of the machine. The long form
@@ -59,6 +59,6 @@ test.skipIf(process.platform === "win32")(
 
 /** Keeps a CPU core busy. */
 function burn(): { kill(): void } {
-  const child = fork(fileURLToPath(new URL("../processes/burner.ts", import.meta.url)));
+  const child = fork(fileURLToPath(new URL("../programs/burner.ts", import.meta.url)));
   return { kill: () => void child.kill("SIGKILL") };
 }

@@ -24,7 +24,7 @@ export class Process {
 
   constructor(id: string, seed: string | undefined) {
     this.id = id;
-    const file = fileURLToPath(new URL("./member.ts", import.meta.url));
+    const file = fileURLToPath(new URL("../programs/member.ts", import.meta.url));
     const execArgv = ["--conditions=@coterie/source"];
     this.child = fork(file, seed === undefined ? [id] : [id, seed], { execArgv });
     this.child.on("message", ({ address, failed, states, asked }: Said) => {

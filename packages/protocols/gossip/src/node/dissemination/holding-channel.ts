@@ -1,5 +1,5 @@
 import type { Channel, Clock, Codec, NodeId } from "@coterie/host";
-import { isStalled, type Links } from "../core/links.ts";
+import { isStalled, type Links } from "../../core/links.ts";
 
 /** The limit for each peer. Messages for different peers share their payloads. */
 const heldBytesMax = 128 * 2 ** 20;

@@ -1,5 +1,5 @@
 import { type Host, type NodeId, type Transport, type Wait, withHost, withTransport } from "@coterie/host";
-import { addressesOfSeed } from "#node/node/seed-addresses";
+import { addressesOfSeed } from "#node/node/seeds/seed-addresses";
 import { needsLookup } from "./seed-patterns.ts";
 
 /** How long an address has to answer before the next address is asked too. */

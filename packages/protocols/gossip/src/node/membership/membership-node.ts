@@ -13,20 +13,21 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
-import { PhiDetector } from "../core/failure-detector/phi-detector.ts";
-import { SwimDetector } from "../core/failure-detector/swim-detector.ts";
-import { linksOf } from "../core/links.ts";
-import type { Change, OwnEffect } from "../core/membership/effects.ts";
-import { fingerprint } from "../core/membership/fingerprint.ts";
-import { hashText, isInService } from "../core/membership/member-list.ts";
-import { MembershipCore } from "../core/membership/membership-core.ts";
-import { decodeMetadata, encodeMetadata } from "../core/membership/metadata.ts";
-import { type MembershipSettings, membershipSettings } from "../core/membership/settings.ts";
-import { eventBytesMax, queryTimeoutMsMax } from "../core/membership/user-events.ts";
-import { BusyError, OptionError, StoppedError, TimeoutError } from "../errors.ts";
-import { type MemberRecord, type Message, State, type UserEvent } from "../gen/membership.ts";
-import { type MembershipOptions, membershipTable } from "../options.ts";
-import { AddressBook } from "./address-book.ts";
+import { PhiDetector } from "../../core/failure-detector/phi-detector.ts";
+import { SwimDetector } from "../../core/failure-detector/swim-detector.ts";
+import { linksOf } from "../../core/links.ts";
+import type { Change, OwnEffect } from "../../core/membership/effects.ts";
+import { fingerprint } from "../../core/membership/fingerprint.ts";
+import { hashText, isInService } from "../../core/membership/member-list.ts";
+import { MembershipCore } from "../../core/membership/membership-core.ts";
+import { decodeMetadata, encodeMetadata } from "../../core/membership/metadata.ts";
+import { type MembershipSettings, membershipSettings } from "../../core/membership/settings.ts";
+import { eventBytesMax, queryTimeoutMsMax } from "../../core/membership/user-events.ts";
+import { BusyError, OptionError, StoppedError, TimeoutError } from "../../errors.ts";
+import { type MemberRecord, type Message, State, type UserEvent } from "../../gen/membership.ts";
+import { type MembershipOptions, membershipTable } from "../../options.ts";
+import { AddressBook } from "../seeds/address-book.ts";
+import { SeedContacts } from "../seeds/seed-contacts.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { MemberPeers } from "./member-peers.ts";
 import type {
@@ -41,7 +42,6 @@ import type {
 import { openMembershipChannel } from "./membership-channel.ts";
 import { counts, PlacementFollower } from "./placement-follower.ts";
 import { type Answer, Query, type QueryOptions } from "./queries.ts";
-import { SeedContacts } from "./seed-contacts.ts";
 
 const readyTimeoutMs = 10_000;
 /** How long `ready` waits for seeds that may be down. The other members already count on this node in the meantime. */

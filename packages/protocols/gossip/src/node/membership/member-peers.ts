@@ -1,7 +1,7 @@
 import type { NodeId, Transport } from "@coterie/host";
-import type { Change } from "../core/membership/effects.ts";
-import { isInService, type MemberList } from "../core/membership/member-list.ts";
-import type { MemberRecord } from "../gen/membership.ts";
+import type { Change } from "../../core/membership/effects.ts";
+import { isInService, type MemberList } from "../../core/membership/member-list.ts";
+import type { MemberRecord } from "../../gen/membership.ts";
 
 /** How many earlier members each release checks again. */
 const rechecksMax = 16;

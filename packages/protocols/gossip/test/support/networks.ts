@@ -2,7 +2,7 @@
 import { type Host, withHost, withTransport } from "@coterie/host";
 import { calmNetwork, type NetworkModel, simulatedAddress, World } from "@coterie/simulation";
 import { bytesCodec } from "@coterie/transport";
-import * as gossip from "../src/index.ts";
+import * as gossip from "../../src/index.ts";
 
 export interface Setup {
   readonly nodes?: number;

@@ -10,12 +10,12 @@ import {
   nextOpening,
   processIdOf,
 } from "@coterie/host";
-import type { DisseminationCore, Heard, Item } from "../core/dissemination/dissemination-core.ts";
-import { FloodingCore } from "../core/dissemination/flooding-core.ts";
-import { PlumtreeCore } from "../core/dissemination/plumtree-core.ts";
-import { RumorCore } from "../core/dissemination/rumor-core.ts";
-import { linksOf } from "../core/links.ts";
-import { BusyError, MessageTooLargeError, OptionError, StoppedError } from "../errors.ts";
+import type { DisseminationCore, Heard, Item } from "../../core/dissemination/dissemination-core.ts";
+import { FloodingCore } from "../../core/dissemination/flooding-core.ts";
+import { PlumtreeCore } from "../../core/dissemination/plumtree-core.ts";
+import { RumorCore } from "../../core/dissemination/rumor-core.ts";
+import { linksOf } from "../../core/links.ts";
+import { BusyError, MessageTooLargeError, OptionError, StoppedError } from "../../errors.ts";
 import {
   type BroadcastOptions,
   broadcastTable,
@@ -25,10 +25,10 @@ import {
   floodingTable,
   type RumorsOptions,
   rumorsTable,
-} from "../options.ts";
-import { floodCodec, idBytesMax, rumorsCodec, treeCodec } from "./codecs.ts";
+} from "../../options.ts";
+import { floodCodec, idBytesMax, rumorsCodec, treeCodec } from "../codecs.ts";
+import { sendLastMessages } from "../last-messages.ts";
 import { HoldingChannel } from "./holding-channel.ts";
-import { sendLastMessages } from "./last-messages.ts";
 
 /** Where a received message comes from. */
 export interface MessageOrigin {

@@ -1,6 +1,6 @@
 import type { Placement } from "@coterie/hashing";
 import { chooseOptions, guarded, type NodeId, type OptionTable } from "@coterie/host";
-import { OptionError } from "../errors.ts";
+import { OptionError } from "../../errors.ts";
 import type { FollowOptions, Member } from "./membership.ts";
 
 const followTable: OptionTable<FollowOptions> = {

@@ -2,7 +2,7 @@ import { equal } from "node:assert/strict";
 import { simulatedAddress, World } from "@coterie/simulation";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
 import test from "ava";
-import { createMembership } from "../src/index.ts";
+import { createMembership } from "../../src/index.ts";
 
 test.serial("a node finds a late seed after any failed attempt to look it up", async (t) => {
   const problems = await failEveryCall(async (ports) => {

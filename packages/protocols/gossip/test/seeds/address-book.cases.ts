@@ -1,6 +1,6 @@
 import test from "ava";
 import { State } from "../../src/gen/membership.ts";
-import { AddressBook } from "../../src/node/address-book.ts";
+import { AddressBook } from "../../src/node/seeds/address-book.ts";
 import { HandHosts } from "../support/hand-hosts.ts";
 
 /** An address book on a disk that takes 100 ms to sync a file. */

@@ -1,7 +1,7 @@
 import { type Cancel, errorText, type Host } from "@coterie/host";
 import { type AtomicFile, isDamage, openAtomicFile } from "@coterie/storage";
-import { isInService, type Member } from "../core/membership/member-list.ts";
-import { AddressBook as Stored } from "../gen/membership.ts";
+import { isInService, type Member } from "../../core/membership/member-list.ts";
+import { AddressBook as Stored } from "../../gen/membership.ts";
 
 const path = "membership/addresses";
 /** Enough addresses to find the cluster again even if most of them are down. */

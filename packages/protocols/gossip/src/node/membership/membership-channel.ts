@@ -1,7 +1,7 @@
 import type { Channel, NodeId, Transport } from "@coterie/host";
-import { bulkBytes } from "../core/membership/record-sync.ts";
-import { eventBytes } from "../core/membership/user-events.ts";
-import { Message } from "../gen/membership.ts";
+import { bulkBytes } from "../../core/membership/record-sync.ts";
+import { eventBytes } from "../../core/membership/user-events.ts";
+import { Message } from "../../gen/membership.ts";
 
 const urgent = { urgent: true } as const;
 /** Smaller messages are not worth a connection of the bulk lane. */
