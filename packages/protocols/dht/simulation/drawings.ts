@@ -5,7 +5,7 @@ import { seededRandom } from "@coterie/host";
 import { identifierOf } from "../src/core/identifiers.ts";
 import { KnownRing, placed } from "../src/core/known-ring.ts";
 import { parentOf } from "../src/core/multicast/tree.ts";
-import { IdealRing } from "../test/ideal.ts";
+import { IdealRing } from "../test/support/ideal.ts";
 import { Topology, waxman } from "./topology.ts";
 
 const style = `

@@ -6,9 +6,9 @@ export const planted = [
   {
     name: "published-rules",
     what: "uses the rules of the Chord papers instead of the corrected ones",
-    file: "test/ring-model.ts",
+    file: "test/support/ring-model.ts",
     find: 'from "../src/core/chord/pointers.ts";',
-    replace: 'from "./published-pointers.ts";',
+    replace: 'from "./support/published-pointers.ts";',
     test: model,
   },
   {

@@ -7,8 +7,8 @@ import { identifierBits, identifierOf, xor } from "../src/core/identifiers.ts";
 import { Router } from "../src/core/kademlia/router.ts";
 import { Search } from "../src/core/kademlia/search.ts";
 import { Requests } from "../src/core/requests.ts";
-import { Table } from "./cores.ts";
-import { entryOf } from "./replicas.ts";
+import { Table } from "./support/cores.ts";
+import { entryOf } from "./support/replicas.ts";
 
 const contact = (id) => ({ id, node: `${id}`, address: `at ${id}` });
 const idsOf = (contacts) => contacts.map(({ id }) => id);

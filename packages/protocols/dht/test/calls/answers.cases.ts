@@ -1,0 +1,93 @@
+// What one core answers about keys that it may not vouch for, and which answers it counts.
+import test from "ava";
+import { Table } from "../support/cores.ts";
+import { entryOf } from "../support/replicas.ts";
+
+/** Gives a core a message, and returns its answer. */
+function ask(table, id, $case, value) {
+  const core = table.core(id);
+  core.receive("n9", { number: 7, address: "n9", kind: { $case, value } }, table.now);
+  const effects = core.drain().flatMap((effect) => effect.whenDurable ?? effect);
+  return effects.find(({ message }) => message?.number === 7).message.kind.value;
+}
+
+/** Stops a node for longer than tombstones are kept, and starts it without any contact. */
+function returnLate(table, id) {
+  for (const other of table.members) table.stop(other);
+  table.run(200_000);
+  table.start(id);
+}
+
+test("a node that was away too long returns no value and vouches for none, also after a restart", (t) => {
+  const table = new Table(3);
+  table.put("n1", "k", "1");
+  table.run(10);
+  t.like(ask(table, "n2", "read", { keys: ["k"] }), { entries: [{ key: "k" }], status: { stale: false } });
+  returnLate(table, "n2");
+  table.run(5_000);
+  table.start("n2");
+  t.deepEqual(ask(table, "n2", "read", { keys: ["k"] }), {
+    entries: [],
+    status: { foundedAt: 0, stale: true },
+  });
+});
+
+test("kademlia: a node that was away too long returns a value only after another node has sent it", (t) => {
+  const table = new Table(3, { kind: "kademlia" });
+  table.put("n1", "k", "1");
+  table.run(5_000);
+  const entry = table.core("n2").replica.get("k");
+  returnLate(table, "n2");
+  table.run(5_000);
+  const search = () => ask(table, "n2", "search", { id: 0, key: "k" });
+  t.like(search(), { entry: undefined, unverified: true });
+  ask(table, "n2", "store", { entries: [entry] });
+  t.like(search(), { entry, unverified: false });
+});
+
+test("a node vouches neither for keys that it does not own, nor for any once it is no member", (t) => {
+  const table = new Table(5);
+  const owners = table.lookup("n1", "k");
+  const vouches = (id) => [
+    ask(table, id, "read", { keys: ["k"] }).status.foundedAt > 0,
+    ask(table, id, "write", { entries: [entryOf("k")] }).status.foundedAt > 0,
+  ];
+  for (const id of table.members) t.deepEqual(vouches(id), Array(2).fill(owners.includes(id)));
+  table.members = [];
+  table.run(300);
+  t.deepEqual(vouches(owners[0]), [false, false]);
+});
+
+for (const kind of ["members", "kademlia"]) {
+  test(`${kind}: a late answer to a write's first attempt does not confirm its second`, (t) => {
+    const table = new Table(3, { kind });
+    table.put("n2", "k", "ahead", { after: { wallMs: 9_000_000, logical: 0, writer: "" } });
+    table.run(100);
+    const core = table.core("n1");
+    const call = core.call("k", { value: Uint8Array.of(1), deleted: false }, table.now);
+    const first = call.entry;
+    const sends = (id) =>
+      table
+        .core(id)
+        .drain()
+        .flatMap((effect) => effect.whenDurable ?? effect);
+    // Only the first attempt travels, and every node answers it.
+    for (let round = 0; round < 6; round++)
+      for (const id of table.members)
+        for (const { type, to, message } of sends(id)) {
+          t.not(type, "done");
+          const entry = message?.kind.value.entries?.[0];
+          if (message && (entry ?? first) === first) table.core(to).receive(id, message, table.now);
+        }
+    t.deepEqual([call.entry === first, call.sure], [false, []]);
+  });
+
+  test(`${kind}: a node that restarts alone does not count itself as a majority`, (t) => {
+    const table = new Table(3, { kind });
+    for (const id of ["n2", "n3"]) table.fail(id);
+    table.start("n1", table.disk("n1", true));
+    if (kind === "kademlia") table.core("n1").addContact("n2", "n2", table.now);
+    table.run(9_000);
+    t.deepEqual([table.put("n1", "k", "1"), table.get("n1", "k", 500)], ["timeout", "timeout"]);
+  });
+}

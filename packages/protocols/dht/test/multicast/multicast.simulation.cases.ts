@@ -1,0 +1,141 @@
+import type { NodeId } from "@coterie/host";
+import { World, type WorldOptions } from "@coterie/simulation";
+import test from "ava";
+import { identifierOf } from "../../src/core/identifiers.ts";
+import { KnownRing } from "../../src/core/known-ring.ts";
+import { createMulticast, type Multicast } from "../../src/index.ts";
+
+type Node = Multicast<number>;
+
+/** Nodes, some of them in a group, with the messages that they received. */
+class Groups {
+  readonly world: World<Node>;
+  members: readonly NodeId[];
+  readonly heard = new Map<NodeId, number[]>();
+  readonly stops = new Map<NodeId, () => void>();
+  missed = 0;
+
+  constructor(seed: number, nodes: number, network: WorldOptions<Node>["network"] = {}) {
+    const start = (host: Parameters<typeof createMulticast>[0]): Node =>
+      createMulticast<number>(host, { members: () => this.members, refreshIntervalMs: 200 });
+    this.world = new World({ seed, nodes, start, network });
+    this.members = this.world.ids;
+  }
+
+  join(id: NodeId): void {
+    const numbers: number[] = [];
+    this.heard.set(id, numbers);
+    this.world.on(id, (node) => {
+      const stop = node.join("news", (number, { missed }) => {
+        numbers.push(number);
+        this.missed += missed;
+      });
+      this.stops.set(id, stop);
+    });
+  }
+
+  async send(by: NodeId, number: number): Promise<void> {
+    this.world.on(by, (node) => node.send("news", number));
+    await this.world.runFor(50);
+  }
+
+  get root(): NodeId {
+    return KnownRing.of(this.members, 1).successors(identifierOf("news"), 1)[0]!.node;
+  }
+
+  sum(metric: string): number {
+    return this.members.reduce((sum, id) => sum + this.world.node(id)!.metrics()[metric]!, 0);
+  }
+}
+
+test("a message reaches all members of a group, once and in order, and no other node; no node sends it to all", async (t) => {
+  const groups = new Groups(1, 60);
+  await groups.world.run(10);
+  const inGroup = groups.members.slice(0, 30);
+  for (const id of inGroup) groups.join(id);
+  await groups.world.runFor(300);
+  for (let number = 0; number < 20; number++) await groups.send(groups.members[number * 3]!, number);
+  for (const id of inGroup)
+    t.deepEqual(
+      groups.heard.get(id),
+      Array.from({ length: 20 }, (_, i) => i),
+      id,
+    );
+  const most = Math.max(...groups.members.map((id) => groups.world.node(id)!.metrics().children!));
+  t.true(most < 15, `${most} children`);
+  t.is(groups.missed, 0);
+  t.deepEqual(groups.world.failures, []);
+});
+
+test("the tree repairs itself after the root and a forwarder fail and a new node becomes the root, without duplicates", async (t) => {
+  const groups = new Groups(2, 30);
+  const { world } = groups;
+  const all = world.ids;
+  // A node that would be the root joins last.
+  const last = groups.root;
+  groups.members = all.filter((id) => id !== last);
+  await world.run(10);
+  const inGroup = groups.members.filter((id) => id !== groups.root).slice(0, 12);
+  for (const id of inGroup) groups.join(id);
+  await world.runFor(500);
+  await groups.send(inGroup[0]!, 1);
+  const forwarder = (): NodeId | undefined =>
+    groups.members.find(
+      (id) => !inGroup.includes(id) && id !== groups.root && world.node(id)!.metrics().forwarding,
+    );
+  for (const gone of [groups.root, forwarder()]) {
+    t.truthy(gone);
+    world.crash(gone!);
+    groups.members = groups.members.filter((id) => id !== gone);
+    await world.runFor(1_000);
+    await groups.send(inGroup[0]!, 2);
+  }
+  groups.members = [...groups.members, last];
+  await world.runFor(1_000);
+  t.is(groups.root, last);
+  await groups.send(inGroup[3]!, 3);
+  for (const id of inGroup) t.deepEqual(groups.heard.get(id), [1, 2, 2, 3], id);
+});
+
+test("over a network that loses and duplicates messages, members learn how many were lost", async (t) => {
+  const groups = new Groups(3, 20, { loss: 0.05, duplicate: 0.2 });
+  await groups.world.run(10);
+  for (const id of groups.members) groups.join(id);
+  await groups.world.runFor(2_000);
+  for (let number = 0; number < 100; number++) await groups.send(groups.root, number);
+  for (const [id, numbers] of groups.heard) {
+    t.is(new Set(numbers).size, numbers.length, `${id} heard something twice`);
+    t.true(numbers.length > 50, `${id} heard ${numbers.length}`);
+  }
+  const heard = [...groups.heard.values()].reduce((sum, numbers) => sum + numbers.length, 0);
+  const late = [...groups.heard.values()].reduce(
+    (sum, numbers) => sum + (numbers[0] ?? 0) + (99 - (numbers.at(-1) ?? 0)),
+    0,
+  );
+  t.is(groups.missed, 20 * 100 - heard - late);
+});
+
+test("when all members have left, no node forwards messages", async (t) => {
+  const groups = new Groups(4, 30);
+  await groups.world.run(10);
+  for (const id of groups.members.slice(0, 10)) groups.join(id);
+  // Also when a member leaves right after joining.
+  groups.join("n20");
+  groups.world.on("n20", () => groups.stops.get("n20")!());
+  await groups.world.runFor(500);
+  t.true(groups.sum("children") >= 9);
+  for (const id of groups.members.slice(0, 10)) groups.world.on(id, () => groups.stops.get(id)!());
+  await groups.world.runFor(500);
+  t.deepEqual([groups.sum("groups"), groups.sum("forwarding"), groups.sum("children")], [0, 0, 0]);
+});
+
+test("invalid group names and messages are rejected", async (t) => {
+  const groups = new Groups(5, 1);
+  await groups.world.run(10);
+  const node = groups.world.node("n1")!;
+  t.throws(() => node.join("", () => {}), { code: "COTERIE_OPTION" });
+  t.throws(() => node.send("x".repeat(257), 1), { code: "COTERIE_OPTION" });
+  t.throws(() => (node as Multicast<unknown>).send("x", "y".repeat(2 ** 21)), {
+    code: "DHT_VALUE_TOO_LARGE",
+  });
+});

@@ -1,0 +1,108 @@
+import test from "ava";
+import { Table, type TableWorldOptions } from "../../simulation/table.ts";
+import { type Entry, Entry as EntryCodec } from "../../src/gen/dht.ts";
+import { replicaOf } from "../support/replicas.ts";
+
+const hour = 3_600_000;
+
+async function tableOf(options: Partial<TableWorldOptions>): Promise<Table> {
+  const table = new Table({ seed: 1, nodes: 3, first: 3, ...options });
+  await table.world.runFor(5_000);
+  return table;
+}
+
+async function valuesOf(table: Table, key: string, ids: readonly string[]): Promise<unknown[]> {
+  const values = [];
+  for (const id of ids) values.push((await table.ask(id, (node) => node.get(key))).value);
+  return values;
+}
+
+for (const geometry of ["members", "ring", "kademlia"] as const) {
+  test(`${geometry}: a value expires on time although clocks differ, nodes restart and a node joins [slow]`, async (t) => {
+    const table = await tableOf({ geometry, nodes: 6, first: 5 });
+    const { world } = table;
+    world.jump("n2", hour);
+    world.jump("n3", -hour);
+    const began = world.now;
+    for (const id of ["n2", "n3"]) await table.ask(id, (node) => node.put(id, "here", { ttlMs: 30_000 }));
+    await world.runFor(5_000);
+    table.join("n6");
+    await world.runFor(5_000);
+    for (const id of world.ids) world.crash(id);
+    await world.runFor(5_000);
+    for (const id of world.ids) world.start(id);
+    await world.runFor(began + 28_000 - world.now);
+    for (const key of ["n2", "n3"])
+      t.deepEqual(await valuesOf(table, key, world.ids), Array(6).fill("here"), key);
+    await world.runFor(began + 31_000 - world.now);
+    for (const key of ["n2", "n3"])
+      t.deepEqual(await valuesOf(table, key, world.ids), Array(6).fill(undefined), key);
+  });
+
+  test(`${geometry}: an older value does not return from a node that missed the expired one`, async (t) => {
+    const table = await tableOf({ geometry, nodes: 5, first: 5 });
+    const { world } = table;
+    await table.ask("n1", (node) => node.put("key", "old"));
+    await world.runFor(1_000);
+    const [away] = await table.ask("n1", (node) => node.owners("key"));
+    const others = world.ids.filter((id) => id !== away);
+    world.crash(away!);
+    await world.runFor(3_000);
+    await table.ask(others[0]!, (node) => node.put("key", "x".repeat(5_000), { ttlMs: 2_000 }));
+    await world.runFor(8_000);
+    for (const id of others) t.true(world.node(id)!.metrics().bytes! < 100, "freed without a read");
+    world.start(away!);
+    await world.runFor(8_000);
+    t.deepEqual(await valuesOf(table, "key", world.ids), Array(5).fill(undefined));
+  });
+}
+
+test("a later put replaces the time to live, also from a node whose clock is behind", async (t) => {
+  const table = await tableOf({});
+  table.world.jump("n2", -hour);
+  for (const key of ["renewed", "kept", "again"])
+    await table.ask("n1", (node) => node.put(key, 1, { ttlMs: 2_000 }));
+  await table.ask("n2", (node) => node.put("renewed", 2, { ttlMs: 10_000 }));
+  await table.ask("n2", (node) => node.put("kept", 2));
+  await table.world.runFor(5_000);
+  await table.ask("n2", (node) => node.put("again", 2));
+  t.deepEqual(await valuesOf(table, "renewed", ["n3"]), [2]);
+  await table.world.runFor(6_000);
+  t.deepEqual(await valuesOf(table, "renewed", ["n3"]), [undefined]);
+  for (const key of ["kept", "again"]) t.deepEqual(await valuesOf(table, key, ["n3"]), [2]);
+});
+
+test("a value expires although an earlier release has dropped its expiry field", (t) => {
+  const stamp = { wallMs: 9_000, logical: 0, writer: "n1#1@10001" };
+  const entry: Entry = EntryCodec.decode(
+    EntryCodec.encode({
+      key: "k",
+      stamp,
+      value: Uint8Array.of(1),
+      deleted: false,
+      after: undefined,
+    }).finish(),
+  );
+  const replica = replicaOf();
+  replica.write([entry]);
+  t.false(replica.get("k")!.deleted);
+  replica.clock.wallMs = 10_001;
+  t.true(replica.get("k")!.deleted);
+  replica.clock.wallMs = 9_000;
+  replica.write([entry]);
+  t.true(replica.get("k")!.deleted, "neither the clock nor another copy brings it back");
+});
+
+test("an invalid ttlMs is rejected, and so is any ttlMs in a table with siblings", async (t) => {
+  const table = await tableOf({});
+  for (const ttlMs of [0, -1, Number.NaN, Number.POSITIVE_INFINITY, "5", null] as number[])
+    await t.throwsAsync(
+      table.ask("n1", (node) => node.put("key", 1, { ttlMs })),
+      { message: /ttlMs must be/ },
+    );
+  const carts = await tableOf({ siblings: true });
+  await t.throwsAsync(
+    carts.ask("n1", (node) => node.put("key", 1, { ttlMs: 5 })),
+    { message: /without merge and siblings/ },
+  );
+});

@@ -1,0 +1,162 @@
+import test from "ava";
+import { placeAmong, RingFounding } from "../../src/core/chord/ring-founding.ts";
+import { RangeSet } from "../../src/core/placement/range-set.ts";
+import { combine } from "../../src/core/storage/entry.ts";
+import { contextOf } from "../../src/core/storage/siblings.ts";
+import { entryOf, keysIn, replicaOf } from "../support/replicas.ts";
+
+const tombstone = (key, wallMs) => entryOf(key, wallMs, { deleted: true });
+const recordsOf = (replica) => replica.persist([]).flatMap(({ records }) => records);
+
+test("a replica read from its records, or from its compacted journal, equals the one that wrote them", (t) => {
+  const replica = replicaOf([], { bytesMax: 2 ** 22 });
+  const large = (key) => entryOf(key, 1, { value: new Uint8Array(2 ** 19) });
+  replica.write([large("a"), large("b"), large("c"), entryOf("d")]);
+  replica.updateState({ foundedAt: 5 }, new RangeSet().with(1, 9));
+  for (const key of ["d", "unknown"]) replica.drop(key);
+  const records = recordsOf(replica);
+  t.deepEqual([records.length, replica.persist([]), replica.persist(["reply"]).length], [6, [], 1]);
+  const parts = [...replica.journalParts()];
+  t.deepEqual(
+    parts.map(({ length }) => length),
+    [3, 1],
+  );
+  const all = (one) => [keysIn(one), one.store.bytes, one.range(0, 0), one.state, one.complete.spans];
+  for (const found of [records, parts.flat()]) t.deepEqual(all(replicaOf([], {}, found)), all(replica));
+});
+
+test("a full replica refuses a batch as a whole, but stores deletions and smaller values", (t) => {
+  const replica = replicaOf([], { bytesMax: 200 });
+  t.truthy(replica.write([entryOf("a"), entryOf("b")]));
+  t.is(
+    replica.write([entryOf("a", 2), entryOf("c"), { ...tombstone("b", 9_999), value: new Uint8Array() }]),
+    undefined,
+  );
+  t.deepEqual(
+    [replica.store.get("a").stamp.wallMs, replica.store.get("b").deleted, replica.store.bytes],
+    [1, true, 165],
+  );
+  t.truthy(replica.write([tombstone("d", 9_999)]));
+  t.deepEqual(
+    [replica.write([entryOf("a", 3)]), replica.write([entryOf("a", 2)]).newer.length],
+    [{ newer: [] }, 1],
+  );
+});
+
+test("a replica vouches for a range only if it is complete and was not away too long", (t) => {
+  const replica = replicaOf();
+  replica.updateState({ foundedAt: 5, seenWallMs: 9_000 });
+  t.deepEqual([replica.status(true), replica.status(false).foundedAt], [{ foundedAt: 5, stale: false }, 0]);
+  replica.clock.wallMs++;
+  t.deepEqual(replica.status(true), { foundedAt: 0, stale: true });
+});
+
+test("old tombstones are kept until they exceed their share, and then the older half may go", (t) => {
+  const replica = replicaOf([tombstone("c", 30), tombstone("a", 10), entryOf("v"), tombstone("y", 9_000)], {
+    bytesMax: 200 * 32,
+  });
+  replica.updateState({ forgottenMs: 0 });
+  const droppable = () => {
+    replica.limitTombstones();
+    return keysIn(replica)
+      .filter((key) => replica.isDroppable(replica.store.get(key)))
+      .join("");
+  };
+  t.is(droppable(), "");
+  replica.write([tombstone("b", 20)]);
+  t.is(droppable(), "ab");
+  for (const key of "de") replica.store.put(tombstone(key, 1));
+  t.is(droppable(), "abde");
+});
+
+test("a difference lists up to 128 versions, else parts, and an answer ends after about a thousand versions", (t) => {
+  const replica = replicaOf(Array.from({ length: 128 }, (_, i) => entryOf(`${i}`)));
+  const compare = (count) =>
+    replica.compare({ ranges: Array(count).fill({ after: 0, upTo: 0, sum: 1 }) }).differences;
+  t.deepEqual(
+    compare(9).map(({ versions }) => versions.length),
+    Array(8).fill(128),
+  );
+  replica.write([entryOf("one more")]);
+  const [{ parts, versions }] = compare(1);
+  t.deepEqual(
+    [
+      parts.length,
+      versions.length,
+      parts.reduce((sum, { after, upTo }) => sum + replica.store.sum(after, upTo).count, 0),
+    ],
+    [16, 0, 129],
+  );
+});
+
+test("merging gives the same version in any order, and a new one only for a new value", (t) => {
+  const union = (later, earlier) => ({
+    deleted: false,
+    value: Uint8Array.from(new Set([...later.value, ...earlier.value])).sort(),
+  });
+  const version = (wallMs, bytes, more) => entryOf("k", wallMs, { value: Uint8Array.from(bytes), ...more });
+  const merged = (one, other) => {
+    t.deepEqual(combine(one, other, union), combine(other, one, union));
+    return combine(one, other, union);
+  };
+  const [first, second] = [version(1, [1]), version(2, [1, 2])];
+  t.is(merged(first, second), second);
+  const [both, others] = [merged(first, version(2, [2])), merged(version(1, [3]), version(2, [2]))];
+  t.like(both, { value: Uint8Array.of(1, 2), stamp: { wallMs: 2, logical: 1 } });
+  t.not(both.stamp.writer, others.stamp.writer);
+  const rewritten = version(3, [5], { after: first.stamp });
+  t.is(merged(first, rewritten), rewritten);
+  const [known, knownLater] = [1, 2].map((wallMs) =>
+    merged(version(3, [5], { after: { ...first.stamp, wallMs } }), version(4, [5])),
+  );
+  t.deepEqual([known.after.wallMs, known.stamp.writer === knownLater.stamp.writer], [1, false]);
+  t.like(merged(first, version(2, [2], { stamp: { wallMs: 2, logical: 65_535, writer: "w" } })).stamp, {
+    wallMs: 3,
+    logical: 0,
+  });
+  t.is(
+    combine(first, second, () => undefined),
+    undefined,
+  );
+});
+
+test("a context has the writers of all values, and of the others the latest up to 256", (t) => {
+  const seen = Array.from({ length: 300 }, (_, number) => ({ writer: `w${number}`, number }));
+  const numbers = (values) =>
+    contextOf({ seen, values })
+      .seen.map(({ number }) => number)
+      .sort((a, b) => a - b);
+  const kept = numbers([seen[0]]);
+  t.deepEqual([kept.length, kept[0], kept[1]], [256, 0, 45]);
+  t.is(numbers(seen).length, 300);
+});
+
+test("a founder's place is between its neighbours among the founders", (t) => {
+  const founders = [40, 10, 30, 20, 50].map((id) => ({ id, node: `${id}` }));
+  const { pointers, behind } = placeAmong(founders, founders[0], 3);
+  const ids = (contacts) => contacts.map(({ id }) => id);
+  t.deepEqual([pointers.predecessor.id, ids(pointers.successors), ids(behind)], [30, [50, 10, 20], [20, 10]]);
+  t.deepEqual(ids(placeAmong(founders, founders[0], 9).pointers.successors), [50, 10, 20, 30]);
+});
+
+test("a founder starts only after it has twice heard all others in time, and they are ready", (t) => {
+  const [up, ready, member] = [{}, { ready: true }, { member: true }];
+  const starts = (...rounds) => {
+    const founding = new RingFounding(100);
+    return rounds.map(([remote, since, now]) => founding.heard(remote, since, now)).at(-1);
+  };
+  const first = [[up, ready], 0, 100];
+  t.deepEqual([starts(first, [[ready, member], 100, 200]), starts([[ready, ready], 0, 0])], [true, false]);
+  for (const second of [
+    [[ready, up], 100, 100],
+    [[ready, undefined], 100, 100],
+    [[ready, ready], 150, 201],
+    [[ready, ready], 0, 101],
+  ])
+    t.false(starts(first, second));
+  for (const earlier of [
+    [up, member],
+    [up, undefined],
+  ])
+    t.false(starts([earlier, 0, 0], [[ready, ready], 0, 0]));
+});
