@@ -4,6 +4,7 @@ import { isUnconfirmed } from "./disk-identity.ts";
 import { restartElectionTimer } from "./election-timeout.ts";
 import { sendHeartbeats } from "./heartbeats.ts";
 import { transferToPreferred } from "./leadership-transfer.ts";
+import { Progress } from "./progress.ts";
 import { beginQuietly, noteActivity } from "./quiescence.ts";
 import type { ReplicationState } from "./replication-state.ts";
 import { isOverdue } from "./timeouts.ts";
@@ -122,4 +123,14 @@ export function checkQuorum(s: ReplicationState): void {
   if (!(heard > 0)) return becomeFollower(s, s.term, null);
   s.electionDeadline = s.now + s.options.electionTimeoutMs / 2;
   transferToPreferred(s);
+}
+
+/** Discards what this leader knew about a member, because it was only true for the member's former disk. */
+export function resetProgress(s: ReplicationState, from: NodeId): void {
+  const progress = new Progress(from, s.log.lastIndex + 1, s.now);
+  progress.isUnconfirmed = true;
+  progress.answeredAt = s.now;
+  s.progress.set(from, progress);
+  // The member may lack entries now. Even a response that says that the member rests can lead here.
+  if (s.quiescence.quiet) noteActivity(s);
 }

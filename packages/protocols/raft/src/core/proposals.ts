@@ -2,12 +2,11 @@ import type { NodeId } from "@coterie/host";
 import { EntryKind } from "@coterie/log-engine";
 import type { ProposeRequest } from "../gen/leader.ts";
 import { appendOwn } from "./leadership.ts";
-import { Proposals } from "./pending-proposals.ts";
 import type { ReplicationState } from "./replication-state.ts";
 
 /** On a leader, appends the waiting commands to the log. On a follower, forwards them to the leader. */
 export function flushProposals(s: ReplicationState): void {
-  if (!s.mayPropose || Proposals.awaitsEarlierTerm(s.proposals, s.term)) return;
+  if (!s.mayPropose || s.proposals.awaitsEarlierTerm(s.term)) return;
   if (s.role === "leader")
     s.proposals.appendEach(s.term, ({ id, data, version }) => {
       if (!s.mayAppend || s.held) return false;

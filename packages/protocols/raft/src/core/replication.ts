@@ -3,12 +3,13 @@ import { type Entry, EntryKind, firstEntryHeadBytes, reachedByQuorum, sizeOf } f
 import type { AppendRequest, AppendResponse, Heartbeat, HeartbeatResponse } from "../gen/leader.ts";
 import { isUnconfirmed } from "./disk-identity.ts";
 import { firstMembersFor, sendHeartbeat } from "./heartbeats.ts";
+import { resetProgress } from "./leadership.ts";
 import { afterCommit } from "./membership-changes.ts";
 import type { Progress } from "./progress.ts";
 import { restAnswered, restIfIdle } from "./quiescence.ts";
 import { confirmReads } from "./reads.ts";
 import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
-import { noticeLostEntries, resetProgress } from "./restored-folder.ts";
+import { noticeLostEntries } from "./restored-folder.ts";
 import { sendSnapshot } from "./snapshots.ts";
 
 // Log replication (§5.3): AppendEntries, its responses, and the commits that follow from them.

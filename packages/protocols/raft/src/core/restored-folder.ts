@@ -2,9 +2,7 @@ import type { NodeId } from "@coterie/host";
 import { EntryKind, Members, reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../gen/leader.ts";
 import { isUnconfirmed, type LogEnd, noteWentBack, type Restored } from "./disk-identity.ts";
-import { appendOwn, becomeFollower } from "./leadership.ts";
-import { Progress } from "./progress.ts";
-import { noteActivity } from "./quiescence.ts";
+import { appendOwn, becomeFollower, resetProgress } from "./leadership.ts";
 import type { LeaderMessage, ReplicationState } from "./replication-state.ts";
 
 // A folder that was restored from a backup lacks the votes and entries that its member stored after the backup, and other
@@ -203,16 +201,6 @@ function hasCaughtUp(s: ReplicationState, from: NodeId, at: number): boolean {
   appendOwn(s, EntryKind.NOOP, "", 0, new Uint8Array());
   returning.set(from, { at, index: s.log.lastIndex });
   return false;
-}
-
-/** Discards what this leader knew about a member, because it was only true for the member's former disk. */
-export function resetProgress(s: ReplicationState, from: NodeId): void {
-  const progress = new Progress(from, s.log.lastIndex + 1, s.now);
-  progress.isUnconfirmed = true;
-  progress.answeredAt = s.now;
-  s.progress.set(from, progress);
-  // The member may lack entries now. Even a response that says that the member rests can lead here.
-  if (s.quiescence.quiet) noteActivity(s);
 }
 
 /** A greeting with a different mark means that the member has a new folder, and numbers its commands from 1 again. */
