@@ -75,7 +75,8 @@ export class Scheduler implements Disposable {
   #cancelAsk: Cancel | undefined;
   #isLooking = false;
   #isClosed = false;
-  readonly #send: () => Promise<void> = shared(() => this.#held.send(() => this.#timeOf()));
+  /** Resolves after an attempt to write the held schedules so far. */
+  readonly send: () => Promise<void> = shared(() => this.#held.send(() => this.#timeOf()));
 
   /** No run is added before `whenReady` has resolved. With `heldOnly`, stored schedules are left to the nodes. */
   constructor(
@@ -114,42 +115,38 @@ export class Scheduler implements Disposable {
     return new Deadline(this.#host.clock, wait, timeoutMs);
   }
 
-  // The next methods are static, so that the exported type of an instance stays the same.
-
   /** Fires a schedule until `release`. */
-  static hold(scheduler: Scheduler, held: Held): void {
-    scheduler.#held.add(held);
-    scheduler.#lookIn(0);
+  hold(held: Held): void {
+    this.#held.add(held);
+    this.#lookIn(0);
   }
 
-  static release(scheduler: Scheduler, held: Held, isDisposed: boolean): void {
+  release(held: Held, isDisposed: boolean): void {
     // A run may be due before the schedule has had its turn to start.
-    if (!isDisposed) scheduler.#restart(held.identity);
-    const runs = scheduler.#firing.get(held.identity)?.runs;
+    if (!isDisposed) this.#restart(held.identity);
+    const runs = this.#firing.get(held.identity)?.runs;
     if (runs?.declaration === held.declaration) runs.stop(false);
-    scheduler.#held.delete(held, isDisposed);
-    scheduler.#restart(held.identity);
-    scheduler.#changed.delete(held.identity);
-  }
-
-  /** Resolves after an attempt to write the held schedules so far. */
-  static sent(scheduler: Scheduler): Promise<void> {
-    return scheduler.#send();
+    this.#held.delete(held, isDisposed);
+    this.#restart(held.identity);
+    this.#changed.delete(held.identity);
   }
 
   /** Also waits for the runs that are due, and writes how far the schedules have come. Never rejects. */
-  static async flush(scheduler: Scheduler): Promise<void> {
+  async flush(): Promise<void> {
     // The clock of a test cluster skips idle polls, but must not skip the next question.
-    const { clock } = scheduler.#host;
-    scheduler.#cancelAsk?.();
-    if (!scheduler.#isClosed)
-      scheduler.#cancelAsk = clock.wake(clock.now() + askMs + 1, () => void scheduler.#tidy());
-    await Promise.all([scheduler.#send(), scheduler.#parts.due.idle]);
-    await scheduler.#stored.put(scheduler.#states.unsaved(), scheduler.#timeOf()).catch(() => {});
+    const { clock } = this.#host;
+    this.#cancelAsk?.();
+    if (!this.#isClosed) this.#cancelAsk = clock.wake(clock.now() + askMs + 1, () => void this.#tidy());
+    await Promise.all([this.send(), this.#parts.due.idle]);
+    await this.#stored.put(this.#states.unsaved(), this.#timeOf()).catch(() => {});
+  }
+
+  problems(): ScheduleProblem[] {
+    return this.#states.problems();
   }
 
   static problems(scheduler: Scheduler): ScheduleProblem[] {
-    return scheduler.#states.problems();
+    return scheduler.problems();
   }
 
   /** Stops a schedule at once, so that it adds no run after it was changed or removed. */
@@ -192,7 +189,7 @@ export class Scheduler implements Disposable {
     this.#nextLook = undefined;
     if (this.#isLooking) return this.#lookIn(afterChangeMs);
     this.#isLooking = true;
-    void this.#send();
+    void this.send();
     try {
       await this.#stored.records.update();
       if (this.#followLeader()) for (const identity of this.#stored.all.keys()) this.#changed.add(identity);
@@ -279,7 +276,7 @@ export class Scheduler implements Disposable {
       const calls = await this.#states.rollCall(isDeclared, this.#isInCharge);
       const progress = this.#states.unsaved();
       const questions = this.#held.review(this.#parts.warn);
-      void this.#send();
+      void this.send();
       await this.#stored.put(
         [...questions, ...calls, ...progress, ...this.#checkpoint(progress.length > 0)],
         time,
