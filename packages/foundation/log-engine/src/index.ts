@@ -60,7 +60,7 @@ export {
   SnapshotMeta,
 } from "./gen/log.ts";
 export { nextInstant } from "./groups/failure-detector.ts";
-export { discardGroups, GroupDisk, groupsFolder } from "./groups/group-disk.ts";
+export { discardGroups, GroupDisk } from "./groups/group-disk.ts";
 export {
   type GroupMember,
   type Groups,

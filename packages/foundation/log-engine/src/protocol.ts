@@ -61,3 +61,8 @@ export interface Protocol {
   readonly trustsMembers?: boolean;
   readonly errors: LogErrors;
 }
+
+/** The folder with all data that a host has for a protocol's groups. */
+export function groupsFolder({ name }: Pick<Protocol, "name">): string {
+  return `${name}-groups`;
+}

@@ -4,6 +4,7 @@ import { ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { Snapshots } from "../src/snapshots/exchange.ts";
+import { GroupSnapshots } from "../src/snapshots/group-snapshots.ts";
 import { forEachSeed } from "./support/draws.ts";
 
 const situations = new Situations(
@@ -31,7 +32,7 @@ class Leader {
   constructor(run) {
     const { clock, log } = this;
     this.transfersMax = run.between(1, 2);
-    const store = { latest: null, isWriting: false };
+    const store = { latest: null, isWriting: false, write: GroupSnapshots.prototype.write };
     store.begin = async (meta) => {
       assert.ok(!store.isWriting, "two snapshots are written at once");
       store.isWriting = true;

@@ -1,12 +1,7 @@
 import type { Disk, DiskFile } from "@coterie/storage";
 import { isFileNotFound } from "@coterie/storage/errors";
 import { emptyFolder } from "../journal/empty-folder.ts";
-import type { Protocol } from "../protocol.ts";
-
-/** The folder with all data that a host has for a protocol's groups. */
-export function groupsFolder({ name }: Pick<Protocol, "name">): string {
-  return `${name}-groups`;
-}
+import { groupsFolder, type Protocol } from "../protocol.ts";
 
 /**
  * Deletes the journal and the snapshots of all groups of a protocol, which must not be open. The node has then forgotten its

@@ -4,8 +4,7 @@ import { FastWriter } from "@coterie/transport";
 import { SharedRecord } from "../gen/log.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "../journal/journal-repair.ts";
 import { protocolNames, refuseOtherProtocols } from "../journal/other-protocols.ts";
-import type { Protocol } from "../protocol.ts";
-import { groupsFolder } from "./group-disk.ts";
+import { groupsFolder, type Protocol } from "../protocol.ts";
 import { JournalShare } from "./journal-share.ts";
 import { Part } from "./part.ts";
 

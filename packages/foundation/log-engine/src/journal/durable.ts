@@ -77,7 +77,7 @@ export async function openDurable<Command, Result, Query, Answer>(
       recovered,
     );
     if (warning !== undefined) host.warn?.(warning);
-    if (inbox) await GroupSnapshots.useInbox(snapshots, inbox);
+    if (inbox) await snapshots.useInbox(inbox);
     const [{ errors, trustsMembers }, { group, witness }] = [protocol, bootstrap];
     const [isCofounder, isNew] = [configuration.voters.length > 1, recovered.log.lastIndex === 0];
     const firstState =

@@ -1,8 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { Disk } from "@coterie/storage";
 import type { Bootstrap, Configuration, SnapshotMeta } from "../gen/log.ts";
-import { groupsFolder } from "../groups/group-disk.ts";
-import type { Protocol } from "../protocol.ts";
+import { groupsFolder, type Protocol } from "../protocol.ts";
 import { protocolNames } from "./other-protocols.ts";
 
 // `beginFrom` stores a snapshot, and no journal. These checks compare a group's first opening with that snapshot.

@@ -7,7 +7,7 @@ import { type Entry, EntryKind, FirstEntry, type SnapshotSum } from "../gen/log.
 import { inTurns } from "../node/pauses.ts";
 import type { LogErrors } from "../protocol.ts";
 import { saveExport } from "../snapshots/exported.ts";
-import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
+import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import type { ReadableSnapshot } from "../snapshots/sender.ts";
 import { isSameSum, RunningSum } from "../snapshots/sum.ts";
 import { warnOfMachine } from "../warn.ts";
@@ -64,8 +64,7 @@ export class FirstState {
     }
     await this.#read();
     if (replica.isOnDisk || this.#own?.state.length !== 0) return;
-    await GroupSnapshots.write(
-      snapshots,
+    await snapshots.write(
       { ...logStart, configuration: undefined, configurationIndex: 0 },
       inTurns(host.clock, replica.snapshot()),
     );

@@ -1,8 +1,7 @@
 import { type Disk, peekJournal } from "@coterie/storage";
 import { SharedRecord } from "../gen/log.ts";
-import { groupsFolder } from "../groups/group-disk.ts";
 import { Part } from "../groups/part.ts";
-import type { Protocol } from "../protocol.ts";
+import { groupsFolder, type Protocol } from "../protocol.ts";
 import { protocolNames } from "./other-protocols.ts";
 
 /**

@@ -20,7 +20,7 @@ export async function storeFirstSnapshot(
   const snapshots = await GroupSnapshots.open(host, protocol, group, false);
   await snapshots.clear();
   const meta = { index, term, time, version, configuration, configurationIndex: 0 };
-  await GroupSnapshots.write(snapshots, meta, chunks, () => {
+  await snapshots.write(meta, chunks, () => {
     signal?.throwIfAborted();
     if (host.clock.now() > deadline)
       throw new TimeoutError(`The snapshot was not stored within ${timeoutMs} ms.`, { mayCommit: false });

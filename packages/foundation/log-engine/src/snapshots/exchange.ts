@@ -11,7 +11,7 @@ import type { Repair } from "../node/repair.ts";
 import { ofMembers } from "../outsiders.ts";
 import { SnapshotFailures } from "./failures.ts";
 import { FileFormats, type Report } from "./file-formats.ts";
-import { GroupSnapshots } from "./group-snapshots.ts";
+import type { GroupSnapshots } from "./group-snapshots.ts";
 import { LiveCopy } from "./live-copy.ts";
 import { type ReceiverParts, SnapshotReceiver } from "./receiver.ts";
 import { RateLimit, type ReadableSnapshot, SnapshotSender } from "./sender.ts";
@@ -136,7 +136,7 @@ export class Snapshots {
         const { leader, commitIndex } = core.inspection;
         // A leader's log must not be replaced. The sender tries again, and by then the entries are committed or the leader has changed.
         const isEarly = parts.repair.isActive && leader === host.id && meta.index > commitIndex;
-        return store.isWriting || isEarly ? null : GroupSnapshots.receive(store, meta);
+        return store.isWriting || isEarly ? null : store.receive(meta);
       },
       install: (from, meta) => {
         const { leader, commitIndex } = core.inspection;
@@ -210,7 +210,7 @@ export class Snapshots {
 
   /** Writes a snapshot of this member's own state. Resolves once the snapshot is durable. Only one call at a time. */
   take(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#taking = GroupSnapshots.write(this.#store, meta, inTurns(this.#host.clock, chunks), () => {
+    this.#taking = this.#store.write(meta, inTurns(this.#host.clock, chunks), () => {
       if (this.#closed) throw new StoppedError(false);
     });
     return this.#taking;
@@ -327,7 +327,7 @@ export class Snapshots {
     if (this.#senders.size >= this.#opened.limits.snapshotTransfersMax) return false;
     this.#queue.delete(to);
     this.#triedLive.add(to);
-    GroupSnapshots.measured(this.#store, chunks.bytes);
+    this.#store.measured(chunks.bytes);
     this.#begin(to, new LiveCopy(this.#host.clock, meta, chunks, chunks.bytes, this.#nextTransfer));
     return true;
   }

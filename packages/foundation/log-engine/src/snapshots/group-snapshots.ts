@@ -45,29 +45,24 @@ export class GroupSnapshots {
   }
 
   /** Lets the state machine store the files that arrive, and delete those that an earlier process has left. */
-  static async useInbox(snapshots: GroupSnapshots, inbox: FileInbox): Promise<void> {
-    snapshots.#inbox = inbox;
-    snapshots.#receipt = await receiptIn(snapshots.#latest).catch((error: unknown) => {
+  async useInbox(inbox: FileInbox): Promise<void> {
+    this.#inbox = inbox;
+    this.#receipt = await receiptIn(this.#latest).catch((error: unknown) => {
       // The member reports the damage if it needs this snapshot.
       if (isDamage(error)) return undefined;
       throw error;
     });
-    await inbox.keepOnly(snapshots.#receipt);
+    await inbox.keepOnly(this.#receipt);
   }
 
   /** Notes the size of a copy that is sent without being stored. */
-  static measured(snapshots: GroupSnapshots, bytes: number): void {
-    snapshots.#bytes = bytes;
+  measured(bytes: number): void {
+    this.#bytes = bytes;
   }
 
   /** Writes a whole snapshot, or nothing. `check` is called before each chunk, and may throw. */
-  static async write(
-    snapshots: GroupSnapshots,
-    meta: SnapshotMeta,
-    chunks: AsyncIterable<Uint8Array>,
-    check?: () => void,
-  ): Promise<void> {
-    const writer = await snapshots.begin(meta);
+  async write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, check?: () => void): Promise<void> {
+    const writer = await this.begin(meta);
     try {
       for await (const chunk of chunks) {
         check?.();
@@ -82,9 +77,9 @@ export class GroupSnapshots {
   }
 
   /** Like `begin`, for another member's snapshot. */
-  static receive(snapshots: GroupSnapshots, meta: SnapshotMeta): Promise<SnapshotWriter> {
-    if (meta.fileFormat === undefined || !snapshots.#inbox) return snapshots.begin(meta);
-    return snapshots.#receiveFiles({ ...meta, fileFormat: receiptFormat(meta.fileFormat) }, snapshots.#inbox);
+  receive(meta: SnapshotMeta): Promise<SnapshotWriter> {
+    if (meta.fileFormat === undefined || !this.#inbox) return this.begin(meta);
+    return this.#receiveFiles({ ...meta, fileFormat: receiptFormat(meta.fileFormat) }, this.#inbox);
   }
 
   async #receiveFiles(meta: SnapshotMeta, inbox: FileInbox): Promise<SnapshotWriter> {
