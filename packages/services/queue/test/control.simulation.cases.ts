@@ -40,27 +40,6 @@ test("a postponed message has no failure, even in a group that has just started"
     t.deepEqual([attempt, failures], [4, 0]);
   }));
 
-test("a message has its own attempts, and its failure leaves a copy", (context) =>
-  run(context, async ({ t, a, sleep }) => {
-    const queue = await a.open("q", { attemptsMax: 2, backoffMs: 1, failureQueue: "failures" });
-    const ids = [await queue.put("once", { attemptsMax: 1 }), await queue.put("often", { attemptsMax: 4 })];
-    queue.notify(({ body }) => Promise.reject(new Error(`${body} fails`)), { onError() {} });
-    await sleep(2_000);
-    const { messages } = await a.existing("failures").list();
-    t.deepEqual(
-      messages.map(({ body, death, cause }) => [body, death.id, death.attempts, cause.message]),
-      [
-        ["once", ids[0], 1, "once fails"],
-        ["often", ids[1], 4, "often fails"],
-      ],
-    );
-    // The limit of the message would delete the dead letter.
-    await (await a.existing("q.dead").get()).reject();
-    t.like(await a.inspect(ids[0]), { queue: "q.dead", failures: 1 });
-    for (const call of [queue.put("x", { attemptsMax: 0 }), a.open("q", { failureQueue: "q" })].map(codeOf))
-      t.is(await call, "COTERIE_OPTION");
-  }));
-
 test("a put replaces the waiting message with its id, but not one that has started", (context) =>
   run(context, async ({ t, a, b, sleep }) => {
     const [queue, other] = [await a.open("q"), await b.open("q")];
@@ -113,28 +92,4 @@ test("keys take turns, within their limits", (context) =>
     );
     await sleep(15_000);
     t.deepEqual(starts, { a: [0, 0, 1, 1, 2], b: [0, 0, 1, 1, 2] });
-  }));
-
-test("a flow continues when its failed child is retried", (context) =>
-  run(context, async ({ t, a, sleep }) => {
-    const queue = await a.open("q", { attemptsMax: 1 });
-    let isMended = false;
-    const done = [];
-    const handle = ({ body, children }) => {
-      if ((body === "bad" && !isMended) || children.some(({ isDone }) => !isDone)) throw new Error("fails");
-      done.push([body, ...children.map(({ result }) => result)].join());
-      return body;
-    };
-    queue.notify(handle, { onError() {} });
-    const node = (body, ...children) => ({ queue: "q", body, key: "k", children });
-    const ids = await a.putFlow(node("root", node("middle", node("good"), node("bad"))));
-    await sleep(3_000);
-    t.deepEqual(
-      (await a.existing("q.dead").list()).messages.map(({ body }) => body),
-      ["root", "middle", "bad"],
-    );
-    isMended = true;
-    await a.existing("q.dead").move([ids[3]], "q");
-    await sleep(3_000);
-    t.deepEqual(done, ["good", "bad", "middle,good,bad", "root,middle"]);
   }));

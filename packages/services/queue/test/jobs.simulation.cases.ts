@@ -151,30 +151,6 @@ test("with ageing, a message of low priority is reached although urgent ones kee
     t.deepEqual(seen, ["urgent", "urgent", "urgent", "ordinary", "urgent"]);
   }));
 
-test("the consumer's function chooses each retry delay, and its own failures affect no other message", (context) =>
-  run(context, async ({ t, a, sleep, clock }) => {
-    const queue = await a.open("q", { attemptsMax: 9, backoffMs: 250 });
-    const starts = [];
-    const delays = [5_000, "soon", undefined, Number.POSITIVE_INFINITY];
-    queue.notify(
-      () => {
-        starts.push(clock.now());
-        throw new Error("no");
-      },
-      {
-        onError: ({ message }, { failures }) => (failures === 0 ? Promise.reject(message) : undefined),
-        retryAfterMs: (_, { failures }) => delays[failures],
-      },
-    );
-    const id = await queue.put("x");
-    await sleep(10_000);
-    t.deepEqual(
-      starts.slice(1).map((at, i) => Math.floor((at - starts[i]) / 250) * 250),
-      [5_000, 500, 1_000],
-    );
-    t.like(await a.inspect(id), { queue: "q.dead", reason: "no" });
-  }));
-
 test("a parent waits for its children, and gets their outcomes in order", (context) =>
   run(context, async ({ t, a, b, sleep }) => {
     const [parts, sums] = [await a.open("parts", { attemptsMax: 1 }), await b.open("sums")];

@@ -15,5 +15,6 @@ import "./old-follower.simulation.cases.ts";
 import "./operations-faults.simulation.cases.ts";
 import "./operations.simulation.cases.ts";
 import "./queues.simulation.cases.ts";
+import "./retries.simulation.cases.ts";
 import "./rules.simulation.cases.ts";
 import "./suite.simulation.cases.ts";

@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+import "./backoff.cases.ts";
 import "./batchers.cases.ts";
 import "./calls.cases.ts";
 import "./clusters.cases.ts";

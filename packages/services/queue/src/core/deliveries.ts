@@ -1,17 +1,14 @@
-import { backoffOf } from "@coterie/host/internal";
+import { decline, postpone, refuse } from "./backoff.ts";
 import { type Body, bodyOf } from "./body.ts";
 import type { Steps } from "./collections.ts";
 import type { CommandOf, Ending, Result } from "./commands.ts";
 import { addConsumer, dispatch, removeConsumer, settled, updatePool } from "./dispatch.ts";
 import { firstOfKey } from "./key-order.ts";
 import { limits } from "./limits.ts";
-import { attemptsMaxOf, isExpired, type Message, storedLostReason } from "./message.ts";
+import { isExpired, type Message, storedLostReason } from "./message.ts";
 import { delayOwner, onOwnerDone } from "./owners.ts";
 import type { Session } from "./sessions.ts";
 import type { State } from "./state.ts";
-
-/** A consumer that was able to reject or postpone a message did not crash because of it. */
-const cleared = { isSuspect: false, wasLost: false, losses: null } as const;
 
 /** Adds a consumer. Repeating the command only updates its pool. Returns the ids of the messages that were delivered immediately. */
 export function* consume(
@@ -75,12 +72,6 @@ export function end(state: State, held: Message, ending: Ending): void {
   state.acknowledge(message, result ? bodyOf(result) : ("" as Body), reason ?? "");
 }
 
-/** The consumer leaves the message to others. That is no failure, but the message shows the error, and keeps its turn in its key. */
-function decline(state: State, held: Message, delayMs: number, reason: string, error: string): void {
-  const shown = { error, reason: reason.slice(0, limits.reasonLengthMax) };
-  state.requeue(held, { ...cleared, ...shown, ...state.after(delayMs) });
-}
-
 function asDeclined({ time, lastId }: State, held: Message): Message {
   return { ...held, declined: { since: held.declined?.since ?? time, upToId: lastId, isOwn: true } };
 }
@@ -101,25 +92,6 @@ function returnRates(state: State, held: Message): void {
   const next = opensAt > state.time ? firstOfKey(state, queue, held.key) : undefined;
   if (next?.session === 0 && next.availableAt === opensAt && next.dueWall === 0)
     state.change(next, { ...next, ...state.after(0) });
-}
-
-function postpone(state: State, held: Message, delayMs: number): void {
-  const isAside = held.isAside || (held.yieldsKey && delayMs > 0);
-  state.requeue(held, { ...cleared, ...state.after(delayMs), isAside });
-}
-
-/** Rejects a message as a failure. `retryAfterMs`: null uses the queue's back-off, Infinity makes the message a dead letter. */
-function refuse(state: State, held: Message, reason: string, retryAfterMs: number | null, error = ""): void {
-  const message = state.history.endAttempt(held, "failed", reason, error);
-  const { totals, settings } = state.queues.get(message.queue)!;
-  totals.refused++;
-  state.observer?.onAttemptEnded(message, "failed");
-  const failures = message.failures + 1;
-  const delayMs = retryAfterMs ?? backoffOf(settings, message.failures, `${message.id} ${message.attempt}`);
-  if (failures >= attemptsMaxOf(message, settings) || delayMs === Number.POSITIVE_INFINITY)
-    return state.bury(message, reason, error);
-  const failed = { ...cleared, failures, error, ...state.after(delayMs) };
-  state.requeue(message, { ...failed, reason: reason.slice(0, limits.reasonLengthMax) });
 }
 
 /** Handles ended delays, expired messages and overdue deliveries, up to a limit per command. Later commands handle the rest. */
