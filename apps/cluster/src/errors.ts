@@ -13,6 +13,9 @@ export class StoreUnavailableError extends Error {
   }
 }
 
+export const restoringMessage =
+  "A backup is being restored and is not complete yet. If that was interrupted, run coterie restore again.";
+
 /** The store is full (`full`), or a transaction has too many keys (`keys`). Nothing was changed. */
 export class StoreLimitError extends Error {
   readonly code = "STORE_LIMIT";

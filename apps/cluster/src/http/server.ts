@@ -1,8 +1,9 @@
 import { Problem } from "@coterie/console/api";
 import { refusalOf } from "@coterie/node-kit/web-server";
 import type { FastifyBaseLogger, FastifyInstance, FastifyRequest } from "fastify";
+import { restoringMessage } from "../errors.ts";
 import type { Members } from "../node/members.ts";
-import { type ReplicatedStore, restoringMessage } from "../node/replicated-store.ts";
+import type { ReplicatedStore } from "../node/replicated-store.ts";
 import { type ApiParts, mountApi } from "./api.ts";
 import { backupRoutes } from "./backup.ts";
 import { createBareServer, refuseUnknownRoutes } from "./bare.ts";

@@ -18,7 +18,7 @@ import {
   type Result,
 } from "@coterie/store/face";
 import type { ConsensusName } from "../consensus.ts";
-import { StoreLimitError, StoreUnavailableError } from "../errors.ts";
+import { restoringMessage, StoreLimitError, StoreUnavailableError } from "../errors.ts";
 import type { Command, Entry, Outcome } from "../gen/store.ts";
 import { type BackupOrigin, writeBackup } from "../store/backup.ts";
 import { writeSnapshot } from "../store/snapshot.ts";
@@ -58,9 +58,6 @@ export function memberStatus(log: StoreLog): MemberStatus {
   const progress = { commitIndex, appliedIndex, lastIndex };
   return { id, role, term, leader: leader ?? undefined, ...progress, voters, learners };
 }
-
-export const restoringMessage =
-  "A backup is being restored and is not complete yet. If that was interrupted, run coterie restore again.";
 
 /** Converts errors that mean no majority, no leader or overload to `StoreUnavailableError`. Any other error is a bug. */
 function unavailable(error: unknown): unknown {

@@ -1,10 +1,10 @@
 // What the command `coterie` needs to add the demo's commands.
-export { type MemberView, StoreClient } from "./client/client.ts";
+export { clientOf, type MemberView, StoreClient } from "./client/client.ts";
 export { bodyOf, type ErrorBody } from "./client/http.ts";
 export { whole } from "./command-line/arguments.ts";
 export { addMemberCommand } from "./command-line/cluster.ts";
 export { type Endpoint, parseEndpoint } from "./command-line/endpoint.ts";
-export { clientOf, clusterCommand, jsonOption } from "./command-line/options.ts";
+export { clusterCommand, jsonOption } from "./command-line/options.ts";
 export { aborted, interrupted, interruptedCode, note, say } from "./command-line/terminal.ts";
 export { withVariables } from "./command-line/variables.ts";
 export { openBackup } from "./commands/backup-kind.ts";

@@ -1,6 +1,8 @@
 import { type Clock, emitWarning, endsWithin, errorText, withTimeLimit } from "@coterie/host";
 import { shortened } from "./format.ts";
 
+export const historyTitle = "Done here";
+
 /** An action that a user has started. */
 export interface ActionRecord {
   /** When the action began, in milliseconds since 1970. */

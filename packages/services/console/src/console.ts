@@ -11,7 +11,7 @@ import {
   mayUse,
   rightsOf,
 } from "./access.ts";
-import { ActionLog } from "./action-log.ts";
+import { ActionLog, historyTitle } from "./action-log.ts";
 import { linkTo, placeOf, withTimes } from "./address.ts";
 import { type Answer, headers } from "./answer.ts";
 import { assetNamed } from "./assets/index.ts";
@@ -22,7 +22,7 @@ import type { Html } from "./html.ts";
 import type { ConsoleOptions } from "./options.ts";
 import { pagerFor } from "./paging.ts";
 import type { Figure, Page, Panel } from "./panel.ts";
-import { type Decision, historyPanel, historyTitle } from "./panels/history.ts";
+import { type Decision, historyPanel } from "./panels/history.ts";
 import { renderDetail } from "./views/detail.ts";
 import type { ShownFilter } from "./views/filters.ts";
 import { type Notice, renderFrame, renderMessage, renderNotice, sectionOf } from "./views/frame.ts";

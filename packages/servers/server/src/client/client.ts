@@ -1,4 +1,5 @@
 import { RequestRefusedError } from "../errors.ts";
+import { explainWaiting } from "./gateway.ts";
 import { answerOf, foreignResponse } from "./http.ts";
 import { type ClientOptions, Requester } from "./requester.ts";
 
@@ -143,4 +144,9 @@ function keyPath(key: string): string {
 function conditional(ifMatch: IfMatch): RequestInit {
   if (ifMatch === undefined) return {};
   return { headers: { "if-match": ifMatch === "*" ? "*" : `"${ifMatch}"` } };
+}
+
+/** A client that prints why a command is waiting. */
+export function clientOf(nodes: readonly string[], options: ClientOptions): StoreClient {
+  return new StoreClient(nodes, { ...explainWaiting(nodes), ...options });
 }

@@ -1,8 +1,9 @@
 import { existsSync, statSync } from "node:fs";
 import { type Command, Option } from "commander";
+import { clientOf } from "../client/client.ts";
 import type { OtherNodes } from "../commands/other-nodes.ts";
 import { SettingsError } from "../errors.ts";
-import { clientOf, clusterCommand, jsonOption } from "./options.ts";
+import { clusterCommand, jsonOption } from "./options.ts";
 import { interrupted, say, sayResult } from "./terminal.ts";
 
 const recoverHelp = (name: string): string => `

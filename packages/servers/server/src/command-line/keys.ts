@@ -1,8 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import { printable } from "@coterie/options/internal";
 import { type Command, Option } from "commander";
+import { clientOf } from "../client/client.ts";
 import { pairs, revision, revisionOrNone } from "./arguments.ts";
-import { clientOf, clusterCommand, jsonOption } from "./options.ts";
+import { clusterCommand, jsonOption } from "./options.ts";
 import { interrupted, note, onOutputFailure, say, sayResult } from "./terminal.ts";
 
 /** Converts bytes for JSON output: to text if they are valid UTF-8, otherwise to base64. */

@@ -1,7 +1,5 @@
 import { type Command, Option } from "commander";
-import { StoreClient } from "../client/client.ts";
-import { explainWaiting, gatewaysOf, gatewayToken } from "../client/gateway.ts";
-import type { ClientOptions } from "../client/requester.ts";
+import { gatewaysOf, gatewayToken } from "../client/gateway.ts";
 import { SettingsError } from "../errors.ts";
 import { token, urls } from "./arguments.ts";
 
@@ -49,9 +47,4 @@ export function clusterCommand(program: Command, usage: string, description: str
         .env("COTERIE_API_TOKEN"),
     )
     .hook("preAction", chooseAddress);
-}
-
-/** A client that prints why a command is waiting. */
-export function clientOf(nodes: readonly string[], options: ClientOptions): StoreClient {
-  return new StoreClient(nodes, { ...explainWaiting(nodes), ...options });
 }

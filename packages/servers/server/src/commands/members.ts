@@ -1,7 +1,6 @@
 import { missingMajority } from "@coterie/server-shell/internal";
-import type { MemberView } from "../client/client.ts";
+import { clientOf, type MemberView } from "../client/client.ts";
 import { isGateway } from "../client/http.ts";
-import { clientOf } from "../command-line/options.ts";
 import { note } from "../command-line/terminal.ts";
 import { RequestRefusedError } from "../errors.ts";
 import { table } from "./table.ts";

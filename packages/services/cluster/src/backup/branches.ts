@@ -1,4 +1,6 @@
 // Finds the branches of a continuous backup, and reads them around missing and damaged objects.
+
+import { ClusterBackupError } from "../errors.ts";
 import type { Archive } from "./archive.ts";
 import { WrongKeyError } from "./encryption.ts";
 import { type Base, type BaseName, baseName, type Link, segmentName } from "./layout.ts";
@@ -162,4 +164,37 @@ export async function openRecent(
     // Growing steps keep the listings few if many branches have no base.
     from = Math.max(1, Math.min(lowest, from - opened.length));
   }
+}
+
+export interface Point extends Link {
+  readonly branch: Branch;
+}
+
+/** A base, and for each branch on the way the segments from `first` to a point. */
+export interface Route {
+  readonly base: Base;
+  readonly legs: readonly (Point & { readonly first: number })[];
+}
+
+export const foreignSegment = ({ url }: Archive, number: number): Error =>
+  new ClusterBackupError(`${url}/${segmentName(number)} belongs to another backup.`);
+
+/** The routes to a point on which no damage is known, shortest first. */
+export async function* routesTo(branches: readonly Branch[], point: Point): AsyncIterable<Route> {
+  const { branch, number } = point;
+  const { run } = point.header;
+  const isOpen = (first: number): boolean => first > branch.holeUpTo(number);
+  for (const name of branch.bases.toReversed()) {
+    if (name.first < run.first || name.first > number || !isOpen(name.first)) continue;
+    const base = await branch.base(name);
+    if (!base || base.point > number) continue;
+    if (base.run.id === run.id) yield { base, legs: [{ ...point, first: base.first }] };
+    else if ((await branch.linkUpTo(base.point))?.header.run.id === base.run.id)
+      await branch.noteSegment(number, foreignSegment(branch.archive, number));
+  }
+  const parent = branches.find(({ id }) => id === run.parent?.branch);
+  const fork = isOpen(run.first) && (await parent?.linkUpTo(run.parent!.number));
+  if (!fork || fork.number !== run.parent!.number || fork.header.run.id !== run.parent!.run) return;
+  for await (const { base, legs } of routesTo(branches, { ...fork, branch: parent! }))
+    if (isOpen(run.first)) yield { base, legs: [...legs, { ...point, first: run.first }] };
 }

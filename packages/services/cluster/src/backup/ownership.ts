@@ -3,12 +3,12 @@ import type { ClusterRecord } from "../core/record.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { lineOf } from "./ancestors.ts";
 import type { Archive } from "./archive.ts";
-import { type Branch, openBranches, openRecent } from "./branches.ts";
+import { type Branch, openBranches, openRecent, routesTo } from "./branches.ts";
 import { type BranchStart, heirName, type Link } from "./layout.ts";
 import { isDamage } from "./objects.ts";
-import { routesTo, timeText } from "./points.ts";
 import { answerMs, defaultBranch, isOwn, lookEveryMs, placeOf, roleIn } from "./policy.ts";
 import { ask, awaitAnswer } from "./succession.ts";
+import { timeText } from "./times.ts";
 import type { UploaderParts, Writer } from "./uploader-parts.ts";
 
 /** How a cluster begins a branch. */

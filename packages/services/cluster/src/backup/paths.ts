@@ -2,11 +2,12 @@
 import type { Clock } from "@coterie/host";
 import { ClusterBackupError } from "../errors.ts";
 import type { Archive } from "./archive.ts";
-import { type Branch, openBranches, openRecent } from "./branches.ts";
+import { type Branch, foreignSegment, openBranches, openRecent, type Route, routesTo } from "./branches.ts";
 import type { Base, BranchStart, Link } from "./layout.ts";
-import { foreignSegment, noBase, pointAt, pointBefore, type Route, routesTo, timeText } from "./points.ts";
+import { noBase, pointAt, pointBefore } from "./points.ts";
 import { type BackupRights, defaultBranch, idTimeOf, placeOf } from "./policy.ts";
 import type { Segment } from "./segment.ts";
+import { timeText } from "./times.ts";
 
 export interface PathRequest {
   readonly at?: number | undefined;

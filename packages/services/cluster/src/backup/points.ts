@@ -1,10 +1,10 @@
 // Finds the restore points of a continuous backup.
 import { ClusterBackupError } from "../errors.ts";
 import type { Archive } from "./archive.ts";
-import { type Branch, openBranches } from "./branches.ts";
-import { type Base, type ClockJump, type Link, segmentName } from "./layout.ts";
+import { type Branch, openBranches, type Point, routesTo } from "./branches.ts";
+import type { ClockJump, Link } from "./layout.ts";
 import { defaultBranch } from "./policy.ts";
-import { corrections } from "./times.ts";
+import { corrections, timeText } from "./times.ts";
 
 /** A time span in which a backup can restore every point. Times are milliseconds since 1970. */
 export interface BackupRange {
@@ -24,16 +24,6 @@ export interface BackupRange {
   };
 }
 
-export interface Point extends Link {
-  readonly branch: Branch;
-}
-
-/** A base, and for each branch on the way the segments from `first` to a point. */
-export interface Route {
-  readonly base: Base;
-  readonly legs: readonly (Point & { readonly first: number })[];
-}
-
 /** Segments whose times ascend. */
 interface Stretch {
   readonly branch: Branch;
@@ -45,35 +35,10 @@ interface Stretch {
 /** Segments of the first format do not list the clock's jumps. So a search looks this far beyond a later time. */
 const lookAhead = 64;
 
-export const timeText = (ms: number): string => new Date(ms).toISOString();
-
 export const noBase = ({ url }: Archive): Error =>
   new ClusterBackupError(
     `${url} has no complete backup. Either the URL is wrong, or the cluster has not finished its first upload.`,
   );
-
-export const foreignSegment = ({ url }: Archive, number: number): Error =>
-  new ClusterBackupError(`${url}/${segmentName(number)} belongs to another backup.`);
-
-/** The routes to a point on which no damage is known, shortest first. */
-export async function* routesTo(branches: readonly Branch[], point: Point): AsyncIterable<Route> {
-  const { branch, number } = point;
-  const { run } = point.header;
-  const isOpen = (first: number): boolean => first > branch.holeUpTo(number);
-  for (const name of branch.bases.toReversed()) {
-    if (name.first < run.first || name.first > number || !isOpen(name.first)) continue;
-    const base = await branch.base(name);
-    if (!base || base.point > number) continue;
-    if (base.run.id === run.id) yield { base, legs: [{ ...point, first: base.first }] };
-    else if ((await branch.linkUpTo(base.point))?.header.run.id === base.run.id)
-      await branch.noteSegment(number, foreignSegment(branch.archive, number));
-  }
-  const parent = branches.find(({ id }) => id === run.parent?.branch);
-  const fork = isOpen(run.first) && (await parent?.linkUpTo(run.parent!.number));
-  if (!fork || fork.number !== run.parent!.number || fork.header.run.id !== run.parent!.run) return;
-  for await (const { base, legs } of routesTo(branches, { ...fork, branch: parent! }))
-    if (isOpen(run.first)) yield { base, legs: [...legs, { ...point, first: run.first }] };
-}
 
 /** The last point before a segment, in its branch or in the data from which that began. */
 export async function pointBefore(

@@ -8,12 +8,12 @@ import type { Host } from "@coterie/host";
 import { inTurns } from "@coterie/log-engine";
 import type { Queues } from "@coterie/queue";
 import type { RaftGroupsHandle } from "@coterie/raft";
+import { isReservedQueue } from "@coterie/service-blocks/internal";
 import type { RecordLog } from "../core/record.ts";
 import type { Release } from "../core/release.ts";
 import { groupsOf, restoredCounts, type ShardCounts } from "../core/shard-nodes.ts";
 import type { TokenTable } from "../core/token-table.ts";
 import { ClusterBackupError } from "../errors.ts";
-import { isReserved } from "../gateway/reserved-queues.ts";
 import type { AfterReplay, Origin } from "../node/founding/origin.ts";
 import { checkShards } from "../options.ts";
 import type { ServiceList } from "../services/list.ts";
@@ -282,6 +282,6 @@ export async function finishReplay(
   const wait = { signal, timeoutMs: 2 ** 30 };
   if (pausesQueues && queues)
     for (const name of await queues.names(wait))
-      if (!isReserved(name)) await queues.existing(name).pause(wait);
+      if (!isReservedQueue(name)) await queues.existing(name).pause(wait);
   if (restoredAfter) await record.propose({ type: "backup", writers: [], restoredAfter }, wait);
 }

@@ -86,3 +86,5 @@ export function corrections(
   }
   return added;
 }
+
+export const timeText = (ms: number): string => new Date(ms).toISOString();

@@ -1,5 +1,5 @@
 import { errorText } from "@coterie/host";
-import { offerOf } from "../node/quota/capacity.ts";
+import { offerOf } from "../node/metadata.ts";
 import { pruneAncestors } from "./ancestors.ts";
 import type { Archive } from "./archive.ts";
 import { Inventory, type Loss } from "./inventory.ts";

@@ -20,12 +20,11 @@ import {
 import { News } from "./news.ts";
 import { hasWrites } from "./own-writes.ts";
 import { type Fork, Ownership } from "./ownership.ts";
-import { timeText } from "./points.ts";
 import { placeOf } from "./policy.ts";
 import { progressTo } from "./progress.ts";
 import type { Segment } from "./segment.ts";
 import type { Taken } from "./take-backup.ts";
-import { type Moment, momentOf } from "./times.ts";
+import { type Moment, momentOf, timeText } from "./times.ts";
 import { Upkeep } from "./upkeep.ts";
 import type { UploaderParts, Writer } from "./uploader-parts.ts";
 

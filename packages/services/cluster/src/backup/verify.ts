@@ -8,11 +8,11 @@ import { openNode } from "../node/open-node.ts";
 import type { ServicesOptions } from "../services/options.ts";
 import { Archive, type ArchiveSettings, BucketError } from "./archive.ts";
 import { checkBackup } from "./backup-file.ts";
-import { openBranches } from "./branches.ts";
+import { foreignSegment, openBranches } from "./branches.ts";
 import { WrongKeyError } from "./encryption.ts";
 import { baseName, parseBaseName } from "./layout.ts";
 import { isDamage } from "./objects.ts";
-import { type BackupRange, findRanges, foreignSegment, noBase, timeText } from "./points.ts";
+import { type BackupRange, findRanges, noBase } from "./points.ts";
 import { defaultBranch } from "./policy.ts";
 import { progressTo } from "./progress.ts";
 import {
@@ -23,6 +23,7 @@ import {
   type RestoreSettings,
   timeOf,
 } from "./settings.ts";
+import { timeText } from "./times.ts";
 
 /** Options of `listBackup`. */
 interface ListOptions extends BackupLocation, Wait {

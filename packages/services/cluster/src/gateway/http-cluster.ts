@@ -15,7 +15,7 @@ import { setLimit } from "@coterie/store/face";
 import type { Cluster, ClusterHandle } from "../cluster.ts";
 import { readableProblems, readableStatus } from "../problems/readable.ts";
 import { afterChange, malformed } from "./http-values.ts";
-import { demandBackup } from "./operator-methods.ts";
+import { demandBackup } from "./token-keeper.ts";
 
 type Handler = (request: ApiRequest) => Promise<ApiAnswer>;
 

@@ -10,14 +10,13 @@ import {
   Problem,
   wholeNumber,
 } from "@coterie/server-shell/internal/http";
-import { continuing, traceIdIn } from "@coterie/service-blocks/internal";
+import { continuing, isReservedQueue, traceIdIn } from "@coterie/service-blocks/internal";
 import type { TasksHandle } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 import { type jobStates, jobStatuses } from "./http-description.ts";
 import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "./http-receipts.ts";
 import { streamPart } from "./http-streams.ts";
 import { afterChange, idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./http-values.ts";
-import { isReserved } from "./reserved-queues.ts";
 import { addingService } from "./token-scopes.ts";
 
 interface Job {
@@ -170,7 +169,7 @@ export class HttpJobs {
     const { history } = await this.#cluster.queues(wait);
     const found = await Promise.all([tagOf(id), id].map((one) => history!.find!(name, one, wait)));
     const lives = found.filter((life) => life !== null).sort((a, b) => b.id - a.id);
-    if (lives.length === 0 || isReserved(name)) throw notFound(name, JSON.stringify(id));
+    if (lives.length === 0 || isReservedQueue(name)) throw notFound(name, JSON.stringify(id));
     return lives.find((life) => !hasEnded(jobOf(life, false))) ?? lives[0]!;
   }
 
@@ -203,7 +202,7 @@ export class HttpJobs {
     };
     const page = { after: query.after, limit: numberOf(request, "limit") };
     const hasDetails = flagOf(request, "details");
-    if (isReserved(name)) return json({ jobs: [] });
+    if (isReservedQueue(name)) return json({ jobs: [] });
     const { history } = await this.#cluster.queues(wait);
     const { messages, next } = await history!.search({ ...filter, ...page, ...wait });
     return json({ jobs: messages.map((life) => jobOf(life, hasDetails)), next });
@@ -264,7 +263,7 @@ async function lifeOf(
   wait: Wait,
 ): Promise<MessageLife | undefined> {
   const life = await queues.history!.get(id, wait);
-  return life?.queue === name && !isReserved(name) ? life : undefined;
+  return life?.queue === name && !isReservedQueue(name) ? life : undefined;
 }
 
 function jobOf(life: MessageLife, hasDetails: boolean): Job {

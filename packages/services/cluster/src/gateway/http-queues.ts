@@ -10,12 +10,11 @@ import {
   type Routes,
   wholeNumber,
 } from "@coterie/server-shell/internal/http";
-import { demandRemovable } from "@coterie/service-blocks/internal";
+import { demandRemovable, isReservedQueue } from "@coterie/service-blocks/internal";
 import type { TasksHandle, TasksPage } from "@coterie/tasks";
 import type { Cluster } from "../cluster.ts";
 import { jsonBody, malformed, numberOf, plain } from "./http-values.ts";
 import { listedQueues } from "./listed-queues.ts";
-import { isReserved } from "./reserved-queues.ts";
 
 /** The routes with which an operator repairs queues and schedules. */
 export function queueRoutes(cluster: Cluster, access: Access): Routes {
@@ -24,7 +23,7 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     access.demand("queues", right, name);
     const queues = await cluster.queues(wait);
     // A misspelled name must not look like a success.
-    if (!isReserved(name) && (await queues.names(wait)).includes(name)) return queues.existing(name);
+    if (!isReservedQueue(name) && (await queues.names(wait)).includes(name)) return queues.existing(name);
     throw new Problem(404, "JOB_NOT_FOUND", `There is no queue with the name ${name.slice(0, 200)}.`);
   };
   const demandDeadLetters = async (queue: Queue, wait: Wait): Promise<void> => {

@@ -25,7 +25,7 @@ import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";
 import type { MetricsHistoryOptions } from "../metrics-history.ts";
 import { readableStatus } from "../problems/readable.ts";
-import { localAccess } from "./token-keeper.ts";
+import { demandBackup, localAccess } from "./token-keeper.ts";
 
 /** A node as its client sees it. */
 export interface View {
@@ -139,12 +139,6 @@ export function operatorMethods(
     raiseVersion: operation("write", (_, call) => cluster.raiseVersion(waitOf(call))),
     ...backupMethods(cluster),
   };
-}
-
-/** A backup contains all data. Throws `AccessDeniedError`. */
-export function demandBackup(access: Caller["access"]): void {
-  access.demand("cluster", "write", "");
-  for (const service of ["store", "queues", "coordination", "objects"]) access.demand(service, "read", "");
 }
 
 /** The client asks for one chunk after another. A backup ends with its connection. */

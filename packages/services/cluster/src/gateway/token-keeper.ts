@@ -209,3 +209,9 @@ export class TokenKeeper implements Disposable {
     this.#cancelCheck?.();
   }
 }
+
+/** A backup contains all data. Throws `AccessDeniedError`. */
+export function demandBackup(access: Access): void {
+  access.demand("cluster", "write", "");
+  for (const service of ["store", "queues", "coordination", "objects"]) access.demand(service, "read", "");
+}

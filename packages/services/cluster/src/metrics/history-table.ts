@@ -1,5 +1,11 @@
 import { values } from "@coterie/state-machine";
-import type { Durations, MetricsPeriod, MetricsStep, QueueActivity } from "../metrics-history.ts";
+import {
+  type Durations,
+  type MetricsPeriod,
+  type MetricsStep,
+  otherName,
+  type QueueActivity,
+} from "../metrics-history.ts";
 import {
   addQueue,
   addQueueSteps,
@@ -8,7 +14,6 @@ import {
   jobFields,
   type NodeSample,
   nodeFields,
-  otherName,
   overTime,
   type Sample,
 } from "./samples.ts";

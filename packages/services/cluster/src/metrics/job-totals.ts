@@ -1,7 +1,8 @@
 import type { JobListener, QueueLoad } from "@coterie/queue/remote";
 import { Histogram, type HistogramData } from "@coterie/server-shell/internal";
-import { isReserved } from "../gateway/reserved-queues.ts";
-import { emptyJobSample, type JobSample, jobFields, otherName } from "./samples.ts";
+import { isReservedQueue } from "@coterie/service-blocks/internal";
+import { otherName } from "../metrics-history.ts";
+import { emptyJobSample, type JobSample, jobFields } from "./samples.ts";
 
 export const queueNamesMax = 200;
 
@@ -40,7 +41,7 @@ export class JobTotals implements JobListener {
   readonly #totals: Map<string, Totals> = new Map();
   readonly #isInternal: (queue: string) => boolean;
 
-  constructor(isInternal: (queue: string) => boolean = isReserved) {
+  constructor(isInternal: (queue: string) => boolean = isReservedQueue) {
     this.#isInternal = isInternal;
   }
 

@@ -1,8 +1,5 @@
 // What the history stores for one step. Files contain the fields in this order.
 
-/** The name under which the queues or workflows beyond a limit are reported together. */
-export const otherName = "(other)";
-
 export const jobFields = [
   "completed",
   "failedAttempts",

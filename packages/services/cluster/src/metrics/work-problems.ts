@@ -1,9 +1,9 @@
 import type { Host } from "@coterie/host";
 import type { JobWatch, LongWait } from "@coterie/queue/remote";
 import { workSubjects } from "@coterie/server-shell/internal";
-import { type InternalQueue, internalQueueOf } from "@coterie/service-blocks/internal";
+import { type InternalQueue, internalQueueOf, isReservedQueue } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
-import { isReserved } from "../gateway/reserved-queues.ts";
+import { otherName } from "../metrics-history.ts";
 import {
   expiryProblem,
   type Finding,
@@ -13,7 +13,6 @@ import {
   workerProblem,
 } from "./problem-texts.ts";
 import type { RunCount } from "./run-counts.ts";
-import { otherName } from "./samples.ts";
 
 export const namesPerKindMax = 50;
 const lossesMax = 10_000;
@@ -92,12 +91,12 @@ export class WorkProblems {
   }
 
   onExpired(queue: string): void {
-    if (!isReserved(queue)) this.#expired.add(queue, 1);
+    if (!isReservedQueue(queue)) this.#expired.add(queue, 1);
   }
 
   onConsumerLost(client: string, queues: readonly string[], held: number): void {
     // A process that only waits for replies is no worker.
-    if (held > 0 || !queues.every(isReserved)) this.#workers.add(client, held);
+    if (held > 0 || !queues.every(isReservedQueue)) this.#workers.add(client, held);
   }
 
   /** Without `timing`, the state of the queues is unknown. */

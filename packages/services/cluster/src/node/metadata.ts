@@ -1,6 +1,8 @@
 // What nodes tell each other about themselves through gossip.
 import type { Member, Membership } from "@coterie/gossip";
 import { StoppedError } from "@coterie/host";
+import type { Pressure } from "../core/disk-budget.ts";
+import type { Capacity, Offer, Space } from "../core/quota.ts";
 import type { Release } from "../core/release.ts";
 
 /** The number of a member's current process. Unlike the host's epoch, it does not begin again with an empty disk. */
@@ -50,3 +52,24 @@ export const reportsLoss = (member: Member | undefined, group: string): boolean 
 
 export const isUp = (member: Member | undefined): boolean =>
   member?.state === "alive" || member?.state === "suspect";
+
+/** An offer as fields of a member's metadata. Earlier releases read the pressure from `room`, and would delete because of it. */
+export function offerFields({ store, queues, quotaBytes }: Capacity, pressure: Pressure): Member["metadata"] {
+  const capacity = [store.kind, store.bytes, queues.kind, queues.bytes, quotaBytes ?? []].flat().join(" ");
+  return { capacity, pressure };
+}
+
+/** Undefined for a member of a release without quotas. */
+export function offerOf(member: Member | undefined): Offer | undefined {
+  const [storeKind, storeBytes, queuesKind, queuesBytes, quotaBytes] =
+    member?.metadata.capacity?.split(" ") ?? [];
+  if (queuesBytes === undefined) return undefined;
+  const { pressure, room } = member!.metadata;
+  return {
+    store: { kind: storeKind as Space["kind"], bytes: Number(storeBytes) },
+    queues: { kind: queuesKind as Space["kind"], bytes: Number(queuesBytes) },
+    quotaBytes: quotaBytes === undefined ? undefined : Number(quotaBytes),
+    pressure: (pressure as Pressure | undefined) ?? (room?.startsWith("full") ? "full" : "none"),
+    isSteady: pressure !== undefined,
+  };
+}

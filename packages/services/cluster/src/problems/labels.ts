@@ -1,6 +1,6 @@
 import type { ListedProblem } from "@coterie/server-shell/internal";
-import { otherName } from "../metrics/samples.ts";
 import { namesPerKindMax } from "../metrics/work-problems.ts";
+import { otherName } from "../metrics-history.ts";
 
 export type ProblemLabels = Readonly<Record<"kind" | "name" | "level", string>>;
 

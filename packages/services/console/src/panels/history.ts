@@ -1,7 +1,5 @@
-import type { ActionLog } from "../action-log.ts";
+import { type ActionLog, historyTitle } from "../action-log.ts";
 import type { Panel, Row } from "../panel.ts";
-
-export const historyTitle = "Done here";
 
 const tones = { running: "warn", done: undefined, failed: "bad" } as const;
 

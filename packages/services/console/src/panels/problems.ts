@@ -1,11 +1,11 @@
 // The node finds the problems. The console adds links and buttons.
 import { errorText } from "@coterie/host";
 import { type ListedProblem, statusProblems } from "@coterie/server-shell/internal";
+import { historyTitle } from "../action-log.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { shortened } from "../format.ts";
 import type { PlacedProblem } from "../views/overview.ts";
 import { failedTitle, retryQueue } from "./failed-jobs.ts";
-import { historyTitle } from "./history.ts";
 import { defaultPrefix, idOf, runLink, runsLink, runsTitle } from "./inspection.ts";
 import { objectsLink } from "./objects.ts";
 import { runActions } from "./run-actions.ts";

@@ -1,9 +1,10 @@
 import { mayUse } from "../access.ts";
+import { historyTitle } from "../action-log.ts";
 import { linkTo } from "../address.ts";
 import { counted, numberText, shortened } from "../format.ts";
 import { type Html, html } from "../html.ts";
 import type { Figure, Panel, Problem } from "../panel.ts";
-import { type Decision, historyTitle } from "../panels/history.ts";
+import type { Decision } from "../panels/history.ts";
 import { noAnswer } from "./cells.ts";
 import { renderButton } from "./list.ts";
 import { renderPicture } from "./picture.ts";

@@ -1,9 +1,8 @@
 import { join } from "node:path";
 import { realStateDisk } from "@coterie/disk-state/internal";
-import type { Member } from "@coterie/gossip";
 import type { Host, StateDisk } from "@coterie/host";
-import { type DiskUse, floorOf, type Pressure, roomOf, type Volume } from "../../core/disk-budget.ts";
-import type { Capacity, LimitedService, Offer, Space } from "../../core/quota.ts";
+import { type DiskUse, floorOf, roomOf, type Volume } from "../../core/disk-budget.ts";
+import type { Capacity, LimitedService, Space } from "../../core/quota.ts";
 import { heapSpace } from "../../heap.ts";
 
 /** A service without a folder keeps its state in the heap. `data` is the node's own folder, if it has one. */
@@ -54,25 +53,4 @@ async function measureFolder(
     else if (path.endsWith(".sqlite-wal")) use.writeAheadBytes += bytes;
     else if (path.includes(".sqlite")) use.copyBytes += bytes;
   return { use, volume: { freeBytes, totalBytes: Math.min(state.totalBytes || roomOf(use), 2 ** 50) } };
-}
-
-/** An offer as fields of a member's metadata. Earlier releases read the pressure from `room`, and would delete because of it. */
-export function offerFields({ store, queues, quotaBytes }: Capacity, pressure: Pressure): Member["metadata"] {
-  const capacity = [store.kind, store.bytes, queues.kind, queues.bytes, quotaBytes ?? []].flat().join(" ");
-  return { capacity, pressure };
-}
-
-/** Undefined for a member of a release without quotas. */
-export function offerOf(member: Member | undefined): Offer | undefined {
-  const [storeKind, storeBytes, queuesKind, queuesBytes, quotaBytes] =
-    member?.metadata.capacity?.split(" ") ?? [];
-  if (queuesBytes === undefined) return undefined;
-  const { pressure, room } = member!.metadata;
-  return {
-    store: { kind: storeKind as Space["kind"], bytes: Number(storeBytes) },
-    queues: { kind: queuesKind as Space["kind"], bytes: Number(queuesBytes) },
-    quotaBytes: quotaBytes === undefined ? undefined : Number(quotaBytes),
-    pressure: (pressure as Pressure | undefined) ?? (room?.startsWith("full") ? "full" : "none"),
-    isSteady: pressure !== undefined,
-  };
 }

@@ -11,8 +11,7 @@ import {
 import { type Capacity, limitedServices, type Sizes, shortageOf } from "../../core/quota.ts";
 import { ClusterOptionError } from "../../errors.ts";
 import type { DecisionLog } from "../decision-log.ts";
-import { publish } from "../metadata.ts";
-import { offerFields, offerOf } from "./capacity.ts";
+import { offerFields, offerOf, publish } from "../metadata.ts";
 import { pressureText, sizeText } from "./quota-texts.ts";
 
 const measureEveryMs = 10_000;

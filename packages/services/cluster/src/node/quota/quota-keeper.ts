@@ -28,8 +28,7 @@ import {
   warningShare,
 } from "../../core/quota.ts";
 import type { ShardKeeper } from "../members/shard-keeper.ts";
-import { isUp } from "../metadata.ts";
-import { offerOf } from "./capacity.ts";
+import { isUp, offerOf } from "../metadata.ts";
 import { DiskWatch, type DiskWatchParts } from "./disk-watch.ts";
 import { boundNewStore, defaultHistoryMs, HistoryBound } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup } from "./limited-groups.ts";
