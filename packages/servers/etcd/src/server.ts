@@ -3,6 +3,7 @@ import { networkInterfaces } from "node:os";
 import { chooseOptions, type Host } from "@coterie/host";
 import { ListenerCertificates } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
+import { addAuth } from "./access/auth.ts";
 import { Admission } from "./admission.ts";
 import { Calls } from "./calls.ts";
 import { EtcdOptionError } from "./errors.ts";
@@ -15,17 +16,16 @@ import { LogSampler } from "./monitoring/log-sampler.ts";
 import { metricsText } from "./monitoring/metrics.ts";
 import { PeerProbes } from "./monitoring/peer-probes.ts";
 import { type EtcdOptions, optionTable } from "./options.ts";
-import { addAuth } from "./service/auth.ts";
-import { compactRegularly } from "./service/auto-compaction.ts";
 import { Backend } from "./service/backend.ts";
-import { addElections } from "./service/elections.ts";
-import { addKeys } from "./service/kv.ts";
+import { compactRegularly } from "./service/kv/auto-compaction.ts";
+import { addKeys } from "./service/kv/kv.ts";
 import { addLeases } from "./service/leases.ts";
-import { addLocks } from "./service/locks.ts";
-import { addMaintenance } from "./service/maintenance.ts";
+import { addElections } from "./service/locks/elections.ts";
+import { addLocks } from "./service/locks/locks.ts";
+import { addMaintenance } from "./service/maintenance/maintenance.ts";
+import { keepQuota } from "./service/maintenance/quota.ts";
 import { Members, memberIdOf } from "./service/members.ts";
-import { keepQuota } from "./service/quota.ts";
-import { addWatches } from "./service/watches.ts";
+import { addWatches } from "./service/watches/watches.ts";
 
 export interface EtcdServer extends AsyncDisposable {
   /** The address that clients connect to, such as `127.0.0.1:2379`. */

@@ -8,9 +8,9 @@ import { CallCounts } from "../src/monitoring/call-counts.ts";
 import { addGrpcHealth } from "../src/monitoring/health.ts";
 import { addServices } from "../src/server.ts";
 import { Members } from "../src/service/members.ts";
-import { Cluster } from "./cluster.ts";
-import { bytes, whole } from "./requests.ts";
-import { turns } from "./watch-stream.ts";
+import { Cluster } from "./support/cluster.ts";
+import { bytes, whole } from "./support/requests.ts";
+import { turns } from "./support/watch-stream.ts";
 
 const encoded = (codec, part) => codec.encode(whole(codec, part)).finish();
 const needsLeader = [["hasleader", "true"]];

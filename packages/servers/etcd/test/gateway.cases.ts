@@ -2,8 +2,8 @@ import { needs } from "@coterie/test-support";
 import * as grpc from "@grpc/grpc-js";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
-import { hasEtcd, Original } from "./original.ts";
-import { startServer } from "./server.ts";
+import { hasEtcd, Original } from "./support/original.ts";
+import { startServer } from "./support/server.ts";
 
 const [wide, negative, largest] = ["7587888058889444866", "-9223372036854775807", "9223372036854775807"];
 const key = btoa("a");

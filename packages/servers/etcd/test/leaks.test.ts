@@ -4,7 +4,7 @@ import { connect } from "node:http2";
 import { findLeaks } from "@coterie/test-support/leaks";
 import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
-import { startServer } from "./server.ts";
+import { startServer } from "./support/server.ts";
 
 const ignore = () => {};
 const large = Buffer.alloc(70_000);

@@ -1,7 +1,7 @@
 import test from "ava";
-import { addMaintenance } from "../src/service/maintenance.ts";
+import { addMaintenance } from "../src/service/maintenance/maintenance.ts";
 import { Members, memberIdOf } from "../src/service/members.ts";
-import { Cluster, interject } from "./cluster.ts";
+import { Cluster, interject } from "./support/cluster.ts";
 
 /** A log whose members change at once, except that learners become voters only if `isReady`. */
 class Consensus {

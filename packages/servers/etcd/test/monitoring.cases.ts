@@ -3,8 +3,8 @@ import { Health } from "../src/monitoring/health.ts";
 import { LogSampler } from "../src/monitoring/log-sampler.ts";
 import { PeerProbes } from "../src/monitoring/peer-probes.ts";
 import { repeat } from "../src/repeat.ts";
-import { compactRegularly } from "../src/service/auto-compaction.ts";
-import { Cluster } from "./cluster.ts";
+import { compactRegularly } from "../src/service/kv/auto-compaction.ts";
+import { Cluster } from "./support/cluster.ts";
 
 async function start(leader = "a") {
   const cluster = new Cluster();

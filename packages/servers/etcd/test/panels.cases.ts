@@ -6,8 +6,8 @@ import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { serveEtcd } from "../src/index.ts";
 import { etcdPanels } from "../src/panels.ts";
-import { Cluster } from "./cluster.ts";
-import { calls } from "./requests.ts";
+import { Cluster } from "./support/cluster.ts";
+import { calls } from "./support/requests.ts";
 
 test.serial("the console shows keys, leases and members, deletes at a revision, and revokes", async (t) => {
   const directory = temporaryFolder(t);

@@ -11,10 +11,10 @@ import test from "ava";
 import * as wire from "../src/gen/etcd.ts";
 import { serveEtcd } from "../src/index.ts";
 import { Client } from "../src/run/client.ts";
-import { Cluster } from "./cluster.ts";
-import { calls, changes } from "./requests.ts";
-import { servers } from "./run.ts";
-import { fileWith } from "./snapshot.ts";
+import { Cluster } from "./support/cluster.ts";
+import { calls, changes } from "./support/requests.ts";
+import { servers } from "./support/run.ts";
+import { fileWith } from "./support/snapshot.ts";
 
 const certificate = (name) => join(import.meta.dirname, "../../zookeeper/test/certificates", name);
 

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRaft } from "@coterie/raft";
 import { createZab } from "@coterie/zab";
-import { Ensemble } from "../test/ensemble.ts";
+import { Ensemble } from "../test/support/ensemble.ts";
 
 const python = "/usr/bin/python3";
 const modules = ["kazoo.tests", "pytest", "pytest_timeout", "objgraph"];

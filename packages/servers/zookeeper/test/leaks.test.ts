@@ -2,8 +2,8 @@ import { findLeaks } from "@coterie/test-support/leaks";
 import test from "ava";
 import { code, op } from "../src/core/codes.ts";
 import { JuteWriter } from "../src/jute/writer.ts";
-import { Ensemble } from "./ensemble.ts";
 import { ask, Client, creating, reading, setting } from "./support/client.ts";
+import { Ensemble } from "./support/ensemble.ts";
 
 const ephemeral = 1;
 

@@ -1,6 +1,6 @@
 import type { KeyRange } from "@coterie/store/face";
 import * as errors from "../etcd-errors.ts";
-import { rangeOfKey } from "../service/key-range.ts";
+import { rangeOfKey } from "../key-range.ts";
 import { type Accounts, permissions, root } from "./accounts.ts";
 
 /** The permissions of one caller. If a permission is missing, the `require` methods throw an error with etcd's text. */

@@ -6,7 +6,7 @@ import { EtcdError, EtcdOptionError } from "../errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { ImportRequest, type KeyRecord, type LeaseRecord } from "../gen/transfer.ts";
 import { statusOf } from "../grpc/status.ts";
-import { defaultBump, type Piece, piecesOf, revisionMax } from "../snapshot/importing.ts";
+import { defaultBump, type Piece, piecesOf, revisionMax } from "../service/maintenance/importing.ts";
 import { Client } from "./client.ts";
 
 export const copyUsage = `coterie-etcd copy --from http://127.0.0.1:2379 --to http://127.0.0.1:2479

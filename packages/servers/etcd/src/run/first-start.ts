@@ -7,8 +7,8 @@ import { hashPassword } from "../access/passwords.ts";
 import { EtcdError, EtcdOptionError } from "../errors.ts";
 import { statusOf } from "../grpc/status.ts";
 import type { Backend } from "../service/backend.ts";
+import { loadPiece, piecesOf } from "../service/maintenance/importing.ts";
 import { BoltReader } from "../snapshot/bolt-reader.ts";
-import { loadPiece, piecesOf } from "../snapshot/importing.ts";
 import { readEtcdFile } from "../snapshot/read-etcd-file.ts";
 
 const retryMs = 200;

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { decodeTextFile } from "@coterie/host";
 import { EtcdOptionError } from "../errors.ts";
 import type { CompactionOptions, EtcdOptions } from "../options.ts";
-import { defaultBump, revisionMax } from "../snapshot/importing.ts";
+import { defaultBump, revisionMax } from "../service/maintenance/importing.ts";
 import { type Port, portsOf, type TlsFiles, tlsOf } from "./client-flags.ts";
 import type { Restore } from "./first-start.ts";
 import { refused, withoutEffect } from "./flag-table.ts";

@@ -19,7 +19,7 @@ import { encodeShared, readShared, type Shared } from "../access/shared-state.ts
 import { Tokens } from "../access/tokens.ts";
 import * as errors from "../etcd-errors.ts";
 import type { ResponseHeader } from "../gen/etcd.ts";
-import { checkAlarms, raiseNoSpace } from "./alarms.ts";
+import { checkAlarms, raiseNoSpace } from "./maintenance/alarms.ts";
 
 /** The credentials that came with a request. */
 export interface Caller {

@@ -3,8 +3,8 @@ import type { Calls, RequestStream } from "../calls.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";
 import type { Backend, Caller, PermissionCheck } from "./backend.ts";
-import { done } from "./kv.ts";
-import { requireLease } from "./transactions.ts";
+import { done } from "./kv/kv.ts";
+import { requireLease } from "./kv/transactions.ts";
 
 const ttlMax = 9_000_000_000;
 /** etcd's minimum TTL in seconds: one and a half election timeouts, rounded up. */

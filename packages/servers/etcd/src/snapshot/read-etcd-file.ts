@@ -2,9 +2,9 @@ import { toLatin1 } from "@coterie/store/face";
 import type { Accounts, Permission, User } from "../access/accounts.ts";
 import { readShared } from "../access/shared-state.ts";
 import { KeyRecord, LeaseRecord, RoleRecord, UserRecord } from "../gen/transfer.ts";
+import type { Source } from "../service/maintenance/importing.ts";
 import type { BoltReader } from "./bolt-reader.ts";
 import { ownBucket } from "./etcd-file.ts";
-import type { Source } from "./importing.ts";
 
 /** The latest keys, the leases and the users in a database of etcd, or in a snapshot of this server. */
 export function readEtcdFile(

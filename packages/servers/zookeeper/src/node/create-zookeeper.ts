@@ -1,8 +1,8 @@
 import type { Host } from "@coterie/host";
 import { settingsOf, type ZooKeeperOptions } from "../options.ts";
 import { admit } from "./connection.ts";
-import { adminListener, prometheusListener } from "./http.ts";
 import { type Admit, plainListener, tlsListener } from "./listeners.ts";
+import { adminListener, prometheusListener } from "./monitoring/http.ts";
 import { Server, type ZooKeeper } from "./server.ts";
 
 /** Starts a server and listens for clients. Throws `ZooKeeperOptionError`, and errors of the log and the system. */
