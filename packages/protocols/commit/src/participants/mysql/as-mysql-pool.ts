@@ -11,7 +11,7 @@ import {
 } from "../driver-query.ts";
 import type { Perform } from "../participant.ts";
 import type { MysqlCallbackPool } from "./mysql-pool.ts";
-import { type MysqlSession, mysqlPerforms } from "./mysql-session.ts";
+import { type MysqlSession, PerformingMysqlSession } from "./mysql-session.ts";
 
 type TypeCast = (field: { readonly type: string; string(): unknown }, next: () => unknown) => unknown;
 
@@ -27,11 +27,11 @@ interface Config {
  * and `promise().query` exist. Throws `OptionError`.
  */
 export function asMysqlPool<Pool extends object = MysqlCallbackPool>(session: MysqlSession): Pool {
-  const perform = mysqlPerforms.get(session);
-  if (perform === undefined)
+  if (!(session instanceof PerformingMysqlSession))
     throw new OptionError(
       "asMysqlPool expects tx.on(participant), where the participant is a MySQL or MariaDB database.",
     );
+  const { perform } = session;
   const query = (first: string | Config, ...rest: unknown[]): unknown => {
     const callback = rest.pop() as Callback;
     if (typeof callback !== "function") {

@@ -15,14 +15,19 @@ export interface MysqlSession {
   ): Promise<MysqlResult<Row>>;
 }
 
-/** Lets `asMysqlPool` send its own operations through a session. */
-export const mysqlPerforms: WeakMap<MysqlSession, Perform> = new WeakMap();
+/** `asMysqlPool` sends its own operations through `perform`. */
+export class PerformingMysqlSession implements MysqlSession {
+  readonly perform: Perform;
+  readonly query: MysqlSession["query"];
+
+  constructor(perform: Perform) {
+    this.perform = perform;
+    this.query = <Row>(text: string, values?: unknown) =>
+      perform({ text, values }) as Promise<MysqlResult<Row>>;
+  }
+}
 
 /** Creates a session. To reach a database on another node, pass `{ node, name, session: mysqlSession }` to `tx.on`. */
 export function mysqlSession(perform: Perform): MysqlSession {
-  const session: MysqlSession = {
-    query: <Row>(text: string, values?: unknown) => perform({ text, values }) as Promise<MysqlResult<Row>>,
-  };
-  mysqlPerforms.set(session, perform);
-  return session;
+  return new PerformingMysqlSession(perform);
 }

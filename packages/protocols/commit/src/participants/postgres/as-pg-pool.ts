@@ -11,7 +11,7 @@ import {
 } from "../driver-query.ts";
 import type { Perform } from "../participant.ts";
 import type { PostgresPool, PostgresResult } from "./postgres-pool.ts";
-import { type PostgresSession, postgresPerforms } from "./postgres-session.ts";
+import { PerformingPostgresSession, type PostgresSession } from "./postgres-session.ts";
 
 interface Parsers {
   getTypeParser(type: number, format: string): (text: unknown) => unknown;
@@ -33,11 +33,11 @@ interface PgResult extends PostgresResult {
  * Throws `OptionError`.
  */
 export function asPgPool<Pool extends object = PostgresPool>(session: PostgresSession): Pool {
-  const perform = postgresPerforms.get(session);
-  if (perform === undefined)
+  if (!(session instanceof PerformingPostgresSession))
     throw new OptionError(
       "asPgPool expects tx.on(participant), where the participant is a PostgreSQL database.",
     );
+  const { perform } = session;
   const query = (first: string | Config, ...rest: unknown[]): unknown => {
     const config = typeof first === "string" ? { text: first } : first;
     if ("pipe" in config) return failingStream(refuse(perform, noStreams));

@@ -19,15 +19,19 @@ export interface PostgresOperation {
   readonly values?: readonly unknown[] | undefined;
 }
 
-/** Lets `asPgPool` send its own operations through a session. */
-export const postgresPerforms: WeakMap<PostgresSession, Perform> = new WeakMap();
+/** `asPgPool` sends its own operations through `perform`. */
+export class PerformingPostgresSession implements PostgresSession {
+  readonly perform: Perform;
+  readonly query: PostgresSession["query"];
+
+  constructor(perform: Perform) {
+    this.perform = perform;
+    this.query = <Row>(text: string, values?: readonly unknown[]) =>
+      perform({ text, values } satisfies PostgresOperation) as Promise<QueryResult<Row>>;
+  }
+}
 
 /** Creates a session. To reach a database on another node, pass `{ node, name, session: postgresSession }` to `tx.on`. */
 export function postgresSession(perform: Perform): PostgresSession {
-  const session: PostgresSession = {
-    query: <Row>(text: string, values?: readonly unknown[]) =>
-      perform({ text, values } satisfies PostgresOperation) as Promise<QueryResult<Row>>,
-  };
-  postgresPerforms.set(session, perform);
-  return session;
+  return new PerformingPostgresSession(perform);
 }
