@@ -1,4 +1,4 @@
-// Only for peers of earlier releases, whose callers expect a reply in a queue. See "Earlier releases" in INTERNALS.md.
+// Only for peers of releases 0.1.0 and 0.2.0, whose callers expect a reply in a queue. See "Earlier releases" in INTERNALS.md.
 import { createHash } from "node:crypto";
 import { keepPolling, type Link } from "@coterie/client-protocol/internal";
 import type { Cancel, Clock, Deadline, Host, Wait } from "@coterie/host";

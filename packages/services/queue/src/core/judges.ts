@@ -1,4 +1,4 @@
-// The rules for suspects before version 8, which old log entries and groups with old members still need.
+// The rules for suspects before version 8, which log entries and members of releases 0.1.0 and 0.2.0 need.
 // A judge is a session that is reserved for one suspect. It gets no other messages, and gets the suspect once it holds none.
 import type { Sorted } from "./collections.ts";
 import { limits } from "./limits.ts";

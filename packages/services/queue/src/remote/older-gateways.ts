@@ -1,4 +1,4 @@
-// Coterie's own packages set some fields by themselves. A gateway of an earlier release must serve those calls without them.
+// Coterie's own packages set some fields by themselves. A gateway of release 0.2.0 must serve those calls without them.
 import { Link } from "@coterie/client-protocol/internal";
 import type { Command, Put } from "../core/commands.ts";
 import type { DeclaredOptions, QueueOptions } from "../options.ts";
