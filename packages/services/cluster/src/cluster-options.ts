@@ -3,7 +3,7 @@ import { printable } from "@coterie/host/internal";
 import type { ClientOptions } from "./client/connect.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
 import type { ServicesOptions } from "./services/options.ts";
-import type { NodeOptions } from "./settings.ts";
+import type { NodeOptions } from "./settings/settings.ts";
 
 /** Options of `openCluster`. */
 export interface ClusterOptions

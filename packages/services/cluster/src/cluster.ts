@@ -12,7 +12,7 @@ import type { Tasks, TasksHandle } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";
 import type { Inspector } from "./inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "./metrics-history.ts";
-import type { Tokens } from "./tokens.ts";
+import type { Tokens } from "./tokens/tokens.ts";
 
 export type { GroupStatus, NodeReport };
 

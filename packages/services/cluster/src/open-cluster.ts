@@ -7,8 +7,8 @@ import { ClusterOptionError } from "./errors.ts";
 import { folderKey } from "./local/handles.ts";
 import { replaceOnReload } from "./local/reload.ts";
 import { type ReloadScope, reloadScope } from "./local/reload-scope.ts";
-import { openFolder } from "./local/share-folder.ts";
-import { settingsOf } from "./settings.ts";
+import { settingsOf } from "./settings/settings.ts";
+import { openFolder } from "./share-folder.ts";
 
 const clientOptions: readonly string[] = [
   "url",

@@ -1,14 +1,14 @@
 import { errorText, systemClock, warnOfSetting, withTimeLimit } from "@coterie/host";
 import type { GroupsRecoveryReport } from "@coterie/raft";
 import { inStoppedNode } from "@coterie/server-shell/internal";
-import { Archive } from "./backup/archive.ts";
-import { openBranches } from "./backup/branches.ts";
-import { defaultBranch } from "./backup/policy.ts";
+import { Archive } from "./backup/format/archive.ts";
+import { openBranches } from "./backup/format/branches.ts";
+import { timeText } from "./backup/format/times.ts";
+import { defaultBranch } from "./backup/ownership/policy.ts";
 import { archiveSettings, hasBackup } from "./backup/settings.ts";
-import { timeText } from "./backup/times.ts";
 import { ClusterOptionError } from "./errors.ts";
-import { recoverOn } from "./node/recovery.ts";
-import { settingsOf } from "./settings.ts";
+import { recoverOn } from "./recovery/recovery.ts";
+import { settingsOf } from "./settings/settings.ts";
 
 /** Options of `recoverCluster`. */
 export interface RecoverOptions {

@@ -1,12 +1,12 @@
 // Apart from cluster.simulation.test.ts, so that two cores share the longest tests.
-import "./backup.cases.ts";
-import "./backup-uploads.cases.ts";
-import "./backup-upkeep.cases.ts";
-import "./backup-room.cases.ts";
-import "./backup-branches.cases.ts";
-import "./backup-rivals.cases.ts";
-import "./backup-writer.cases.ts";
-import "./continuous-backup.cases.ts";
-import "./restore-everywhere.cases.ts";
-import "./shard-backups.cases.ts";
-import "./shards.cases.ts";
+import "./backup/backup.cases.ts";
+import "./backup/upload/uploads.cases.ts";
+import "./backup/retention/maintenance.cases.ts";
+import "./backup/upload/bucket-limits.cases.ts";
+import "./backup/ownership/branches.cases.ts";
+import "./backup/ownership/rivals.cases.ts";
+import "./backup/ownership/takeover.cases.ts";
+import "./backup/continuous-backup.cases.ts";
+import "./backup/restore/restore-everywhere.cases.ts";
+import "./backup/shard-backups.cases.ts";
+import "./node/members/shards.cases.ts";

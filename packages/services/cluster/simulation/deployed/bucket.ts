@@ -1,6 +1,6 @@
 import { type Host, type NodeId, sleep } from "@coterie/host";
-import { type Bucket, RefusedError } from "../../src/backup/bucket.ts";
-import { numberIn, parseBaseName } from "../../src/backup/layout.ts";
+import { type Bucket, RefusedError } from "../../src/backup/buckets/bucket.ts";
+import { numberIn, parseBaseName } from "../../src/backup/format/layout.ts";
 
 /** With `unanswered`, a request takes effect and then fails. With `late`, it takes effect after its caller has given up. */
 export const bucketFaults = ["refused", "unanswered", "slow", "late"] as const;

@@ -4,7 +4,7 @@ import { AccessDeniedError, type Carrier, Link } from "@coterie/client-protocol/
 import { acceptSimulated, type SimulatedDialer } from "@coterie/client-protocol/internal/testing";
 import { errorText, type Host, type NodeId, type Random } from "@coterie/host";
 import type { NodeGateway } from "../../src/gateway/node-gateway.ts";
-import { hashOf } from "../../src/tokens.ts";
+import { hashOf } from "../../src/tokens/tokens.ts";
 
 /** `gateway` returns undefined while the node starts. */
 export function serveClients(host: Host, gateway: () => NodeGateway | undefined): void {

@@ -3,8 +3,8 @@ import { type CrashKind, type Operation, type Stage, type World, watchTimers } f
 import { isDamage, isDiskFull } from "@coterie/storage/errors";
 import type { ClusterStatus } from "../../src/index.ts";
 import { Origin } from "../../src/node/founding/origin.ts";
-import { recoverOn } from "../../src/node/recovery.ts";
 import type { NodeStartOptions } from "../../src/node/start-options.ts";
+import { recoverOn } from "../../src/recovery/recovery.ts";
 import type { Effect } from "../workload/application.ts";
 import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";

@@ -1,9 +1,9 @@
 // How a world loses its cluster, and gets the data back.
 import type { NodeId } from "@coterie/host";
 import { pick } from "@coterie/simulation";
-import { Archive } from "../../src/backup/archive.ts";
-import { parseBaseName } from "../../src/backup/layout.ts";
-import { findProblems } from "../../src/backup/verify.ts";
+import { Archive } from "../../src/backup/format/archive.ts";
+import { parseBaseName } from "../../src/backup/format/layout.ts";
+import { findProblems } from "../../src/verify-backup.ts";
 import { restoredHistory } from "../workload/audit.ts";
 import { drawCall } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";

@@ -1,7 +1,7 @@
 // The life of a token with narrow scopes.
 import type { Link } from "@coterie/client-protocol/internal";
 import type { ClusterHandle } from "../../src/index.ts";
-import { hashOf } from "../../src/tokens.ts";
+import { hashOf } from "../../src/tokens/tokens.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { clients } from "./settings.ts";
 

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { FolderBucket } from "../../src/backup/folder-bucket.ts";
+import { FolderBucket } from "../../src/backup/buckets/folder-bucket.ts";
 
 type Answer = readonly [status: number, body?: string | Uint8Array];
 

@@ -3,13 +3,13 @@ import type { Membership } from "@coterie/gossip";
 import type { Deadline, Wait } from "@coterie/host";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { deadlineOf, defaultWaitMs } from "../handle.ts";
-import { publishBackupFormat } from "../node/metadata.ts";
-import { ContinuousBackup } from "./continuous-backup.ts";
-import { CutServer } from "./cut-server.ts";
-import { DistributedCut } from "./distributed-cut.ts";
+import { publishBackupFormat } from "../peers/metadata.ts";
+import { CutServer } from "./cuts/cut-server.ts";
+import { DistributedCut } from "./cuts/distributed-cut.ts";
+import { type Taken, takeBackup } from "./cuts/take-backup.ts";
 import type { BackupSettings } from "./settings.ts";
-import { type Taken, takeBackup } from "./take-backup.ts";
-import type { UploaderParts } from "./uploader-parts.ts";
+import { ContinuousBackup } from "./upload/continuous-backup.ts";
+import type { UploaderParts } from "./upload/uploader-parts.ts";
 
 export interface NodeBackupsParts extends Omit<UploaderParts, "distributed" | "settings" | "takeBase"> {
   readonly membership: Membership;

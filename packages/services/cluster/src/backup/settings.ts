@@ -18,12 +18,12 @@ import {
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { withHome } from "../settings/paths.ts";
-import type { ArchiveSettings } from "./archive.ts";
-import type { Bucket } from "./bucket.ts";
-import { Credentials, type CredentialsProvider } from "./credentials.ts";
-import { FolderBucket } from "./folder-bucket.ts";
-import { checkRelativeFolder, warnOfLocalFolder } from "./folder-checks.ts";
-import { S3Bucket } from "./s3-bucket.ts";
+import type { Bucket } from "./buckets/bucket.ts";
+import { Credentials, type CredentialsProvider } from "./buckets/credentials.ts";
+import { FolderBucket } from "./buckets/folder-bucket.ts";
+import { checkRelativeFolder, warnOfLocalFolder } from "./buckets/folder-checks.ts";
+import { S3Bucket } from "./buckets/s3-bucket.ts";
+import type { ArchiveSettings } from "./format/archive.ts";
 
 /** Where a continuous backup is, and how to get access to it. */
 export interface BackupLocation {

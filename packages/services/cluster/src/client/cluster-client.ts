@@ -33,7 +33,7 @@ import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.t
 import type { ClientDescription } from "../services/description.ts";
 import { clientServices } from "../services/on-clients.ts";
 import type { ServicesOptions } from "../services/options.ts";
-import { remoteTokens, type Tokens } from "../tokens.ts";
+import { remoteTokens, type Tokens } from "../tokens/tokens.ts";
 import { onlyOnNodes } from "./client-host.ts";
 import { clusterErrors, type LocalNode, type NodeView, remoteBackup } from "./node-view.ts";
 

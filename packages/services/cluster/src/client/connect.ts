@@ -4,11 +4,11 @@ import { type Middleware, useMiddleware } from "@coterie/host/internal";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
 import type { ServicesOptions } from "../services/options.ts";
+import { ClientToken } from "../tokens/client-token.ts";
+import { tokenSourceOf } from "../tokens/token-source.ts";
 import { clientHost, createLink, warn } from "./client-host.ts";
-import { ClientToken } from "./client-token.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import { type LocalNode, NodeView } from "./node-view.ts";
-import { tokenSourceOf } from "./token-source.ts";
 import { webSocketDialer } from "./web-socket.ts";
 
 /** How long a client tries to connect before it says so. */

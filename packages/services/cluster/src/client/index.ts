@@ -10,11 +10,11 @@ import type { Tasks, TasksHandle } from "@coterie/tasks";
 import type { ClusterObjectsOptions, HandleServices } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { ServicesOptions } from "../services/options.ts";
-import type { Tokens } from "../tokens.ts";
+import type { Tokens } from "../tokens/tokens.ts";
 import { type ClientOptions, connectTo, urlsOf } from "./connect.ts";
 
 export * from "../service-exports.ts";
-export type { CreatedToken, TokenInfo, TokenOptions, Tokens } from "../tokens.ts";
+export type { CreatedToken, TokenInfo, TokenOptions, Tokens } from "../tokens/tokens.ts";
 export { type ClientOptions, ClusterOptionError, connect as openCluster };
 
 /** Options of `connect`. `signal` and `timeoutMs` (default: 30,000) limit the wait for the first connection. */

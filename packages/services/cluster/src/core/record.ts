@@ -1,7 +1,7 @@
 import { NewerDataError, type NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
-import type { BackupRights } from "../backup/policy.ts";
+import type { BackupRights } from "../backup/ownership/policy.ts";
 import { thisRelease } from "./release.ts";
 import type { ShardCounts, Sharding, ShardNode } from "./shard-nodes.ts";
 import {

@@ -22,19 +22,19 @@ import type { WebSocketServer } from "ws";
 import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import { requestMemoryBytes } from "../heap.ts";
+import type { HttpApi } from "../http/api.ts";
 import { credentialOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
 import type { ClientView, Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
-import { problemsOf } from "../node/problems.ts";
+import { problemsOf } from "../problems/problem-watch.ts";
 import type { ServiceList } from "../services/list.ts";
-import { type Tokens, tokensThrough } from "../tokens.ts";
-import type { HttpApi } from "./http-api.ts";
+import type { ReaderTokens } from "../tokens/reader-tokens.ts";
+import { localAccess, type TokenKeeper } from "../tokens/token-keeper.ts";
+import { tokenCall, tokenMethods } from "../tokens/token-methods.ts";
+import { type Tokens, tokensThrough } from "../tokens/tokens.ts";
 import { inspectorMethods } from "./inspector-methods.ts";
 import { operatorMethods } from "./operator-methods.ts";
-import type { ReaderTokens } from "./reader-tokens.ts";
-import { localAccess, type TokenKeeper } from "./token-keeper.ts";
-import { tokenCall, tokenMethods } from "./token-methods.ts";
 
 export interface GatewayParts {
   readonly cluster: ClusterHandle;
@@ -89,7 +89,7 @@ export class NodeGateway implements Disposable {
 
   constructor(parts: GatewayParts) {
     this.#parts = parts;
-    if (importsNeedPool) void Promise.allSettled([import("ws"), import("./http-api.ts")]);
+    if (importsNeedPool) void Promise.allSettled([import("ws"), import("../http/api.ts")]);
     this.tokens = tokensThrough(tokenCall(parts.tokens, localAccess));
     const { host, membership } = parts.cluster;
     const spread = (): void => this.#gateway && Gateway.spread(this.#gateway);
@@ -151,7 +151,7 @@ export class NodeGateway implements Disposable {
   /** The routes for plain HTTP, which are loaded for the first request. */
   http(): Promise<HttpApi> {
     const { cluster, tokens, readers } = this.#parts;
-    this.#http ??= import("./http-api.ts").then(
+    this.#http ??= import("../http/api.ts").then(
       ({ HttpApi }) =>
         new HttpApi(cluster, this.gateway, tokens, this.#parts.inspector, () => this.#diskTrouble, readers),
     );

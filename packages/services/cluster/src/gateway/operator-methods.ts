@@ -25,7 +25,7 @@ import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";
 import type { MetricsHistoryOptions } from "../metrics-history.ts";
 import { readableStatus } from "../problems/readable.ts";
-import { demandBackup, localAccess } from "./token-keeper.ts";
+import { demandBackup, localAccess } from "../tokens/token-keeper.ts";
 
 /** A node as its client sees it. */
 export interface View {

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import { hasFixedHost, isFromPage, isLocalRequest } from "@coterie/node-kit/web-server";
-import { hashOf } from "../tokens.ts";
+import { hashOf } from "../tokens/tokens.ts";
 
 /** The hash of a request's token; undefined for a program on this machine that has sent none. Throws `AccessDeniedError`. */
 export function credentialOf(request: IncomingMessage): string | undefined {

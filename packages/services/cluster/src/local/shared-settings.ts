@@ -3,7 +3,7 @@ import { splitList, warnOfSetting } from "@coterie/host";
 import { FolderInUseError } from "@coterie/storage";
 import { hasBackup } from "../backup/settings.ts";
 import type { ClusterOptions } from "../cluster-options.ts";
-import { givenSettings } from "../settings.ts";
+import { givenSettings } from "../settings/settings.ts";
 
 const inherited = [
   "voters",

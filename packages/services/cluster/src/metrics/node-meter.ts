@@ -12,14 +12,14 @@ import type { WorkProblem } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { Inspector } from "../inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions, MetricsPeriod } from "../metrics-history.ts";
-import { recordGroup } from "../node/groups.ts";
+import { recordGroup } from "../peers/groups.ts";
 import { labelsOfProblems, type ProblemLabels } from "../problems/labels.ts";
 import type { ProblemList } from "../problems/problem-list.ts";
+import { internalIn, WorkProblems } from "../problems/work-problems.ts";
 import { type JobMeasurement, JobTotals } from "./job-totals.ts";
 import { type RunCount, RunCounts } from "./run-counts.ts";
 import type { NodeSample } from "./samples.ts";
 import { StoredHistory } from "./stored-history.ts";
-import { internalIn, WorkProblems } from "./work-problems.ts";
 
 /** The clock of a test cluster skips timers of up to this length while nothing happens. */
 const lookMs = 10_000;

@@ -23,18 +23,18 @@ import type {
   TransferOptions,
 } from "../cluster.ts";
 import type { NodeGateway } from "../gateway/node-gateway.ts";
-import type { TokenKeeper } from "../gateway/token-keeper.ts";
 import { leaveMs, openServices, timeToClose } from "../handle.ts";
 import type { HttpHandler } from "../http/handler.ts";
 import { type UpgradeHandler, upgradeHandler } from "../http/upgrade-handler.ts";
 import type { Inspector } from "../inspector.ts";
 import { prometheusText } from "../metrics/prometheus.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
+import { awaitsVote } from "../peers/groups.ts";
+import { moveLeader } from "../peers/move-leader.ts";
 import { schedulerOf } from "../services/queues.ts";
-import { hashOf, type Tokens } from "../tokens.ts";
+import type { TokenKeeper } from "../tokens/token-keeper.ts";
+import { hashOf, type Tokens } from "../tokens/tokens.ts";
 import { assemble, type BaseParts, type NodeParts } from "./assemble.ts";
-import { awaitsVote } from "./groups.ts";
-import { moveLeader } from "./members/leaders.ts";
 import { memberMetrics, membersOf, zonesOf } from "./members/member-status.ts";
 import { closedError } from "./node-life.ts";
 

@@ -7,7 +7,7 @@ import { createHost, errorText, type Host, OutdatedFolderError, openLog } from "
 import { PartStack, useMiddleware } from "@coterie/host/internal";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
-import { autoSettings, isAuto } from "../backup/auto-restore.ts";
+import { autoSettings, isAuto } from "../backup/restore/auto-restore.ts";
 import {
   backupSettings,
   isContinuous,
@@ -17,15 +17,15 @@ import {
 } from "../backup/settings.ts";
 import { type ClusterOptions, informing, logOf } from "../cluster-options.ts";
 import { ClusterBackupError } from "../errors.ts";
-import { withTokenVariable } from "../gateway/token-options.ts";
 import { LocalClients } from "../local/local-clients.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
 import { withFolder } from "../services/options.ts";
-import { historyVariable, settingsAtStart, shardVariables } from "../settings.ts";
+import { historyVariable, settingsAtStart, shardVariables } from "../settings/settings.ts";
+import { withTokenVariable } from "../tokens/token-options.ts";
+import { inStep } from "./aligned-clock.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 import { addressesOfSeeds } from "./founding/seed-search.ts";
-import { inStep } from "./in-step.ts";
 import { measureMachine } from "./quota/capacity.ts";
 import { startNode } from "./start-cluster.ts";
 import type { NodeStartOptions } from "./start-options.ts";

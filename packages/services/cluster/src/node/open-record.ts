@@ -1,10 +1,10 @@
 import { hastenFirstElection, presumeVersion } from "@coterie/log-engine";
-import { firstRevisionAt } from "../backup/policy.ts";
+import { firstRevisionAt } from "../backup/ownership/policy.ts";
 import { clusterRecord, founding, type RecordLog } from "../core/record.ts";
 import { restoredCounts } from "../core/shard-nodes.ts";
+import { recordGroup } from "../peers/groups.ts";
+import { recovered } from "../recovery/recovery.ts";
 import type { BaseParts } from "./assemble.ts";
-import { recordGroup } from "./groups.ts";
-import { recovered } from "./recovery.ts";
 
 interface RecordParts
   extends Pick<

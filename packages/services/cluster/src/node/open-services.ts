@@ -5,10 +5,10 @@ import { hastenFirstElection } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
 import { committedLogOf } from "@coterie/raft/leader";
 import type { Group } from "@coterie/server-shell/internal";
+import { addGroup } from "../peers/groups.ts";
+import { type JumpParts, NumberJump } from "../recovery/number-jump.ts";
 import type { NodeContext, OpeningContext, ServiceDescription } from "../services/description.ts";
 import type { ServiceList } from "../services/list.ts";
-import { addGroup } from "./groups.ts";
-import { type JumpParts, NumberJump } from "./number-jump.ts";
 import { raiseGroup } from "./versions/raise-group.ts";
 import type { VersionKeeper } from "./versions/version-keeper.ts";
 

@@ -6,17 +6,17 @@ import { placeLeaders } from "@coterie/raft/internal";
 import { type Group, onOwnView, openCalls } from "@coterie/server-shell/internal";
 import type { ClusterHandle } from "../cluster.ts";
 import { NodeMeter } from "../metrics/node-meter.ts";
+import { publishNoDisk, publishZone } from "../peers/metadata.ts";
+import { DamagedLogs } from "../recovery/damaged-logs.ts";
+import { demandCompleteRecovery } from "../recovery/recovery.ts";
 import { ClusterNode } from "./cluster-node.ts";
-import { DamagedLogs } from "./damaged-logs.ts";
-import { DecisionLog } from "./decision-log.ts";
 import { type Intent, introduce, introduction } from "./founding/first-start.ts";
 import { foundOrJoin } from "./founding/found-or-join.ts";
 import { Origin } from "./founding/origin.ts";
 import { SeedSearch } from "./founding/seed-search.ts";
-import { publishNoDisk, publishZone } from "./metadata.ts";
+import { DecisionLog } from "./members/decision-log.ts";
 import { openRecord } from "./open-record.ts";
 import { QuotaKeeper } from "./quota/quota-keeper.ts";
-import { demandCompleteRecovery } from "./recovery.ts";
 import { type NodeStartOptions, type StartOptions, startSettings } from "./start-options.ts";
 
 /** Few heartbeats keep an idle node cheap. Commits are announced, so that workers and watchers do not wait for a heartbeat. */

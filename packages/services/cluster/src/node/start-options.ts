@@ -1,14 +1,13 @@
 import { type Chosen, type Clock, chooseOptions, type Log, type NodeId } from "@coterie/host";
 import type { RaftGroupsOptions } from "@coterie/raft";
 import type { OwnView, onOwnView } from "@coterie/server-shell/internal";
-import type { BackupSource, Restore } from "../backup/restore.ts";
+import type { BackupSource, Restore } from "../backup/restore/restore.ts";
 import type { BackupSettings } from "../backup/settings.ts";
 import type { ClusterHandle } from "../cluster.ts";
 import type { Capacity } from "../core/quota.ts";
 import { type Release, thisRelease } from "../core/release.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import { ClusterOptionError } from "../errors.ts";
-import { type GatewayOptions, type GatewaySettings, gatewaySettings } from "../gateway/token-options.ts";
 import {
   checkHistory,
   checkIds,
@@ -23,6 +22,7 @@ import {
 } from "../options.ts";
 import { nodeServices, type ServiceList } from "../services/list.ts";
 import type { ServicesOptions, SnapshotOptions } from "../services/options.ts";
+import { type GatewayOptions, type GatewaySettings, gatewaySettings } from "../tokens/token-options.ts";
 import type { SeedAddresses } from "./founding/seed-search.ts";
 
 /** Options of `startCluster`. */

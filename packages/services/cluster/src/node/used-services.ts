@@ -2,15 +2,15 @@ import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { type Deadline, type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { finishReplay } from "../backup/replay.ts";
+import { finishReplay } from "../backup/restore/replay.ts";
 import { type ClusterRecord, founding, type RecordLog } from "../core/record.ts";
 import type { ShardCounts } from "../core/shard-nodes.ts";
+import { problemsOf } from "../problems/problem-watch.ts";
 import { demandKnownServices, type ServiceList } from "../services/list.ts";
 import { patienceMs, warnOfNoLeader } from "./founding/first-start.ts";
 import type { Origin } from "./founding/origin.ts";
 import type { NodeLife } from "./node-life.ts";
 import type { OpenServices } from "./open-services.ts";
-import { problemsOf } from "./problems.ts";
 import type { QuotaKeeper } from "./quota/quota-keeper.ts";
 
 export interface UsedServicesParts {

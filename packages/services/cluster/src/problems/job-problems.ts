@@ -2,8 +2,8 @@ import type { Deadline } from "@coterie/host";
 import type { MessageInfo, Queue, QueueInfo, Queues } from "@coterie/queue";
 import { counted, type ListedProblem, numberText } from "@coterie/server-shell/internal";
 import { type InternalQueue, internalQueueOf } from "@coterie/service-blocks/internal";
-import { namesPerKindMax } from "../metrics/work-problems.ts";
 import type { MetricsHistory } from "../metrics-history.ts";
+import { namesPerKindMax } from "./work-problems.ts";
 
 const sampleMax = 100;
 /** The history has a step for each minute. */

@@ -1,6 +1,6 @@
 import type { ListedProblem } from "@coterie/server-shell/internal";
-import { namesPerKindMax } from "../metrics/work-problems.ts";
 import { otherName } from "../metrics-history.ts";
+import { namesPerKindMax } from "./work-problems.ts";
 
 export type ProblemLabels = Readonly<Record<"kind" | "name" | "level", string>>;
 

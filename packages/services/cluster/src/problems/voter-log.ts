@@ -1,6 +1,6 @@
 import type { Membership } from "@coterie/gossip";
 import type { NodeId } from "@coterie/host";
-import type { DecisionLog } from "../node/decision-log.ts";
+import type { DecisionLog } from "../node/members/decision-log.ts";
 
 /** A voter that has stopped cleanly, or that this node has not met yet, may only be restarting. */
 const restartMs = 20_000;

@@ -2,7 +2,7 @@ import { createQueues, type Queues } from "@coterie/queue";
 import { queuesMachine } from "@coterie/queue/internal";
 import { endFormerSessions, queuesMethods } from "@coterie/queue/remote";
 import { Scheduler, tasksMethods } from "@coterie/tasks/remote";
-import { guardReservedQueues } from "../gateway/reserved-queues.ts";
+import { guardReservedQueues } from "../tokens/reserved-queues.ts";
 import type { ServiceDescription, ServiceMachine } from "./description.ts";
 import { queuesOnClients } from "./on-clients.ts";
 import { withFolder } from "./options.ts";

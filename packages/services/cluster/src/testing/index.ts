@@ -1,6 +1,6 @@
 export { SimulationFailedError } from "./errors.ts";
-export { simulateCluster } from "./simulate-cluster.ts";
-export type * from "./simulation.ts";
+export { simulateCluster } from "./simulation/simulate-cluster.ts";
+export type * from "./simulation/simulation.ts";
 export {
   type TestCluster,
   type TestClusterOptions,

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { errorText } from "@coterie/host";
-import type { BackupCredentials, CredentialsProvider } from "../backup/credentials.ts";
+import type { BackupCredentials, CredentialsProvider } from "../backup/buckets/credentials.ts";
 import type { BackupLocation } from "../backup/settings.ts";
 import type { ClusterOptions } from "../cluster-options.ts";
 

@@ -43,7 +43,7 @@ async function realEvents(t) {
       ...["-e", "inject=fsync,fdatasync:delay_enter=5000"],
       // The trace would not show what goes through io_uring.
       ...["-E", "UV_USE_IO_URING=0", process.execPath, "--conditions=@coterie/source"],
-      ...[fileURLToPath(new URL("./traced-disks.ts", import.meta.url)), root],
+      ...[fileURLToPath(new URL("../programs/traced-disks.ts", import.meta.url)), root],
     ],
     { timeout: 120_000 },
   );

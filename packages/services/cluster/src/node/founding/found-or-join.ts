@@ -1,10 +1,10 @@
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { isUnused } from "../../backup/auto-restore.ts";
-import { restoreBackup } from "../../backup/restore.ts";
+import { isUnused } from "../../backup/restore/auto-restore.ts";
+import { restoreBackup } from "../../backup/restore/restore.ts";
 import { oldestWritable, type Release } from "../../core/release.ts";
 import { ClusterBackupError } from "../../errors.ts";
 import type { ServiceList } from "../../services/list.ts";
-import type { DecisionLog } from "../decision-log.ts";
+import type { DecisionLog } from "../members/decision-log.ts";
 import type { NodeStartOptions } from "../start-options.ts";
 import { type FirstStartParts, meetOthers } from "./first-start.ts";
 

@@ -6,7 +6,7 @@ import {
   openAtomicFile,
   openMirroredFile,
 } from "@coterie/storage";
-import type { BackupRights } from "../../backup/policy.ts";
+import type { BackupRights } from "../../backup/ownership/policy.ts";
 import type { Charter } from "../../core/founding.ts";
 import type { ShardCounts } from "../../core/shard-nodes.ts";
 import type { TokenTable } from "../../core/token-table.ts";

@@ -7,9 +7,9 @@ import { jsonCodec } from "@coterie/transport";
 import type { Decision } from "../../cluster.ts";
 import { type Change, type KnownNode, nextChange, type VoterSettings } from "../../core/next-change.ts";
 import type { Release } from "../../core/release.ts";
-import { type DecisionLog, describeDecision } from "../decision-log.ts";
-import { recordGroup } from "../groups.ts";
-import { hasDisk, isUp, processOf, publish, releaseField, reportsLoss } from "../metadata.ts";
+import { recordGroup } from "../../peers/groups.ts";
+import { hasDisk, isUp, processOf, publish, releaseField, reportsLoss } from "../../peers/metadata.ts";
+import { type DecisionLog, describeDecision } from "./decision-log.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const checkEveryMs = 1_000;

@@ -3,8 +3,8 @@ import type { Host, NodeId } from "@coterie/host";
 import type { ClusterMember, ClusterStatus, ZoneStatus } from "../../cluster.ts";
 import type { GroupMembers } from "../../core/next-change.ts";
 import { needsZone } from "../../core/zones.ts";
-import { offerOf, releaseOf } from "../metadata.ts";
-import { problemsOf } from "../problems.ts";
+import { offerOf, releaseOf } from "../../peers/metadata.ts";
+import { problemsOf } from "../../problems/problem-watch.ts";
 import { pressureText } from "../quota/quota-texts.ts";
 
 /** This node, the members of the record's group, and the other nodes that are up. */

@@ -4,9 +4,9 @@ import { collectReports, type OpenGroups } from "@coterie/server-shell/internal"
 import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../../core/next-change.ts";
 import type { VotingOptions } from "../../options.ts";
-import { awaitsVote } from "../groups.ts";
-import { hasDisk, reportsLoss } from "../metadata.ts";
-import { problemsOf } from "../problems.ts";
+import { awaitsVote } from "../../peers/groups.ts";
+import { hasDisk, reportsLoss } from "../../peers/metadata.ts";
+import { problemsOf } from "../../problems/problem-watch.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const answerMs = 1_000;

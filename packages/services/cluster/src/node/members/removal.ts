@@ -3,9 +3,9 @@ import type { Group } from "@coterie/server-shell/internal";
 import type { Cluster } from "../../cluster.ts";
 import type { ClusterRecord, RecordLog } from "../../core/record.ts";
 import { ClusterMemberError } from "../../errors.ts";
-import type { DecisionLog } from "../decision-log.ts";
-import { hasDisk, processOf } from "../metadata.ts";
+import { hasDisk, processOf } from "../../peers/metadata.ts";
 import type { NodeLife } from "../node-life.ts";
+import type { DecisionLog } from "./decision-log.ts";
 import type { ShardKeeper } from "./shard-keeper.ts";
 
 const proposeMs = 3_000;

@@ -7,8 +7,8 @@ import { placeReplicas, type ShardView, shardNames, shardsOf } from "@coterie/st
 import type { KnownNode, VoterSettings } from "../../core/next-change.ts";
 import type { RecordLog } from "../../core/record.ts";
 import { nextShardNodes, type ShardCounts, type Sharding } from "../../core/shard-nodes.ts";
-import type { DecisionLog } from "../decision-log.ts";
-import { isUp, publish } from "../metadata.ts";
+import { isUp, publish } from "../../peers/metadata.ts";
+import type { DecisionLog } from "./decision-log.ts";
 
 const checkEveryMs = 250;
 const noIndexes = { term: 0, commitIndex: 0, appliedIndex: 0, lastIndex: 0, snapshotIndex: 0 };

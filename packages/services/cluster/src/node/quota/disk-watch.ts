@@ -10,8 +10,8 @@ import {
 } from "../../core/disk-budget.ts";
 import { type Capacity, limitedServices, type Sizes, shortageOf } from "../../core/quota.ts";
 import { ClusterOptionError } from "../../errors.ts";
-import type { DecisionLog } from "../decision-log.ts";
-import { offerFields, offerOf, publish } from "../metadata.ts";
+import { offerFields, offerOf, publish } from "../../peers/metadata.ts";
+import type { DecisionLog } from "../members/decision-log.ts";
 import { pressureText, sizeText } from "./quota-texts.ts";
 
 const measureEveryMs = 10_000;

@@ -27,8 +27,8 @@ import {
   steadyShareOf,
   warningShare,
 } from "../../core/quota.ts";
+import { isUp, offerOf } from "../../peers/metadata.ts";
 import type { ShardKeeper } from "../members/shard-keeper.ts";
-import { isUp, offerOf } from "../metadata.ts";
 import { DiskWatch, type DiskWatchParts } from "./disk-watch.ts";
 import { boundNewStore, defaultHistoryMs, HistoryBound } from "./history-bound.ts";
 import { groupsOfQueues, groupsOfStore, type LimitedGroup } from "./limited-groups.ts";

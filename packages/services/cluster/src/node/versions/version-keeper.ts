@@ -18,10 +18,10 @@ import type { Method, Rpc } from "@coterie/transport";
 import type { ClusterVersionStatus } from "../../cluster.ts";
 import { type RecordLog, raising } from "../../core/record.ts";
 import { oldestWritable, type Release } from "../../core/release.ts";
+import { releaseOf } from "../../peers/metadata.ts";
 import type { VersionTable } from "../../services/description.ts";
-import type { DecisionLog } from "../decision-log.ts";
 import type { Origin } from "../founding/origin.ts";
-import { releaseOf } from "../metadata.ts";
+import type { DecisionLog } from "../members/decision-log.ts";
 import { raiseGroup } from "./raise-group.ts";
 
 export interface VersionKeeperParts {

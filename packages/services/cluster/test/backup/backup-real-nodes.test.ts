@@ -1,0 +1,70 @@
+import { randomBytes } from "node:crypto";
+import { cp, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { adoptFolder } from "@coterie/host";
+import { freePort, temporaryFolder, until } from "@coterie/test-support";
+import test from "ava";
+import { openCluster, recoverCluster } from "../../src/index.ts";
+
+const warnings: string[] = [];
+process.removeAllListeners("warning").on("warning", ({ message }) => warnings.push(message));
+const write = async (cluster, value) => (await cluster.store()).put("greeting", value);
+
+async function place(t) {
+  const folder = await temporaryFolder(t);
+  const [path, key] = [(name) => join(folder, name), randomBytes(32).toString("hex")];
+  Object.assign(process.env, { COTERIE_BACKUP_URL: path("bucket"), COTERIE_BACKUP_KEY: key });
+  const open = (name, more = {}) => openCluster({ id: "a", directory: path(name), log() {}, ...more });
+  return { path, open };
+}
+
+test.serial("an old copy of a folder starts only after adoptFolder [slow]", async (t) => {
+  const { path, open } = await place(t);
+  for (const value of ["first", "second"]) {
+    const cluster = await open("a");
+    await write(cluster, value);
+    await cluster.close();
+    if (value === "first") await cp(path("a"), path("copy"), { recursive: true });
+  }
+  await t.throwsAsync(open("copy"), { code: "CLUSTER_BACKUP", message: /is behind its backup/ });
+  await adoptFolder(path("copy"));
+  const copy = await open("copy");
+  t.regex(copy.status().backup.problem, /is behind its backup/);
+  await t.throwsAsync(copy.close(), { code: "CLUSTER_BACKUP" });
+});
+
+test.serial(
+  "a failed last upload fails the stop of a node in a thread, and frees its folder [slow]",
+  async (t) => {
+    const { path, open } = await place(t);
+    const cluster = await open("a", { thread: true });
+    await rename(path("bucket"), path("away"));
+    await writeFile(path("bucket"), "");
+    await write(cluster, "last");
+    await t.throwsAsync(cluster.close({ timeoutMs: 1_000 }), { code: "CLUSTER_BACKUP" });
+    await (await open("a", { backup: false, exclusive: true })).close();
+  },
+);
+
+test.serial("a recovery says whether the backup is ahead of the survivor [slow]", async (t) => {
+  const { path, open } = await place(t);
+  const founders = ["a", "b", "c"];
+  const seeds = await Promise.all(founders.map(async () => `tcp://127.0.0.1:${await freePort()}`));
+  const [a, b, c] = await Promise.all(
+    founders.map((id, i) => open(id, { id, founders, seeds, listen: seeds[i] })),
+  );
+  await write(a, "first");
+  await a.close();
+  await write(b, "second");
+  const since = performance.now();
+  await until(() => [b, c].some((one) => one.status().backup.ageMs + 5 < performance.now() - since));
+  await Promise.all([b.close(), c.close()]);
+  for (const id of "ba") {
+    t.is((await recoverCluster({ directory: path(id) })).isBehindBackup, id === "a" || undefined);
+    await new Promise(setImmediate);
+    t.is(
+      warnings.some((text) => /is ahead of this folder in store/.test(text)),
+      id === "a",
+    );
+  }
+});

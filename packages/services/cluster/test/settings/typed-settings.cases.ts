@@ -1,0 +1,140 @@
+import { createHash } from "node:crypto";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import test from "ava";
+import { Encryption, WrongKeyError } from "../../src/backup/format/encryption.ts";
+import { backupSettings, restoreSettings } from "../../src/backup/settings.ts";
+import { openCluster } from "../../src/index.ts";
+import { settingsOf } from "../../src/settings/settings.ts";
+import { gatewaySettings } from "../../src/tokens/token-options.ts";
+
+const random = (seed, encoding = "hex") => createHash("sha256").update(String(seed)).digest(encoding);
+const [a, b, key] = [random("a"), random("b"), random("key")];
+const code = "CLUSTER_OPTION";
+const env = {
+  COTERIE_BACKUP_URL: "s3://shop",
+  COTERIE_BACKUP_KEY: key,
+  AWS_ACCESS_KEY_ID: "id",
+  AWS_SECRET_ACCESS_KEY: "secret",
+};
+const backupWith = (more) => backupSettings(undefined, { ...env, ...more });
+const scopesIn = (tokens) => gatewaySettings({ tokens }).declared.map(({ scopes }) => scopes.join(" "));
+
+/** Resolves once `act` has caused this warning. */
+async function warns(pattern, act) {
+  const { promise, resolve } = Promise.withResolvers();
+  const listener = ({ message }) => pattern.test(message) && resolve();
+  process.on("warning", listener);
+  await Promise.all([act(), promise]).finally(() => process.off("warning", listener));
+}
+
+test("no name, label or misspelled scope becomes a token", (t) => {
+  const names = [
+    ...[
+      "send-welcome-email",
+      "SEND_WELCOME_EMAIL",
+      "sendwelcomeemail",
+      "sendSMSToUserById",
+      "exportCSVToSFTPJob",
+    ],
+    ...["sync-crm-to-s3-v2", "config/production/", "refresh-access-token", "export-tenant-1234567890"],
+  ];
+  const mistakes = names.flatMap((name) => [
+    ...[",", ", ", " ", ";", ",\n", ": "].map((gap) => `${a} jobs:write:mail${gap}${name}`),
+    ...[`${a} jobs:write ${name}`, `${a} jobs:write,${name}`, `${a} jobs:write:mail,${name} store:read`],
+    ...[`${a} ${name}`, `${name} ${a} store:read`, [`${a} jobs:write:mail`, name]],
+  ]);
+  for (const tokens of [
+    ...mistakes,
+    ...["tenant-5f3a9c1e7b2d", "v2/eu-west-1/k8s/"].map((id) => `${a} jobs:write:mail,${id}`),
+    `${a},jobs.write.mailing`,
+    `${a} store:read all`,
+    `${a} store:read:t/${b},t/${key}`,
+  ]) {
+    const { message } = t.throws(() => scopesIn(tokens), { code }, String(tokens));
+    t.false(message.includes(a));
+  }
+  t.throws(() => gatewaySettings({ tokens: a, scopes: ["store:read"] }), { code });
+});
+
+test("lists of real tokens keep their meaning", (t) => {
+  for (const gap of [",", ", ", " ", ";", "\n"]) {
+    t.deepEqual(scopesIn([a, b, "store:read", "store:write:x"].join(gap)), [
+      "all",
+      "store:read store:write:x",
+    ]);
+    t.is(scopesIn(`token-of-the-website store:read:x${gap}token-of-the-admin`).length, 2);
+  }
+  for (let i = 0; i < 100; i++)
+    for (const encoding of ["hex", "base64", "base64url"])
+      t.deepEqual(scopesIn(`${a} store:read:x,${random(i, encoding)}`), ["store:read:x", "all"]);
+  const words = "correct-horse-battery";
+  for (const text of [
+    `${words}, ${a}`,
+    `${a}, ${words}`,
+    `${a} store:read:x, ${words} all`,
+    `${a} store:read:x\n${words} jobs:read`,
+  ])
+    t.is(scopesIn(text).length, 2);
+});
+
+test("a backup's URL that cannot mean a folder is refused", (t) => {
+  for (const url of [
+    "off",
+    "False",
+    "undefined",
+    "10.0.0.5:/backups",
+    "me@nas:b",
+    "s3//shop",
+    '"s3://shop',
+    "shop.s3.amazonaws.com/a",
+  ])
+    t.throws(() => backupWith({ COTERIE_BACKUP_URL: url }), { code, message: /s3:\/\/BUCKET/ }, url);
+  for (const url of [" s3://shop\n", '"s3://shop"'])
+    t.is(backupSettings({ url }, env).bucket.url, "s3://shop");
+});
+
+test.serial("settings that may lose the backup cause a warning [slow]", async (t) => {
+  const [root, before] = [mkdtempSync(join(tmpdir(), "settings-")), process.cwd()];
+  t.teardown(() => rmSync(root, { recursive: true }));
+  await warns(/local folder .*production/, () => backupWith({ COTERIE_BACKUP_URL: "shop/production" }));
+  await warns(/makes no backup/, () => backupWith({ COTERIE_BACKUP_URL: "" }));
+  await warns(/write 90d/, () => backupWith({ COTERIE_BACKUP_RETENTION_MS: "7776000" }));
+  await warns(/BACKUP_KEY\) is the path/, () => backupWith({ COTERIE_BACKUP_KEY: `/run/secrets/${a}` }));
+  await warns(/unmounted is on the same disk/, async () => {
+    const backup = { url: join(root, "unmounted"), key };
+    await (await openCluster({ directory: join(root, "data"), backup, log() {} })).close();
+  });
+  mkdirSync(join(root, "off"));
+  process.chdir(root);
+  t.teardown(() => process.chdir(before));
+  await warns(/local folder .*off/, () =>
+    t.truthy(backupWith({ COTERIE_BACKUP_URL: "off" }), "an existing backup goes on"),
+  );
+});
+
+test("each form of a key opens the objects of the other forms", (t) => {
+  const forms = [key, `${key}\n`, `\uFEFF${key} \r\n`, `"${key}"\n`].map((form) => new Encryption(form));
+  const other = new Encryption(a);
+  for (const writer of forms) {
+    const sealed = writer.seal("name", [Buffer.from("data")]);
+    for (const reader of forms) {
+      t.is(String(reader.open("name", sealed, "it")), "data");
+      t.throws(() => reader.open("other", sealed, "it"), { message: /damaged/ });
+    }
+    t.throws(() => other.open("name", sealed, "it"), { instanceOf: WrongKeyError });
+  }
+});
+
+test("times, durations, switches and empty values are read as people type them", (t) => {
+  for (const text of ["30d", "30 days", "2_592_000_000", "2.592e9"])
+    t.is(backupWith({ COTERIE_BACKUP_RETENTION_MS: text }).retentionMs, 30 * 86_400_000);
+  const typed = { ...env, COTERIE_RESTORE_AT: "2025-01-31 14:05:00 UTC", COTERIE_RESTORE_PAUSED: "True" };
+  t.like(restoreSettings({}, {}, typed), { at: Date.UTC(2025, 0, 31, 14, 5), paused: true });
+  const later = new Date(Date.now() + 1_800_000);
+  for (const at of [later, later.getTime(), later.toISOString()])
+    t.throws(() => restoreSettings({ at }, {}, env), { code, message: /future/ });
+  for (const name of ["FOUNDERS", "SECRET", "PREVIOUS_SECRET", "PEER_CERT"])
+    t.deepEqual(settingsOf({}, { [`COTERIE_${name}`]: '""' }), settingsOf({}, {}));
+});
