@@ -56,6 +56,7 @@ import {
 } from "./task-history.ts";
 import { TaskOutcomes } from "./task-outcomes.ts";
 import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
+import { TaskRetries } from "./task-retries.ts";
 import { TaskWorker } from "./task-worker.ts";
 import type { RunOptions } from "./tasks.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
@@ -80,6 +81,7 @@ export class QueuedTasks implements TasksHandle {
   readonly #outcomes: TaskOutcomes;
   readonly #consumers: Set<Consumer> = new Set();
   readonly #stored: StoredTasks;
+  readonly #retries: TaskRetries;
   readonly #history: TaskHistory;
   readonly #producer: TaskProducer;
   readonly #schedules: Schedules;
@@ -98,7 +100,8 @@ export class QueuedTasks implements TasksHandle {
     this.#replies = new Replies(host, queues, replies);
     this.#route = replies;
     this.#outcomes = new TaskOutcomes(host, queues, this.#replies);
-    this.#stored = new StoredTasks(host, queues, this.#replies);
+    this.#stored = new StoredTasks(host.clock, queues, this.#replies);
+    this.#retries = new TaskRetries(host, queues, this.#stored);
     this.#history = new TaskHistory(host.clock, queues, this.#outcomes);
     this.#producer = new TaskProducer(host, queues, this.#outcomes);
     this.#schedules = new Schedules(host, queues, (text) => this.#warn(text), storing);
@@ -334,7 +337,7 @@ export class QueuedTasks implements TasksHandle {
   }
 
   retry(...args: Lookup<Wait>): Promise<boolean> {
-    return this.#change("retry", args, (id, wait) => this.#stored.retry(id, wait));
+    return this.#change("retry", args, (id, wait) => this.#retries.retry(id, wait));
   }
 
   /** Calls `change` with the job's number. Returns false if the name has no such job. */
@@ -351,7 +354,7 @@ export class QueuedTasks implements TasksHandle {
   }
 
   retryAll(task: Named, wait: Wait = {}): Promise<number> {
-    return this.#stored.retryAll(nameOf(task), wait);
+    return this.#retries.retryAll(nameOf(task), wait);
   }
 
   pause(task: Named, wait: Wait = {}): Promise<void> {

@@ -1,11 +1,10 @@
-import { type Clock, Deadline, endsWithin, type Host, isDate, OptionError, type Wait } from "@coterie/host";
+import { type Clock, Deadline, endsWithin, isDate, OptionError, type Wait } from "@coterie/host";
 import type {
   Counts,
   ErrorInfo,
   ListMessagesOptions,
   MessageInfo,
   MessageState,
-  MessagesPage,
   Queue,
   Queues,
 } from "@coterie/queue";
@@ -99,18 +98,15 @@ const taskStates: Readonly<Record<MessageState, TaskState>> = {
 };
 
 const noTasks: TasksPage = { tasks: [], next: undefined };
-const retriesMax = 1_000;
 
 /** Reads and changes the jobs in the queues. A name without a queue has no jobs. */
 export class StoredTasks {
-  readonly #host: Host;
   readonly #clock: Clock;
   readonly #queues: Queues;
   readonly #replies: Replies;
 
-  constructor(host: Host, queues: Queues, replies: Replies) {
-    this.#host = host;
-    this.#clock = host.clock;
+  constructor(clock: Clock, queues: Queues, replies: Replies) {
+    this.#clock = clock;
     this.#queues = queues;
     this.#replies = replies;
   }
@@ -123,7 +119,7 @@ export class StoredTasks {
         `state must be "waiting", "delayed", "running" or "failed", not ${String(state)}.`,
       );
     const time = new Deadline(this.#clock, read);
-    const queue = state === "failed" ? await this.#deadLettersOf(name, read) : this.#queues.existing(name);
+    const queue = state === "failed" ? await this.deadLettersOf(name, read) : this.#queues.existing(name);
     const wanted = state === "failed" ? undefined : messageStates[state];
     const page = await queue
       ?.list({ ...read, ...time.left, state: wanted, after, limit })
@@ -139,7 +135,7 @@ export class StoredTasks {
       (await queue?.counts(read).catch(ignoreMissing)) ?? {};
     const [own, dead] = await Promise.all([
       countsOf(this.#queues.existing(name)),
-      this.#deadLettersOf(name, read).then(countsOf),
+      this.deadLettersOf(name, read).then(countsOf),
     ]);
     const { ready = 0, waiting = 0, delayed = 0, held = 0, isPaused = false } = own;
     const failed = (dead.ready ?? 0) + (dead.waiting ?? 0) + (dead.held ?? 0);
@@ -147,7 +143,7 @@ export class StoredTasks {
   }
 
   async inspect(id: number, read: TaskReadOptions): Promise<TaskInfo | null> {
-    const message = await this.#find(id, read);
+    const message = await this.find(id, read);
     return message && taskOf(message);
   }
 
@@ -159,7 +155,7 @@ export class StoredTasks {
     const time = new Deadline(this.#clock, wait);
     if (typeof id === "string") return this.#cancelByCustomId(name!, id, running, time);
     for (;;) {
-      const message = await this.#find(id, time.left);
+      const message = await this.find(id, time.left);
       if (message && name !== undefined && taskOf(message).name !== name) return false;
       if (message === null || (message.state === "held" && !running)) return false;
       const queue = this.#queues.existing(message.queue);
@@ -195,96 +191,10 @@ export class StoredTasks {
   async reschedule(id: number, due: Date | number, wait: Wait): Promise<boolean> {
     if (isDate(due) && Number.isNaN(due.getTime())) throw new OptionError("reschedule got an invalid date.");
     const time = new Deadline(this.#clock, wait);
-    const message = await this.#find(id, time.left);
+    const message = await this.find(id, time.left);
     if (message === null || message.death !== undefined) return false;
     const delayMs = isDate(due) ? Math.max(0, due.getTime() - this.#clock.wall()) : due;
     return this.#queues.existing(message.queue).reschedule(id, delayMs, { ...time.left, keyOrder: "due" });
-  }
-
-  async retry(id: number, wait: Wait): Promise<boolean> {
-    const time = new Deadline(this.#clock, wait);
-    const message = await this.#find(id, time.left);
-    if (message?.death === undefined) return false;
-    const { run } = message.body;
-    if (message.death.isSuperseded) {
-      this.#host.warn?.(
-        `Job ${id} of ${message.death.queue} is not retried, because a later job has replaced it.`,
-      );
-      return false;
-    }
-    if (message.death.isFinal && run) {
-      this.#host.warn?.(
-        `Job ${id} of ${message.death.queue} is not retried, because run "${run.id}" of ${run.type} has handled its failure. Retry that run, or start a new one.`,
-      );
-      return false;
-    }
-    return (await this.#retryWithChildren(message, time)).length > 0;
-  }
-
-  /** A parent would fail again without its failed children. So they are retried, and bring it back. Returns the jobs of its name. */
-  async #retryWithChildren(root: MessageInfo<TaskMessage<unknown>>, time: Deadline): Promise<number[]> {
-    const [all, causes] = [[root], [] as MessageInfo[]];
-    for (const job of all) {
-      const failed =
-        job.body.onChildFailure === "continue" ? [] : (job.outcomes ?? []).filter(({ isDone }) => !isDone);
-      if (failed.length === 0) causes.push(job);
-      for (const { id } of failed) {
-        const child = await this.#find(id, time.left);
-        if (child?.death === undefined) {
-          this.#host.warn?.(
-            `Job ${root.id} of ${root.death!.queue} is not retried, because it needs job ${id}, which was cancelled, has expired or was moved. Add the flow again.`,
-          );
-          return [];
-        }
-        all.push(child);
-      }
-    }
-    let count = 0;
-    for (const same of Map.groupBy(causes, ({ queue, death }) =>
-      JSON.stringify([queue, death!.queue]),
-    ).values())
-      for (let at = 0; at < same.length; at += retriesMax) {
-        const ids = same.slice(at, at + retriesMax).map(({ id }) => id);
-        count += (await this.#queues.existing(same[0]!.queue).move(ids, same[0]!.death!.queue, time.left))
-          .length;
-      }
-    return count > 0 ? all.filter(({ death }) => death!.queue === root.death!.queue).map(({ id }) => id) : [];
-  }
-
-  /** Goes through the failed jobs once, by id. So it ends even if the jobs fail again at once. */
-  async retryAll(name: string, wait: Wait): Promise<number> {
-    const time = new Deadline(this.#clock, wait);
-    const dead = await this.#deadLettersOf(name, time.left);
-    let count = 0;
-    let skipped = 0;
-    try {
-      for (let after: string | undefined = ""; dead !== undefined && after !== undefined; ) {
-        const page: MessagesPage | undefined = await dead
-          .list({ after, limit: retriesMax, ...time.left })
-          .catch(ignoreMissing);
-        const own = page?.messages.filter(({ death }) => death?.queue === name) ?? [];
-        const ids: number[] = [];
-        for (const { id, death, childrenLeft } of own) {
-          const parent =
-            childrenLeft === undefined || death!.isSuperseded ? null : await this.#find(id, time.left);
-          if (death!.isFinal) skipped++;
-          else if (parent?.death) count += (await this.#retryWithChildren(parent, time)).length;
-          else ids.push(id);
-        }
-        if (ids.length > 0) count += (await dead.move(ids, name, time.left)).length;
-        after = page?.next;
-      }
-    } catch (error) {
-      // Earlier pages have been retried.
-      if (count > 0 && (error as { mayCommit?: boolean })?.mayCommit === false)
-        Object.assign(error!, { mayCommit: true });
-      throw error;
-    }
-    if (skipped > 0)
-      this.#host.warn?.(
-        `retryAll has skipped ${skipped} of the failed jobs of ${name}, because their runs have handled the failures. Retry those runs, or start new ones.`,
-      );
-    return count;
   }
 
   /** Creates the queue, so that a name can be paused before its first job. */
@@ -298,12 +208,12 @@ export class StoredTasks {
   }
 
   /** Null for messages that are not jobs, such as replies. */
-  async #find(id: number, read: TaskReadOptions): Promise<MessageInfo<TaskMessage<unknown>> | null> {
+  async find(id: number, read: TaskReadOptions): Promise<MessageInfo<TaskMessage<unknown>> | null> {
     const message = await this.#queues.inspect(id, read);
     return isTaskMessage(message?.body) ? (message as MessageInfo<TaskMessage<unknown>>) : null;
   }
 
-  async #deadLettersOf(name: string, read: TaskReadOptions): Promise<Queue | undefined> {
+  async deadLettersOf(name: string, read: TaskReadOptions): Promise<Queue | undefined> {
     const options = await this.#queues.existing(name).options(read).catch(ignoreMissing);
     return options?.deadLetters ? this.#queues.existing(options.deadLetters) : undefined;
   }

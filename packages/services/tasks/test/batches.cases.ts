@@ -11,19 +11,6 @@ import { ScheduleRecords } from "../src/schedules/records.ts";
 import { UnservedTasks } from "../src/unserved.ts";
 import { run } from "./outside-world.ts";
 
-test("all failed tasks of a name are retried, even behind a whole page of another name [slow]", async (t) => {
-  const seen = await run(async ({ host, tasks, queues }) => {
-    for (const [name, count] of Object.entries({ other: 1_000, job: 1_001 })) {
-      await tasks.configure(name, { attemptsMax: 1, deadLetters: "shared" });
-      await tasks.addAll(Array(count).fill({ name }));
-      await using _ = queues.existing(name).notify(({ reject }) => reject(), { concurrency: count });
-      await sleep(host, 500);
-    }
-    return [await tasks.retryAll("job"), await tasks.counts("job")];
-  });
-  t.like(seen, [1_001, { waiting: 1_001, failed: 1_000 }]);
-});
-
 test("cancel finds a task that is moved at any moment of the call", async (t) => {
   const outcomes = new Set();
   for (let afterMs = 0; afterMs < 12; afterMs += 3) {

@@ -91,16 +91,6 @@ test("a prefetched job that is superseded does not start, and its callers learn 
     t.regex(`${error.code} ${error.message}`, /TASK_CANCELLED.*superseded/);
 });
 
-test("retry says why it skips a failed job that is superseded", async (t) => {
-  const { ask, world, warnings } = await start();
-  await ask(({ tasks }) => tasks.work("index", () => fail("busy"), quiet));
-  const id = await ask(({ tasks }) => tasks.add("index", "old", { id: "page", attemptsMax: 1 }));
-  await world.runFor(1_000);
-  await ask(({ tasks }) => tasks.add("index", "new", { id: "page", replace: true, delayMs: 60_000 }));
-  t.deepEqual(await ask(({ tasks }) => Promise.all([tasks.retry(id), tasks.retryAll("index")])), [false, 0]);
-  t.regex(warnings.join(), /a later job has replaced it/);
-});
-
 test("within a key, priority counts on request, and so does the time at which a postponed job is due", async (t) => {
   const { ask, world } = await start();
   const seen = [];
@@ -205,24 +195,4 @@ test("onFailure gets each task that has used its attempts, and is called again i
   await ask(({ tasks }) => tasks.work("pay", handler, { onFailure }));
   await world.runFor(2_000);
   t.is(calls.length, 8);
-});
-
-test("a flow continues after its failed child was retried", async (t) => {
-  const { ask } = await start();
-  const [part, whole] = [defineTask("part", { attemptsMax: 1 }), defineTask("whole")];
-  let isFixed = false;
-  await ask(async ({ tasks }) => {
-    await tasks.work(part, ({ input }) => (input === "a" || isFixed ? input : fail("A typo")), quiet);
-    await tasks.work(whole, ({ children }) => children.map(({ output }) => output).join());
-  });
-  const { id, children } = await ask(({ tasks }) =>
-    tasks.addFlow(whole.with(null, { children: [part.with("a"), part.with("b")] })),
-  );
-  await t.throwsAsync(
-    ask(({ tasks }) => tasks.result(whole, id)),
-    { message: /its child .* A typo/ },
-  );
-  isFixed = true;
-  t.true(await ask(({ tasks }) => tasks.retry(children[1].id)));
-  t.is(await ask(({ tasks }) => tasks.result(whole, id)), "a,b");
 });

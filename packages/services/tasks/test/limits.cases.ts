@@ -65,29 +65,6 @@ for (const [how, options] of Object.entries({
     t.is(most, 2);
     t.true(starts.slice(3).every((at, i) => at - starts[i] > 950));
   });
-
-  test(`${how}: retryAfterMs sets the delay of a retry, or ends the attempts`, async (t) => {
-    const { world, ask } = await start(options);
-    const starts = [];
-    const fail = () => Promise.reject(new Error(String(starts.push(world.now))));
-    const retryAfterMs = (_, { failures }) => [3_000, undefined, Number.POSITIVE_INFINITY][failures];
-    const onError = async ({ message }) =>
-      message === "3" && Promise.reject(new Error("a mistake in onError"));
-    await ask(({ tasks }) => tasks.work("job", fail, { retryAfterMs, onError }));
-    await t.throwsAsync(
-      ask(({ tasks }) => tasks.run("job", 1)),
-      { message: /after 3 attempts: 3$/ },
-    );
-    t.deepEqual(
-      starts.map((at) => Math.round((at - starts[0]) / 1_000)),
-      [0, 3, 5],
-    );
-    await t.throwsAsync(
-      ask(({ tasks }) => tasks.work("job", fail, { retryAfterMs: 5 })),
-      { name: "OptionError" },
-    );
-    t.deepEqual(world.failures, []);
-  });
 }
 
 test("a task behind a hung handler is delivered repeatedly, but uses up no attempts", async (t) => {
@@ -107,28 +84,6 @@ test("a task behind a hung handler is delivered repeatedly, but uses up no attem
   t.like(await ask(({ tasks }) => tasks.counts("job")), { waiting: 0, delayed: 0, failed: 1 });
   t.like(await ask(({ tasks }) => tasks.inspect(slow)), { state: "failed", error: "held for too long" });
   t.regex(warnings[0], /exceeded holdMsMax.*Its signal has been aborted/);
-});
-
-test("a time limit overrides retryAfterMs, and stays until configure sets it to Infinity", async (t) => {
-  const { ask, sleep } = await start();
-  const errors = [];
-  const run = ({ tasks }) => tasks.run("job", 1).catch(({ name }) => name);
-  await ask(async ({ host, tasks }) => {
-    await tasks.configure("job", { holdMsMax: 500 });
-    await tasks.configure("job", { attemptsMax: 2, holdMsMax: undefined });
-    const handle = async ({ signal }) => {
-      await sleep(host, 600);
-      signal.throwIfAborted();
-      return "done";
-    };
-    const onError = ({ message }) => errors.push(message);
-    await tasks.work("job", handle, { onError, retryAfterMs: () => Number.POSITIVE_INFINITY });
-  });
-  t.is(await ask(run), "TaskFailedError");
-  await ask(({ tasks }) => tasks.configure("job", { holdMsMax: Number.POSITIVE_INFINITY }));
-  t.is(await ask(run), "done");
-  t.is(errors.length, 2);
-  t.regex(errors[0], /time limit, holdMsMax/);
 });
 
 test("an id that is a string is quoted in the error", async (t) => {

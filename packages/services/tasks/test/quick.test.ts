@@ -18,6 +18,7 @@ import "./leftovers.cases.ts";
 import "./limits.cases.ts";
 import "./operations.cases.ts";
 import "./policies.cases.ts";
+import "./retries.cases.ts";
 import "./schedule.cases.ts";
 import "./steps.cases.ts";
 import "./stored.cases.ts";

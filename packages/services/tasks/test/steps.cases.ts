@@ -9,6 +9,7 @@ import { openQueue } from "../src/open-queue.ts";
 import { Replies, ReplyQueue } from "../src/replies.ts";
 import { ScheduleRecords } from "../src/schedules/records.ts";
 import { StoredTasks } from "../src/stored-tasks.ts";
+import { TaskRetries } from "../src/task-retries.ts";
 import { expectReplies } from "./client-world.ts";
 import { run } from "./outside-world.ts";
 import { testOnNodes, throughClients } from "./through-clients.ts";
@@ -95,7 +96,7 @@ test("each call keeps to its timeout over all its steps, and passes its signal t
 
 test("a failed reading is no empty list, and retryAll tells that its earlier pages have been retried", async (t) => {
   const page = { messages: [{ id: 1, death: { queue: "job" } }], next: "more" };
-  const storedWith = (methods) => {
+  const partsWith = (methods) => {
     const queue = {
       options: async () => ({ deadLetters: "dead" }),
       list: async () => page,
@@ -103,15 +104,17 @@ test("a failed reading is no empty list, and retryAll tells that its earlier pag
       counts: async () => ({}),
       ...methods,
     };
-    return new StoredTasks({ clock: new ManualClock() }, { existing: () => queue });
+    const [clock, queues] = [new ManualClock(), { existing: () => queue }];
+    const stored = new StoredTasks(clock, queues);
+    return { stored, retries: new TaskRetries({ clock }, queues, stored) };
   };
   const calls = [
-    storedWith({ list: busy }).list("job", { state: "waiting" }),
-    storedWith({ options: busy }).counts("job", {}),
-    storedWith({ counts: busy }).counts("job", {}),
-    storedWith({ resume: busy }).resume("job", {}),
-    storedWith({ move: busy }).retryAll("job", {}),
-    storedWith({ list: async ({ after }) => (after ? busy() : page) }).retryAll("job", {}),
+    partsWith({ list: busy }).stored.list("job", { state: "waiting" }),
+    partsWith({ options: busy }).stored.counts("job", {}),
+    partsWith({ counts: busy }).stored.counts("job", {}),
+    partsWith({ resume: busy }).stored.resume("job", {}),
+    partsWith({ move: busy }).retries.retryAll("job", {}),
+    partsWith({ list: async ({ after }) => (after ? busy() : page) }).retries.retryAll("job", {}),
   ];
   t.deepEqual(await Promise.all(calls.map(nameOf)), [...Array(5).fill("BusyError false"), "BusyError true"]);
 });

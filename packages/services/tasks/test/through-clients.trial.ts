@@ -4,7 +4,7 @@ import { throughClients } from "./through-clients.ts";
 throughClients.isOn = true;
 const files = [
   ...["alone", "attempts", "batches", "every", "failures", "flows", "late-majority", "leftovers", "limits"],
-  ...["control", "custom-ids", "definitions", "history"],
+  ...["control", "custom-ids", "definitions", "history", "retries"],
   ...["operations", "steps", "stored", "closing.simulation", "interrupted.simulation", "tasks.simulation"],
 ];
 await Promise.all(files.map((name) => import(`./${name}.cases.ts`)));
