@@ -7,8 +7,8 @@ export const planted = [
     name: "published-rules",
     what: "uses the rules of the Chord papers instead of the corrected ones",
     file: "test/support/ring-model.ts",
-    find: 'from "../src/core/chord/pointers.ts";',
-    replace: 'from "./support/published-pointers.ts";',
+    find: 'from "../../src/core/chord/pointers.ts";',
+    replace: 'from "./published-pointers.ts";',
     test: model,
   },
   {

@@ -55,7 +55,7 @@ if (chromium !== undefined) {
   const executablePath = chromium;
   test.before(async (t) => {
     const { outputFiles } = await build({
-      stdin: { contents: program, resolveDir: fileURLToPath(new URL("..", import.meta.url)) },
+      stdin: { contents: program, resolveDir: fileURLToPath(new URL(".", import.meta.url)) },
       bundle: true,
       write: false,
       format: "iife",
