@@ -12,7 +12,7 @@ import { PresenceLists } from "../src/gateway/presence-lists.ts";
 import { PresenceWriter } from "../src/gateway/presence-writer.ts";
 import { createObjects } from "../src/index.ts";
 import { Committer } from "../src/node/committer.ts";
-import { sweepLeftovers } from "../src/node/leftovers.ts";
+import { sweepDeleted } from "../src/node/leftovers.ts";
 import { StrandedAlarms } from "../src/node/stranded.ts";
 import { limitedWarnings } from "../src/node/warnings.ts";
 import { defineWorkflow, listRuns, resultOf } from "../src/workflows/index.ts";
@@ -257,7 +257,7 @@ test("crowds: the sweep for old records reads all pages, keeps revived objects, 
       summed.add(name);
     };
     const parts = { host, store, options: { prefix: "p/" } };
-    const sweep = () => sweepLeftovers(parts, { isListed: true, placement: { members: new Map() } }, { add });
+    const sweep = () => sweepDeleted(parts, { isListed: true, placement: { members: new Map() } }, { add });
     const left = async () => (await store.range({ prefix: "p/data/" })).entries.map(({ key }) => key);
     const kept = (...more) =>
       all.filter((_, i) => i % 7 === 0 || more.includes(i)).map(({ record }) => record);

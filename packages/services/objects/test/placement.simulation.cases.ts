@@ -174,7 +174,7 @@ test("placement: a hold ends at its own limit, which later changes of the list d
       registry,
     );
     const all = ["early", "late", "back", "ended"].map((name) => ({
-      ...{ keys: { type: "box", name }, isOwned: true, isHome: name === "late", hasWorks: true },
+      ...{ keys: { type: "box", name }, isOwned: true, isHome: name === "late", hasWork: true },
       abortWorks: (_, Reason) => aborted.push(`${name} ${Reason?.name}`),
     }));
     const [early, late, back, ended] = all;

@@ -6,7 +6,7 @@ import { RecentIds } from "../src/core/ids.ts";
 import { noRecord, purgeTime } from "../src/core/record.ts";
 import { noSessions, remember } from "../src/core/sessions.ts";
 import { Committer } from "../src/node/committer.ts";
-import { sweepLeftovers } from "../src/node/leftovers.ts";
+import { sweepDeleted } from "../src/node/leftovers.ts";
 import { Removals } from "../src/node/removals.ts";
 import { onObjects, upTo } from "./support/store.ts";
 
@@ -110,7 +110,7 @@ test("removals: only the first listed node sweeps, and not while a node of an ea
     put: async () => {},
   };
   const sweeps = (isListed, ...members) =>
-    sweepLeftovers(
+    sweepDeleted(
       { host: { id: "b" }, store, options: { prefix: "" } },
       { isListed, placement: { members: new Map(members.entries()) } },
     );

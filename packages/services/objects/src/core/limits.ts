@@ -14,6 +14,8 @@ export const callBytesMax: number = 320 * 1024;
 export const callEntriesMax = 1_000;
 /** A commit takes no further calls once it has this many bytes of entries and results. */
 export const commitBytes: number = 64 * 1024;
+/** The description of an error that a run stores. */
+export const errorLengthMax = 8_000;
 export const pageMax = 1_000;
 /** The latest time that a `Date` can hold. */
 export const timeMax = 8.64e15;

@@ -1,10 +1,11 @@
 // What workflows and the node know of each other, beyond the public types.
-import { StoppedError, shareClass } from "@coterie/host";
+import { describeError, StoppedError, shareClass } from "@coterie/host";
 import { type StandardSchema, type TraceContext, validateInput } from "@coterie/service-blocks/internal";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";
 import type { Counters } from "./counters.ts";
 import { copy } from "./json.ts";
+import { errorLengthMax } from "./limits.ts";
 
 /** Why the node has aborted work that it could not wait for any longer. The work is not at fault. */
 export class InterruptedError extends StoppedError {
@@ -76,6 +77,11 @@ export async function accepts(hooks: WorkflowHooks | undefined, value: unknown):
   );
 }
 
+export const isInvalidInput = (thrown: unknown): boolean =>
+  describeError(thrown, errorLengthMax).code === "COTERIE_INVALID_INPUT";
+
+export const isReading = (method: string): boolean => method === "inspect" || method === "_summary";
+
 /**
  * Whether a call of `_summary` may wait for the end of its run. `values` are the caller and the arguments. Earlier releases ignore
  * the second argument, and respond at once.
@@ -92,6 +98,14 @@ export const resumeMethod = "_resume";
 
 /** The object of a workflow that hands out the slots of its limits. */
 export const limiterName = "\x01limits";
+
+export const runAttributes = ({
+  type,
+  name,
+}: Pick<ObjectContext, "type" | "name">): Record<string, string> => ({
+  "coterie.workflow.name": type,
+  "coterie.run.id": name,
+});
 
 export const runtimeKey: unique symbol = Symbol.for("coterie.objects.runtime");
 export const hooksKey: unique symbol = Symbol.for("coterie.objects.workflow");

@@ -32,11 +32,10 @@ import type { Quarantine } from "./quarantine.ts";
 import type { Ownership } from "./registry.ts";
 import type { Removals } from "./removals.ts";
 import { resume } from "./resume.ts";
-import type { Room } from "./room.ts";
 import { type Ending, settle } from "./settle.ts";
 import { StoredObject, startsRun } from "./stored-object.ts";
 import { Turn, type TurnParts } from "./turn.ts";
-import { Works } from "./works.ts";
+import { BackgroundWork } from "./works.ts";
 
 /** A call, or without a request the work that is due by the clock. */
 export interface Job {
@@ -55,7 +54,9 @@ export interface Job {
 export interface ActivationParts extends Parts {
   readonly caller: Caller;
   readonly registry: Ownership;
-  readonly room: Room;
+  readonly committer: {
+    commit(keys: ObjectKeys, commit: Commit, calls: Finished[], until?: number): Promise<number | undefined>;
+  };
   readonly removals: Removals;
   readonly handover: Handover;
   readonly quarantine: Quarantine;
@@ -89,7 +90,7 @@ export class Activation {
   readonly #parts: ActivationParts;
   readonly #type: ObjectType;
   readonly #turnParts: TurnParts;
-  readonly #works: Works;
+  readonly #background: BackgroundWork;
   #queue: Job[] = [];
   /** The job whose method has returned a promise that has not settled. */
   #running: { readonly job: Job; readonly number: number } | undefined;
@@ -109,7 +110,7 @@ export class Activation {
     this.#parts = parts;
     this.keys = keys;
     this.#type = parts.types.get(keys.type)!;
-    this.#works = new Works(parts, keys, () => this.#onIdle());
+    this.#background = new BackgroundWork(parts, keys, () => this.#onIdle());
     this.#turnParts = {
       parts,
       type: this.#type,
@@ -123,12 +124,12 @@ export class Activation {
     return this.#queue.length;
   }
 
-  get hasWorks(): boolean {
-    return this.#works.size > 0;
+  get hasWork(): boolean {
+    return this.#background.size > 0;
   }
 
   get isIdle(): boolean {
-    return !this.isBusy && !this.hasWorks;
+    return !this.isBusy && !this.hasWork;
   }
 
   get isOwned(): boolean {
@@ -143,7 +144,7 @@ export class Activation {
   takes(version: number): boolean {
     const { registry } = this.#parts;
     const { type, name } = this.keys;
-    return this.hasWorks ? registry.owns(type, name, version) : registry.takes(type, name, version);
+    return this.hasWork ? registry.owns(type, name, version) : registry.takes(type, name, version);
   }
 
   add(job: Job): void {
@@ -167,7 +168,7 @@ export class Activation {
     this.#queue.push(job);
     if (this.isBusy) return;
     this.isBusy = true;
-    if (!this.hasWorks) this.#version = job.version;
+    if (!this.hasWork) this.#version = job.version;
     // The method must not run within its caller's stack. The loop also runs the jobs of later callers.
     Promise.resolve()
       .then(() => withoutContext(() => this.#work()))
@@ -204,7 +205,7 @@ export class Activation {
 
   abortWorks(reason: string, Reason: typeof StoppedError = StoppedError): void {
     this.#memory = undefined;
-    if (this.hasWorks) this.#works.abort(new Reason(reason));
+    if (this.hasWork) this.#background.abort(new Reason(reason));
   }
 
   async #work(): Promise<void> {
@@ -272,7 +273,7 @@ export class Activation {
   /** Returns a promise only if the method has to be awaited. */
   #run(job: Job, stored: StoredObject, now: number): Promise<void> | undefined {
     const { request } = job;
-    if (!this.hasWorks) this.#version = job.version;
+    if (!this.hasWork) this.#version = job.version;
     const known = request ? this.#withoutMethod(request, stored) : this.#withoutAlarm(job, stored, now);
     if (known !== undefined) return void this.#finished.push({ job, outcome: known });
     const turn = new Turn(this.#turnParts, stored.draft, request);
@@ -398,7 +399,7 @@ export class Activation {
 
   /** Stores the finished jobs, and responds to them. Returns whether that succeeded. Otherwise `running` is queued again. */
   async #commit(running?: Job): Promise<boolean> {
-    const { host, room, counters, onDue } = this.#parts;
+    const { host, committer, counters, onDue } = this.#parts;
     const finished = this.#finished;
     if (finished.length === 0) return true;
     this.#finished = [];
@@ -409,7 +410,7 @@ export class Activation {
     const deadline = refusableUntil(finished, this.#type.workflow !== undefined);
     try {
       if (txn.do.length > 0) host.reach("objects:before-commit");
-      const committed = await room.commit(this.keys, commit, finished, deadline);
+      const committed = await committer.commit(this.keys, commit, finished, deadline);
       if (committed !== undefined) {
         if (txn.do.length > 0) host.reach("objects:after-commit");
         const revision = txn.do.length > 0 ? committed : stored.draft.revision;
@@ -448,7 +449,7 @@ export class Activation {
   #afterCommit({ isDeleted, afterCommit, works }: Turn): void {
     for (const act of afterCommit) act();
     if (isDeleted) this.abortWorks("The object was deleted.");
-    if (works.length > 0 && this.isOwned) for (const work of works) void this.#works.start(work);
+    if (works.length > 0 && this.isOwned) for (const work of works) void this.#background.start(work);
   }
 
   static readonly #withMoving = accessors<Activation, Pick<Runtime, "moving">>({

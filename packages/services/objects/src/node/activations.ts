@@ -92,19 +92,19 @@ export class Activations {
 
   #takes(type: string, name: string, version: number): boolean {
     const { registry } = this.#parts;
-    return registry.takes(type, name, version) || (this.held > 0 && this.#works(type, name, version));
+    return registry.takes(type, name, version) || (this.held > 0 && this.#keepsWorking(type, name, version));
   }
 
   /** Whether the object has background work on this node, and may go on with it. */
-  #works(type: string, name: string, version: number): boolean {
+  #keepsWorking(type: string, name: string, version: number): boolean {
     const activation = this.#awake.get(new ObjectKeys(this.#parts.options.prefix, type, name).record);
-    return activation?.hasWorks === true && activation.takes(version);
+    return activation?.hasWork === true && activation.takes(version);
   }
 
   /** A node that closes starts alarms only for the objects whose work it waits for. */
   takesDue({ type, name, version }: Due): boolean {
     return this.#parts.registry.isLeaving
-      ? this.#works(type, name, version)
+      ? this.#keepsWorking(type, name, version)
       : this.#takes(type, name, version);
   }
 

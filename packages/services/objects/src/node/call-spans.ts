@@ -9,7 +9,7 @@ import {
 import { connectMethod, disconnectMethod } from "../core/connections.ts";
 import type { Request } from "../core/messages.ts";
 import { errorOf, isFailure, type Outcome } from "../core/outcome.ts";
-import { runAttributes } from "../workflows/run-spans.ts";
+import { runAttributes } from "../core/runtime.ts";
 
 type Called = Pick<Request, "type" | "name" | "method">;
 

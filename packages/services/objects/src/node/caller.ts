@@ -6,7 +6,7 @@ import { messageBytesMax, waitingLengthMax } from "../core/limits.ts";
 import type { Probe, Request, Response } from "../core/messages.ts";
 import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../core/outcome.ts";
 import type { Member } from "../core/placement.ts";
-import { awaitsEnd, startWithOptions } from "../core/runtime.ts";
+import { awaitsEnd, isReading, startWithOptions } from "../core/runtime.ts";
 import type { CallOptions } from "../definition.ts";
 import { CallCycleError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../errors.ts";
 import { timeoutMsMax } from "../options.ts";
@@ -15,7 +15,7 @@ import { endWithCall, traceCall } from "./call-spans.ts";
 import { checkCall } from "./checks.ts";
 import type { Parts } from "./parts.ts";
 import type { Registry } from "./registry.ts";
-import { canStandIn, isReading, patienceOf, standInAddress, standInMember } from "./stand-in.ts";
+import { canStandIn, patienceOf, standInAddress, standInMember } from "./stand-in.ts";
 import type { SendOptions } from "./wiring.ts";
 
 /** The method from which a call is made. */

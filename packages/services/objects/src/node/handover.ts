@@ -10,7 +10,7 @@ export interface ActiveObject {
   readonly keys: ObjectKeys;
   readonly isOwned: boolean;
   readonly isHome: boolean;
-  readonly hasWorks: boolean;
+  readonly hasWork: boolean;
   abortWorks(reason: string, Reason?: typeof InterruptedError): void;
 }
 
@@ -99,7 +99,7 @@ export class Handover {
 
   #interrupt(objects: readonly ActiveObject[], limit: string): void {
     const { counters, warn } = this.#parts;
-    const working = objects.filter(({ hasWorks }) => hasWorks);
+    const working = objects.filter(({ hasWork }) => hasWork);
     for (const object of objects) this.release(object);
     if (working.length === 0) return;
     this.#publish();

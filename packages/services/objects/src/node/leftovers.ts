@@ -1,4 +1,4 @@
-// Earlier releases kept the record of a deleted object for ever if the object had sent a broadcast. Every run sends one.
+// Release 0.1.0 kept the record of a deleted object for ever if the object had sent a broadcast. Every run sends one.
 import { isClient } from "../core/addresses.ts";
 import { dataPrefix, keysOf, sweptKey } from "../core/keys.ts";
 import { decodeRecord, dueAt, hasState } from "../core/record.ts";
@@ -12,7 +12,7 @@ const pageSize = 200;
  * Removes those records, once for each store. One node does it, when no node of an earlier release is left. Returns whether the
  * store is clean. Throws the store's errors.
  */
-export async function sweepLeftovers(parts: Parts, registry: Registry, removals: Removals): Promise<boolean> {
+export async function sweepDeleted(parts: Parts, registry: Registry, removals: Removals): Promise<boolean> {
   const { host, store, options, stopped: signal } = parts;
   const { prefix } = options;
   if (await store.get(sweptKey(prefix), { signal, consistency: "stale" })) return true;

@@ -31,6 +31,7 @@ import type {
 } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
 import { type ObjectsOptions, objectsTable } from "../options.ts";
+import { standInType } from "../workflows/methods.ts";
 import { Activations } from "./activations.ts";
 import { Alarms } from "./alarms.ts";
 import type { Caller } from "./caller.ts";
@@ -41,15 +42,15 @@ import { endLostConnections } from "./disconnects.ts";
 import { deleteExpiredRuns } from "./expired-runs.ts";
 import { FinishedRuns } from "./finished-runs.ts";
 import { keepIndex } from "./index-repair.ts";
-import { sweepLeftovers } from "./leftovers.ts";
+import { sweepDeleted } from "./leftovers.ts";
 import { OverlapCaller } from "./overlap-caller.ts";
 import type { Parts } from "./parts.ts";
 import { Quarantine } from "./quarantine.ts";
 import { Registry } from "./registry.ts";
 import { Removals } from "./removals.ts";
 import { ReplayCheck } from "./replay-check.ts";
-import { Room } from "./room.ts";
-import { AnyWorkflow, standInAddress, standInOwnership, standInType } from "./stand-in.ts";
+import { FullStoreCommitter } from "./room.ts";
+import { AnyWorkflow, standInAddress, standInOwnership } from "./stand-in.ts";
 import { checkEveryMs, StrandedAlarms } from "./stranded.ts";
 import { stubOf } from "./stub.ts";
 import { Subscriptions } from "./subscriptions.ts";
@@ -222,7 +223,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
         types: new AnyWorkflow((type) => standInType(type, types.get(type))),
       }),
       caller,
-      room: new Room(shared, this.#finishedRuns),
+      committer: new FullStoreCommitter(shared, this.#finishedRuns),
       removals: this.#removals,
       onDue: (type, at) => this.#alarms.get(type)?.wakeBy(at),
     });
@@ -267,7 +268,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       await this.#stranded.check().catch(() => {});
       for (const type of this.#stranded.expired) await ObjectsNode.deleteExpired(this, type, wire);
       if (!isSwept)
-        isSwept = await sweepLeftovers(this.#parts, this.#registry, this.#removals).catch(() => false);
+        isSwept = await sweepDeleted(this.#parts, this.#registry, this.#removals).catch(() => false);
       await new ChangeWaiter(clock).next([this.stopped], clock.now() + checkEveryMs);
     }
   }

@@ -1,8 +1,7 @@
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
-import { accepts, startAccepted } from "../core/runtime.ts";
+import { accepts, isInvalidInput, startAccepted } from "../core/runtime.ts";
 import { UnknownMethodError } from "../errors.ts";
 import { timeoutMsMax } from "../options.ts";
-import { isInvalidInput } from "../workflows/limits.ts";
 import { noMethodText } from "./call-errors.ts";
 import { Caller } from "./caller.ts";
 import type { Parts } from "./parts.ts";

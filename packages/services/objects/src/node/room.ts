@@ -3,13 +3,13 @@ import { isFullError } from "@coterie/store/face";
 import type { Commit } from "../core/draft.ts";
 import type { ObjectKeys } from "../core/keys.ts";
 import type { Request } from "../core/messages.ts";
+import { isReading } from "../core/runtime.ts";
 import { shareOf, shares } from "../core/shares.ts";
 import { runIn } from "../workflows/run-index.ts";
 import { hasEnded } from "../workflows/state.ts";
 import type { Committer } from "./committer.ts";
 import type { FinishedRuns } from "./finished-runs.ts";
 import type { Parts } from "./parts.ts";
-import { isReading } from "./stand-in.ts";
 
 type OwnParts = Parts & { readonly committer: Committer };
 type Calls = readonly {
@@ -24,7 +24,7 @@ const favouredMax = 64;
 const favouredMs = 30_000;
 
 /** Finds room for the commits of calls in a full store: in its reserve, or in place of finished runs. */
-export class Room {
+export class FullStoreCommitter {
   readonly #parts: OwnParts;
   readonly #finishedRuns: FinishedRuns;
   /** The runs that have found their share full, in that order, by the keys of their records. */

@@ -1,15 +1,12 @@
 // A process that runs no objects can still start a workflow, or send it an event, while no worker is up. It then runs the call
 // itself, with methods that only store it and set the run's alarm. The commit is the usual one, so a retry is applied once.
 import type { Member } from "../core/placement.ts";
-import { startWithOptions } from "../core/runtime.ts";
-import { isTypeName, type ObjectType, typeOf } from "../core/types.ts";
-import { storingWorkflow } from "../workflows/methods.ts";
+import { isReading, startWithOptions } from "../core/runtime.ts";
+import { isTypeName, type ObjectType } from "../core/types.ts";
 import type { Ownership } from "./registry.ts";
 
 /** The address of a process's own stand-in. */
 export const standInAddress = "";
-
-export const isReading = (method: string): boolean => method === "inspect" || method === "_summary";
 
 /** A worker that was killed stays in the list until its lease ends. */
 const workerPatienceMs = 2_000;
@@ -55,12 +52,3 @@ export class AnyWorkflow extends Map<string, ObjectType> {
     return isTypeName(type) ? this.#typeOf(type) : undefined;
   }
 }
-
-/** Version 0 in a record lets any worker take the run, and store its own version. */
-export const standInType = (type: string, known?: ObjectType): ObjectType => ({
-  ...typeOf(
-    type,
-    storingWorkflow(known?.version ?? 1, known?.workflow?.input ?? null, known?.workflow?.keepMs),
-  ),
-  version: 0,
-});

@@ -7,7 +7,7 @@ import type { Parts } from "./parts.ts";
 export type Work = Parameters<ObjectContext["background"]>[0];
 
 /** The background work of one object on this node. */
-export class Works {
+export class BackgroundWork {
   readonly #parts: Parts;
   readonly #keys: ObjectKeys;
   readonly #onEnd: () => void;

@@ -1,7 +1,7 @@
 import { messagesOf } from "@coterie/host";
 import { validateInput } from "@coterie/service-blocks/internal";
 import { encode } from "../core/json.ts";
-import { runtimeOf } from "../core/runtime.ts";
+import { isInvalidInput, runtimeOf } from "../core/runtime.ts";
 import { jobsOf } from "./background-work.ts";
 import {
   WorkflowCancelledError,
@@ -13,7 +13,7 @@ import { type Command, Execution, labelOf, openStepOf, spoken } from "./executio
 import { continueFailureHook } from "./failure-hook.ts";
 import { executionOf, outcomeAt, turnsOf } from "./history.ts";
 import { isRetryDue, watchJobs } from "./job-retries.ts";
-import { infoOf, isInvalidInput, shortened, storable } from "./limits.ts";
+import { infoOf, shortened, storable } from "./limits.ts";
 import { dropOldItems, renew } from "./renewal.ts";
 import { expire, expiryOf, mayBeRetried } from "./retention.ts";
 import { beginTrace, recordRun, recordWait } from "./run-spans.ts";

@@ -1,10 +1,10 @@
 import { type NoFaults, rebuildError, type Storable } from "@coterie/host";
-import { hooksKey, resumeMethod, type WorkflowHooks } from "../core/runtime.ts";
+import { hooksKey, isInvalidInput, resumeMethod, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
 import { advance, isReplayed, park } from "./advance.ts";
 import { backOff } from "./attempts.ts";
 import { isLimiter, limiterMethods, onLimiterAlarm } from "./limiter.ts";
-import { after, isInvalidInput } from "./limits.ts";
+import { after } from "./limits.ts";
 import {
   cancel,
   create,

@@ -1,6 +1,7 @@
 import { type Chosen, describeError, OptionError, type OptionRule, type OptionTable } from "@coterie/host";
 import { isStandardSchema } from "@coterie/service-blocks/internal";
 import { decode, encodePart } from "../core/json.ts";
+import { errorLengthMax } from "../core/limits.ts";
 import { WorkflowUsageError } from "./errors.ts";
 import type { ErrorInfo, StartOptions, StepOptions, WorkflowSettings } from "./types.ts";
 
@@ -9,7 +10,6 @@ export const valueBytesMax = 65_536;
 export const openStepsMax = 500;
 export const eventsMax = 200;
 const nameBytesMax = 100;
-const errorLengthMax = 8_000;
 
 /** How long a run waits for work that it has asked to stop. */
 export const stopMs = 600_000;
@@ -154,5 +154,3 @@ export function infoOf(thrown: unknown): ErrorInfo {
 /** The end of a duration; undefined if it has none. */
 export const after = (now: number, ms: number | undefined): number | undefined =>
   ms === undefined || ms > durationMsMax ? undefined : now + ms;
-
-export const isInvalidInput = (thrown: unknown): boolean => infoOf(thrown).code === "COTERIE_INVALID_INPUT";

@@ -1,13 +1,13 @@
 import { messagesOf } from "@coterie/host";
 import { continuing } from "@coterie/service-blocks/internal";
 import { removedKey, typePrefix } from "../core/keys.ts";
-import { accepts, hooksOf, limiterName, runtimeOf } from "../core/runtime.ts";
+import { accepts, hooksOf, isInvalidInput, limiterName, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import { noteError } from "./attempts.ts";
 import type { Job, Jobs } from "./background-work.ts";
 import { type Command, spoken } from "./execution.ts";
 import { watchKeyOf } from "./job-retries.ts";
-import { infoOf, isInvalidInput } from "./limits.ts";
+import { infoOf } from "./limits.ts";
 import {
   addressOf,
   aliasOf,

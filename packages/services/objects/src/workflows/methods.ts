@@ -11,6 +11,7 @@ import {
   startWithOptions,
   type WorkflowHooks,
 } from "../core/runtime.ts";
+import { type ObjectType, typeOf } from "../core/types.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { outcomeAt } from "./history.ts";
@@ -88,7 +89,7 @@ export const orphanedText = "The parent no longer waits for this run.";
 const inspectedStepsMax = 50;
 
 /** A workflow without code. It stores each change, and sets the alarm, so that a worker continues the run. */
-export function storingWorkflow(version: number, input: Driver["input"], keepMs?: number): AnyDefinition {
+function storingWorkflow(version: number, input: Driver["input"], keepMs?: number): AnyDefinition {
   const hooks: WorkflowHooks = { starts, onAlarmLost() {} };
   const driver: Driver = {
     version,
@@ -110,6 +111,15 @@ export function storingWorkflow(version: number, input: Driver["input"], keepMs?
     onAlarm: asRunMethod(expireWithoutCode) as never,
   };
 }
+
+/** Version 0 in a record lets any worker take the run, and store its own version. */
+export const standInType = (type: string, known?: ObjectType): ObjectType => ({
+  ...typeOf(
+    type,
+    storingWorkflow(known?.version ?? 1, known?.workflow?.input ?? null, known?.workflow?.keepMs),
+  ),
+  version: 0,
+});
 
 /** `resultOf` and `listRuns` call `_summary`. */
 export function sharedMethods(driver: Driver): RunMethods {

@@ -1,16 +1,12 @@
 // The spans of a run. All are children of the span of its start, which has ended, so a killed process leaves none without a parent.
 // The workflow's function has no active span. Spans come from work that really runs and from commits, so a replay repeats none.
 import { activeTracer, type Span, type SpanAttributes } from "@coterie/service-blocks/internal";
-import { runtimeOf } from "../core/runtime.ts";
+import { runAttributes, runtimeOf } from "../core/runtime.ts";
 import type { Command } from "./execution.ts";
 import type { RunObject } from "./state.ts";
 import { Postponement } from "./step-context.ts";
 import type { WatchedStep } from "./step-middleware.ts";
 import type { ErrorInfo } from "./types.ts";
-
-export function runAttributes({ type, name }: Pick<RunObject, "type" | "name">): SpanAttributes {
-  return { "coterie.workflow.name": type, "coterie.run.id": name };
-}
 
 /** Gives the run a new trace, which links to its previous one. */
 export function beginTrace(object: RunObject): void {
