@@ -40,7 +40,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "survey-without-ends",
     "reads without a leader although other members have longer logs",
-    "../../raft/src/core/quorum-reads.ts",
+    "../../raft/src/core/reads/quorum-reads.ts",
     { find: ".filter(([, end]) => end.index <= commit)", replace: "" },
     60,
     "paxos",

@@ -1,15 +1,17 @@
 // The behavior of leaders and followers, for protocols with a different leader election: Multi-Paxos and Zab.
 export type { ConsensusProtocol } from "./consensus-protocol.ts";
-export { isUnconfirmed } from "./core/disk-identity.ts";
-export { leaderIsAlive, restartElectionTimer } from "./core/election-timeout.ts";
+export { leaderIsAlive, restartElectionTimer } from "./core/election/election-timeout.ts";
+export { giveWay } from "./core/election/suspicion.ts";
 export { LeaderCore } from "./core/leader-core.ts";
 export { checkLeaderOptions, defaultLeaderOptions, type LeaderOptions } from "./core/leader-options.ts";
 export { becomeFollower, becomeLeader, mayCampaign } from "./core/leadership.ts";
+export { isUnconfirmed } from "./core/lost-disks/disk-identity.ts";
+export { mayVoteFor } from "./core/lost-disks/restored-folder.ts";
 export { MemberState } from "./core/member-state.ts";
-export type { ChangeRefusal, WantedMembers } from "./core/membership-changes.ts";
-export { flushProposals, onProposeRequest } from "./core/proposals.ts";
-export { flushReads, onQuorumRead } from "./core/reads.ts";
-export { appendMissing } from "./core/replication.ts";
+export type { ChangeRefusal, WantedMembers } from "./core/membership/membership-changes.ts";
+export { flushProposals, onProposeRequest } from "./core/proposals/proposals.ts";
+export { flushReads, onQuorumRead } from "./core/reads/reads.ts";
+export { appendMissing } from "./core/replication/replication.ts";
 export {
   type HandoverFailure,
   type LeaderBody,
@@ -19,8 +21,6 @@ export {
   type LeaderMessage as LedMessage,
   storedVoteIn,
 } from "./core/replication-state.ts";
-export { mayVoteFor } from "./core/restored-folder.ts";
-export { giveWay } from "./core/suspicion.ts";
 export { isOverdue } from "./core/timeouts.ts";
 export {
   AppendRequest,
@@ -46,5 +46,13 @@ export {
 } from "./node/consensus-groups.ts";
 export { type ConsensusOptions, consensusOptionNames } from "./node/consensus-options.ts";
 export { openConsensus } from "./node/member.ts";
-export { type GroupsRecovery, type GroupsRecoveryReport, recoverGroups } from "./node/recover-groups.ts";
-export { type QuorumRecovery, type QuorumRecoveryReport, recoverQuorum } from "./node/recover-quorum.ts";
+export {
+  type GroupsRecovery,
+  type GroupsRecoveryReport,
+  recoverGroups,
+} from "./node/recovery/recover-groups.ts";
+export {
+  type QuorumRecovery,
+  type QuorumRecoveryReport,
+  recoverQuorum,
+} from "./node/recovery/recover-quorum.ts";

@@ -11,5 +11,5 @@ export type {
   Session,
 } from "@coterie/log-engine";
 export type { GroupOptions } from "./node/consensus-groups.ts";
-export type { GroupsRecovery } from "./node/recover-groups.ts";
-export type { QuorumRecovery, QuorumRecoveryReport } from "./node/recover-quorum.ts";
+export type { GroupsRecovery } from "./node/recovery/recover-groups.ts";
+export type { QuorumRecovery, QuorumRecoveryReport } from "./node/recovery/recover-quorum.ts";

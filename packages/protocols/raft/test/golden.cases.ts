@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
-import { runScenario } from "./transcript.ts";
+import { runScenario } from "./support/transcript.ts";
 
 const folder = join(import.meta.dirname, "golden");
 

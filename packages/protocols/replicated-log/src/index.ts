@@ -12,4 +12,4 @@ export {
   leaderIsAlive,
   mayCampaign,
   restartElectionTimer,
-} from "./earlier-cores.ts";
+} from "./legacy/earlier-cores.ts";

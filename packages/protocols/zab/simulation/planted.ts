@@ -50,7 +50,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "truncation-forgotten",
     "truncates transactions in memory but not on disk (3701, 2845)",
-    "../../raft/src/core/replication.ts",
+    "../../raft/src/core/replication/replication.ts",
     { find: "s.persistence.truncated(entry.index);", replace: "" },
     60,
     "zab-elections",

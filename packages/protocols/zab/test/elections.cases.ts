@@ -1,5 +1,5 @@
 import test from "ava";
-import { Cores } from "./cores.ts";
+import { Cores } from "./support/cores.ts";
 
 const ids = ["a", "b", "c"];
 const kind = ({ message }) => message.body.$case;

@@ -2,7 +2,7 @@ import { Log } from "@coterie/log-engine";
 import { defaultLeaderOptions } from "@coterie/raft/leader";
 import test from "ava";
 import { agreesUpTo } from "../src/core/synchronisation.ts";
-import { Cores, commands, type Envelope } from "./cores.ts";
+import { Cores, commands, type Envelope } from "./support/cores.ts";
 
 const ids = ["a", "b", "c"];
 const between =

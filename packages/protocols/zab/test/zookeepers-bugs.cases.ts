@@ -1,5 +1,5 @@
 import test from "ava";
-import { Cores, commands, type Envelope } from "./cores.ts";
+import { Cores, commands, type Envelope } from "./support/cores.ts";
 
 // Bugs that ZooKeeper has had, by their numbers in its issue tracker, each as a test that would find it here. Failed writes
 // and truncations (3701, 4882) are covered by the simulation: a member whose disk fails stops.

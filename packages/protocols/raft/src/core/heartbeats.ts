@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
-import type { Progress } from "./progress.ts";
+import type { Progress } from "./replication/progress.ts";
 import type { ReplicationState } from "./replication-state.ts";
 
 // A leader's heartbeats. Heartbeats are separate messages without entries, so they never queue behind entries. The responses

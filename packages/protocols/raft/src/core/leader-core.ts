@@ -10,19 +10,12 @@ import type {
   StoredEffect,
 } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse } from "../gen/leader.ts";
-import { applyCommitted } from "./applying.ts";
-import { lostDiskSeenBy } from "./disk-identity.ts";
-import { restartElectionTimer, waitsForLeader } from "./election-timeout.ts";
+import { restartElectionTimer, waitsForLeader } from "./election/election-timeout.ts";
+import { advanceTransfer, beginTransfer, onTransferRefused } from "./election/leadership-transfer.ts";
+import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./election/suspicion.ts";
 import { foundersIn, recoveredIn } from "./fingerprint.ts";
-import {
-  hasOtherFirstMembers,
-  hasOtherGroupId,
-  isOnlyVoter,
-  joinIfMember,
-  learnGroupId,
-  mustStop,
-} from "./first-members.ts";
-import { type FollowerStatus, followerStatus } from "./follower-status.ts";
+import { becomeFollower, checkQuorum, followLeader, forgetLeader } from "./leadership.ts";
+import { lostDiskSeenBy } from "./lost-disks/disk-identity.ts";
 import {
   askForMarks,
   greet,
@@ -30,10 +23,18 @@ import {
   greetFounder,
   onGreetingMessage,
   tryToConfirm,
-} from "./greetings.ts";
-import { becomeFollower, checkQuorum, followLeader, forgetLeader } from "./leadership.ts";
-import { advanceTransfer, beginTransfer, onTransferRefused } from "./leadership-transfer.ts";
+} from "./lost-disks/greetings.ts";
+import { isFromBeforeRecovery } from "./lost-disks/recovered-group.ts";
+import { isFromBeforeRestore } from "./lost-disks/restored-folder.ts";
 import type { MemberState } from "./member-state.ts";
+import {
+  hasOtherFirstMembers,
+  hasOtherGroupId,
+  isOnlyVoter,
+  joinIfMember,
+  learnGroupId,
+  mustStop,
+} from "./membership/first-members.ts";
 import {
   type ChangeRefusal,
   changeMembers,
@@ -42,17 +43,25 @@ import {
   type Reach,
   reachOf,
   type WantedMembers,
-} from "./membership-changes.ts";
+} from "./membership/membership-changes.ts";
 import {
   flushProposals,
   holdProposals,
   onProposeRequest,
   releaseProposals,
   takeTurnedAway,
-} from "./proposals.ts";
+} from "./proposals/proposals.ts";
 import { mayBeAlive, noteActivity, peerChanged, sendDueHeartbeats, wakeOnMessage } from "./quiescence.ts";
-import { flushReads, freshAt, leaseIndex, onQuorumRead, onReadRequest, onReadResponse } from "./reads.ts";
-import { isFromBeforeRecovery } from "./recovered-group.ts";
+import {
+  flushReads,
+  freshAt,
+  leaseIndex,
+  onQuorumRead,
+  onReadRequest,
+  onReadResponse,
+} from "./reads/reads.ts";
+import { applyCommitted } from "./replication/applying.ts";
+import { type FollowerStatus, followerStatus } from "./replication/follower-status.ts";
 import {
   advanceCommit,
   noteWhetherItCounts,
@@ -62,11 +71,9 @@ import {
   onHeartbeatResponse,
   replicate,
   takeDeferred,
-} from "./replication.ts";
+} from "./replication/replication.ts";
 import type { LeaderBody, LeaderEffect, LeaderMessage, ReplicationState } from "./replication-state.ts";
-import { isFromBeforeRestore } from "./restored-folder.ts";
-import { compactLog, dropEntries, installSnapshot, snapshotSent } from "./snapshots.ts";
-import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./suspicion.ts";
+import { compactLog, dropEntries, installSnapshot, snapshotSent } from "./snapshots/snapshot-transfer.ts";
 import { timeoutFor } from "./timeouts.ts";
 
 /**

@@ -1,11 +1,11 @@
 import type { NodeId } from "@coterie/host";
 import { type Entry, EntryKind, reachedByQuorum, sizeOf } from "@coterie/log-engine";
-import { isUnconfirmed } from "./disk-identity.ts";
-import { restartElectionTimer } from "./election-timeout.ts";
+import { restartElectionTimer } from "./election/election-timeout.ts";
+import { transferToPreferred } from "./election/leadership-transfer.ts";
 import { sendHeartbeats } from "./heartbeats.ts";
-import { transferToPreferred } from "./leadership-transfer.ts";
-import { Progress } from "./progress.ts";
+import { isUnconfirmed } from "./lost-disks/disk-identity.ts";
 import { beginQuietly, noteActivity } from "./quiescence.ts";
+import { Progress } from "./replication/progress.ts";
 import type { ReplicationState } from "./replication-state.ts";
 import { isOverdue } from "./timeouts.ts";
 

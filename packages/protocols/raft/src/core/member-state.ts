@@ -1,9 +1,9 @@
 import type { NodeId, Random } from "@coterie/host";
 import { type LogCoreEffect, type LogEffect, Persistence, type RecoveredLog } from "@coterie/log-engine";
 import { HardState } from "../gen/leader.ts";
-import { isUnconfirmed } from "./disk-identity.ts";
-import { groupIdOf } from "./first-members.ts";
 import type { LeaderOptions } from "./leader-options.ts";
+import { isUnconfirmed } from "./lost-disks/disk-identity.ts";
+import { groupIdOf } from "./membership/first-members.ts";
 import {
   type LeaderBody,
   type LeaderEffect,

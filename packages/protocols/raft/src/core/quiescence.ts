@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { reachedByQuorum } from "@coterie/log-engine";
 import type { HeartbeatResponse } from "../gen/leader.ts";
-import { restartElectionTimer } from "./election-timeout.ts";
+import { restartElectionTimer } from "./election/election-timeout.ts";
 import { holdsEverything, nextHeartbeat, sendHeartbeats } from "./heartbeats.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "./replication-state.ts";
 import { electionMs, timeoutFor } from "./timeouts.ts";

@@ -8,8 +8,8 @@ import {
   onVoteResponse,
   ownVoteStored,
   preCampaign,
-} from "./election.ts";
-import { leaderIsAlive } from "./election-timeout.ts";
+} from "./election/election.ts";
+import { leaderIsAlive } from "./election/election-timeout.ts";
 import { LeaderCore } from "./leader-core.ts";
 import { checkLeaderOptions, type LeaderOptions } from "./leader-options.ts";
 import { MemberState } from "./member-state.ts";

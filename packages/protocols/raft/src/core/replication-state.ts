@@ -26,15 +26,15 @@ import {
   type TimeoutNow,
   type TransferRefused,
 } from "../gen/leader.ts";
-import { CommitNotices } from "./commit-notices.ts";
-import { DiskIdentity, type KnownIdentity, newIdentity } from "./disk-identity.ts";
-import { Freshness } from "./freshness.ts";
-import { GroupIdentity, noMembers } from "./group-identity.ts";
 import type { LeaderOptions } from "./leader-options.ts";
-import { Proposals } from "./pending-proposals.ts";
-import { Reads } from "./pending-reads.ts";
-import { Progress } from "./progress.ts";
+import { DiskIdentity, type KnownIdentity, newIdentity } from "./lost-disks/disk-identity.ts";
+import { GroupIdentity, noMembers } from "./membership/group-identity.ts";
+import { Proposals } from "./proposals/pending-proposals.ts";
 import { Quiescence } from "./quiescence-state.ts";
+import { Freshness } from "./reads/freshness.ts";
+import { Reads } from "./reads/pending-reads.ts";
+import { CommitNotices } from "./replication/commit-notices.ts";
+import { Progress } from "./replication/progress.ts";
 
 /** The messages between a leader and its followers. Fields that only the core itself uses are not part of this public type. */
 export type LeaderBody =

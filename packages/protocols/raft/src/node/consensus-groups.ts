@@ -19,9 +19,9 @@ import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensu
 import { checkHeartbeats } from "../core/leader-options.ts";
 import type { LeaderMessage } from "../core/replication-state.ts";
 import { type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
-import { EarlierGroups } from "./earlier-groups.ts";
 import { LeaderPlacement, type PlacementPolicy } from "./leader-placement.ts";
 import { openConsensus } from "./member.ts";
+import { EarlierGroups } from "./membership/earlier-groups.ts";
 import { weighMessage } from "./urgent-messages.ts";
 
 /** Many groups on one host. */

@@ -28,13 +28,14 @@ import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensu
 import type { LeaderCore } from "../core/leader-core.ts";
 import { defaultLeaderOptions, type LeaderOptions } from "../core/leader-options.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
-import { AddVoterCalls } from "./add-voter.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
-import { contactPeers, hasPeers } from "./earlier-groups.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
-import { Membership, type MembershipParts } from "./member-changes.ts";
 import { MemberHealth } from "./member-health.ts";
+import { AddVoterCalls } from "./membership/add-voter.ts";
+import { contactPeers, hasPeers } from "./membership/earlier-groups.ts";
+import { Membership, type MembershipParts } from "./membership/member-changes.ts";
+import { RemovalNotice } from "./membership/removal-notice.ts";
 import {
   ElectionsWarning,
   joinWarning,
@@ -43,7 +44,6 @@ import {
   otherHistoryWarning,
   restoredFolderWarning,
 } from "./operator-warnings.ts";
-import { RemovalNotice } from "./removal-notice.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
 
 /** A journal that several groups share, and the function that deletes a member's records from the journal. */

@@ -9,7 +9,7 @@ import type {
 import { beginGroup, type ExportedSnapshot } from "@coterie/log-engine";
 import type { Disk } from "@coterie/storage";
 import type { ConsensusProtocol } from "../consensus-protocol.ts";
-import type { Body } from "../core/election.ts";
+import type { Body } from "../core/election/election.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import * as errors from "../errors.ts";
 import { Message } from "../gen/raft.ts";
@@ -25,12 +25,12 @@ import {
   type GroupsRecovery,
   type GroupsRecoveryReport as GroupsReport,
   recoverGroups as recoverGroupsOf,
-} from "./recover-groups.ts";
+} from "./recovery/recover-groups.ts";
 import {
   type QuorumRecovery,
   type QuorumRecoveryReport,
   recoverQuorum as recoverQuorumOf,
-} from "./recover-quorum.ts";
+} from "./recovery/recover-quorum.ts";
 
 const protocol: ConsensusProtocol<Body> = {
   name: "raft",

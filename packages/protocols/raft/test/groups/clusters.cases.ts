@@ -7,7 +7,7 @@ import { stateMachine } from "@coterie/state-machine";
 import { jsonCodec, type RefusedPeer } from "@coterie/transport";
 import test from "ava";
 import { createRaft, createRaftGroups, GroupStateError, type RaftGroups } from "../../src/index.ts";
-import { smallJournal } from "../small-journal.ts";
+import { smallJournal } from "../support/small-journal.ts";
 
 const totals = stateMachine({
   initial: { total: 0 },

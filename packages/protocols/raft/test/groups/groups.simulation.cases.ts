@@ -12,7 +12,7 @@ import {
   type RaftGroupsOptions,
   StoppedError,
 } from "../../src/index.ts";
-import { smallJournal } from "../small-journal.ts";
+import { smallJournal } from "../support/small-journal.ts";
 
 type Member = Raft<Command, boolean, string, number | null>;
 

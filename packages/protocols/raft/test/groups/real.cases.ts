@@ -6,8 +6,8 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { until } from "@coterie/test-support";
 import test from "ava";
 import { createRaftGroups, type Raft, type RaftGroups } from "../../src/index.ts";
-import { hostOnLoopback } from "../loopback.ts";
-import { smallJournal } from "../small-journal.ts";
+import { hostOnLoopback } from "../support/loopback.ts";
+import { smallJournal } from "../support/small-journal.ts";
 
 // Runs on ZeroMQ over loopback, files and the real clock. The simulation tests the protocol itself.
 

@@ -2,8 +2,8 @@ import { withHost, withTransport } from "@coterie/host";
 import { simulatedAddress, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
-import { link } from "../placement/scene.ts";
-import { smallJournal } from "../small-journal.ts";
+import { link } from "./placement-scene.ts";
+import { smallJournal } from "./small-journal.ts";
 
 const texts = () =>
   stateMachine({

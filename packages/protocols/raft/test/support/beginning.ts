@@ -2,7 +2,7 @@
 import { simulatedAddress, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";
-import { smallJournal } from "../small-journal.ts";
+import { smallJournal } from "./small-journal.ts";
 
 export const list = (items = [], more = {}) =>
   stateMachine({

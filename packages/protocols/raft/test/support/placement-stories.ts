@@ -1,6 +1,6 @@
 import { withHost, withTransport } from "@coterie/host";
 import test from "ava";
-import { earlier, scene } from "../placement/scene.ts";
+import { earlier, scene } from "./placement-scene.ts";
 
 const far = (s) => s.links("n1", { rttMs: 800 });
 const cut =

@@ -2,8 +2,8 @@
 import { simulatedAddress, World } from "@coterie/simulation";
 import test from "ava";
 import { placeLeaders } from "../../src/internal.ts";
-import { smallJournal } from "../small-journal.ts";
 import { all, list } from "./beginning.ts";
+import { smallJournal } from "./small-journal.ts";
 
 export function testSecondGroup(name, create, createGroups, beginFrom) {
   function hosts() {

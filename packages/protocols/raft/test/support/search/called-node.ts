@@ -1,5 +1,5 @@
 import { demand } from "@coterie/test-support/search/search";
-import { earlyCampaignAt } from "../../../src/core/suspicion.ts";
+import { earlyCampaignAt } from "../../../src/core/election/suspicion.ts";
 import { MemberNode } from "./member-node.ts";
 
 const deadlines = {

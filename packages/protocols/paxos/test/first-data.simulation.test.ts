@@ -1,4 +1,0 @@
-import { testFirstData } from "@coterie/raft/test/first-data";
-import { beginFrom, createPaxos } from "../src/index.ts";
-
-testFirstData("Paxos", createPaxos, beginFrom);

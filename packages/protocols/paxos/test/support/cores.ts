@@ -1,0 +1,19 @@
+import {
+  Cores as AnyCores,
+  type Envelope as AnyEnvelope,
+  type Member as AnyMember,
+  type CoresOptions,
+} from "@coterie/raft/testing";
+import { PaxosCore } from "../../src/core/log/paxos-core.ts";
+import type { Body } from "../../src/core/log/state.ts";
+
+export { commands } from "@coterie/raft/testing";
+export type Member = AnyMember<Body>;
+export type Envelope = AnyEnvelope<Body>;
+
+/** Cores of Multi-Paxos on a network that is controlled by the test. */
+export class Cores extends AnyCores<Body> {
+  constructor(ids: readonly string[], options?: CoresOptions) {
+    super((...parts) => new PaxosCore(...parts), ids, options);
+  }
+}

@@ -1,0 +1,55 @@
+import type { ReplicationState } from "../replication-state.ts";
+import { electionMs, isOverdue, timeoutFor } from "../timeouts.ts";
+
+/**
+ * Draws a new random election timeout each time the timer restarts, so that candidates seldom compete (§5.2). A member with a
+ * lower priority waits half a timeout longer for each member that should campaign before it, but at most one timeout longer. So
+ * a low priority delays a campaign but never prevents it.
+ */
+export function restartElectionTimer(s: ReplicationState): void {
+  const ms = electionMs(s);
+  const standBack = Math.min(s.members.prioritiesAbove(s.id) + turnsBefore(s), 2) / 2;
+  s.electionDeadline = s.now + ms * (1 + s.random.float() * randomRange(s) + standBack);
+  if (s.leader !== null) s.electionDeadline += timeoutFor(s, s.leader) - ms;
+}
+
+/** Called when a follower's timer has expired. Returns true if it waits on, because the heartbeats may be behind data. */
+export function waitsForLeader(s: ReplicationState): boolean {
+  const { leader, options } = s;
+  if (leader === null || options.links === undefined) return false;
+  if (s.suspicion !== undefined || s.quiescence.lost.has(leader)) return false;
+  if (isOverdue(s, "heartbeat", leader, s.leaderContact)) return false;
+  s.electionDeadline = s.now + (electionMs(s) * (1 + s.random.float())) / 4;
+  return true;
+}
+
+// When a host fails, thousands of groups may lose their leaders at once. Even if candidates competed in only 1 % of the groups,
+// those groups would wait for another election timeout. So on hosts with many groups, the members of a group campaign in turn.
+
+function turnsBefore({ id, members, options, quiescence }: ReplicationState): number {
+  const group = options.quiescence?.group;
+  return group === undefined ? 0 : quiescence.turnsBefore(id, members, group);
+}
+
+const attemptsMax = 3;
+
+/**
+ * The range of random election timeouts, as multiples of the election timeout. On hosts with many groups, the first member has
+ * time to win its election before the others campaign. A member that has lost an election waits longer.
+ */
+function randomRange({ options, quiescence }: ReplicationState): number {
+  if (options.quiescence === null) return 1 / 2;
+  const { attempts } = quiescence;
+  return attempts === 0 ? 1 / 4 : 2 ** Math.min(attempts, attemptsMax) / 2;
+}
+
+/**
+ * Whether this node still follows a live leader (thesis §4.2.3): it has heard from the leader within the shortest election
+ * timeout. In that case, a candidate has probably only lost its own connection to the leader, and this node ignores it even if
+ * it has a higher term. The leader's lease relies on this. After a hint, the node waits only as long as a lease may last.
+ */
+export function leaderIsAlive(s: ReplicationState): boolean {
+  if (s.role === "leader" || s.now < s.loyalUntil) return true;
+  if (s.suspicion !== undefined && s.now >= (s.promisedUntil ?? s.now)) return false;
+  return s.now - s.leaderContact < s.options.electionTimeoutMs;
+}

@@ -1,0 +1,125 @@
+import type { NodeId } from "@coterie/host";
+import type { HandoverFailure, ReplicationState } from "../replication-state.ts";
+import { roundTripTo } from "../timeouts.ts";
+
+// Transfer of the leadership (thesis §3.10): new proposals wait until the successor has received its missing entries. Then the
+// leader asks the successor to campaign.
+
+/** How many consecutive heartbeats a successor may leave unanswered. */
+const silentHeartbeatsMax = 3;
+/** One round trip each for the missing entries, the request to campaign, and the votes. */
+const transferRoundTrips = 3;
+
+/**
+ * The named voter, or else the voter with the longest log. Among equals, a poor leader is last, and the last to respond is first.
+ * Null if there is none.
+ */
+export function successor(s: ReplicationState, named: NodeId | undefined): NodeId | null {
+  if (named !== undefined) return mayLead(s, named) ? named : null;
+  let best: NodeId | null = null;
+  for (const peer of s.progress.keys()) {
+    if (!mayLead(s, peer)) continue;
+    if (best === null || isBetter(s, peer, best)) best = peer;
+  }
+  return best;
+}
+
+function isBetter(s: ReplicationState, peer: NodeId, rival: NodeId): boolean {
+  const [one, other] = [s.progress.get(peer)!, s.progress.get(rival)!];
+  if (one.match !== other.match) return one.match > other.match;
+  const isGood = (id: NodeId): boolean => answers(s, id) && !isPoorLeader(s, id);
+  return isGood(peer) === isGood(rival) ? one.lastContact > other.lastContact : isGood(peer);
+}
+
+function isPoorLeader({ options }: ReplicationState, peer: NodeId): boolean {
+  return options.successors?.isPoorLeader(peer) === true;
+}
+
+/** The transport knows the shortest round trip. A probe also shows the current queues. */
+function answerMs(s: ReplicationState, peer: NodeId): number {
+  return Math.max(roundTripTo(s, peer), s.options.successors?.roundTripMs(peer) ?? 0);
+}
+
+function answers(s: ReplicationState, peer: NodeId): boolean {
+  const silentMs = s.now - s.progress.get(peer)!.lastContact;
+  return silentMs <= 2 * s.options.heartbeatIntervalMs + answerMs(s, peer);
+}
+
+/** How long a transfer may take. New commands would have to wait for the uncommitted entries anyway, so those get their time. */
+function transferMs(s: ReplicationState, to: NodeId): number {
+  const { bytesPerSecond, queuedBytes = 0 } = s.options.links?.status(to, s.now) ?? {};
+  const backlogMs = bytesPerSecond ? (1_000 * (s.uncommittedBytes + queuedBytes)) / bytesPerSecond : 0;
+  return s.options.electionTimeoutMs + transferRoundTrips * answerMs(s, to) + backlogMs;
+}
+
+function mayLead(s: ReplicationState, peer: NodeId): boolean {
+  return s.progress.has(peer) && s.members.isVoter(peer) && !s.members.isWitness(peer);
+}
+
+/** Begins a transfer. Returns the successor, or null if there is no successor or this node does not lead. */
+export function beginTransfer(s: ReplicationState, named: NodeId | undefined): NodeId | null {
+  if (s.role !== "leader") return null;
+  const to = successor(s, named);
+  if (to === null || s.handover?.to === to) return to;
+  abortTransfer(s, "superseded");
+  s.handover = { to, since: s.now, deadline: s.now + transferMs(s, to), askAt: s.now };
+  // A live successor responds to these heartbeats. If no response comes, the successor has failed.
+  s.heartbeatDeadline = s.now;
+  return to;
+}
+
+/**
+ * Transfers the leadership to the member with the highest priority if it is alive, has caught up, and is no poor leader. After
+ * a failure, the next attempt is delayed.
+ */
+export function transferToPreferred(s: ReplicationState): void {
+  const { members, options } = s;
+  if (s.handover !== null || s.now < s.preferAgainAt || s.commit < s.termStart) return;
+  if (members.isJoint || members.index > s.commit) return;
+  let best: NodeId | null = null;
+  let priority = members.priority(s.id);
+  for (const [peer, progress] of s.progress) {
+    const ready = progress.state === "replicate" && progress.match >= s.commit && mayLead(s, peer);
+    if (!ready || members.priority(peer) <= priority || !answers(s, peer) || isPoorLeader(s, peer)) continue;
+    best = peer;
+    priority = members.priority(peer);
+  }
+  if (best === null) return;
+  s.preferAgainAt = s.now + 10 * options.electionTimeoutMs;
+  beginTransfer(s, best);
+}
+
+/** Asks the successor to campaign once it holds the whole log. Gives up as soon as the transfer cannot succeed. */
+export function advanceTransfer(s: ReplicationState): void {
+  const { handover, options } = s;
+  if (handover === null) return;
+  const progress = s.progress.get(handover.to);
+  if (progress === undefined || !mayLead(s, handover.to)) return abortTransfer(s, "no-voter");
+  const silentSince = Math.max(handover.since, progress.lastContact);
+  if (s.now - silentSince > silentHeartbeatsMax * options.heartbeatIntervalMs + 2 * answerMs(s, handover.to))
+    return abortTransfer(s, "unreachable");
+  if (s.now >= handover.deadline) return abortTransfer(s, "timeout");
+  if (s.now < handover.askAt || progress.match < s.log.lastIndex) return;
+  handover.askAt = s.now + options.heartbeatIntervalMs;
+  askToCampaign(s, handover.to);
+}
+
+/** Called when the successor cannot campaign. */
+export function onTransferRefused(s: ReplicationState, from: NodeId): void {
+  if (s.handover?.to === from) abortTransfer(s, "refused");
+}
+
+function abortTransfer(s: ReplicationState, reason: HandoverFailure): void {
+  if (s.handover === null) return;
+  s.ask({ type: "handover-failed", to: s.handover.to, reason });
+  s.handover = null;
+}
+
+/**
+ * Asks a voter to campaign at once. Whenever the request arrives, followers will vote for that candidate even though they still
+ * hear from this leader. So this leader gives up its lease for the rest of the term.
+ */
+export function askToCampaign(s: ReplicationState, to: NodeId): void {
+  s.reads.lease.revoke();
+  s.send(to, { $case: "timeoutNow", value: {} });
+}

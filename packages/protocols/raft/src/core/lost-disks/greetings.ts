@@ -1,0 +1,190 @@
+import type { NodeId } from "@coterie/host";
+import { tally, votersExcept } from "@coterie/log-engine";
+import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
+import { foundersIn } from "../fingerprint.ts";
+import type { LeaderBody, LeaderMessage, ReplicationState } from "../replication-state.ts";
+import { longestTimeout } from "../timeouts.ts";
+import { lostDiskSeenBy } from "./disk-identity.ts";
+import {
+  asksForReports,
+  noteCountingVoter,
+  noteMark,
+  onReport,
+  reportFor,
+  tryToConfirmRestored,
+} from "./restored-folder.ts";
+
+// Members introduce their folders to each other, and a member with a new folder is confirmed. See disk-identity.ts.
+
+/** A leader of an earlier version that leaves this many greetings unanswered does not support greetings. */
+const unansweredMax = 8;
+/**
+ * A voter may not know yet that this member was removed and added again. The voter will soon learn this, so the first refusals
+ * are not reported.
+ */
+const refusalsToReport = 5;
+
+/** Greets every voter that has not accepted this member yet. */
+export function greet(s: ReplicationState): void {
+  for (const id of votersExcept(s.members, s.id)) greetVoter(s, id);
+}
+
+/** `mayIgnore`: the voter is up, and may run a version without greetings. */
+function greetVoter(s: ReplicationState, id: NodeId, mayIgnore = false): void {
+  const { mark, asked: all, copies } = s.identity!;
+  const asked = all.get(id) ?? { times: 0, at: Number.NEGATIVE_INFINITY, refusals: 0, answer: undefined };
+  all.set(id, asked);
+  const asksForReport = asksForReports(s);
+  if (asked.answer === "welcome" && !asksForReport) return;
+  if (s.now - asked.at < s.options.heartbeatIntervalMs) return;
+  asked.at = s.now;
+  if (mayIgnore && ++asked.times > unansweredMax) asked.answer ??= "welcome";
+  const { firstMembers } = s.members.configuration;
+  const restored = asksForReport ? { restored: copies!.restored!.at } : {};
+  s.send(id, { $case: "greeting", value: { mark, firstMembers, ...restored } });
+}
+
+/**
+ * Called when a peer's host is back. A single founder that has lost its disk listens for its group only briefly. If no other
+ * member leads, the next election may come too late for that.
+ */
+export function greetFounder(s: ReplicationState, id: NodeId): void {
+  const { firstMembers } = s.members.configuration;
+  if (s.identity?.isConfirmed && (s.leader ?? id) === id && foundersIn(firstMembers) === id)
+    s.send(id, { $case: "greeting", value: { mark: s.identity.mark, firstMembers } });
+}
+
+/** Repeats greetings that are due. */
+export function greetAgain(s: ReplicationState): void {
+  const { identity, now, options } = s;
+  if (identity === null || now < identity.deadline) return;
+  const { electionTimeoutMs, heartbeatIntervalMs } = options;
+  identity.deadline = now + (identity.isConfirmed ? electionTimeoutMs : 2 * heartbeatIntervalMs);
+  greet(s);
+}
+
+/**
+ * Greets the voters whose marks this voter lacks, because their replies contain the marks. This is needed for voters that were
+ * added later, and it is repeated only while the group is active.
+ */
+export function askForMarks(s: ReplicationState): void {
+  const { identity, members } = s;
+  if (identity === null || s.now < identity.askAt || !identity.isConfirmed) return;
+  identity.askAt = s.now + s.options.electionTimeoutMs;
+  if (members.index === 0 || !members.isVoter(s.id)) return;
+  const value = { mark: identity.mark, firstMembers: members.configuration.firstMembers };
+  for (const id of votersExcept(members, s.id))
+    if (!identity.met.has(id)) s.send(id, { $case: "greeting", value });
+}
+
+/**
+ * Handles greetings and the replies to them. Any message shows that its sender is up, so this also greets the sender if a
+ * greeting is due. Returns false for other kinds of messages.
+ */
+export function onGreetingMessage(
+  s: ReplicationState,
+  from: NodeId,
+  message: LeaderMessage<{ readonly $case: string }>,
+): boolean {
+  const { body } = message as LeaderMessage<LeaderBody>;
+  if (body?.$case === "greeting") onGreeting(s, from, body.value);
+  else if (body?.$case === "greetingAnswer") onGreetingAnswer(s, from, message, body.value);
+  const { identity } = s;
+  noteCountingVoter(s, from, message);
+  if (identity !== null && (!identity.isIntroduced || asksForReports(s)) && from !== s.id) {
+    // Silence alone proves nothing: the greetings may be lost, and their receiver may know an earlier disk of this member.
+    const isEarlierVersion =
+      body?.$case === "heartbeat" && (body.value as Heartbeat).commitTerm === undefined;
+    greetVoter(s, from, isEarlierVersion);
+  }
+  return body?.$case === "greeting" || body?.$case === "greetingAnswer";
+}
+
+function storeMark(s: ReplicationState, id: NodeId, mark: number): void {
+  s.identity!.met.set(id, mark);
+  s.persistence.stateChanged();
+}
+
+function onGreeting(s: ReplicationState, from: NodeId, greeting: Greeting): void {
+  const { mark } = greeting;
+  const { identity } = s;
+  if (identity === null) return;
+  noteMark(s, from, mark);
+  // No member relies on what a learner has promised, once the configuration that makes it a learner is applied.
+  const isLearner =
+    s.members.index === identity.compared && s.members.learners.includes(from) && !s.members.isVoter(from);
+  const known = isLearner && identity.met.get(from) !== mark ? undefined : identity.met.get(from);
+  if (known === undefined) storeMark(s, from, mark);
+  const own = identity.isConfirmed ? { own: identity.mark } : {};
+  const stranger = known !== undefined && known !== mark;
+  const report = stranger ? { refusedAt: identity.compared } : reportFor(s, from, greeting);
+  s.send(from, { $case: "greetingAnswer", value: { mark, stranger, ...own, ...report } });
+  // A voter that has just opened the group has dropped the earlier greetings, so the next one is due at once.
+  const asked = identity.asked.get(from);
+  if (known === undefined && asked !== undefined && asked.answer === undefined)
+    asked.at = Number.NEGATIVE_INFINITY;
+}
+
+function onGreetingAnswer(
+  s: ReplicationState,
+  from: NodeId,
+  message: LeaderMessage<unknown>,
+  answer: GreetingAnswer,
+): void {
+  const { identity } = s;
+  const { mark, stranger, own } = answer;
+  if (identity === null || identity.mark !== mark) return;
+  if (!stranger) onReport(s, from, message, answer);
+  if (own !== undefined && !identity.met.has(from)) storeMark(s, from, own);
+  const asked = identity.asked.get(from);
+  if (asked === undefined || asked.answer === "welcome") return;
+  asked.refusals = stranger ? asked.refusals + 1 : 0;
+  if (asked.refusals === refusalsToReport && !identity.isConfirmed) s.ask({ type: "stranger", to: from });
+  asked.refusedAt = answer.refusedAt;
+  asked.answer = stranger ? "stranger" : "welcome";
+  asked.hasBegun = message.term > 0;
+}
+
+/**
+ * A founder that has lost its disk receives the part of the log in which it was the only voter. It must not act on that. So an
+ * only voter confirms itself only if it begins the group, or if the current leader has just removed all other voters.
+ */
+function mayConfirmItself({ group, leader, log, members, term, now }: ReplicationState): boolean {
+  if (members.index > 0) return leader !== null && log.term(members.index) === term;
+  return group === undefined || (!group.hasJoined && now >= group.listensUntil);
+}
+
+/**
+ * Whether a voter knows an earlier folder of this member. A voter forgets that folder once it applies a later configuration in which
+ * this member does not vote. If this member has applied one, it need not wait for that voter, which may have failed.
+ */
+function isRefused({ id, identity, members }: ReplicationState): boolean {
+  const { asked, compared } = identity!;
+  const learnerAt = members.index === compared && !members.isVoter(id) ? compared : 0;
+  return lostDiskSeenBy(identity!).some((voter) => (asked.get(voter)!.refusedAt ?? learnerAt) >= learnerAt);
+}
+
+/** Confirms this member once enough voters have accepted it and no voter knows a different mark for it. */
+export function tryToConfirm(s: ReplicationState): void {
+  const { identity } = s;
+  if (identity?.copies?.restored) return tryToConfirmRestored(s);
+  if (identity === null || identity.isIntroduced) return;
+  const voters = votersExcept(s.members, s.id);
+  if (!identity.isConfirmed && voters.length === 0 && !mayConfirmItself(s)) return;
+  const welcomes = voters.filter((id) => identity.asked.get(id)?.answer === "welcome");
+  const isKnownToAll = welcomes.length === voters.length && s.members.voters.length > 0;
+  // A distant voter replies only once a connection has opened in each direction.
+  const patientUntil = identity.patientUntil + 2 * (longestTimeout(s) - s.options.electionTimeoutMs);
+  const mayConfirm = isKnownToAll || (s.now >= patientUntil && !isRefused(s));
+  const votes = new Map([s.id, ...welcomes].map((id) => [id, true]));
+  // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
+  const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);
+  const mayBegin = !s.options.needsAllFounders || areAllNew || s.leader !== null;
+  const isNew = !identity.isConfirmed && mayConfirm && mayBegin && tally(s.members, votes) === "won";
+  if (!isNew && !(identity.isConfirmed && isKnownToAll)) return;
+  identity.isConfirmed = true;
+  identity.isIntroduced = isKnownToAll;
+  identity.deadline = Number.POSITIVE_INFINITY;
+  s.persistence.stateChanged();
+  if (isNew) s.wakeLeader();
+}

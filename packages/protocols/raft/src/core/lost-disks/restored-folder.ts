@@ -1,0 +1,229 @@
+import type { NodeId } from "@coterie/host";
+import { EntryKind, Members, reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
+import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
+import { appendOwn, becomeFollower, resetProgress } from "../leadership.ts";
+import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
+import { isUnconfirmed, type LogEnd, noteWentBack, type Restored } from "./disk-identity.ts";
+
+// A folder that was restored from a backup lacks the votes and entries that its member stored after the backup, and other
+// members rely on both. So the member is not part of any quorum until one of two conditions holds:
+//
+// 1. After the member came back, a leader that the other members elected has committed an entry without counting the member,
+//    and the member's log has that entry. Then the member's log holds everything that was ever committed.
+// 2. The other members cannot elect a leader on their own, and all of them have reported how far their logs go. If these logs
+//    must contain all committed entries, the member votes for candidates whose log goes as far as the furthest of these logs.
+//
+// A folder that went back with a snapshot of its disk looks like the original. Its member is treated in the same way as soon as
+// a leader shows that acknowledged entries are missing.
+
+/** A member that sends this many consecutive replies without a report runs an earlier version. */
+const answersWithoutReportMax = 8;
+
+function goesAsFar(one: LogEnd, other: LogEnd): boolean {
+  return one.term > other.term || (one.term === other.term && one.index >= other.index);
+}
+
+/**
+ * Whether this member may vote for a candidate whose log ends at (index, term). Candidates that run earlier versions do not
+ * send this position.
+ */
+export function mayVoteFor(
+  s: ReplicationState,
+  index: number | undefined,
+  term: number | undefined,
+): boolean {
+  if (!isUnconfirmed(s)) return true;
+  const floor = s.identity?.copies?.restored?.floor;
+  if (!floor || index === undefined || term === undefined) return false;
+  return goesAsFar({ index, term }, floor);
+}
+
+/** Whether this member's folder was restored and the member still needs the other members' reports. */
+export function asksForReports({ identity }: ReplicationState): boolean {
+  return identity?.copies?.restored?.floor === null;
+}
+
+// Functions for the restored member.
+
+/** A heartbeat names an entry that this member has acknowledged. If the log lacks that entry, the folder has gone back. */
+export function noticeLostEntries(s: ReplicationState, from: NodeId, heartbeat: Heartbeat): void {
+  const { identity, log } = s;
+  const { leaderCommit } = heartbeat;
+  const commitTerm = heartbeat.commitTerm || log.term(leaderCommit);
+  if (!identity?.isConfirmed || leaderCommit <= s.commit) return;
+  if (leaderCommit <= log.lastIndex && log.term(leaderCommit) === commitTerm) return;
+  identity.isConfirmed = false;
+  identity.deadline = s.now;
+  noteWentBack(identity.copies!, s.random, s.now, s.options.electionTimeoutMs);
+  s.persistence.stateChanged();
+  s.ask({ type: "stranger", to: from, wentBack: true });
+}
+
+/** Handles a reply to a greeting. It contains a report, unless the other member runs an earlier version. */
+export function onReport(
+  s: ReplicationState,
+  from: NodeId,
+  { term, newborn }: LeaderMessage<unknown>,
+  answer: GreetingAnswer,
+): void {
+  const restored = s.identity?.copies?.restored;
+  // The leader has mistaken an old message for a new one, and is waiting for this member to catch up.
+  if (!restored && answer.restored !== undefined && !answer.caughtUp)
+    return sendConfirmed(s, from, answer.restored);
+  if (!restored || restored.floor !== null) return;
+  const { lastIndex, lastTerm, members, membersIndex } = answer;
+  if (answer.restored === undefined) {
+    if (++restored.answersWithoutReport > answersWithoutReportMax) confirm(s);
+    return;
+  }
+  if (answer.restored !== restored.at) return;
+  restored.answersWithoutReport = 0;
+  if (answer.caughtUp) return confirm(s);
+  restored.reports.set(from, {
+    term,
+    end: { index: lastIndex ?? 0, term: lastTerm ?? 0 },
+    members: new Members(membersIndex ?? 0, members ?? s.members.configuration),
+    isUnsure: newborn === true || answer.unsure === true,
+  });
+}
+
+/** Confirms this member if it may take part in quorums again. */
+export function tryToConfirmRestored(s: ReplicationState): void {
+  const restored = s.identity?.copies?.restored;
+  if (!restored) return;
+  restored.floor ??= floorOf(s, restored);
+  if (restored.floor !== null && goesAsFar(s.log.last, restored.floor)) confirm(s);
+  else if (s.now >= restored.warnAt) warnOperator(s, restored);
+}
+
+/** The position that the next leader's log must at least reach. Null if this member cannot know it or does not need it. */
+function floorOf(s: ReplicationState, { reports }: Restored): LogEnd | null {
+  const members = latestMembers(s, reports);
+  if (!members.isVoter(s.id)) return null;
+  const others = votersExcept(members, s.id);
+  const known = others.map((id) => reports.get(id));
+  if (known.includes(undefined)) return null;
+  const isSure = (id: NodeId): boolean => reports.get(id)?.isUnsure === false;
+  const sure = others.filter(isSure);
+  const votes = new Map(others.map((id) => [id, isSure(id)]));
+  // The other members can elect a leader, which will confirm this member.
+  if (tally(members, votes.set(s.id, false)) === "won") return null;
+  // A quorum may have consisted of restored members only. If all members are restored, no better logs exist.
+  if (sure.length > 0 && reachedByQuorum(members, (id) => (isSure(id) ? 0 : 1)) > 0) return null;
+  s.identity!.copies!.isCompared = sure.length === 0 && others.length > 0;
+  // Enters a new term, because this member may have forgotten a vote in an earlier term.
+  const term = Math.max(s.term, ...known.map((report) => report!.term));
+  if (others.length > 0) becomeFollower(s, term + 1, null);
+  return known.reduce<LogEnd>((furthest, report) => {
+    return goesAsFar(furthest, report!.end) ? furthest : report!.end;
+  }, s.log.last);
+}
+
+function latestMembers(s: ReplicationState, reports: Restored["reports"]): Members {
+  let latest = s.members;
+  for (const { members } of reports.values()) if (members.index > latest.index) latest = members;
+  return latest;
+}
+
+/** Lets this member take part in quorums again. */
+function confirm(s: ReplicationState): void {
+  const identity = s.identity!;
+  const copies = identity.copies!;
+  identity.isConfirmed = true;
+  identity.deadline = Number.POSITIVE_INFINITY;
+  copies.confirmed = Math.max(copies.confirmed, s.options.restoredAt ?? 0);
+  copies.wentBack = false;
+  copies.restored = null;
+  s.persistence.stateChanged();
+  s.wakeLeader();
+}
+
+/** Tells a leader that this member is already confirmed. */
+function sendConfirmed(s: ReplicationState, to: NodeId, restored: number): void {
+  const { firstMembers } = s.members.configuration;
+  const value = { mark: s.identity!.mark, firstMembers, restored, confirmed: true };
+  s.send(to, { $case: "greeting", value });
+}
+
+function warnOperator(s: ReplicationState, restored: Restored): void {
+  restored.warnAt = Number.POSITIVE_INFINITY;
+  const others = votersExcept(latestMembers(s, restored.reports), s.id);
+  const silent = others.filter((id) => !restored.reports.has(id));
+  const unsure = others.filter((id) => restored.reports.get(id)?.isUnsure);
+  s.ask({ type: "stranger", to: s.id, waits: { silent, unsure } });
+}
+
+/** Records that a voter takes part in quorums. Once all voters do, there is no need to compare their logs any more. */
+export function noteCountingVoter(
+  s: ReplicationState,
+  from: NodeId,
+  { newborn }: LeaderMessage<unknown>,
+): void {
+  const copies = s.identity?.copies;
+  if (!copies?.isCompared || newborn) return;
+  copies.counting.add(from);
+  if (!votersExcept(s.members, s.id).every((id) => copies.counting.has(id))) return;
+  copies.isCompared = false;
+  s.persistence.stateChanged();
+}
+
+// Functions for the other members.
+
+/** The report for a restored member. The leader also checks whether that member may take part in quorums again. */
+export function reportFor(s: ReplicationState, from: NodeId, greeting: Greeting): Partial<GreetingAnswer> {
+  const { restored, confirmed } = greeting;
+  if (restored === undefined) return {};
+  if (confirmed) {
+    s.identity?.copies?.returning.set(from, { at: restored, index: 0 });
+    return {};
+  }
+  const { index } = s.log.last;
+  const lastIndex = Math.min(index, s.persistence.stable);
+  return {
+    restored,
+    lastIndex,
+    lastTerm: s.log.term(lastIndex) ?? 0,
+    members: s.members.configuration,
+    membersIndex: s.members.index,
+    ...(s.identity?.copies?.isCompared && { unsure: true }),
+    ...(hasCaughtUp(s, from, restored) && { caughtUp: true }),
+  };
+}
+
+function hasCaughtUp(s: ReplicationState, from: NodeId, at: number): boolean {
+  const progress = s.progress.get(from);
+  if (s.role !== "leader" || progress === undefined) return false;
+  const returning = s.identity!.copies!.returning;
+  const known = returning.get(from);
+  if (known?.at === at) return s.commit >= known.index && progress.match >= known.index;
+  if (!s.mayAppend) return false;
+  resetProgress(s, from);
+  appendOwn(s, EntryKind.NOOP, "", 0, new Uint8Array());
+  returning.set(from, { at, index: s.log.lastIndex });
+  return false;
+}
+
+/** A greeting with a different mark means that the member has a new folder, and numbers its commands from 1 again. */
+export function noteMark(s: ReplicationState, from: NodeId, mark: number): void {
+  const { met, copies } = s.identity!;
+  const before = copies!.marks.get(from) ?? met.get(from) ?? mark;
+  copies!.marks.set(from, mark);
+  if (before !== mark) s.proposals.followerHasNewDisk(from);
+}
+
+/**
+ * Whether a message was sent before the sender's folder was restored, so that the sender has forgotten it. This leader replies
+ * to such a message with a report. A sender that is already confirmed then tells this leader so.
+ */
+export function isFromBeforeRestore(
+  s: ReplicationState,
+  from: NodeId,
+  { newborn }: LeaderMessage<unknown>,
+): boolean {
+  const known = s.identity?.copies?.returning.get(from);
+  if (known === undefined || newborn || hasCaughtUp(s, from, known.at)) return false;
+  const mark = s.identity?.met.get(from) ?? 0;
+  const report = reportFor(s, from, { mark, restored: known.at });
+  s.send(from, { $case: "greetingAnswer", value: { mark, stranger: false, ...report } });
+  return true;
+}

@@ -1,0 +1,132 @@
+import type { NodeId } from "@coterie/host";
+import { reachedByQuorum, votersExcept } from "@coterie/log-engine";
+import type { ReadRequest, ReadResponse } from "../../gen/leader.ts";
+import { sendHeartbeats } from "../heartbeats.ts";
+import { isUnconfirmed } from "../lost-disks/disk-identity.ts";
+import { noteActivity } from "../quiescence.ts";
+import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
+import { roundTripTo } from "../timeouts.ts";
+
+// Linearizable reads without the log (ReadIndex, thesis §6.4):
+//
+// 1. The leader notes its commit index and begins a round of heartbeats.
+// 2. A majority responds, which confirms that this node still leads.
+// 3. The node that received the read serves it once it has applied all entries up to that index.
+//
+// While there is no leader, a quorum of voters can confirm reads as well (quorum-reads.ts).
+
+/** Begins to confirm the reads that have arrived since the last drain, and repeats requests without a response. */
+export function flushReads(s: ReplicationState): void {
+  const { reads, leader } = s;
+  const leads = s.role === "leader";
+  reads.closeBatch(s.id, leads);
+  if (leads) {
+    // A leader does not know what is committed until an entry of its own term is committed (§8). Until then, reads wait.
+    if (s.commit < s.termStart || !reads.beginRound(s.commit)) return;
+    sendHeartbeats(s);
+    return confirmReads(s);
+  }
+  let unanswered = 0;
+  for (const [ticket, at] of reads.asked) {
+    if (at > s.now) continue;
+    if (leader !== null) s.send(leader, { $case: "readRequest", value: { ticket } });
+    if (leader === null || at > Number.NEGATIVE_INFINITY) unanswered = Math.max(unanswered, ticket);
+    // A read takes one round trip to the leader, and one from there to a quorum.
+    const roundTripMs = leader === null ? 0 : roundTripTo(s, leader);
+    reads.asked.set(ticket, s.now + 2 * (s.options.heartbeatIntervalMs + roundTripMs));
+  }
+  if (unanswered === 0) return;
+  const value = { ticket: unanswered, survey: true };
+  for (const voter of votersExcept(s.members, s.id)) s.send(voter, { $case: "readRequest", value });
+}
+
+/** Responds to the reads of all rounds in which a majority has confirmed that this node leads. */
+export function confirmReads(s: ReplicationState): void {
+  const confirmed = reachedByQuorum(s.members, (voter) => {
+    if (voter === s.id) return s.reads.round;
+    const progress = s.progress.get(voter);
+    return progress === undefined || progress.isUnconfirmed ? 0 : progress.round;
+  });
+  s.reads.lease.confirmed(confirmed);
+  s.freshness.confirmed(confirmed);
+  for (const { index, batches } of s.reads.takeUpTo(confirmed))
+    for (const { requester, ticket } of batches)
+      if (requester === s.id) s.ask({ type: "read-ready", ticket, index });
+      else answerRead(s, requester, ticket, index);
+}
+
+function answerRead(s: ReplicationState, requester: NodeId, ticket: number, index: number): void {
+  s.send(requester, { $case: "readResponse", value: { ticket, index } });
+  const progress = s.progress.get(requester);
+  if (progress !== undefined) progress.awaited = Math.max(progress.awaited, index);
+}
+
+export function onReadRequest(s: ReplicationState, from: NodeId, { ticket }: ReadRequest): void {
+  if (s.role !== "leader") return;
+  noteActivity(s);
+  s.reads.enqueue(from, ticket);
+}
+
+export function onReadResponse(s: ReplicationState, { ticket, index }: ReadResponse): void {
+  if (s.reads.asked.delete(ticket)) s.ask({ type: "read-ready", ticket, index });
+}
+
+/**
+ * Handles the messages of reads without a leader; returns false for all others. These messages concern logs, not leaders. Their
+ * terms do not matter, and they neither wake quiet members nor affect which leader a member follows.
+ */
+export function onQuorumRead(
+  s: ReplicationState,
+  from: NodeId,
+  body: LeaderMessage<{ readonly $case: string }>["body"],
+): boolean {
+  const { $case, value } = body as { readonly $case: string; readonly value: ReadRequest | ReadResponse };
+  if ($case === "readRequest" && "survey" in value && value.survey === true) {
+    const answer = { ticket: value.ticket, index: s.log.lastIndex, surveyed: true };
+    // A member with a new or restored disk does not know how far its log went.
+    if (!isUnconfirmed(s)) s.send(from, { $case: "readResponse", value: answer });
+    return true;
+  }
+  if ($case !== "readResponse" || !("surveyed" in value) || value.surveyed !== true) return false;
+  if (s.reads.asked.size > 0 && !s.reads.isAhead?.(value.ticket)) onLogEnd(s, from, value);
+  return true;
+}
+
+/** Records where a voter's log ends, and serves the reads that a quorum has confirmed. */
+function onLogEnd(s: ReplicationState, from: NodeId, { ticket, index }: ReadResponse): void {
+  const { members, reads } = s;
+  reads.quorum.note(members, from, { ticket, index });
+  // This configuration is not committed and may still be truncated, so its quorums cannot confirm a read.
+  if (members.index > s.commit) return;
+  // Until the first entry is committed, each member still has its own program's state.
+  if (s.commit === 0 && s.group) return;
+  const own = { ticket: Number.MAX_SAFE_INTEGER, index: s.log.lastIndex };
+  if (!isUnconfirmed(s)) reads.quorum.note(members, s.id, own);
+  const confirmed = reads.quorum.confirmed(members, s.commit);
+  for (const asked of reads.asked.keys()) {
+    if (asked > confirmed) continue;
+    reads.asked.delete(asked);
+    s.ask({ type: "read-ready", ticket: asked, index: s.commit });
+  }
+}
+
+/**
+ * Returns a time on this node's clock. The state at `applied` includes everything that was committed on any node before that
+ * time. A leader learns the time from confirmed heartbeat rounds, a follower from the stamps that the leader returns.
+ */
+export function freshAt(s: ReplicationState, applied: number): number {
+  const leads = s.role === "leader" && s.commit >= s.termStart && s.commit <= applied;
+  return Math.max(s.freshness.at(applied), leads ? s.reads.lease.confirmedAt : Number.NEGATIVE_INFINITY);
+}
+
+/** With `leasesOnDemand`, a leader keeps its lease for this many election timeouts after a lease read. */
+const leaseWantedTimeouts = 10;
+
+/** The index up to which this leader may read at once by its lease; undefined without a lease. */
+export function leaseIndex(s: ReplicationState): number | undefined {
+  const { electionTimeoutMs, clockDriftMax, leaseReads } = s.options;
+  if (leaseReads && s.options.leasesOnDemand)
+    s.reads.lease.wantedUntil = s.now + leaseWantedTimeouts * electionTimeoutMs;
+  const leads = leaseReads && s.role === "leader" && s.commit >= s.termStart;
+  return leads && s.now < s.reads.lease.until(electionTimeoutMs * (1 - clockDriftMax)) ? s.commit : undefined;
+}

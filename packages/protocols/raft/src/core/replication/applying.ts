@@ -1,0 +1,31 @@
+import { EntryKind } from "@coterie/log-engine";
+import type { ReplicationState } from "../replication-state.ts";
+
+/** The size of a slice in bytes. Entries are applied in slices, so that other work can run in between. */
+const sliceBytesMax = 65_536;
+
+/**
+ * Passes committed entries to the state machine once they are durable here, so that the applied state never runs ahead of this
+ * member's log. The next slice follows once the previous slice is applied, so a backlog stays in the log and not in memory.
+ */
+export function applyCommitted(s: ReplicationState): void {
+  const from = s.lastApplied.index + 1;
+  const to = Math.min(s.commit, s.persistence.stable);
+  if (s.applying || to < from) return;
+  // The first entry is a slice of its own, so that a snapshot can keep the first state.
+  const last = from === 1 && s.group ? 1 : to;
+  const entries = s.reader.read(s, from, last, Math.min(s.options.messageBytesMax, sliceBytesMax));
+  if (entries === undefined) return;
+  s.applying = true;
+  if (from === 1 && s.group?.committed(entries[0]!, s.members)) s.persistence.stateNoted?.();
+  s.isInUse ||= entries.some(({ kind }) => kind === EntryKind.COMMAND);
+  const { index, term, time } = entries.at(-1)!;
+  s.lastApplied = { index, term, time };
+  // Check each configuration, because one slice may both remove a voter and add it again. It is then a new node.
+  for (const members of s.history.upTo(index))
+    if (s.identity?.dropRemoved(members)) s.persistence.stateChanged();
+  s.history.forgetBefore(index);
+  s.proposals.arrived(entries, s.id);
+  s.proposals.releaseBefore(term);
+  s.ask({ type: "apply", entries });
+}

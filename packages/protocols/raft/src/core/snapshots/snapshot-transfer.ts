@@ -1,0 +1,90 @@
+import type { NodeId } from "@coterie/host";
+import { Members, type SnapshotMeta } from "@coterie/log-engine";
+import type { Progress } from "../replication/progress.ts";
+import type { ReplicationState } from "../replication-state.ts";
+import { isOverdue, timeoutFor } from "../timeouts.ts";
+
+// The core's part of snapshots (§7). The node takes snapshots, sends them in chunks and stores them: see src/snapshots in
+// @coterie/log-engine.
+
+/** Asks the node to send the latest snapshot to a follower that needs compacted entries. */
+export function sendSnapshot(s: ReplicationState, to: NodeId, progress: Progress): void {
+  progress.becomeSnapshot(s.log.base.index);
+  // A witness needs only the snapshot's position.
+  s.ask({ type: "transfer", to, ...(s.members.isWitness(to) ? { stateless: true } : {}) });
+}
+
+/** Handles the end of a transfer: the follower has the snapshot at `index`, or the transfer failed (null). */
+export function snapshotSent(s: ReplicationState, to: NodeId, index: number | null): void {
+  const progress = s.progress.get(to);
+  if (s.role !== "leader" || progress?.state !== "snapshot") return;
+  // The follower's own response tells the leader what the follower holds. Until then it is safe to probe from here.
+  progress.becomeProbe(index === null ? progress.match + 1 : index + 1);
+  progress.snapshotIndex = index ?? 0;
+}
+
+/**
+ * Installs a leader's snapshot that is durable in this node's snapshot store. The sender's term does not matter, because a
+ * snapshot holds only committed state. Entries that this node has committed beyond the snapshot stay.
+ */
+export function installSnapshot(s: ReplicationState, from: NodeId, meta: SnapshotMeta): void {
+  if (s.log.term(meta.index) === meta.term) {
+    // The log already has all entries of the snapshot. Later entries may have been acknowledged, so they stay.
+    s.commitTo(meta.index);
+  } else if (meta.index > s.commit) {
+    const { index, term, time, configurationIndex, configuration } = meta;
+    s.proposalsUnknown(term);
+    s.log.reset(meta);
+    s.persistence.reset(meta);
+    s.commit = index;
+    s.lastApplied = { index, term, time };
+    s.applying = true;
+    s.proposals.releaseBefore(term);
+    s.history.reset(
+      new Members(configurationIndex, configuration ?? { voters: [], outgoing: [], learners: [] }),
+    );
+    s.membersChanged();
+    if (s.identity?.dropRemoved(s.members)) s.persistence.stateChanged();
+    s.ask({ type: "restore", meta });
+  }
+  const index = Math.min(meta.index, s.commit);
+  const value = { rejected: false, index, hintIndex: 0, hintTerm: 0, round: 0 };
+  s.sendOnceDurable(from, { $case: "appendResponse", value }, index);
+}
+
+/**
+ * Drops the log up to `index`, which a durable snapshot covers. The caller decides how many entries to keep for slow followers,
+ * so `index` may be lower than the snapshot's. Entries that a responsive follower still needs are kept too, up to
+ * `catchUpBytesMax`. Otherwise, if each transfer took longer than the time between two snapshots, the follower would never
+ * catch up.
+ */
+export function compactLog(s: ReplicationState, index: number, stateBytes = 0): void {
+  const { catchUpBytesMax, scalesCatchUp } = s.options;
+  const bytesMax = Math.max(catchUpBytesMax, scalesCatchUp ? stateBytes : 0);
+  const wanted = Math.max(neededAfter(s), s.log.reachBack(s.lastApplied.index, bytesMax));
+  dropEntries(s, Math.min(index, wanted));
+}
+
+/** Drops the log up to `index`, which a durable snapshot covers. A follower that needs these entries gets the snapshot. */
+export function dropEntries(s: ReplicationState, index: number): void {
+  const to = Math.min(index, s.lastApplied.index, s.persistence.stable);
+  if (to <= s.log.base.index) return;
+  s.log.compact(to);
+  s.persistence.compacted = s.log.base;
+}
+
+/** A transfer fails after this many timeouts without a response. */
+const transferTimeouts = 10;
+
+/** The index after which a responsive follower still needs entries. */
+function neededAfter(s: ReplicationState): number {
+  let index = s.log.lastIndex;
+  for (const [peer, { match, snapshotIndex, lastContact }] of s.progress) {
+    // A transfer outlasts a short outage, and would be in vain without the entries that follow the snapshot.
+    const awaitsSnapshot =
+      snapshotIndex > match && s.now - lastContact < transferTimeouts * timeoutFor(s, peer);
+    if (awaitsSnapshot || !isOverdue(s, "response", peer, lastContact))
+      index = Math.min(index, Math.max(match, snapshotIndex));
+  }
+  return index;
+}

@@ -1,0 +1,8 @@
+import test from "ava";
+import { coreCases } from "../../src/contract/cores/core-cases.ts";
+import { RaftCore } from "../../src/core/raft-core.ts";
+
+const tried = { make: (...parts: ConstructorParameters<typeof RaftCore>) => new RaftCore(...parts) };
+
+for (const { name, run } of coreCases(tried, ["voteRequest", "voteResponse"]))
+  test(name, (t) => t.notThrows(run));

@@ -1,0 +1,271 @@
+import { type Host, NodeHealth, withHost } from "@coterie/host";
+import { type Command, Registers } from "@coterie/log-engine/contract";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import type { RegistersMember as Member } from "../../src/contract/calls.ts";
+import { createRaft } from "../../src/index.ts";
+import { smallJournal } from "../support/small-journal.ts";
+
+/** Members without faults, in virtual time. */
+class Group {
+  readonly world: World<Member>;
+
+  constructor(nodes = 3, wrap = (host: Host) => host, options = {}) {
+    this.world = new World<Member>({
+      seed: 4,
+      nodes,
+      start: (host, voters) =>
+        createRaft<Command, boolean, string, number | null>(wrap(host), {
+          ...smallJournal,
+          group: "registers",
+          voters,
+          stateMachine: new Registers(),
+          ...options,
+        }),
+    });
+  }
+
+  get leader(): string | undefined {
+    return this.world.ids.find((id) => this.world.node(id)?.status().role === "leader");
+  }
+
+  async lead(): Promise<string> {
+    await this.world.until(() => this.leader !== undefined, 10_000);
+    return this.leader!;
+  }
+
+  /** Waits for a call, and lets time pass until it has ended. */
+  async ask<Answer>(call: Promise<Answer>): Promise<Answer> {
+    let isDone = false;
+    const done = (): void => {
+      isDone = true;
+    };
+    call.then(done, done);
+    await this.world.until(() => isDone, 30_000);
+    return call;
+  }
+
+  put(id: string, key: string, value = 1): Promise<boolean> {
+    return this.ask(this.world.node(id)!.propose({ key, value }, { timeoutMs: 5_000 }));
+  }
+
+  get(id: string, key: string): Promise<number | null> {
+    return this.ask(this.world.node(id)!.read(key, { timeoutMs: 5_000 }));
+  }
+
+  /** The nodes other than these. */
+  beside(...ids: readonly string[]): string[] {
+    return this.world.ids.filter((id) => !ids.includes(id));
+  }
+}
+
+test("a member with a restored folder does not elect a leader without a write that only a failed member has", async (t) => {
+  const group = new Group();
+  const { world } = group;
+  const leader = await group.lead();
+  await group.put(leader, "begin");
+  const [restored, late] = group.beside(leader) as [string, string];
+  const backup = world.backUp(restored);
+  world.crash(late);
+  await group.put(leader, "acknowledged");
+  world.crash(leader);
+  world.crash(restored);
+  world.restore(restored, backup);
+  world.start(restored);
+  world.start(late);
+  await world.runFor(20_000);
+  t.is(group.leader, undefined, "the write is on the third disk only");
+
+  world.start(leader);
+  t.is(await group.get(await group.lead(), "acknowledged"), 1);
+  // It has caught up, so its vote counts again.
+  await world.runFor(2_000);
+  world.crash(late);
+  await group.put(await group.lead(), "later");
+  world.crash(group.leader!);
+  world.start(late);
+  t.is(await group.get(await group.lead(), "later"), 1);
+});
+
+test("a restored member counts again as soon as a leader confirms it, and also after its next restart", async (t) => {
+  const group = new Group();
+  const { world } = group;
+  const leader = await group.lead();
+  const [restored, other] = group.beside(leader) as [string, string];
+  const backup = world.backUp(restored);
+  await group.put(leader, "k");
+  world.crash(restored);
+  world.restore(restored, backup);
+  world.start(restored);
+  await world.runFor(1_000);
+  world.crash(restored);
+  world.start(restored);
+  world.crash(other);
+  await world.runFor(100);
+  t.true(await group.put(await group.lead(), "l"));
+  t.is(await group.get(restored, "k"), 1);
+});
+
+test("one of two members with a restored folder follows the other", async (t) => {
+  const group = new Group(2);
+  const { world } = group;
+  const leader = await group.lead();
+  const [restored] = group.beside(leader) as [string];
+  const backup = world.backUp(restored);
+  await group.put(leader, "k");
+  world.crash(restored);
+  world.restore(restored, backup);
+  world.start(restored);
+  await world.runFor(5_000);
+  t.true(await group.put(await group.lead(), "l"));
+  t.is(await group.get(restored, "k"), 1);
+  world.crash(leader);
+  world.start(leader);
+  await world.runFor(3_000);
+  t.is(await group.get(await group.lead(), "l"), 1);
+});
+
+test("two of four with restored folders vote only for a candidate that has what they may have forgotten", async (t) => {
+  const group = new Group(4);
+  const { world } = group;
+  const leader = await group.lead();
+  const [one, other, late] = group.beside(leader) as [string, string, string];
+  const backups = [one, other].map((id) => [id, world.backUp(id)] as const);
+  world.crash(late);
+  await group.put(leader, "acknowledged");
+  for (const id of [leader, one, other]) world.crash(id);
+  for (const [id, backup] of backups) world.restore(id, backup);
+  for (const id of world.ids) world.start(id);
+  t.is(await group.get(await group.lead(), "acknowledged"), 1);
+});
+
+test("a group whose folders were all restored continues with the latest of them", async (t) => {
+  for (const nodes of [1, 3]) {
+    const group = new Group(nodes);
+    const { world } = group;
+    await group.put(await group.lead(), "early");
+    const backups = new Map<string, ReturnType<typeof world.backUp>>();
+    for (const id of world.ids) {
+      backups.set(id, world.backUp(id));
+      await group.put(await group.lead(), `after ${id}`);
+    }
+    for (const id of world.ids) world.crash(id);
+    for (const id of world.ids) world.restore(id, backups.get(id)!);
+    for (const id of world.ids) {
+      world.start(id);
+      await world.runFor(700);
+    }
+    const leader = await group.lead();
+    t.is(await group.get(leader, "early"), 1);
+    if (nodes > 1) t.is(await group.get(leader, "after n1"), 1);
+    t.true(await group.put(leader, "new"));
+    await world.runFor(2_000);
+    for (const id of world.ids.slice(0, (nodes - 1) / 2)) world.crash(id);
+    t.is(await group.get(await group.lead(), "new"), 1, "all of them count again");
+  }
+});
+
+test("if a majority of the folders was restored, the group waits for the operator", async (t) => {
+  const group = new Group();
+  const { world } = group;
+  const leader = await group.lead();
+  const [one, other] = group.beside(leader) as [string, string];
+  const backups = [one, other].map((id) => [id, world.backUp(id)] as const);
+  world.crash(leader);
+  await group.put(await group.lead(), "acknowledged");
+  for (const [id, backup] of backups) {
+    world.crash(id);
+    world.restore(id, backup);
+    world.start(id);
+  }
+  world.start(leader);
+  await world.runFor(20_000);
+  t.is(group.leader, undefined, "the write may be missing on all disks");
+});
+
+/** A group whose nodes cannot tell that their disks were restored, as after a snapshot of a virtual machine. */
+async function revertedFollower() {
+  const said: string[] = [];
+  const healths = new Map<string, NodeHealth>();
+  const group = new Group(3, (host) => {
+    const health = new NodeHealth({ clock: host.clock, warn: (text) => said.push(text) });
+    healths.set(host.id, health);
+    return withHost(host, { restoredAt: 0, health });
+  });
+  const { world } = group;
+  const leader = await group.lead();
+  await group.put(leader, "begin");
+  const [reverted, other] = group.beside(leader) as [string, string];
+  const snapshot = world.backUp(reverted);
+  const revert = () => {
+    world.crash(reverted);
+    world.restore(reverted, snapshot);
+    world.start(reverted);
+  };
+  return { group, world, leader, reverted, other, revert, said, healths };
+}
+
+test("a follower whose disk has gone back says so, catches up and counts again, each time", async (t) => {
+  const { group, world, leader, reverted, other, revert, said, healths } = await revertedFollower();
+  for (const key of ["first", "second"]) {
+    await group.put(reverted, key);
+    revert();
+    await world.runFor(2_000);
+    t.regex(said.splice(0).join("\n"), /has lost entries.*\n.*has caught up/);
+    t.like(healths.get(reverted)!.metrics(), { problems: 0, damageFound: 1, repairs: 1 });
+    t.is(await group.get(reverted, key), 1);
+  }
+  world.crash(other);
+  t.true(await group.put(leader, "with the reverted follower"));
+});
+
+test("a follower that knows that its disk has gone back does not vote after a restart either", async (t) => {
+  const { group, world, leader, reverted, other, revert, healths } = await revertedFollower();
+  world.crash(other);
+  await group.put(leader, "acknowledged");
+  revert();
+  await world.until(() => world.node(reverted)?.status().isRestoring === true, 1_000);
+  world.crash(leader);
+  t.is(healths.get(reverted)!.problems.length, 1);
+  await world.runFor(500);
+  t.true(world.node(reverted)!.status().lastIndex < 3);
+  world.crash(reverted);
+  world.start(reverted);
+  world.start(other);
+  await world.runFor(20_000);
+  t.is(group.leader, undefined, "the write is on the third disk only");
+  world.start(leader);
+  t.is(await group.get(await group.lead(), "acknowledged"), 1);
+  await world.until(() => world.node(reverted)!.status().isRestoring === undefined, 5_000);
+});
+
+test("a leader hands over when its node gets a problem", async (t) => {
+  const { group, world, leader, healths } = await revertedFollower();
+  healths.get(leader)!.impair("The disk hangs.");
+  await world.runFor(500);
+  t.true(group.beside(leader).includes(group.leader!));
+});
+
+test("a member that has a snapshot but has lost its journal does not vote", async (t) => {
+  const group = new Group(3, (host) => withHost(host, { restoredAt: 0 }), { snapshotEntries: 2 });
+  const { world } = group;
+  const leader = await group.lead();
+  for (const key of ["a", "b", "c"]) await group.put(leader, key);
+  await world.runFor(1_000);
+  const [lost, late] = group.beside(leader) as [string, string];
+  const copy = world.backUp(lost);
+  world.crash(late);
+  await group.put(leader, "acknowledged");
+  world.crash(leader);
+  world.crash(lost);
+  const files = new Map([...copy.files].filter(([path]) => path.endsWith(".snapshot")));
+  t.true(files.size > 0);
+  world.restore(lost, { ...copy, files });
+  world.start(lost);
+  world.start(late);
+  world.node(lost)?.on("lost-disk", () => {});
+  await world.runFor(20_000);
+  t.is(group.leader, undefined, "the write is on the third disk only");
+  world.start(leader);
+  t.is(await group.get(await group.lead(), "acknowledged"), 1);
+});
