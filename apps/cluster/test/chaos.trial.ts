@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
 import { chaos } from "../chaos/run.ts";
-import { consensus } from "./consensus.ts";
+import { consensus } from "./support/consensus.ts";
 
 // With this seed, each kind of fault occurs within ten seconds. For ten minutes: `npm run nx -- chaos:long @coterie/demo`.
 test("nodes are killed, frozen and disconnected under load: the clients' history is linearizable", async (t) => {

@@ -10,8 +10,8 @@ import { makeKeys } from "../src/keys/keyring.ts";
 import { layOut } from "../src/lab/supervisor/layout.ts";
 import { Supervisor } from "../src/lab/supervisor/supervisor.ts";
 import { startNode } from "../src/node/node.ts";
-import { consensus } from "./consensus.ts";
-import { quiet, urlOf } from "./nodes.ts";
+import { consensus } from "./support/consensus.ts";
+import { quiet, urlOf } from "./support/nodes.ts";
 
 /** Sends random bytes, once without and once with a greeting of ZeroMQ's protocol. */
 async function noise(address: string): Promise<void> {

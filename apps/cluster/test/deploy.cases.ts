@@ -10,8 +10,8 @@ import { layOut } from "../src/lab/supervisor/layout.ts";
 import { program } from "../src/main.ts";
 import { startNode } from "../src/node/node.ts";
 import { type NodeFlags, type NodeSettings, parseSettings } from "../src/node/settings.ts";
-import { LocalStore } from "./local-store.ts";
-import { quiet } from "./nodes.ts";
+import { LocalStore } from "./support/local-store.ts";
+import { quiet } from "./support/nodes.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: the structure of the manifests is what is tested here.
 type Part = any;

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { bank } from "../../src/lab/commands/bank.ts";
-import { consensus } from "../consensus.ts";
+import { consensus } from "../support/consensus.ts";
 
 test("transfers from a file are booked once each while nodes are killed, and no money is lost", async (t) => {
   const directory = temporaryFolder(t);

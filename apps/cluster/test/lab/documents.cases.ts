@@ -5,8 +5,8 @@ import test, { type ExecutionContext } from "ava";
 import { createBareServer } from "../../src/http/bare.ts";
 import { type Documents, openDocuments } from "../../src/lab/documents/documents.ts";
 import { documentRoutes } from "../../src/lab/documents/routes.ts";
-import { encodeExchanged, texts } from "../../src/lab/page/shared-texts.ts";
-import { hosts } from "../hosts.ts";
+import { encodeExchanged, texts } from "../../src/lab/page/documents/shared-texts.ts";
+import { hosts } from "../support/hosts.ts";
 
 const group = { status: () => ({ voters: ["a", "b"], learners: [] }) };
 const soon = (): AbortSignal => AbortSignal.timeout(10_000);

@@ -7,7 +7,7 @@ import { Member } from "../../src/lab/supervisor/member.ts";
 import { freePorts } from "../../src/lab/supervisor/ports.ts";
 import { Supervisor } from "../../src/lab/supervisor/supervisor.ts";
 import { program } from "../../src/main.ts";
-import { LocalStore } from "../local-store.ts";
+import { LocalStore } from "../support/local-store.ts";
 
 /** A lab whose nodes are not started. */
 async function lab(t: ExecutionContext, token?: string) {

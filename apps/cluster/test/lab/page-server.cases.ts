@@ -14,7 +14,7 @@ import { docsRoute } from "../../src/lab/page-server/docs.ts";
 import { withLocalLinks } from "../../src/lab/page-server/installed-docs.ts";
 import { introduction } from "../../src/lab/page-server/introduction.ts";
 import { nodePage } from "../../src/lab/page-server/node-page.ts";
-import { LocalStore } from "../local-store.ts";
+import { LocalStore } from "../support/local-store.ts";
 
 const serve = () => createServer(new LocalStore(), { cluster: "test", extension: { addPage: nodePage() } });
 

@@ -6,8 +6,8 @@ import { chromium as browsers, type Page } from "playwright-core";
 import { createBareServer } from "../../src/http/bare.ts";
 import { start } from "../../src/lab/commands/start.ts";
 import { docsRoute } from "../../src/lab/page-server/docs.ts";
-import { consensus } from "../consensus.ts";
-import { crawl } from "./crawl.ts";
+import { consensus } from "../support/consensus.ts";
+import { crawl } from "../support/crawl.ts";
 
 const inBrowser = needs("Chromium", chromium, test.serial);
 if (chromium === undefined)

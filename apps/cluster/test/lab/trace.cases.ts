@@ -1,9 +1,9 @@
 import { jsonCodec } from "@coterie/host";
 import test from "ava";
 import { withLinkFaults } from "../../src/lab/node/link-faults.ts";
-import { burstAround, type Message, messagesOf, relation } from "../../src/lab/page/messages.ts";
+import { burstAround, type Message, messagesOf, relation } from "../../src/lab/page/story/messages.ts";
 import { Trace } from "../../src/lab/trace/trace.ts";
-import { hosts } from "../hosts.ts";
+import { hosts } from "../support/hosts.ts";
 
 const vote = { body: { $case: "voteRequest", value: { preVote: false } } };
 const channel = "raft/kv";

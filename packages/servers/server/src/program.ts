@@ -6,11 +6,11 @@ import { gatewayCommands } from "./command-line/gateway.ts";
 import { healthCommands } from "./command-line/health.ts";
 import { keyCommands } from "./command-line/keys.ts";
 import { serveCommand } from "./command-line/serve.ts";
-import { note, onOutputFailure, say, setCommandName } from "./command-line/terminal.ts";
 import { tidyVariables } from "./command-line/variables.ts";
+import type { OtherNodes } from "./commands/backups/other-nodes.ts";
 import type { Shell } from "./commands/completion.ts";
-import type { OtherNodes } from "./commands/other-nodes.ts";
 import { explainError } from "./explain-error.ts";
+import { note, onOutputFailure, say, setCommandName } from "./terminal.ts";
 
 export interface ProgramOptions {
   /** The command's name in its help and messages. */

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { openCluster } from "@coterie/cluster";
 import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
-import { lock } from "../src/commands/lock.ts";
-import { runLocked } from "../src/commands/locked-program.ts";
+import { lock } from "../src/commands/keys/lock.ts";
+import { runLocked } from "../src/commands/keys/locked-program.ts";
 
 test.serial("a lock through a gateway belongs to the command, and not to the node [slow]", async (t) => {
   await using cluster = await openCluster({ id: "a", inMemory: true, log() {} });

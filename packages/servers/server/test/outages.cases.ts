@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import test from "ava";
 import { StoreClient } from "../src/client/client.ts";
-import { backup } from "../src/commands/backup.ts";
-import { watch } from "../src/commands/watch.ts";
+import { backup } from "../src/commands/backups/backup.ts";
+import { watch } from "../src/commands/keys/watch.ts";
 import { ClusterUnreachableError } from "../src/errors.ts";
 
 /** Serves a mock gateway, and adds its name to `writes` for each write. */

@@ -19,10 +19,10 @@ export const planted = [
   {
     name: "unsynced-backup",
     what: "does not sync a backup file",
-    file: "../../servers/server/src/commands/output-file.ts",
+    file: "../../servers/server/src/commands/backups/output-file.ts",
     find: "sync(file.fd)",
     replace: "Promise.resolve()",
-    test: "../../../apps/cluster/test/backup.cases.ts",
+    test: "../../../apps/cluster/test/store/backup.cases.ts",
   },
   {
     name: "reader-tokens-of-the-first-outage",

@@ -10,7 +10,7 @@ import { createConsole } from "../src/index.ts";
 import { openStage } from "./stage.ts";
 
 // The helper reaches into the sources of another package, which the type checker must not follow.
-const { prepareHistory } = await import(new URL("../test/prepared-history.ts", import.meta.url).href);
+const { prepareHistory } = await import(new URL("../test/support/prepared-history.ts", import.meta.url).href);
 const [pictures] = process.argv.slice(2);
 const directory = mkdtempSync(join(tmpdir(), "console-"));
 process.on("exit", () => rmSync(directory, { recursive: true }));

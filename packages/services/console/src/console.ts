@@ -11,14 +11,14 @@ import {
   mayUse,
   rightsOf,
 } from "./access.ts";
-import { ActionLog, historyTitle } from "./action-log.ts";
+import { ActionLog, historyTitle } from "./actions/action-log.ts";
+import { carryOut } from "./actions/carry-out.ts";
+import { orderOf } from "./actions/forms.ts";
 import { linkTo, placeOf, withTimes } from "./address.ts";
-import { type Answer, headers } from "./answer.ts";
 import { assetNamed } from "./assets/index.ts";
-import { carryOut } from "./carry-out.ts";
 import { renderHelp } from "./documentation.ts";
-import { orderOf } from "./forms.ts";
 import type { Html } from "./html.ts";
+import { type Answer, headers } from "./http/answer.ts";
 import type { ConsoleOptions } from "./options.ts";
 import { pagerFor } from "./paging.ts";
 import type { Figure, Page, Panel } from "./panel.ts";

@@ -6,13 +6,13 @@ import { withApi } from "./api/with-api.ts";
 import { Pages, type Subject } from "./console.ts";
 import type { ConsoleCluster } from "./console-cluster.ts";
 import { ConsoleOptionError } from "./errors.ts";
-import { type FastifyScope, fastifyPlugin } from "./fastify.ts";
+import { type FastifyScope, fastifyPlugin } from "./http/fastify.ts";
+import { type Handler, serve } from "./http/serve.ts";
 import { type ConsoleOptions, checkOptions } from "./options.ts";
 import { clusterSubject } from "./panels/cluster.ts";
-import { type Handler, serve } from "./serve.ts";
 
 export type { Access } from "./access.ts";
-export type { ActionRecord } from "./action-log.ts";
+export type { ActionRecord } from "./actions/action-log.ts";
 export type { ConsoleCluster } from "./console-cluster.ts";
 export type * from "./detail.ts";
 export { ConsoleOptionError } from "./errors.ts";

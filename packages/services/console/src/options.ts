@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { warnOfUnknown } from "@coterie/host";
 import type { Access } from "./access.ts";
-import type { ActionRecord } from "./action-log.ts";
+import type { ActionRecord } from "./actions/action-log.ts";
 import { ConsoleOptionError } from "./errors.ts";
 import type { Panel } from "./panel.ts";
 

@@ -6,8 +6,8 @@ import { createText } from "@coterie/crdt";
 import test, { type ExecutionContext } from "ava";
 import { type Access, type ActionRecord, createConsole, type Panel } from "../src/index.ts";
 import { clusterSubject } from "../src/panels/cluster.ts";
-import { fail, visited } from "./clusters.ts";
-import { Visitor } from "./visitor.ts";
+import { fail, visited } from "./support/clusters.ts";
+import { Visitor } from "./support/visitor.ts";
 
 const own: Panel = {
   title: "Invoices",

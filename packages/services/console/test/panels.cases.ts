@@ -2,9 +2,9 @@ import type { Clock } from "@coterie/host";
 import test from "ava";
 import { Pages } from "../src/console.ts";
 import { documentationAddress } from "../src/documentation.ts";
+import { serve } from "../src/http/serve.ts";
 import { createConsole, type Panel } from "../src/index.ts";
-import { serve } from "../src/serve.ts";
-import { Visitor } from "./visitor.ts";
+import { Visitor } from "./support/visitor.ts";
 
 const list: Panel = {
   title: "List",

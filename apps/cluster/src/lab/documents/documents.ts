@@ -9,7 +9,7 @@ import {
 } from "@coterie/crdt";
 import { bytesCodec, type Channel, type Host, processIdOf, sleep } from "@coterie/host";
 import { openSnapshots, type SnapshotStore } from "@coterie/storage";
-import { type Exchanged, limits, type SharedTexts, texts } from "../page/shared-texts.ts";
+import { type Exchanged, limits, type SharedTexts, texts } from "../page/documents/shared-texts.ts";
 
 /** The replicated group whose members store the documents. */
 type Group = { status(): { readonly voters: readonly string[]; readonly learners: readonly string[] } };

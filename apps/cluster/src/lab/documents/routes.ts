@@ -1,7 +1,7 @@
 import { Problem, wholeNumber } from "@coterie/console/api";
 import { CrdtError } from "@coterie/crdt";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import { decodeExchanged, encodeExchanged } from "../page/shared-texts.ts";
+import { decodeExchanged, encodeExchanged } from "../page/documents/shared-texts.ts";
 import type { Documents } from "./documents.ts";
 
 const waitMsMax = 30_000;

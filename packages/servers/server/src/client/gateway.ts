@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { plainValue, splitList } from "@coterie/options";
-import { commandName, note } from "../command-line/terminal.ts";
 import { SettingsError } from "../errors.ts";
+import { commandName, note } from "../terminal.ts";
 import { bodyOf, foreignResponse, gatewayPath, isGateway } from "./http.ts";
 import { type ClientOptions, Requester } from "./requester.ts";
 

@@ -1,5 +1,5 @@
-import { commandName } from "../command-line/terminal.ts";
 import { RequestRefusedError } from "../errors.ts";
+import { commandName } from "../terminal.ts";
 
 /** The body of a response that is not a success. */
 export interface ErrorBody {

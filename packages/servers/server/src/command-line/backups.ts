@@ -1,10 +1,10 @@
 import { existsSync, statSync } from "node:fs";
 import { type Command, Option } from "commander";
 import { clientOf } from "../client/client.ts";
-import type { OtherNodes } from "../commands/other-nodes.ts";
+import type { OtherNodes } from "../commands/backups/other-nodes.ts";
 import { SettingsError } from "../errors.ts";
+import { interrupted, say, sayResult } from "../terminal.ts";
 import { clusterCommand, jsonOption } from "./options.ts";
-import { interrupted, say, sayResult } from "./terminal.ts";
 
 const recoverHelp = (name: string): string => `
 Use this only if most voters have lost their disks. If they are only down, start them again.
@@ -30,8 +30,10 @@ function isFile(url: string | undefined): boolean {
 /** Adds the commands that take and check backups, and that change the folder of a stopped node. */
 export function backupCommands(program: Command, others?: OtherNodes): void {
   const name = program.name();
-  const files = (): Promise<typeof import("../commands/backup.ts")> => import("../commands/backup.ts");
-  const folders = (): Promise<typeof import("../commands/folders.ts")> => import("../commands/folders.ts");
+  const files = (): Promise<typeof import("../commands/backups/backup.ts")> =>
+    import("../commands/backups/backup.ts");
+  const folders = (): Promise<typeof import("../commands/backups/folders.ts")> =>
+    import("../commands/backups/folders.ts");
 
   clusterCommand(
     program,
@@ -46,8 +48,8 @@ export function backupCommands(program: Command, others?: OtherNodes): void {
       (await files()).backup(clientOf(nodes, { token }), file, say, others),
     );
 
-  const continuous = (): Promise<typeof import("../commands/continuous-backup.ts")> =>
-    import("../commands/continuous-backup.ts");
+  const continuous = (): Promise<typeof import("../commands/backups/continuous-backup.ts")> =>
+    import("../commands/backups/continuous-backup.ts");
   const urlArgument = ["[url]", "s3://BUCKET/PREFIX or a folder; default: COTERIE_BACKUP_URL"] as const;
 
   program

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
+import { say } from "../terminal.ts";
 import { clusterCommand, jsonOption } from "./options.ts";
-import { say } from "./terminal.ts";
 
-const membersCommands = (): Promise<typeof import("../commands/members.ts")> =>
-  import("../commands/members.ts");
+const membersCommands = (): Promise<typeof import("../commands/nodes/members.ts")> =>
+  import("../commands/nodes/members.ts");
 const addressOption = [
   "--address <address>",
   "only for the demo: tcp://HOST:PORT where the other nodes reach it; default: as discovered by gossip",
@@ -27,7 +27,7 @@ export function clusterCommands(program: Command): void {
   clusterCommand(program, "status", "show the state of each node of --url")
     .option(...jsonOption)
     .action(async ({ nodes, token, json }) =>
-      say(await (await import("../commands/status.ts")).status(nodes, json, token)),
+      say(await (await import("../commands/nodes/status.ts")).status(nodes, json, token)),
     );
 
   clusterCommand(program, "members", "show the members, and how far each is behind")

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { existsSync, readFileSync } from "node:fs";
 import type { Command, Option } from "commander";
 import { SettingsError } from "../errors.ts";
-import { note } from "./terminal.ts";
+import { note } from "../terminal.ts";
 
 /** A script may override its own defaults for these commands by repeating a flag, and its node must still start. */
 const servers = ["serve", "node", "start"];

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
+import { stateOption } from "../commands/jobs/job-status.ts";
+import { commandName } from "../terminal.ts";
 import { duration, whole } from "./arguments.ts";
-import { stateOption } from "./job-status.ts";
 import { gatewayCommand } from "./options.ts";
-import { commandName } from "./terminal.ts";
 import { queueCommands, runCommands } from "./work.ts";
 
 const withWait = (command: Command): Command =>
@@ -13,7 +13,7 @@ const withWait = (command: Command): Command =>
     )
     .option("--timeout <duration>", "like --wait, but give up after this time, such as 30s", duration);
 
-const jobs = (): Promise<typeof import("../commands/jobs.ts")> => import("../commands/jobs.ts");
+const jobs = (): Promise<typeof import("../commands/jobs/jobs.ts")> => import("../commands/jobs/jobs.ts");
 const tokens = (): Promise<typeof import("../commands/tokens.ts")> => import("../commands/tokens.ts");
 
 /** Adds the commands for jobs, runs and tokens. */

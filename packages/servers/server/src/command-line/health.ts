@@ -7,7 +7,7 @@ import {
   showQuota,
   transfer,
   verifyData,
-} from "../commands/health.ts";
+} from "../commands/nodes/health.ts";
 import { duration, size } from "./arguments.ts";
 import { gatewayCommand } from "./options.ts";
 

@@ -2,9 +2,9 @@ import { isUtf8 } from "node:buffer";
 import { printable } from "@coterie/options/internal";
 import { type Command, Option } from "commander";
 import { clientOf } from "../client/client.ts";
+import { interrupted, note, onOutputFailure, say, sayResult } from "../terminal.ts";
 import { pairs, revision, revisionOrNone } from "./arguments.ts";
 import { clusterCommand, jsonOption } from "./options.ts";
-import { interrupted, note, onOutputFailure, say, sayResult } from "./terminal.ts";
 
 /** Converts bytes for JSON output: to text if they are valid UTF-8, otherwise to base64. */
 function jsonValue(value: Uint8Array): { readonly value: string } | { readonly base64: string } {
@@ -43,7 +43,7 @@ export function keyCommands(program: Command): void {
     .option("--if-match <revision>", "only if the key has this revision; *: only if it exists", revision)
     .action(async (key, { nodes, token, ifMatch, json, prefix }) => {
       if (prefix)
-        return (await import("../commands/many-keys.ts")).removeAll(
+        return (await import("../commands/keys/many-keys.ts")).removeAll(
           clientOf(nodes, { token, timeoutMs: 120_000 }),
           key,
           json,
@@ -57,7 +57,7 @@ export function keyCommands(program: Command): void {
     .argument("[prefix]", "", "")
     .option("--json", "print an object for each key, with its revision and size")
     .action(async (prefix, { nodes, token, json }) =>
-      (await import("../commands/many-keys.ts")).list(clientOf(nodes, { token }), prefix, json),
+      (await import("../commands/keys/many-keys.ts")).list(clientOf(nodes, { token }), prefix, json),
     );
 
   clusterCommand(program, "txn", "change several keys atomically")
@@ -73,7 +73,7 @@ export function keyCommands(program: Command): void {
     ])
     .option(...jsonOption)
     .action(async ({ nodes, token, json, url: _, ...changes }) =>
-      (await import("../commands/many-keys.ts")).txn(clientOf(nodes, { token }), changes, json),
+      (await import("../commands/keys/many-keys.ts")).txn(clientOf(nodes, { token }), changes, json),
     );
 
   clusterCommand(
@@ -84,7 +84,7 @@ export function keyCommands(program: Command): void {
     .argument("[program...]", "after --; its fencing token is in COTERIE_FENCING_TOKEN")
     .option("--now", "exit with 1 at once when another client holds the lock")
     .action(async (name, command, options) => {
-      const { lock } = await import("../commands/lock.ts");
+      const { lock } = await import("../commands/keys/lock.ts");
       // If this process ended first, the program would run on without the lock.
       onOutputFailure("go on");
       const signal = interrupted(["SIGTERM", "SIGHUP", "SIGQUIT"]);
@@ -96,6 +96,6 @@ export function keyCommands(program: Command): void {
     "watch <key>",
     "print a key's revision and value whenever they change, until Ctrl-C",
   ).action(async (key, { nodes, token }) =>
-    (await import("../commands/watch.ts")).watch(clientOf(nodes, { token }), key, interrupted()),
+    (await import("../commands/keys/watch.ts")).watch(clientOf(nodes, { token }), key, interrupted()),
   );
 }

@@ -57,5 +57,7 @@ export function serveCommand(program: Command): void {
     .addOption(new Option("--restore-branch <number>", "the branch to restore, as list-backup shows it"))
     .option("--restore-paused", "for a continuous backup: pause all queues until jobs resume")
     .addHelpText("after", help(program.name()))
-    .action(async (flags) => (await import("../commands/serve.ts")).serve(flags, program.version() ?? ""));
+    .action(async (flags) =>
+      (await import("../commands/nodes/serve.ts")).serve(flags, program.version() ?? ""),
+    );
 }

@@ -1,4 +1,5 @@
 import { type Command, Option } from "commander";
+import { stateOption, wantedState } from "../commands/jobs/job-status.ts";
 import {
   changeQueue,
   configureQueue,
@@ -6,11 +7,10 @@ import {
   listSchedules,
   removeSchedule,
   showQueueOptions,
-} from "../commands/queues.ts";
-import { changeRuns, getRun, listRuns } from "../commands/runs.ts";
+} from "../commands/jobs/queues.ts";
+import { changeRuns, getRun, listRuns } from "../commands/jobs/runs.ts";
 import { SettingsError } from "../errors.ts";
 import { duration, pairs, size, whole } from "./arguments.ts";
-import { stateOption, wantedState } from "./job-status.ts";
 import { gatewayCommand } from "./options.ts";
 
 const positive = whole(1, Number.MAX_SAFE_INTEGER);

@@ -1,6 +1,6 @@
 import type { CreatedToken, TokenInfo } from "@coterie/cluster";
 import { askGateway, type GatewayOptions } from "../client/gateway.ts";
-import { sayResult } from "../command-line/terminal.ts";
+import { sayResult } from "../terminal.ts";
 import { table } from "./table.ts";
 
 export async function createToken(

@@ -10,9 +10,9 @@ import {
 } from "@coterie/server-shell/internal/http";
 import { localAccess } from "../access.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
+import { fromFetch, fromNode } from "../http/requests.ts";
+import type { Handler } from "../http/serve.ts";
 import type { ConsoleOptions } from "../options.ts";
-import { fromFetch, fromNode } from "../requests.ts";
-import type { Handler } from "../serve.ts";
 import { Api, type Arrival } from "./api.ts";
 import { clusterRoutes } from "./cluster-routes.ts";
 

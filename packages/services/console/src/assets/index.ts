@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import type { Answer } from "../answer.ts";
 import { script } from "../gen/script.ts";
+import type { Answer } from "../http/answer.ts";
 import { chartStyle } from "./chart-style.ts";
 import { detailStyle } from "./detail-style.ts";
 import { style as baseStyle } from "./style.ts";

@@ -1,4 +1,4 @@
-import { type ActionLog, historyTitle } from "../action-log.ts";
+import { type ActionLog, historyTitle } from "../actions/action-log.ts";
 import type { Panel, Row } from "../panel.ts";
 
 const tones = { running: "warn", done: undefined, failed: "bad" } as const;

@@ -1,7 +1,7 @@
 // The node finds the problems. The console adds links and buttons.
 import { errorText } from "@coterie/host";
 import { type ListedProblem, statusProblems } from "@coterie/server-shell/internal";
-import { historyTitle } from "../action-log.ts";
+import { historyTitle } from "../actions/action-log.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { shortened } from "../format.ts";
 import type { PlacedProblem } from "../views/overview.ts";

@@ -1,8 +1,8 @@
 import { mayUse } from "../access.ts";
+import type { Target } from "../actions/forms.ts";
 import { linkTo } from "../address.ts";
 import type { Detail, Fact, Offer, Section, Span, Table, TreeNode } from "../detail.ts";
 import { clockText, numberText, shortened, spanText } from "../format.ts";
-import type { Target } from "../forms.ts";
 import { type Html, html } from "../html.ts";
 import type { Cell, Panel } from "../panel.ts";
 import { isNumber, renderCell } from "./cells.ts";

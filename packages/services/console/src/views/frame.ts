@@ -1,5 +1,5 @@
 import type { Rights } from "../access.ts";
-import type { ActionRecord } from "../action-log.ts";
+import type { ActionRecord } from "../actions/action-log.ts";
 import { linkTo } from "../address.ts";
 import { assetAddress } from "../assets/index.ts";
 import { documentationAddress } from "../documentation.ts";

@@ -1,7 +1,7 @@
 import { mayUse } from "../access.ts";
+import { encodeButton, encodeTarget, type Target } from "../actions/forms.ts";
 import { isNarrowed, linkTo, nextPlace, type Place, previousPlace } from "../address.ts";
 import { numberText, shortened } from "../format.ts";
-import { encodeButton, encodeTarget, type Target } from "../forms.ts";
 import { Html, html } from "../html.ts";
 import type { Action, Cell, Link, Page, Panel, Row } from "../panel.ts";
 import { cellText, isNumber, renderCell } from "./cells.ts";

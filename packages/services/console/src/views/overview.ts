@@ -1,5 +1,5 @@
 import { mayUse } from "../access.ts";
-import { historyTitle } from "../action-log.ts";
+import { historyTitle } from "../actions/action-log.ts";
 import { linkTo } from "../address.ts";
 import { counted, numberText, shortened } from "../format.ts";
 import { type Html, html } from "../html.ts";

@@ -1,6 +1,6 @@
+import { encodeTarget, type Target } from "../actions/forms.ts";
 import { linkTo, type Place } from "../address.ts";
 import { shortened } from "../format.ts";
-import { encodeTarget, type Target } from "../forms.ts";
 import { type Html, html } from "../html.ts";
 import type { Action, Field } from "../panel.ts";
 import { formFields, hidden, type Visit } from "./visit.ts";

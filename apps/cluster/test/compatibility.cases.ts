@@ -1,0 +1,71 @@
+import test from "ava";
+import { StoreUnavailableError } from "../src/errors.ts";
+import { createServer } from "../src/http/server.ts";
+import { program } from "../src/main.ts";
+import { LocalStore } from "./support/local-store.ts";
+
+// The flags, routes and responses that the documentation of earlier releases describes must not change.
+
+const flags: Readonly<Record<string, string>> = {
+  start: "--nodes --cluster --directory --port --secure --once --input --concurrency",
+  node: "--id --cluster --directory --http --peers --seeds --keys",
+  keygen: "--keys",
+  recover: "--directory --id --voters --yes-i-may-lose-writes",
+  put: "--nodes --if-match",
+  get: "--nodes --stale",
+  delete: "--nodes --if-match",
+  status: "--nodes",
+  load: "--nodes --concurrency",
+};
+
+for (const [name, named] of Object.entries(flags))
+  test(`coterie ${name} has ${named}`, (t) => {
+    const command = program.commands.find((one) => one.name() === name);
+    const has = command!.options.map(({ long }) => long);
+    t.deepEqual(
+      named.split(" ").filter((flag) => !has.includes(flag)),
+      [],
+    );
+    // A new option must not be mandatory, or existing scripts would fail.
+    const mandatory = command!.options.filter((option) => option.mandatory).map(({ long }) => long);
+    t.true(mandatory.every((flag) => named.includes(flag!)));
+  });
+
+test("routes, statuses, headers and bodies have not changed", async (t) => {
+  const store = new LocalStore();
+  const server = createServer(store, { cluster: "test" });
+  const ask = async (method: "GET" | "PUT" | "DELETE" | "POST", url: string, headers = {}, body?: string) => {
+    const answer = await server.inject({ method, url, headers, ...(body !== undefined && { body }) });
+    const { etag, allow } = answer.headers;
+    return { status: answer.statusCode, text: answer.body, etag, allow };
+  };
+  t.like(await ask("PUT", "/kv/a", {}, "1"), { status: 200, text: '{"revision":1}', etag: '"1"' });
+  t.like(await ask("PUT", "/kv/a", {}, "2"), { status: 200, text: '{"revision":2}', etag: '"2"' });
+  for (const query of ["", "?consistency=linearizable", "?consistency=stale", "?timeoutMs=60000"])
+    t.like(await ask("GET", `/kv/a${query}`), { status: 200, text: "2", etag: '"2"' });
+  const late = await ask("PUT", "/kv/a", { "if-match": '"1"' }, "3");
+  t.is(late.status, 412);
+  t.like(JSON.parse(late.text).error, { code: "REVISION_MISMATCH", revision: 2 });
+  t.is((await ask("PUT", "/kv/b", { "if-match": "*" }, "3")).status, 412);
+  t.is((await ask("PUT", "/kv/a", { "if-none-match": "*" }, "3")).status, 412);
+  t.is((await ask("PUT", "/kv/a", { "if-match": "2" }, "3")).status, 200);
+  t.is((await ask("DELETE", "/kv/a")).status, 204);
+  t.is((await ask("DELETE", "/kv/a")).status, 404);
+  t.like(await ask("POST", "/kv/a"), { status: 405, allow: "PUT, DELETE, GET, HEAD" });
+  const { role, term, leader, commitIndex, keys } = JSON.parse((await ask("GET", "/status")).text);
+  t.deepEqual([role, term, leader, commitIndex, keys], ["leader", 3, "n1", 5, 0]);
+  t.deepEqual(JSON.parse((await ask("GET", "/livez")).text), { live: true });
+  t.deepEqual(JSON.parse((await ask("GET", "/readyz")).text), { ready: true, leader: "n1" });
+  const metrics = (await ask("GET", "/metrics")).text;
+  for (const name of [
+    "raft_elections_total",
+    "transport_dropped_outbox_full",
+    "keys",
+    "http_request_seconds_sum",
+  ])
+    t.regex(metrics, new RegExp(`^coterie_${name}\\b`, "m"));
+  store.failure = new StoreUnavailableError("no leader", true);
+  const failed = await ask("PUT", "/kv/a", {}, "1");
+  t.is(failed.status, 503);
+  t.like(JSON.parse(failed.text).error, { code: "STORE_UNAVAILABLE", mayHaveHappened: true });
+});
