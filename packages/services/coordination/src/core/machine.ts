@@ -3,7 +3,7 @@ import { type Awaited, awaitCopies, cache, guardCopy, isSettled } from "./caches
 import { type Changes, changesAfter, forgetOld } from "./history.ts";
 import { limits } from "./limits.ts";
 import { type Acquired, acquire, type Granted, release } from "./locks.ts";
-import { type News, newsOf } from "./news.ts";
+import { type ClientUpdate, updateOf } from "./news.ts";
 import { type OverviewQuery, overview } from "./overview.ts";
 import { aclOf, type Caller, type Denied, denied, locksFolder, removalDenied } from "./rights.ts";
 import { type Claims, close, expire, keepAlive, open, type Renewal } from "./sessions.ts";
@@ -93,7 +93,7 @@ export type Question =
   | { readonly type: "changes"; readonly path: string; readonly after: number }
   | { readonly type: "revision" }
   | { readonly type: "acl"; readonly path: string }
-  /** News for a session: changes to cached files after a revision, and granted locks that are not in `told`. */
+  /** An update for a session: changes to cached files after a revision, and granted locks that are not in `told`. */
   | {
       readonly type: "news";
       readonly session: number;
@@ -129,7 +129,7 @@ export interface File {
 /** A file's ACL, and the revision that set the ACL; 0 if the ACL is inherited. */
 export type FileAcl = Acl & { readonly revision: number };
 
-export type Answer = File | null | Page | Changes | number | boolean | FileAcl | News | Denied;
+export type Answer = File | null | Page | Changes | number | boolean | FileAcl | ClientUpdate | Denied;
 
 /** Called while commands are being applied. */
 export interface Listener {
@@ -312,7 +312,7 @@ function ask(state: State, query: Query): Answer {
       return { ...aclOf(state, query.path), revision };
     }
     case "news":
-      return isOpen(state, query.session, caller) ? newsOf(state, query) : null;
+      return isOpen(state, query.session, caller) ? updateOf(state, query) : null;
     case "revision":
       return state.revision;
     case "settled":

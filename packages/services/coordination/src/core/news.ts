@@ -2,8 +2,8 @@ import { isOutdated } from "./caches.ts";
 import { tokenOf } from "./locks.ts";
 import type { State } from "./state.ts";
 
-/** News for a client without a copy of the state. The field names are part of the protocol between members and clients. */
-export interface News {
+/** An update for a client without a copy of the state. The field names are part of the protocol between members and clients. */
+export interface ClientUpdate {
   /** The revision of the state that this object describes. */
   readonly revision: number;
   /** The locks that the client's session holds. */
@@ -17,14 +17,14 @@ export interface News {
 }
 
 /** Idempotent: if a response is lost, the next response contains the same information. */
-export function newsOf(
+export function updateOf(
   state: State,
   {
     session,
     after,
     told,
   }: { readonly session: number; readonly after: number; readonly told: readonly number[] },
-): News {
+): ClientUpdate {
   const held: (readonly [number, number])[] = [];
   const { requests, isRevoked } = state.sessions.get(session)!;
   for (const [request, name] of requests) {

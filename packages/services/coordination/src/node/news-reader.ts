@@ -1,8 +1,8 @@
 import type { Listener, Question } from "../core/machine.ts";
-import type { News } from "../core/news.ts";
+import type { ClientUpdate } from "../core/news.ts";
 
-/** Turns news into the events that a member gets from its own state machine. Remembers what the client has been told. */
-export class NewsReader {
+/** Turns updates into the events that a member gets from its own state machine. Remembers what the client has been told. */
+export class UpdateReader {
   readonly #listener: Listener;
   #session = 0;
   #after = 0;
@@ -19,7 +19,7 @@ export class NewsReader {
   }
 
   /** Takes the answer to the latest query. */
-  take({ revision, held, isOutdated }: News): void {
+  take({ revision, held, isOutdated }: ClientUpdate): void {
     const { granted, changed, awaited } = this.#listener;
     const session = this.#session;
     this.#after = revision;

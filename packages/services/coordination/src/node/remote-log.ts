@@ -1,13 +1,13 @@
 import { Deadline, type Host, type NodeId, type Wait } from "@coterie/host";
 import { LogClient, type LogStatus, type ProposeOptions, type ReadOptions } from "@coterie/log-engine";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
-import type { News } from "../core/news.ts";
+import type { ClientUpdate } from "../core/news.ts";
 import { urgencyOf } from "../core/urgency.ts";
 import { DeniedError } from "../errors.ts";
 import type { CoordinationLog } from "../options.ts";
 import { type ClientQuery, codecs } from "./client-requests.ts";
 import type { LongPoll, Until } from "./long-poll.ts";
-import { NewsReader } from "./news-reader.ts";
+import { UpdateReader } from "./news-reader.ts";
 import { WatchStarts } from "./watch-starts.ts";
 
 /** The log of a client that may not have the whole state. Members execute its commands and queries, and check its rights. */
@@ -71,12 +71,12 @@ export class RemoteLog implements CoordinationLog, LongPoll {
 
   /** Reports granted locks and outdated caches, which members see in their own copies of the state. */
   listen(session: () => number | undefined, listener: Listener): void {
-    const reader = new NewsReader(listener);
+    const reader = new UpdateReader(listener);
     // There is no session 0. Without a session, the response only shows that the member is up.
     const next = (): Uint8Array =>
       codecs.query.encode({ query: reader.next(session() ?? 0), isFresh: false, waits: true });
     void this.#client.listen(next, (bytes) => {
-      const news = codecs.answer.decode(bytes) as News | null;
+      const news = codecs.answer.decode(bytes) as ClientUpdate | null;
       if (news !== null) reader.take(news);
     });
   }

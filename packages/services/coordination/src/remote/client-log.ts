@@ -2,11 +2,11 @@ import { keepPolling, type Link, RemoteLog } from "@coterie/client-protocol/inte
 import { Deadline, StoppedError, TimeoutError, type Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
-import type { News } from "../core/news.ts";
+import type { ClientUpdate } from "../core/news.ts";
 import { urgencyOf } from "../core/urgency.ts";
 import { anySignal } from "../node/any-signal.ts";
 import type { LongPoll, Until } from "../node/long-poll.ts";
-import { NewsReader } from "../node/news-reader.ts";
+import { UpdateReader } from "../node/news-reader.ts";
 import { WatchStarts } from "../node/watch-starts.ts";
 import type { CoordinationLog } from "../options.ts";
 import { EphemeralFiles } from "./ephemeral-files.ts";
@@ -107,13 +107,13 @@ export class ClientLog implements CoordinationLog, LongPoll {
 
   async #followNews(session: number, signal: AbortSignal): Promise<void> {
     const listener = this.#listener!;
-    const reader = new NewsReader(listener);
+    const reader = new UpdateReader(listener);
     await keepPolling(this.#link, {
       signal,
       retryMs,
       poll: (options) => {
         const poll: Poll = { query: reader.next(session), seen: this.#log.seen };
-        return this.#log.call<News | null>("poll", poll, options);
+        return this.#log.call<ClientUpdate | null>("poll", poll, options);
       },
       take: (news, stop) => (news === null || news.isRevoked ? stop() : reader.take(news)),
     });

@@ -18,7 +18,7 @@ import type { CoordinationLog } from "../options.ts";
 import { validCommand, validQuestion } from "../validate-requests.ts";
 import type { Poll } from "./client-log.ts";
 import { Polls } from "./polls.ts";
-import { Room } from "./room.ts";
+import { ClientQuota } from "./room.ts";
 import { allowsAll, demandAny, demandForCommand, withinScopes } from "./scopes.ts";
 
 /** What a request counts against the client's rate, in calls. A listing searches all locks or sessions. */
@@ -32,9 +32,9 @@ export function coordinationMethods(gateway: Gateway, coordination: Coordination
     throw new OptionError("Only a member of the coordination group can serve clients.");
   const log = coordination.log as CoordinationLog & ServedLog<Command, Result, Query, Answer>;
   const polls = new Polls(log, gateway.host.clock);
-  const room = new Room();
+  const quota = new ClientQuota();
   coordination.observe(polls, gateway.closed);
-  coordination.observe(room, gateway.closed);
+  coordination.observe(quota, gateway.closed);
 
   /** The session that each connection has last used. A session never changes its owner. */
   const verified = new WeakMap<Caller, number>();
@@ -49,7 +49,7 @@ export function coordinationMethods(gateway: Gateway, coordination: Coordination
     const order = validCommand(sent, caller.id);
     demandForCommand(caller.access, order);
     caller.charge(costs[order.type] ?? 0);
-    room.demand(order);
+    quota.demand(order);
     if (!("session" in order) || order.session === null) return order;
     const { session, type } = order as (typeof order & { readonly session: number }) | Revocation;
     // A snapshot may have hidden news from this node, so each renewal looks for them.

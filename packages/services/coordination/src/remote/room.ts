@@ -12,7 +12,7 @@ const fullSessionsMax = 25;
 const recountEvery = 100;
 
 /** Keeps clients from using up the group's sessions, and the nodes' memory. */
-export class Room implements Observer {
+export class ClientQuota implements Observer {
   #sessions = 0;
   #requests = 0;
   #commands = 0;

@@ -1,7 +1,7 @@
 // Limits for each key, since version 7. Only the first waiting message of a key is ready. Once it is delivered, the next one
 // goes to the end of the line, so the keys take turns. The limits are checked just before a delivery, whatever made a message ready.
 import type { Message, Order } from "./message.ts";
-import { type IdsGroup, PutIds } from "./put-ids.ts";
+import { type IdsGroup, RememberedIds } from "./put-ids.ts";
 import { type QueueSettings, version7Settings } from "./settings.ts";
 
 /** The messages without a key come first here. `Queue.next` gives them one turn together. */
@@ -33,12 +33,12 @@ export function keyRateWindowOf({
 export class KeyLimits {
   readonly #held: Map<string, number> = new Map();
   /** For each key, its number of deliveries, and the time of each. They are remembered like ids, for at least a window. */
-  readonly deliveries: PutIds;
+  readonly deliveries: RememberedIds;
   /** The number of the latest delivery of a message without a key. */
   keylessTurn = 0;
 
   constructor(queue: string, group: IdsGroup) {
-    this.deliveries = new PutIds(queue, group, "key-");
+    this.deliveries = new RememberedIds(queue, group, "key-");
   }
 
   countHeld({ key }: Message, change: 1 | -1): void {

@@ -8,7 +8,7 @@ const endDigits = String(endMax).length;
 const placeOf = (id: string, end: number): string => String(end).padStart(endDigits, "0") + id;
 
 /** The ids of puts that have their own `rememberMs`, since version 10. Each id ends at its own time. */
-export class OwnIds {
+export class ExpiringIds {
   /** The number of the message with each id. */
   readonly numbers: Sorted<string, number>;
   /** The log time at which each id ends. */

@@ -25,7 +25,7 @@ export interface Generation {
  * The ids of recent puts, in two generations. When the younger generation is old enough, the older generation is discarded as a
  * whole. So no put has to remove single ids.
  */
-export class PutIds {
+export class RememberedIds {
   /** The two take turns as the younger generation. */
   readonly generations: readonly [Generation, Generation];
   recentAt: 0 | 1 = 0;

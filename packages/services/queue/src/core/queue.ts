@@ -13,15 +13,15 @@ import {
   sizeOf,
   turnOrder,
 } from "./message.ts";
-import { OwnIds } from "./own-ids.ts";
-import { type IdsGroup, PutIds } from "./put-ids.ts";
+import { ExpiringIds } from "./own-ids.ts";
+import { type IdsGroup, RememberedIds } from "./put-ids.ts";
 import { Rate } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
 import { type Override, type QueueSettings, unlimited } from "./settings.ts";
 import { Suspects } from "./suspects.ts";
 import { type Tree, tree } from "./tree.ts";
 
-type Memory = readonly [PutIds, forMs: number];
+type Memory = readonly [RememberedIds, forMs: number];
 
 /** Totals since the queue was created. */
 export interface Totals {
@@ -76,10 +76,10 @@ export class Queue {
   readonly keys: Sorted<string, number>;
   /** Those of them whose message has a `keyPriority`. So an ordinary put need not read the first message of its key. */
   readonly prioritizedKeys: Sorted<string, number>;
-  readonly ids: PutIds;
+  readonly ids: RememberedIds;
   readonly #group: IdsGroup;
   /** Most queues never need them. */
-  ownIds: OwnIds | undefined;
+  ownIds: ExpiringIds | undefined;
   readonly keyLimits: KeyLimits;
   /** Before version 5: the only session that tries the suspects; 0: none. */
   judge = 0;
@@ -106,7 +106,7 @@ export class Queue {
     this.keyed = collections.keyed(`keyed ${name}`);
     this.keys = collections.names(`keys ${name}`);
     this.prioritizedKeys = collections.names(`prioritizedKeys ${name}`);
-    this.ids = new PutIds(name, group);
+    this.ids = new RememberedIds(name, group);
     this.keyLimits = new KeyLimits(name, group);
     this.settings = settings;
   }
@@ -209,8 +209,8 @@ export class Queue {
     else this.ids.add(id, number, time, rememberMs, shape);
   }
 
-  openOwnIds(): OwnIds {
-    this.ownIds ??= new OwnIds(this.name, this.#group);
+  openOwnIds(): ExpiringIds {
+    this.ownIds ??= new ExpiringIds(this.name, this.#group);
     return this.ownIds;
   }
 

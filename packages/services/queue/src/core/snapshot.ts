@@ -6,7 +6,7 @@ import type { ArchiveHead } from "./history/archive.ts";
 import type { HistoryClock } from "./history/recorder.ts";
 import { hasKeyLimits } from "./key-limits.ts";
 import { type Message, optionalFields, sizeOf, usual } from "./message.ts";
-import type { OwnIds } from "./own-ids.ts";
+import type { ExpiringIds } from "./own-ids.ts";
 import type { Queue, Totals } from "./queue.ts";
 import type { RateEntry } from "./rate.ts";
 import type { Consumer, Session } from "./sessions.ts";
@@ -188,7 +188,7 @@ function* storedIds(
   }
 }
 
-function storedOwnIds(ownIdsOf: string, own: OwnIds, view: View): Iterable<StoredOwnIds> {
+function storedOwnIds(ownIdsOf: string, own: ExpiringIds, view: View): Iterable<StoredOwnIds> {
   const entries = view.entriesOf(own.numbers);
   const [endOf, shapeOf] = [view.lookupOf(own.ends), view.lookupOf(own.shapes)];
   return (function* () {

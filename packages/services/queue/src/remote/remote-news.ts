@@ -11,7 +11,7 @@ const unservedForMs = 20_000;
 type Unserved = ReadonlyMap<string, number>;
 
 /** Serves the listeners of `onChange` and `onUnserved` in a client. They never keep the process running. */
-export class RemoteNews {
+export class RemoteListeners {
   readonly #log: GatewayLog;
   readonly #events: Events<{ change: undefined; unserved: Unserved }> = new Events();
   readonly #listeners = { change: 0, unserved: 0 };

@@ -20,7 +20,7 @@ import { commandFor } from "./older-gateways.ts";
 import type { GatewayLog } from "./protocol.ts";
 import { RemoteCatalog } from "./remote-catalog.ts";
 import { RemoteDeliveries } from "./remote-deliveries.ts";
-import { RemoteNews } from "./remote-news.ts";
+import { RemoteListeners } from "./remote-news.ts";
 import { RemoteOutcomes } from "./remote-outcomes.ts";
 import { lackIn, RemoteRoom } from "./remote-room.ts";
 
@@ -53,7 +53,7 @@ class QueuesClient extends BaseQueues {
   protected readonly catalog: RemoteCatalog;
   readonly #remote: GatewayLog;
   readonly #deliveries: RemoteDeliveries;
-  readonly #news: RemoteNews;
+  readonly #listeners: RemoteListeners;
   readonly #measured: Cancel | undefined;
   readonly #onStopped = (): void => void this[Symbol.asyncDispose]();
   readonly #closing = new AbortController();
@@ -86,7 +86,7 @@ class QueuesClient extends BaseQueues {
     };
     this.log = log;
     this.#remote = remote;
-    this.#news = new RemoteNews(remote);
+    this.#listeners = new RemoteListeners(remote);
     this.catalog = new RemoteCatalog(remote, chosen.cluster, timeoutMs);
     this.#deliveries = new RemoteDeliveries(remote, this.catalog);
     const inbox = new Inbox(host, this.#deliveries, log, chosen);
@@ -133,7 +133,7 @@ class QueuesClient extends BaseQueues {
   }
 
   async #propose(command: Command, wait: Parameters<GatewayLog["propose"]>[1]): Promise<Result> {
-    if (puts.has(command.type)) this.#news.onPut();
+    if (puts.has(command.type)) this.#listeners.onPut();
     else if (urgencyOf(command) === "in-order") this.parts.producer.flush();
     if (command.type === "close") this.#deliveries.onClosing(command.session);
     if (command.type === "remove-queue") this.catalog.forget(command.queue);
@@ -173,11 +173,11 @@ class QueuesClient extends BaseQueues {
   }
 
   onChange(listener: () => void): () => void {
-    return this.#news.onChange(listener);
+    return this.#listeners.onChange(listener);
   }
 
   onUnserved(listener: (ready: ReadonlyMap<string, number>) => void): () => void {
-    return this.#news.onUnserved(listener);
+    return this.#listeners.onUnserved(listener);
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -197,7 +197,7 @@ class QueuesClient extends BaseQueues {
     const { link } = this.#remote;
     const release = link.hold();
     link.stopped.removeEventListener("abort", this.#onStopped);
-    this.#news.close();
+    this.#listeners.close();
     this.#closing.abort(error());
     producer.close(error);
     await inbox.close(error);

@@ -9,7 +9,7 @@ import {
 import { NewerDataError, OptionError } from "@coterie/host";
 import { type ReplicaChanges, type ReplicaRecords, values } from "@coterie/state-machine";
 import { hasKeyLimits } from "../../core/key-limits.ts";
-import type { PutIds } from "../../core/put-ids.ts";
+import type { RememberedIds } from "../../core/put-ids.ts";
 import { headsOf, resume, type StoredRecord, take } from "../../core/snapshot.ts";
 import { State } from "../../core/state.ts";
 import { QueueCorruptError } from "../../errors.ts";
@@ -26,13 +26,13 @@ export const fileErrors: FileErrors = { Corrupt: QueueCorruptError, Option: Opti
 type Counts = readonly [bytes: number, ...ids: IdCounts, keyDeliveries?: IdCounts, ownIdBytes?: number];
 type IdCounts = readonly [recentAt: 0 | 1, firstBytes: number, secondBytes: number];
 
-const countsOf = ({ recentAt, generations: [first, second] }: PutIds): IdCounts => [
+const countsOf = ({ recentAt, generations: [first, second] }: RememberedIds): IdCounts => [
   recentAt,
   first.bytes,
   second.bytes,
 ];
 
-function setCounts(state: State, ids: PutIds, counts: IdCounts): void {
+function setCounts(state: State, ids: RememberedIds, counts: IdCounts): void {
   const [first, second] = ids.generations;
   [ids.recentAt, first.bytes, second.bytes] = counts;
   state.idBytes += first.bytes + second.bytes;
