@@ -1,17 +1,18 @@
+// Release 0.1.0 wrote the first format, which has no checksums. `versions` contains all versions, numbered in the order of the changes.
+// Each revision is a row of `history`, with the numbers of its first and last version. `rest` contains the rows `counts`, `head` and `last`.
 import type { Row, SqliteFile } from "@coterie/disk-state/internal";
 import type { ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/codec.ts";
 import type { Counts } from "../../core/keyspace.ts";
 import { leaseFields, leaseIdOf, leaseOf } from "../../core/lease-id.ts";
-import { begin, keyValue } from "../../core/snapshot.ts";
+import { begin, type Head, keyValue } from "../../core/snapshot.ts";
 import type { State } from "../../core/state.ts";
+import type { StoredKey } from "../../core/stored-keys.ts";
 import type { KeyValue } from "../../core/versions.ts";
-import { heads, lastChanges } from "./state-file.ts";
-
-// The first format has no checksums. `versions` contains all versions, numbered in the order of the changes. Each revision is a row
-// of `history`, with the numbers of its first and last version. `rest` contains the rows `counts`, `head` and `last`.
 
 const allCounts = compact<Counts & { readonly time: number }>();
+const heads = compact<Head>();
+const lastChanges = compact<readonly [compacted: number, changes: readonly StoredKey[]]>();
 const rowsInPage = 128;
 
 /**

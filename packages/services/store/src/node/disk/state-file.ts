@@ -1,7 +1,7 @@
 import type { FileErrors, OpenState } from "@coterie/disk-state/internal";
 import { keyIndexSchema, Parts, partsSchema, SqliteFile } from "@coterie/disk-state/internal";
 import { NewerDataError } from "@coterie/host";
-import type { ByteCodec, ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
+import type { ReplicaChanges, ReplicaRecords } from "@coterie/state-machine";
 import { compact, toLatin1 } from "../../core/codec.ts";
 import type { Bytes } from "../../core/key-range.ts";
 import type { Counts } from "../../core/keyspace.ts";
@@ -30,9 +30,9 @@ interface Root {
 export const fileErrors: FileErrors = { Corrupt: StoreCorruptError, Option: StoreOptionError };
 
 const roots = compact<Root>();
-export const heads: ByteCodec<Head> = compact();
+const heads = compact<Head>();
 /** A compacted revision and its changes. */
-export const lastChanges: ByteCodec<readonly [number, readonly StoredKey[]]> = compact();
+const lastChanges = compact<readonly [number, readonly StoredKey[]]>();
 const leaseRows = compact<readonly [id: LeaseId, ttlMs: number, deadline: number]>();
 const leasedKeys = compact<readonly [id: LeaseId, key: Bytes]>();
 
