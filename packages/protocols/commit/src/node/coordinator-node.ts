@@ -35,7 +35,7 @@ import { DeadlockWatch } from "./deadlock-watch.ts";
 import { byHand, DoubtReports } from "./doubt-reports.ts";
 import { LogQuestions } from "./log-questions.ts";
 import { Operations } from "./operations.ts";
-import { Retries } from "./retries.ts";
+import { Retries } from "./retries/retries.ts";
 import { RunningTransaction, type WorkFunction } from "./running-transaction.ts";
 import { Subordinate } from "./subordinate.ts";
 import { isConflict, TaskRunner } from "./task-runner.ts";

@@ -1,0 +1,273 @@
+// These tests run one after another, because they share a server.
+import { setTimeout as sleep } from "node:timers/promises";
+import { needs } from "@coterie/test-support";
+import test from "ava";
+import { createPool } from "mysql2";
+import type { Pool } from "mysql2/promise";
+import { participantContract } from "../../src/contract.ts";
+import { transactionId } from "../../src/core/transaction-id.ts";
+import { type MysqlOptions, type MysqlPool, type MysqlSession, mysql } from "../../src/index.ts";
+import { isConflict } from "../../src/node/task-runner.ts";
+import { databasePrefixOf, namesOf, prefixOf } from "../../src/participants/mysql/xid.ts";
+import { diskHost } from "../support/disk-host.ts";
+import { hasMariadb, MariadbServer } from "../support/mariadb-server.ts";
+import { runExample } from "../support/run-example.ts";
+
+let server: MariadbServer;
+let pool: Pool;
+let serial = 0;
+
+const next = (node = "a"): string => transactionId({ node, log: "log", startedAt: 1_000, serial: serial++ });
+const rows = async (sql: string) => (await pool.query({ sql, rowsAsArray: true }))[0] as unknown[][];
+const moneyOf = async (row: number) => (await rows(`SELECT money FROM account WHERE id = ${row}`))[0]![0];
+const add = (row: number) => `UPDATE account SET money = money + 1 WHERE id = ${row}`;
+
+async function open(own: MysqlOptions["pool"] = pool, name = `west${serial++}`, node = "a") {
+  const participant = mysql({ name, pool: own });
+  const warnings: string[] = [];
+  const found = await participant.recover({ ...diskHost(), id: node, warn: (text) => warnings.push(text) });
+  const on = (id: string) => participant.session((operation) => participant.perform(id, operation));
+  return { participant, on, warnings, found: found.map(({ transaction }) => transaction) };
+}
+
+/** A pool whose first connection with this statement becomes half-open: the server does not notice that it is closed. */
+function breakingAt(statement: RegExp, arrives: boolean): MysqlPool {
+  let hasBroken = false;
+  const real = server.pool();
+  return {
+    async getConnection() {
+      const connection = await real.getConnection();
+      let isBroken = false;
+      return {
+        query(options, values) {
+          if (!isBroken && (hasBroken || !statement.test(options.sql)))
+            return connection.query(options, values);
+          if (!isBroken && arrives) connection.query(options, values).catch(() => {});
+          isBroken = hasBroken = true;
+          return new Promise(() => {});
+        },
+        release: () => isBroken || connection.release(),
+        destroy: () => isBroken || connection.destroy(),
+      };
+    },
+  };
+}
+
+test("XA ids keep their format, because servers store them", (t) => {
+  t.is(namesOf(prefixOf("shop", "stock"), "a:log:rs:1").xid, "'vd04it6sj25d:a:log:rs:1', '', 1668248677");
+  t.is(databasePrefixOf("shop", "stock", "production"), "3mpgev2upuyt2:");
+});
+
+const onMariadb = needs("MariaDB", hasMariadb, test.serial);
+
+test.before(async () => {
+  if (!hasMariadb) return;
+  server = await MariadbServer.create();
+  pool = server.pool();
+  await rows(
+    "CREATE TABLE account (id int PRIMARY KEY, money int) SELECT seq AS id, 100 AS money FROM seq_0_to_99",
+  );
+  await rows("CREATE TABLE x (id int AUTO_INCREMENT PRIMARY KEY, value text)");
+});
+test.after.always(() => server?.[Symbol.asyncDispose]());
+
+onMariadb("MariaDB: the example in the documentation commits", async (t) => {
+  await rows("CREATE TABLE stock (apples int) SELECT 10 AS apples");
+  const STOCK_URL = `mysql://root@localhost/test?socketPath=${server.address.socketPath}`;
+  t.is(await runExample("docs/participants.md", { STOCK_URL }), "committed");
+  t.deepEqual(await rows("SELECT apples FROM stock"), [[9]]);
+});
+
+onMariadb("MariaDB: the whole contract", async (t) => {
+  for (const { name, run } of participantContract) {
+    await rows("DELETE FROM x");
+    await run<MysqlSession>({
+      host: diskHost(),
+      open: async () => mysql({ name: "store", pool }),
+      write: (session, value) => session.query("REPLACE INTO x VALUES (1, ?)", [value]),
+      read: async (session) => (await session.query<{ value: string }>("SELECT value FROM x")).rows[0]?.value,
+    });
+    t.deepEqual(await rows("XA RECOVER"), [], name);
+  }
+});
+
+onMariadb("results have rows, rowCount and insertId, with any options of the pool", async (t) => {
+  const options = { namedPlaceholders: true, nestTables: true, bigNumberStrings: true };
+  const callbacks = createPool({ ...server.address, ...options });
+  t.teardown(() => callbacks.end());
+  const { participant, on } = await open(callbacks);
+  const id = next();
+  const inserted = await on(id).query("INSERT INTO x VALUES (7, :value)", { value: "it's" });
+  t.deepEqual(inserted, { rows: [], rowCount: 1, insertId: 7 });
+  const selected = await on(id).query("SELECT value FROM x WHERE id = 7");
+  t.deepEqual(selected, { rows: [{ x: { value: "it's" } }], rowCount: 1 });
+  await participant.abort(id);
+});
+
+onMariadb(
+  "a half-open connection at any statement leaves no locks and no undecided transaction [slow]",
+  async (t) => {
+    const statements = [/^XA START/, /^UPDATE/, /^XA END/, /^XA PREPARE/, /^XA COMMIT/, /^DO RELEASE/];
+    const cases = statements.flatMap((at) => [true, false].map((arrives) => ({ at, arrives })));
+    await Promise.all(
+      cases.map(async ({ at, arrives }, index) => {
+        const row = 20 + index;
+        const { participant, on } = await open(breakingAt(at, arrives));
+        const id = next();
+        const working = on(id).query(add(row));
+        const hasWorked = await (/START|UPDATE/.test(at.source) ? sleep(500) : working);
+        const vote = hasWorked && (await participant.prepare(id, []).catch(() => "no"));
+        await (vote === "yes" ? participant.commit(id) : participant.abort(id));
+        await rows(add(row));
+        t.is(await moneyOf(row), /COMMIT|RELEASE/.test(at.source) ? 102 : 101, `${at}, ${arrives}`);
+      }),
+    );
+    t.deepEqual(await rows("XA RECOVER"), []);
+  },
+);
+
+onMariadb(
+  "prepared transactions survive SIGKILL, with the longest names and without autocommit",
+  async (t) => {
+    const [node, name] = ["n".repeat(64), "p".repeat(64)];
+    const before = await open(pool, name, node);
+    const [changing, unchanged] = [next(node), next(node)];
+    await before.on(changing).query(add(1));
+    await before.on(unchanged).query(add(-1));
+    for (const id of [changing, unchanged]) t.is(await before.participant.prepare(id, []), "yes");
+    await server.kill();
+    await server.start();
+    await rows("SET GLOBAL autocommit = 0");
+    t.deepEqual((await open(server.pool(), "another", node)).found, []);
+    const after = await open(server.pool(), name, node);
+    t.deepEqual(after.found, [changing]);
+    for (const id of [changing, unchanged]) await after.participant.commit(id);
+    await rows("SET GLOBAL autocommit = 1");
+    t.is(await moneyOf(1), 101);
+  },
+);
+
+onMariadb("a SELECT that writes through a function is prepared, and can be rolled back", async (t) => {
+  await rows(`CREATE FUNCTION pay() RETURNS int BEGIN ${add(2)}; RETURN 1; END`);
+  const { participant, on } = await open();
+  const id = next();
+  await on(id).query("SELECT pay()");
+  t.is(await participant.prepare(id, []), "yes");
+  await participant.abort(id);
+  t.is(await moneyOf(2), 100);
+});
+
+onMariadb("a deadlock is a conflict, and both connections can be used again", async (t) => {
+  const { participant, on } = await open(server.pool({ connectionLimit: 2 }));
+  const ids = [next(), next()];
+  await Promise.all(ids.map((id, index) => on(id).query(add(3 + index))));
+  const crossed = await Promise.allSettled(ids.map((id, index) => on(id).query(add(4 - index))));
+  t.deepEqual(
+    crossed.flatMap((one) => (one.status === "rejected" ? [isConflict(one.reason)] : [])),
+    [true],
+  );
+  for (const id of ids) await participant.abort(id);
+  const id = next();
+  await on(id).query(add(3));
+  await participant.prepare(id, []);
+  await participant.commit(id);
+  t.deepEqual([await moneyOf(3), await moneyOf(4)], [101, 100]);
+});
+
+onMariadb("statements that would commit a part of the transaction are rejected", async (t) => {
+  const { participant, on } = await open();
+  const id = next();
+  await on(id).query(add(5));
+  for (const text of [
+    "COMMIT",
+    "XA END 'x'",
+    "# so\nCOMMIT",
+    "BEGIN",
+    "TRUNCATE x",
+    "CREATE TABLE y (a int)",
+  ])
+    await t.throwsAsync(on(id).query(text), undefined, text);
+  await t.throwsAsync(participant.prepare(id, []));
+  await participant.abort(id);
+  t.is(await moneyOf(5), 100);
+});
+
+onMariadb(
+  "a read-only server does not confirm the commit of a transaction that it does not know",
+  async (t) => {
+    const { participant } = await open();
+    await rows("SET GLOBAL read_only = 1");
+    await t.throwsAsync(participant.commit(next()), { message: /is read-only/ });
+    await rows("SET GLOBAL read_only = 0");
+  },
+);
+
+onMariadb(
+  "a participant with the same names does not see the transactions of another database",
+  async (t) => {
+    await rows("CREATE DATABASE IF NOT EXISTS staging");
+    const { participant, on } = await open(pool, "orders");
+    const id = next();
+    await on(id).query(add(90));
+    await participant.prepare(id, []);
+    t.deepEqual((await open(server.pool({ database: "staging" }), "orders")).found, []);
+    t.deepEqual((await open(pool, "orders")).found, [id]);
+    await participant.commit(id);
+    t.is(await moneyOf(90), 101);
+  },
+);
+
+for (const [row, end, money] of [
+  [91, "commit", 101],
+  [92, "abort", 100],
+] as const)
+  onMariadb(`a transaction of an earlier release is found in its own database, and can ${end}`, async (t) => {
+    await rows("CREATE DATABASE IF NOT EXISTS staging");
+    const id = next();
+    const { xid, lock } = namesOf(prefixOf("a", "earlier"), id);
+    const session = await server.pool().getConnection();
+    for (const sql of [
+      `DO GET_LOCK(${lock}, 0)`,
+      `XA START ${xid}`,
+      add(row),
+      `XA END ${xid}`,
+      `XA PREPARE ${xid}`,
+    ])
+      await session.query(sql);
+    t.deepEqual((await open(server.pool({ database: "staging" }), "earlier")).found, []);
+    t.deepEqual((await open(pool, "earlier")).found, [id]);
+    session.destroy();
+    const { participant, found, warnings } = await open(pool, "earlier");
+    t.deepEqual(found, [id]);
+    t.regex(warnings.join(), /an earlier release has prepared/);
+    await participant[end](id);
+    t.deepEqual([await moneyOf(row), (await open(pool, "earlier")).found], [money, []]);
+  });
+
+onMariadb("MySQL's answer to a user who may not list transactions names the privilege", async (t) => {
+  const refusal = Object.assign(new Error("XAER_RMERR: Fatal error occurred"), {
+    errno: 1401,
+    sqlState: "XAE03",
+  });
+  const refusing: MysqlPool = {
+    async getConnection() {
+      const connection = await pool.getConnection();
+      return {
+        query: (options, values) =>
+          options.sql === "XA RECOVER" ? Promise.reject(refusal) : connection.query(options, values),
+        release: () => connection.release(),
+        destroy: () => connection.destroy(),
+      };
+    },
+  };
+  await t.throwsAsync(open(refusing), { message: /GRANT XA_RECOVER_ADMIN/ });
+});
+
+onMariadb("settings and tables that break atomicity are reported", async (t) => {
+  t.deepEqual((await open()).warnings, []);
+  await rows("CREATE TABLE old (id int) ENGINE = MyISAM");
+  await rows("SET GLOBAL innodb_flush_log_at_trx_commit = 2");
+  t.regex((await open()).warnings.join("\n"), /power failure.*\n.*these tables: old\./);
+  await rows("SET GLOBAL innodb_flush_log_at_trx_commit = 0");
+  await t.throwsAsync(open(), { code: "COTERIE_OPTION", message: /innodb_flush_log_at_trx_commit = 1/ });
+});

@@ -1,0 +1,126 @@
+import { createTestLog } from "@coterie/log-engine/testing";
+import test from "ava";
+import { decisionMachine } from "../../src/core/replicated/decision-machine.ts";
+import { transactionId } from "../../src/core/transaction-id.ts";
+import { type Kind, message, node, sent } from "../support/core.ts";
+
+const id = (serial: number, log = "log.acceptors", startedAt = 1_000): string =>
+  transactionId({ node: "a", log, startedAt, serial });
+
+const acceptors = ["x", "y", "z"];
+const participants = [
+  { node: "b", name: "store" },
+  { node: "c", name: "store" },
+];
+const vote = (readOnly = false): Kind => ({ $case: "vote", value: { participants, readOnly } });
+const attempted: Kind = { $case: "attempted", value: 1 };
+
+test("Paxos Commit: the coordinator commits once two of three acceptors have accepted the votes", (t) => {
+  const a = node("a", { termination: "paxos", acceptors });
+  const transaction = a.coordinator.begin("", 1_000, 0);
+  for (const site of participants) a.coordinator.enlist(transaction, site);
+  a.coordinator.commit(transaction, 0);
+  t.deepEqual(
+    sent(a.drain()).map(({ kind }) => kind.$case),
+    ["prepare", "prepare"],
+  );
+  a.receive("x", message(transaction, attempted), 1);
+  t.deepEqual(a.drain(), [], "one acceptor is not a majority");
+  a.receive("y", message(transaction, attempted), 1);
+  const decisions = sent(a.drain()).filter(({ kind }) => kind.$case === "decision");
+  t.deepEqual(
+    decisions.map(({ to }) => to),
+    ["b", "c"],
+  );
+});
+
+test("an acceptor stores the votes once it has all of them, and then reports to the coordinator", (t) => {
+  const x = node("x", { termination: "paxos", acceptors });
+  x.receive("b", message(id(1), vote()), 1);
+  x.receive("b", message(id(1), vote()), 2);
+  t.deepEqual(x.drain(), []);
+  x.receive("c", message(id(1), vote(true)), 3);
+  const [persist, ...others] = x.drain();
+  t.deepEqual(others, []);
+  t.like(persist, { type: "persist", whenDurable: [{ type: "send", to: "a" }] });
+});
+
+test("an acceptor that follows a later leader ignores votes", (t) => {
+  const x = node("x", { termination: "paxos", acceptors });
+  x.receive("y", message(id(1), { $case: "elect", value: { number: 3, members: acceptors } }), 1);
+  x.drain();
+  for (const { node: from } of participants) x.receive(from, message(id(1), vote()), 2);
+  t.deepEqual(
+    sent(x.drain()).map(({ kind }) => kind.$case),
+    ["standing"],
+  );
+});
+
+test("acceptors write nothing for a read-only transaction", (t) => {
+  const x = node("x", { termination: "paxos", acceptors });
+  for (const { node: from } of participants) x.receive(from, message(id(1), vote(true)), 1);
+  t.deepEqual(x.drain(), []);
+});
+
+test("after a crash, a participant asks the acceptors for the outcome instead of voting again", (t) => {
+  const b = node("b", { termination: "paxos", acceptors, recovered: false });
+  b.drain();
+  b.participants.recovered("store", [{ transaction: id(1), participants: [] }], 1);
+  t.deepEqual(sent(b.drain()), [{ to: "x", kind: { $case: "settle", value: true } }]);
+  b.advance(200);
+  t.false(sent(b.drain()).some(({ kind }) => kind.$case === "vote"));
+});
+
+test("an acceptor discards completed transactions first", (t) => {
+  const x = node("x", { termination: "paxos", acceptors, membershipsMax: 6 });
+  const at = (serial: number) => id(serial, "log.acceptors", 1_000 + serial);
+  const learn = (serial: number) =>
+    x.receive("a", message(at(serial), { $case: "outcome", value: true }), serial);
+  const isRemembered = (serial: number): boolean => {
+    x.drain();
+    x.receive("b", message(at(serial), vote()), 100);
+    return sent(x.drain()).some(({ kind }) => kind.$case === "outcome" && kind.value);
+  };
+  learn(0);
+  for (let serial = 1; serial <= 12; serial++) {
+    learn(serial);
+    const transactions = [at(serial)];
+    x.receive("a", message(at(serial), { $case: "followed", value: { transactions } }), serial);
+  }
+  t.true(isRemembered(0), "a participant may still be in doubt about it");
+  t.false(isRemembered(1));
+  t.true(isRemembered(12));
+});
+
+test("the first decision in a replicated log holds, also after it is discarded", async (t) => {
+  await using log = await createTestLog(decisionMachine(4));
+  const decide = (transaction: string, commit: boolean, ended: string[] = []) =>
+    log.propose({ transaction, commit, ended });
+  const at = (serial: number, startedAt = serial) => id(serial, "log.replicas", startedAt);
+  t.true(await decide(at(1), true));
+  t.true(await decide(at(1), false));
+  t.false(await decide(at(2), false));
+  t.false(await decide(at(2), true));
+  // Completed: only late requests can follow.
+  t.true(await decide(at(3), true, [at(1)]));
+  t.true(await decide(at(1), false));
+  for (let serial = 4; serial < 12; serial++) await decide(at(serial), false);
+  const { commits, aborts } = await log.read(null);
+  t.is(commits, 1);
+  t.true(aborts <= 4);
+  t.false(await decide(at(2), true), "discarded, and too old to be committed");
+  t.true(await decide(at(3), false), "a commit is kept until all participants have confirmed it");
+});
+
+test("a node asks the members of a replicated log in turn, starting with itself", (t) => {
+  const y = node("y", { termination: "replicated", voters: acceptors, recovered: false });
+  y.drain();
+  const transaction = id(1, "log.replicas");
+  y.participants.recovered("store", [{ transaction, participants: [] }], 0);
+  const asked: string[] = [];
+  for (let now = 0; now < 5_000; now += 50) {
+    y.advance(now);
+    for (const { to, kind } of sent(y.drain())) if (kind.$case === "decide") asked.push(to);
+  }
+  t.deepEqual(asked.slice(0, 4), ["y", "z", "x", "y"]);
+});

@@ -1,0 +1,193 @@
+import { type Host, sleep } from "@coterie/host";
+import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
+import test from "ava";
+import {
+  type Coordinator,
+  createCoordinator,
+  keyValueSession,
+  type Outcome,
+  openReplicatedKeyValues,
+  type ReplicatedKeyValues,
+  type Transaction,
+} from "../../src/index.ts";
+
+interface Member {
+  readonly coordinator: Coordinator;
+  readonly savings: ReplicatedKeyValues;
+  readonly orders: ReplicatedKeyValues;
+}
+
+/** Three nodes, each with both replicated stores and the replicated decisions. */
+async function start(host: Host, voters: readonly string[]): Promise<Member> {
+  const common = { log: createRaft, voters };
+  const savings = await openReplicatedKeyValues(host, { ...common, name: "savings" });
+  const orders = await openReplicatedKeyValues(host, { ...common, name: "orders" });
+  const coordinator = await createCoordinator(host, {
+    ...common,
+    termination: "replicated",
+    participants: [savings, orders],
+  });
+  return { coordinator, savings, orders };
+}
+
+async function cluster(seed: number): Promise<World<Member>> {
+  const world = new World<Member>({ seed, nodes: 3, start: (host, nodes) => start(host, nodes) });
+  await world.runFor(2_000);
+  return world;
+}
+
+/** Runs a transaction on a node until it has ended. */
+async function run<Result>(
+  world: World<Member>,
+  id: string,
+  work: (tx: Transaction, member: Member) => Promise<Result>,
+  attemptsMax = 50,
+): Promise<Outcome<Result>> {
+  const running = begin(world, id, work, attemptsMax);
+  await world.until(() => running.outcome !== undefined, 60_000);
+  return running.outcome!;
+}
+
+function begin<Result>(
+  world: World<Member>,
+  id: string,
+  work: (tx: Transaction, member: Member) => Promise<Result>,
+  attemptsMax = 50,
+): { outcome?: Outcome<Result> } {
+  const running: { outcome?: Outcome<Result> } = {};
+  world.on(id, (member) => {
+    void member.coordinator
+      .transaction((tx) => work(tx, member), { attemptsMax })
+      .then((ending) => {
+        running.outcome = ending;
+      });
+  });
+  return running;
+}
+
+const transfer = async (tx: Transaction, { savings, orders }: Member) => {
+  const balance = (await tx.on(savings).get<number>("x")) ?? 100;
+  const order = (await tx.on(orders).get<number>("x")) ?? 0;
+  await tx.on(savings).put("x", balance - 1);
+  await tx.on(orders).put("x", order + 1);
+};
+
+const read = (tx: Transaction, { savings, orders }: Member) =>
+  Promise.all([tx.on(savings).get("x"), tx.on(orders).get("x")]);
+
+test("transactions on all nodes use the same stores, and none is lost [slow]", async (t) => {
+  const world = await cluster(1);
+  const all = Array.from({ length: 6 }, (_, i) => begin(world, `n${(i % 3) + 1}`, transfer));
+  await world.until(() => all.every(({ outcome }) => outcome !== undefined), 60_000);
+  for (const { outcome } of all) t.like(outcome, { status: "committed" });
+  t.like(await run(world, "n2", read), { status: "committed", result: [94, 6] });
+  // The store of another node, addressed by its name.
+  const remote = { node: "n3", name: "orders", session: keyValueSession };
+  t.like(await run(world, "n1", (tx) => tx.on(remote).get("x")), { result: 6 });
+  t.deepEqual(world.failures, []);
+});
+
+test("a node that fails permanently during its transaction does not block others [slow]", async (t) => {
+  const points = [
+    ["commit:prepare-done", 2],
+    ["commit:hear-outcome", 1],
+    ["commit:commit-done", 1],
+  ] as const;
+  for (const [point, nth] of points) {
+    const world = await cluster(2);
+    world.crashAt("n1", point, nth);
+    begin(world, "n1", transfer);
+    t.true(await world.until(() => !world.isUp("n1"), 10_000), point);
+    const began = world.now;
+    const outcome = await run(world, "n2", async (tx, member) => {
+      const seen = await read(tx, member);
+      await transfer(tx, member);
+      return seen;
+    });
+    t.is(outcome.status, "committed", point);
+    const seen = outcome.status === "committed" ? outcome.result : undefined;
+    t.log(`${point} ${nth}: ${seen}, after ${Math.round(world.now - began)} ms`);
+    t.true(seen?.[0] === undefined ? seen?.[1] === undefined : seen[0] === 99 && seen[1] === 1);
+    t.deepEqual(world.failures, []);
+  }
+});
+
+test("write skew: two transactions that each read what the other writes take effect one after the other", async (t) => {
+  for (let seed = 1; seed <= depth(2); seed++) {
+    const world = await cluster(seed);
+    const bothHaveRead = Promise.withResolvers<void>();
+    const reads: number[] = [];
+    const skewed =
+      (from: "savings" | "orders", to: "savings" | "orders") => async (tx: Transaction, member: Member) => {
+        const value = (await tx.on(member[from]).get<number>("x")) ?? 0;
+        if (reads.push(value) === 2) bothHaveRead.resolve();
+        await bothHaveRead.promise;
+        await tx.on(member[to]).put("x", value + 1);
+      };
+    const both = [
+      begin(world, "n1", skewed("savings", "orders")),
+      begin(world, "n2", skewed("orders", "savings")),
+    ];
+    await world.until(() => both.every(({ outcome }) => outcome !== undefined), 60_000);
+    t.deepEqual(reads.slice(0, 2), [0, 0], "both read before either wrote");
+    t.deepEqual(
+      both.map(({ outcome }) => outcome!.status),
+      ["committed", "committed"],
+    );
+    // One of them has run again. With write skew, both values would be 1.
+    const { result } = await run(world, "n3", read);
+    t.deepEqual(result.toSorted(), [1, 2], `seed ${seed}`);
+  }
+});
+
+test("a node proposes a repeated question only once while the log of decisions is slow", async (t) => {
+  const proposers = [];
+  const slowLog = async (host, options) => {
+    const log = await createRaft(host, options);
+    const propose = log.propose.bind(log);
+    log.propose = async (command) => {
+      if (command.commit) proposers.push(host.id);
+      await sleep(host.clock, 8_000);
+      return propose(command);
+    };
+    return log;
+  };
+  const world = new World<Member>({
+    seed: 1,
+    nodes: 3,
+    async start(host, voters) {
+      const open = (name) => openReplicatedKeyValues(host, { log: createRaft, voters, name });
+      const [savings, orders] = [await open("savings"), await open("orders")];
+      const options = { log: slowLog, voters, termination: "replicated", participants: [savings, orders] };
+      return { coordinator: await createCoordinator(host, options), savings, orders };
+    },
+  });
+  await world.runFor(2_000);
+  t.is((await run(world, "n1", transfer)).status, "committed");
+  // The coordinator has asked every node in turn, and then again.
+  t.deepEqual(proposers.sort(), ["n1", "n2", "n3"]);
+});
+
+test("a transaction that uses one store through two nodes loses no write", async (t) => {
+  const world = await cluster(1);
+  const at = (node: string) => ({ node, name: "orders", session: keyValueSession });
+  const put = (first: string, second: string) =>
+    run(world, "n1", (tx) => Promise.all([tx.on(at("n2")).put(first, 1), tx.on(at("n3")).put(second, 1)]));
+  t.like(await put("x", "y"), { status: "aborted", reason: "refused" });
+  t.like(await put("x", "x"), { status: "committed" });
+  const reads = (tx: Transaction) => Promise.all([tx.on(at("n2")).get("x"), tx.on(at("n3")).get("y")]);
+  t.like(await run(world, "n1", reads), { status: "committed", result: [1, undefined] });
+  for (const [reader, writer] of [
+    ["n2", "n3"],
+    ["n3", "n2"],
+  ] as const) {
+    const outdated = async (tx: Transaction, { coordinator, orders }: Member) => {
+      await tx.on(at(reader)).get("x");
+      await coordinator.transaction((other) => other.on(orders).put("x", 100));
+      await tx.on(at(writer)).put("x", 2);
+    };
+    t.like(await run(world, "n1", outdated, 1), { status: "aborted" });
+  }
+});

@@ -1,0 +1,99 @@
+import test from "ava";
+import { transactionId } from "../../src/core/transaction-id.ts";
+import { message, newCore, node, sent } from "../support/core.ts";
+import { CoreNetwork } from "../support/core-network.ts";
+
+const acceptors = ["x", "y", "z"];
+const idOf = (serial) =>
+  transactionId({ node: "a", log: "log.acceptors", startedAt: 1_000 + serial, serial });
+
+test("an acceptor that has discarded decisions takes part in no election about transactions of that time", (t) => {
+  const core = node("x", { termination: "paxos", acceptors, membershipsMax: 6 });
+  for (let serial = 0; serial <= 12; serial++) {
+    core.receive("a", message(idOf(serial), { $case: "outcome", value: true }), serial);
+    const followed = { $case: "followed", value: { transactions: [idOf(serial)] } };
+    // Some participants have not carried out the first decision yet.
+    if (serial > 0) core.receive("a", message(idOf(serial), followed), serial);
+  }
+  core.drain();
+  core.advance(5_000);
+  const records = core.drain()[0].records.map(({ kind }) => kind);
+  const last = records.findLastIndex(({ $case }) => $case === "horizon");
+  t.true(
+    records.slice(last).some(({ value }) => value.transaction === idOf(0)),
+    "a decision that is still needed is stored again",
+  );
+  const elect = { $case: "elect", value: { number: 3, members: acceptors } };
+  core.receive("y", message(idOf(1), elect), 5_000);
+  t.deepEqual(core.drain(), []);
+  core.receive("y", message(idOf(0), elect), 5_000);
+  t.deepEqual(sent(core.drain()), [{ to: "y", kind: { $case: "outcome", value: true } }]);
+  core.receive("y", message(idOf(99), elect), 5_000);
+  t.is(core.drain()[0].type, "persist", "it takes part in a later one");
+});
+
+test("a coordinator reports each phase of a transaction", (t) => {
+  const steps = [];
+  const core = newCore("a", { observe: (_, state) => steps.push(state) });
+  const id = core.coordinator.begin("", 1_000, 0);
+  core.coordinator.enlist(id, { node: "b", name: "store" });
+  core.coordinator.commit(id, 0);
+  core.receive("b", message(id, { $case: "yes", value: true }), 1);
+  core.coordinator.decided(id, 2);
+  t.deepEqual(steps, ["working", "voting", "deciding", "committing"]);
+});
+
+test("an acceptor whose coordinators never report an end discards old decisions, but nothing that is undecided", (t) => {
+  const core = node("x", { termination: "paxos", acceptors, membershipsMax: 6 });
+  const answersTo = (serial, number) => {
+    core.drain();
+    core.receive("y", message(idOf(serial), { $case: "elect", value: { number, members: acceptors } }), 0);
+    return sent(core.drain()).map(({ kind }) => kind.$case);
+  };
+  answersTo(0, 9);
+  for (let serial = 1; serial <= 12; serial++)
+    core.receive("a", message(idOf(serial), { $case: "outcome", value: true }), 0);
+  t.deepEqual(
+    [0, 1, 12].map((serial) => answersTo(serial, 3)),
+    [["standing"], [], ["outcome"]],
+  );
+});
+
+test("after many refused transactions, a majority still finishes a three-phase commit", (t) => {
+  const network = new CoreNetwork(acceptors, { termination: "quorum", membershipsMax: 6 });
+  network.vote = () => ({ reason: "no", conflict: true });
+  for (let count = 0; count < 8; count++) {
+    network.run(100);
+    network.begin("x", acceptors);
+  }
+  network.run(100);
+  network.vote = () => "yes";
+  const id = network.begin("x", acceptors);
+  const stateAt = (site) => network.states.get(site).get(id);
+  network.run(100, () => stateAt("z") === "prepared");
+  network.crash("z");
+  network.run(100);
+  network.crash("x");
+  network.start("z");
+  network.run(60_000);
+  t.deepEqual(["y", "z"].map(stateAt), ["committed", "committed"]);
+});
+
+test("the nodes of a three-phase commit discard read-only transactions, but not a decision that is still needed", (t) => {
+  const network = new CoreNetwork(acceptors, { termination: "quorum", membershipsMax: 6 });
+  const y = network.cores.get("y");
+  const needed = transactionId({ node: "a", log: "log", startedAt: 1, serial: 0 });
+  y.receive("a", message(needed, { $case: "outcome", value: true }), 0);
+  network.vote = () => "read-only";
+  const [first] = Array.from({ length: 12 }, () => {
+    network.run(2_000);
+    return network.begin("x", acceptors);
+  });
+  t.is(network.endings.get(first).status, "committed");
+  const effectsOf = (id) => {
+    y.receive("z", message(id, { $case: "elect", value: { number: 4, members: acceptors } }), network.now);
+    return y.drain();
+  };
+  t.deepEqual(effectsOf(first), []);
+  t.deepEqual(sent(effectsOf(needed)), [{ to: "z", kind: { $case: "outcome", value: true } }]);
+});
