@@ -68,17 +68,18 @@ export {
   type GroupsStatus,
   openGroups,
 } from "./groups/groups.ts";
-export { SharedJournal } from "./groups/shared-journal.ts";
+export { beginGroup } from "./journal/begin-group.ts";
 export { destroyLog } from "./journal/destroyed.ts";
 export { LogFiller } from "./journal/log-filler.ts";
+export { SharedJournal } from "./journal/shared/shared-journal.ts";
 export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
 export { Links, linksOf, urgent } from "./links.ts";
-export { limitVersion, presumeVersion } from "./node/agreement.ts";
-export type { Pause, StateCopy } from "./node/apply-pause.ts";
+export { inPieces, inTurns } from "./long-tasks.ts";
+export type { Pause, StateCopy } from "./node/applying/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
-export { inPieces, inTurns } from "./node/pauses.ts";
-export { Session } from "./node/session.ts";
+export { Session } from "./node/proposals/session.ts";
+export { limitVersion, presumeVersion } from "./node/repair/agreement.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
 export { Backlog, type BacklogCall, type BacklogParts } from "./overload/backlog.ts";
@@ -92,6 +93,5 @@ export {
 export * from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "./replicated-log.ts";
-export { beginGroup } from "./snapshots/begin-group.ts";
 export { CommittedLog } from "./snapshots/committed-log.ts";
 export type { ExportedSnapshot } from "./snapshots/exported.ts";

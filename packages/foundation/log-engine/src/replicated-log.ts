@@ -1,5 +1,5 @@
 import type { NodeId, Wait } from "@coterie/host";
-import type { Session } from "./node/session.ts";
+import type { Session } from "./node/proposals/session.ts";
 import type { ProposeOptions, ReadOptions } from "./options.ts";
 
 /** The state of a member. */

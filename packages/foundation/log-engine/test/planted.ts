@@ -6,7 +6,7 @@ export const planted = [
     file: "src/follow/feed.ts",
     find: "inner.sync()",
     replace: "Promise.resolve()",
-    test: "test/syncs.cases.ts",
+    test: "test/journal/syncs.cases.ts",
   },
   {
     name: "unsynced-group-folder",

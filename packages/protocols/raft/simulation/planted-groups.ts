@@ -25,7 +25,7 @@ export const groups: readonly PlantedBug[] = [
   bug(
     "lives-confused",
     "reuses the epoch of a group that is closed and reopened",
-    "../../../foundation/log-engine/src/groups/shared-journal.ts",
+    "../../../foundation/log-engine/src/journal/shared/shared-journal.ts",
     { find: "        part.reopened++;\n", replace: "" },
     20,
     "raft-groups",
@@ -33,7 +33,7 @@ export const groups: readonly PlantedBug[] = [
   bug(
     "completes-out-of-order",
     "reports a write as durable before an earlier one of the group",
-    "../../../foundation/log-engine/src/groups/journal-share.ts",
+    "../../../foundation/log-engine/src/journal/shared/journal-share.ts",
     {
       find: "if (this.#last === undefined && first.length > 0",
       replace: "if (first.length > 0",
@@ -44,7 +44,7 @@ export const groups: readonly PlantedBug[] = [
   bug(
     "trims-what-others-need",
     "deletes records that another group still needs",
-    "../../../foundation/log-engine/src/groups/shared-journal.ts",
+    "../../../foundation/log-engine/src/journal/shared/shared-journal.ts",
     {
       find: "for (const part of this.#parts.values()) oldest = Math.min(oldest, part.oldest);",
       replace: "oldest = Math.max(this.#journal.start, oldest - 2 * this.#options.segmentBytes);",

@@ -7,7 +7,7 @@ import {
   type Suite,
   type Workload,
 } from "@coterie/simulation";
-import type { Session } from "../node/session.ts";
+import type { Session } from "../node/proposals/session.ts";
 import type { LogOptions } from "../options.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { type Command, type History, Registers } from "./registers.ts";

@@ -13,8 +13,8 @@ import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-m
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
 import type { FollowedCommand, FollowResponse, ForwardRequest, ForwardResponse } from "../gen/follow.ts";
-import { inTurns } from "../node/pauses.ts";
-import { StateGate } from "../node/state-gate.ts";
+import { inTurns } from "../long-tasks.ts";
+import { StateGate } from "../node/applying/state-gate.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";

@@ -4,7 +4,7 @@ import type { openJournal } from "@coterie/storage";
 import { logStart, type Position } from "../core/log.ts";
 import type { RecoveredLog } from "../core/recovery.ts";
 import { type Bootstrap, Configuration } from "../gen/log.ts";
-import { inPieces, inTurns } from "../node/pauses.ts";
+import { inPieces, inTurns } from "../long-tasks.ts";
 import type { Limits } from "../options.ts";
 import type { LogErrors, Protocol } from "../protocol.ts";
 import { GroupSnapshots } from "../snapshots/group-snapshots.ts";
@@ -15,7 +15,7 @@ import { FirstState } from "./first-state.ts";
 import { GroupJournal } from "./group-journal.ts";
 import { refuseOtherProtocols } from "./other-protocols.ts";
 import { RequiredVersion, tooOld } from "./required-version.ts";
-import { refuseSharedJournal } from "./shared-elsewhere.ts";
+import { refuseSharedJournal } from "./shared/shared-elsewhere.ts";
 import { openOnDisk } from "./state-on-disk.ts";
 
 /** A member's data on disk. */

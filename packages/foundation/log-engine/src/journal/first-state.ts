@@ -4,7 +4,7 @@ import type { Replica } from "@coterie/state-machine";
 import { firstEntryHeadBytes } from "../core/bootstrap.ts";
 import { logStart, type Position, positionOf } from "../core/log.ts";
 import { type Entry, EntryKind, FirstEntry, type SnapshotSum } from "../gen/log.ts";
-import { inTurns } from "../node/pauses.ts";
+import { inTurns } from "../long-tasks.ts";
 import type { LogErrors } from "../protocol.ts";
 import { saveExport } from "../snapshots/exported.ts";
 import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";

@@ -6,11 +6,11 @@ import { logStart, type Position, sizeOf } from "../core/log.ts";
 import type { Written } from "../core/ordering-core.ts";
 import { Recovery } from "../core/recovery.ts";
 import { type Bootstrap, type Configuration, Entry, JournalRecord, type SnapshotMeta } from "../gen/log.ts";
-import { JournalShare } from "../groups/journal-share.ts";
 import { groupsFolder, type LogErrors, type Protocol } from "../protocol.ts";
 import { EntryPlaces, type Place } from "./entry-places.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "./journal-repair.ts";
 import { RecordReader, tags } from "./record-reader.ts";
+import { JournalShare } from "./shared/journal-share.ts";
 
 /** Shared by all groups, because a host may have thousands of groups. */
 const writer: FastWriter = new FastWriter();

@@ -6,7 +6,7 @@ import { logStart, type Position, positionOf } from "../core/log.ts";
 import type { RecoveredLog } from "../core/recovery.ts";
 import { StateCorruptError } from "../errors.ts";
 import { Configuration } from "../gen/log.ts";
-import { inPieces, inTurns } from "../node/pauses.ts";
+import { inPieces, inTurns } from "../long-tasks.ts";
 import type { Protocol } from "../protocol.ts";
 import type { GroupSnapshots } from "../snapshots/group-snapshots.ts";
 import { isInstallable } from "../snapshots/receipts.ts";

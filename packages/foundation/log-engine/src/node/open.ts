@@ -9,7 +9,7 @@ import { ofMembers } from "../outsiders.ts";
 import type { Protocol } from "../protocol.ts";
 import { nothing } from "../snapshots/witness.ts";
 import { warnOfFields } from "../warn.ts";
-import type { MachineFields } from "./initial-fields.ts";
+import type { MachineFields } from "./repair/initial-fields.ts";
 
 /** A group's opened folder, independent of its command type. */
 export interface OpenedLog {

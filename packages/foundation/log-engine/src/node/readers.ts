@@ -2,7 +2,7 @@ import { type Clock, type Wait, Waiting } from "@coterie/host";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { TimeoutError } from "../errors.ts";
 import { Checks, type ReadOptions } from "../options.ts";
-import type { Applier } from "./applier.ts";
+import type { Applier } from "./applying/applier.ts";
 import type { OpenedLog } from "./open.ts";
 
 /** After queries have taken this long, the next reads wait for a turn of the event loop. */

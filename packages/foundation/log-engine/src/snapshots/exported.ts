@@ -1,7 +1,7 @@
 import { SnapshotFormatError, SnapshotReader, withHead } from "@coterie/state-machine";
 import type { Disk } from "@coterie/storage";
 import { SnapshotMeta } from "../gen/log.ts";
-import type { StateCopy } from "../node/apply-pause.ts";
+import type { StateCopy } from "../node/applying/apply-pause.ts";
 import { RunningSum } from "./sum.ts";
 
 // An exported snapshot: the signature, frames, an empty frame, and the CRC-32 of the frames' contents. A frame is a length and

@@ -3,7 +3,7 @@ import { diskRoomOf } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import type { SnapshotMeta } from "../gen/log.ts";
-import type { Applier } from "../node/applier.ts";
+import type { Applier } from "../node/applying/applier.ts";
 import type { OpenedLog } from "../node/open.ts";
 import type { CapturedState, Snapshots } from "./exchange.ts";
 import { SnapshotFailures } from "./failures.ts";

@@ -1,6 +1,6 @@
 import { sleepUntil, TimeoutError, type Wait, within } from "@coterie/host";
+import { inTurns } from "../long-tasks.ts";
 import type { OpenedLog } from "../node/open.ts";
-import { inTurns } from "../node/pauses.ts";
 import type { CapturedState } from "./exchange.ts";
 import { writeExport } from "./exported.ts";
 import type { SnapshotPolicy } from "./policy.ts";

@@ -6,7 +6,7 @@ import { CrashDisk, chance } from "@coterie/storage/test/crash-disk";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { discardGroups, GroupDisk, openGroups } from "../../src/index.ts";
-import { Hosts, limits, openMember, protocol, StoredText, spoil, Text } from "../hand-group.ts";
+import { Hosts, limits, openMember, protocol, StoredText, spoil, Text } from "../support/hand-group.ts";
 
 /** Opens the groups of a host. `told` lists what its members and the host are told about peers. */
 async function groupsOn(host) {

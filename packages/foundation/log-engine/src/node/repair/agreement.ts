@@ -1,0 +1,167 @@
+import { type Clock, type NodeId, sleepUntil, type Wait } from "@coterie/host";
+import type { Replica } from "@coterie/state-machine";
+import type { MachineWord } from "../../gen/log.ts";
+import type { LogErrors } from "../../protocol.ts";
+
+export interface AgreementParts {
+  readonly clock: Clock;
+  readonly errors: LogErrors;
+  readonly replica: Pick<Replica<never, unknown, never, unknown>, "version" | "level" | "digest">;
+  readonly stateMachine?: object;
+  /** All other members except the witness, which has no state. */
+  readonly others: () => readonly NodeId[];
+  readonly send: (to: NodeId, report: MachineWord) => void;
+  /** Whether that member's state has other fields than this member's, because their programs differ. */
+  readonly hasOtherFields?: (report: MachineWord) => boolean;
+  /** Called when members with the same applied entries have different states. `isHere`: this member is in the minority. */
+  readonly differs: (index: number, members: readonly NodeId[], isHere: boolean) => void;
+  /** Called when all members have reported their digests, and no state has a majority. */
+  readonly split?: (index: number) => void;
+}
+
+/** The time between two requests to members that have not reported yet which commands they can apply. */
+const askEveryMs = 100;
+/** A member's report is requested again once it is this old. Commands do not wait for the new report. */
+const recentMs = 10_000;
+const silentMs = 1_000;
+/** Digests are kept and compared for this many of the latest indexes. */
+const keptMax = 8;
+
+const presumedVersions: WeakMap<object, (member: NodeId) => number> = new WeakMap();
+
+/**
+ * For a caller that knows from elsewhere which version of this state machine a member has at least. That version counts
+ * for a member that has never reported one and does not answer. `version` returns 0 while nothing is known.
+ */
+export function presumeVersion(stateMachine: object, version: (member: NodeId) => number): void {
+  presumedVersions.set(stateMachine, version);
+}
+
+type VersionCheck = (version: number, wait: Wait) => Promise<void> | undefined;
+const versionChecks: WeakMap<object, VersionCheck> = new WeakMap();
+
+/**
+ * For a caller that holds back versions of this state machine, although all members may have them. If `check` rejects, a command
+ * whose version is new to the log fails without an effect.
+ * @internal
+ */
+export function limitVersion(stateMachine: object, check: VersionCheck): void {
+  versionChecks.set(stateMachine, check);
+}
+
+/**
+ * The information that members exchange about their state machines. Before a new kind of command gets into the log, every
+ * member must have reported that it can apply the command. Otherwise a member would stop or diverge. Members also exchange
+ * digests of their states from time to time, to find members that have diverged.
+ */
+export class Agreement {
+  readonly #parts: AgreementParts;
+  readonly #versions: Map<NodeId, { readonly version: number; readonly at: number }> = new Map();
+  /** The members' digests after each of the latest entries, by index. This member's own digest has the key "". */
+  readonly #digests: Map<number, Map<NodeId, string>> = new Map();
+  #askedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: AgreementParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Resolves with the remaining time once every member can apply commands of that version. If the log already contains commands
+   * of that version, no member is asked. Throws `MembersBehindError`, or the signal's reason.
+   */
+  async allCan(version: number, { signal }: Wait, timeoutMs: number): Promise<number> {
+    const { clock, errors, replica, others, stateMachine } = this.#parts;
+    const began = clock.now();
+    const deadline = began + timeoutMs;
+    if (version > replica.version) throw new errors.MembersBehindError(version, ["this member"]);
+    const checked = stateMachine && versionChecks.get(stateMachine)?.(version, { signal, timeoutMs });
+    if (checked) await checked;
+    while (version > replica.level) {
+      const presumed = stateMachine && presumedVersions.get(stateMachine);
+      const behind = others().filter(
+        (id) => (this.#versions.get(id)?.version ?? presumed?.(id) ?? 0) < version,
+      );
+      const now = clock.now();
+      if (now >= deadline && behind.length > 0) throw new errors.MembersBehindError(version, behind);
+      this.#ask(now);
+      // A member's version can fall, so an old report or a presumed version counts only if the member does not answer now.
+      const isRecent = others().every((id) => this.#isRecent(id, now));
+      if (behind.length === 0 && (isRecent || now >= Math.min(began + silentMs, began + timeoutMs / 2)))
+        break;
+      await sleepUntil(clock, Math.min(deadline, now + askEveryMs), signal);
+    }
+    return deadline - clock.now();
+  }
+
+  /**
+   * Called for each new leader and each change of the members. Asks members for their versions before a caller needs them, so
+   * that the first command of a new version does not fail because a member is down by then.
+   */
+  askEarly(): void {
+    const { replica, others, send } = this.#parts;
+    if (replica.version <= replica.level) return;
+    for (const id of others())
+      if ((this.#versions.get(id)?.version ?? -1) < replica.version)
+        send(id, { version: replica.version, asks: true, index: 0, digest: "" });
+  }
+
+  #isRecent(id: NodeId, now: number): boolean {
+    return now - (this.#versions.get(id)?.at ?? Number.NEGATIVE_INFINITY) < recentMs;
+  }
+
+  #ask(now: number): void {
+    if (now < this.#askedAt + askEveryMs) return;
+    this.#askedAt = now;
+    const { others, replica, send } = this.#parts;
+    for (const id of others()) {
+      const { version } = this.#versions.get(id) ?? {};
+      if (!this.#isRecent(id, now) || version === undefined || version < replica.version)
+        send(id, { version: replica.version, asks: true, index: 0, digest: "" });
+    }
+  }
+
+  /** Called when another member has reported which commands it can apply, possibly with a digest of its state. */
+  reported(from: NodeId, report: MachineWord): void {
+    const { version, asks, index, digest } = report;
+    const { clock, replica, send, hasOtherFields } = this.#parts;
+    this.#versions.set(from, { version, at: clock.now() });
+    if (asks) send(from, { version: replica.version, asks: false, index: 0, digest: "" });
+    // Another release may have another digest of a correct state.
+    if (index > 0 && version === replica.version && !hasOtherFields?.(report))
+      this.#compare(index, from, digest);
+  }
+
+  /** Sends the digest of this member's state at `index` to the other members. */
+  applied(index: number): void {
+    const { others, replica, send } = this.#parts;
+    const digest = replica.digest();
+    if (digest === undefined) return;
+    for (const id of others()) send(id, { version: replica.version, asks: false, index, digest });
+    this.#compare(index, "", digest);
+  }
+
+  /** Called when this member's state was replaced, so that its earlier digests no longer count. */
+  forgetOwn(): void {
+    for (const digests of this.#digests.values()) digests.delete("");
+  }
+
+  #compare(index: number, member: NodeId, digest: string): void {
+    const digests = this.#digests.get(index) ?? new Map<NodeId, string>();
+    this.#digests.set(index, digests.set(member, digest));
+    while (this.#digests.size > keptMax) this.#digests.delete(Math.min(...this.#digests.keys()));
+    const own = digests.get("");
+    if (own === undefined) return;
+    const membersWith = (one: string): NodeId[] =>
+      [...digests.keys()].filter((id) => digests.get(id) === one);
+    const most = (this.#parts.others().length + 1) / 2;
+    const states = new Set(digests.values());
+    if (digests.size >= 2 * most && [...states].every((one) => membersWith(one).length <= most))
+      this.#parts.split?.(index);
+    for (const other of states) {
+      if (other === own || !(member === "" || digest === other || digest === own)) continue;
+      const members = membersWith(other);
+      if (members.length > most) this.#parts.differs(index, members, true);
+      else if (member === "" || members.includes(member)) this.#parts.differs(index, members, false);
+    }
+  }
+}
