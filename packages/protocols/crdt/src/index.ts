@@ -25,11 +25,6 @@ export type { Hunk } from "./diff/hunks.ts";
 export { textHunks } from "./diff/text-hunks.ts";
 export { createDocument, type Document, decodeDocument } from "./document/document.ts";
 export type { DocumentEvent, DocumentListener } from "./document/events.ts";
-export {
-  type DocumentVersion,
-  decodeDocumentVersion,
-  encodeDocumentVersion,
-} from "./document/history/version.ts";
 export type { BoundedCounterView } from "./document/leaves/bounded.ts";
 export type { CounterView } from "./document/leaves/counter.ts";
 export type { ExtremeView } from "./document/leaves/extreme.ts";
@@ -60,6 +55,11 @@ export type {
   ValueOf,
   ViewOf,
 } from "./document/schema/schema.ts";
+export {
+  type DocumentVersion,
+  decodeDocumentVersion,
+  encodeDocumentVersion,
+} from "./document/version.ts";
 export type { EditorUndo, EditorUndoOptions } from "./document/views/text-in.ts";
 export { type EditableRichText, type EditableText, textIn } from "./document/views/text-in.ts";
 export { trackValue } from "./document/views/track-value.ts";
@@ -127,11 +127,11 @@ export type { Cursor, CursorSide } from "./sequence/cursor.ts";
 export type { ApplyReport } from "./sequence/engine.ts";
 export type { ChangeEvent, ChangeListener, Step } from "./sequence/events/changes.ts";
 export type { Compression, EncodeOptions } from "./sequence/formats/body.ts";
-export { decodeVersion, encodeVersion, type Version } from "./sequence/history/version.ts";
 export type { SequenceLimits } from "./sequence/options.ts";
 export type { MissingCause } from "./sequence/replicas.ts";
 export type { Editable, Replicated, TimeTravel } from "./sequence/replicated.ts";
 export type { GroupingUndo, Undo, UndoOptions } from "./sequence/undo/undo.ts";
+export { decodeVersion, encodeVersion, type Version } from "./sequence/version.ts";
 export { type GSetType, gSet } from "./sets/g-set.ts";
 export { type ORSet, type ORSetType, orSet } from "./sets/or-set.ts";
 export { type RemoveWinsSet, type RemoveWinsSetType, removeWinsSet } from "./sets/remove-wins-set.ts";

@@ -2,8 +2,8 @@ import { checkFunction, checkReturned } from "../arguments.ts";
 import { isBytes } from "../bytes/is-bytes.ts";
 import { CrdtError, InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
-import { covers, type Tally } from "../sequence/history/version.ts";
 import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo/undo.ts";
+import { covers, type Tally } from "../sequence/version.ts";
 import type { ValuePath } from "./assign/assignment.ts";
 import { assign } from "./assign/plan.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
@@ -13,21 +13,16 @@ import { missingCause, ownUpdate, updateFrom, updateSince } from "./exchange/exc
 import { applyWaiting, openState, receiveUpdate } from "./exchange/receive-update.ts";
 import { epochOf } from "./forgetting/epoch-of.ts";
 import { beginEpoch, beginEpochForAll } from "./forgetting/new-epoch.ts";
-import { encodeDocument } from "./formats/document-format.ts";
-import { decodeShort } from "./formats/short-format.ts";
+import { encodeDocument } from "./formats/document.ts";
+import { decodeShort } from "./formats/short-update.ts";
 import { DOCUMENT } from "./formats/stored-document.ts";
-import { COMPACT_FORMAT, FORMAT, UPDATE } from "./formats/update-format.ts";
+import { COMPACT_FORMAT, FORMAT, UPDATE } from "./formats/update.ts";
 import { countOf, isDiscarded } from "./history/history.ts";
 import { changesBetween, readingAt } from "./history/time-travel.ts";
-import {
-  checkDocumentVersion,
-  type DocumentVersion,
-  isLengthsNeeded,
-  needsLengths,
-} from "./history/version.ts";
 import { latticePlugin } from "./lattices/lattice-plugin.ts";
 import type { DocumentEncodeOptions } from "./options.ts";
 import type { Schema } from "./schema/schema.ts";
+import { checkDocumentVersion, type DocumentVersion, isLengthsNeeded, needsLengths } from "./version.ts";
 import { viewOf } from "./views/views.ts";
 
 export class DocumentReplica {

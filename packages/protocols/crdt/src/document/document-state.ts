@@ -10,11 +10,11 @@ import type { Replica } from "./exchange/exchange.ts";
 import type { RawDocument } from "./exchange/raw-document.ts";
 import { Members } from "./forgetting/members.ts";
 import { insertPlaceholder } from "./forgetting/rebase.ts";
-import { decodeInto } from "./formats/document-format.ts";
+import { decodeInto } from "./formats/document.ts";
 import { History } from "./history/history.ts";
-import type { DocumentVersion } from "./history/version.ts";
 import { checkOptions, type DocumentOptions } from "./options.ts";
 import type { Schema } from "./schema/schema.ts";
+import type { DocumentVersion } from "./version.ts";
 
 const HISTORY_BYTES_MAX = 1 << 20;
 const LONG_HISTORY_BYTES_MAX = 1 << 28;

@@ -4,10 +4,10 @@ import type { Compression } from "../sequence/formats/body.ts";
 import type { GroupingUndo, UndoOptions } from "../sequence/undo/undo.ts";
 import { DocumentReplica } from "./document-replica.ts";
 import type { DocumentListener } from "./events.ts";
-import type { DocumentVersion } from "./history/version.ts";
 import { checkOptions, type DocumentEncodeOptions, type DocumentOptions } from "./options.ts";
 import type { ChangeOf, Schema, ValueAt, ValueOf, ViewOf } from "./schema/schema.ts";
 import { checkDocumentSchema } from "./schema/shape.ts";
+import type { DocumentVersion } from "./version.ts";
 
 /** A document with schema `S`, which is replicated as a whole. */
 export interface Document<in out S extends Schema> {

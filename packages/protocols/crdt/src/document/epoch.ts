@@ -1,5 +1,5 @@
 import { Writer } from "../bytes/writer.ts";
-import { type Version, writeVersion } from "../sequence/history/version.ts";
+import { type Version, writeVersion } from "../sequence/version.ts";
 
 /** How often history has been discarded, and the version at which it was last discarded. */
 export interface Epoch {

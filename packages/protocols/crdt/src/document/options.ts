@@ -2,7 +2,7 @@ import { checkBoolean, checkCount, checkOptions as checkNames, describe } from "
 import { InvalidArgumentError } from "../errors.ts";
 import type { EncodeOptions } from "../sequence/formats/body.ts";
 import { limitsOf, SEQUENCE_OPTIONS, type SequenceOptions } from "../sequence/options.ts";
-import { checkDocumentReplica } from "./history/version.ts";
+import { checkDocumentReplica } from "./version.ts";
 
 export interface DocumentOptions extends SequenceOptions {
   /**

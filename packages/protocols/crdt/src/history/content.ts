@@ -2,12 +2,12 @@ import { describe } from "../arguments.ts";
 import type { Document } from "../document/document.ts";
 import { DocumentReplica } from "../document/document-replica.ts";
 import type { DocumentState } from "../document/document-state.ts";
-import type { DocumentVersion } from "../document/history/version.ts";
+import type { DocumentVersion } from "../document/version.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import type { Engine } from "../sequence/engine.ts";
-import type { Version } from "../sequence/history/version.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import type { EngineReplica } from "../sequence/replicated.ts";
+import type { Version } from "../sequence/version.ts";
 import { createText, decodeText, EngineText, type Text } from "../text/text.ts";
 
 /** A plain text or a document. Rich texts and lists must be parts of a document. */

@@ -1,8 +1,8 @@
 import { decodedPart, type SequencePart, sequenceOptionsOf } from "../document/contents/sequences.ts";
 import { isDiscarded } from "../document/history/history.ts";
 import { dropRemoved } from "../sequence/history/time-travel.ts";
-import type { Version } from "../sequence/history/version.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
+import type { Version } from "../sequence/version.ts";
 import { type Content, decodeLike, engineOf, stateOf } from "./content.ts";
 
 /**

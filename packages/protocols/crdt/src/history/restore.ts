@@ -2,8 +2,8 @@ import { checkVersion } from "../arguments.ts";
 import { assign } from "../document/assign/plan.ts";
 import type { DocumentReplica } from "../document/document-replica.ts";
 import { checkNotErased } from "../document/history/time-travel.ts";
-import type { DocumentVersion } from "../document/history/version.ts";
-import type { Version } from "../sequence/history/version.ts";
+import type { DocumentVersion } from "../document/version.ts";
+import type { Version } from "../sequence/version.ts";
 import type { Text } from "../text/text.ts";
 import { type Content, engineOf, stateOf, type VersionOf } from "./content.ts";
 

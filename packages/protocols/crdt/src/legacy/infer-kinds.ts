@@ -14,7 +14,7 @@ import {
   updateWithLengths,
 } from "../document/formats/lengths.ts";
 import { isStored, readStored } from "../document/formats/stored-document.ts";
-import { encodeUpdate, type Section } from "../document/formats/update-format.ts";
+import { encodeUpdate, type Section } from "../document/formats/update.ts";
 import { skipContent } from "../document/lattices/lattices.ts";
 import { addKinds, bareKinds, decodeKinds, encodeKinds, type Kinds } from "../document/schema/kinds.ts";
 import { type Shape, shapeOf } from "../document/schema/shape.ts";

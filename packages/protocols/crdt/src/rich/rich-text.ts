@@ -6,9 +6,9 @@ import { Engine } from "../sequence/engine.ts";
 import type { ChangeEvent } from "../sequence/events/changes.ts";
 import type { Compression, EncodeOptions } from "../sequence/formats/body.ts";
 import { dropRemoved } from "../sequence/history/time-travel.ts";
-import type { Version } from "../sequence/history/version.ts";
 import { INSERT_RIGHT, ROOT } from "../sequence/log.ts";
 import { type SequenceLimits, sequenceOptions } from "../sequence/options.ts";
+import type { Version } from "../sequence/version.ts";
 import {
   checkText,
   EngineText,

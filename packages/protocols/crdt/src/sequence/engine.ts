@@ -7,20 +7,14 @@ import type { Content } from "./content.ts";
 import { Pending } from "./exchange/pending.ts";
 import { type OwnOperations, Stage } from "./exchange/stage.ts";
 import { bodyOf, type Compression, type EncodeOptions, sealBody } from "./formats/body.ts";
-import {
-  COMPRESSED,
-  DOCUMENT,
-  DOCUMENT_FORMAT,
-  DocumentWriter,
-  WITH_HISTORY,
-} from "./formats/document-format.ts";
+import { COMPRESSED, DOCUMENT, DOCUMENT_FORMAT, DocumentWriter, WITH_HISTORY } from "./formats/document.ts";
 import { DocumentReader } from "./formats/document-reader.ts";
-import { UpdateWriter } from "./formats/update-format.ts";
-import type { Tally, Version } from "./history/version.ts";
+import { UpdateWriter } from "./formats/update.ts";
 import { SEQ_MAX } from "./log.ts";
 import type { SequenceLimits } from "./options.ts";
 import { AMBIGUOUS, checkReplicaId, findReplica, type MissingCause, Replicas } from "./replicas.ts";
 import { Sequence } from "./sequence.ts";
+import type { Tally, Version } from "./version.ts";
 
 /** The result of `apply`. */
 export interface ApplyReport {

@@ -5,8 +5,8 @@ import type { ChangeListener, Changes, Joinable, Step } from "./events/changes.t
 import { type ShownContent, watch } from "./events/watch.ts";
 import type { EncodeOptions } from "./formats/body.ts";
 import { contentAt, difference } from "./history/time-travel.ts";
-import type { Tally, Version } from "./history/version.ts";
 import { type GroupingUndo, type Undoable, UndoHistory, type UndoOptions } from "./undo/undo.ts";
+import type { Tally, Version } from "./version.ts";
 
 /**
  * Replication of texts, rich texts and lists. Replicas that have applied the same updates have the same state, regardless of

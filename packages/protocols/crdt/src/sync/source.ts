@@ -1,13 +1,9 @@
 import type { Document } from "../document/document.ts";
 import type { DocumentReplica } from "../document/document-replica.ts";
-import {
-  decodeDocumentVersion,
-  encodeDocumentVersion,
-  isLengthsNeeded,
-} from "../document/history/version.ts";
 import type { Schema } from "../document/schema/schema.ts";
-import { covers, decodeVersion, encodeVersion } from "../sequence/history/version.ts";
+import { decodeDocumentVersion, encodeDocumentVersion, isLengthsNeeded } from "../document/version.ts";
 import type { Replicated } from "../sequence/replicated.ts";
+import { covers, decodeVersion, encodeVersion } from "../sequence/version.ts";
 
 /** Anything that can be synchronised by exchanging versions. All data is encoded, so any channel can carry it. */
 export interface SyncSource {

@@ -3,11 +3,11 @@ import { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError } from "../errors.ts";
 import type { EngineOptions } from "../sequence/engine.ts";
 import { bodyOf } from "../sequence/formats/body.ts";
-import { AT_INSERT, DOCUMENT, DOCUMENT_FORMAT } from "../sequence/formats/document-format.ts";
+import { AT_INSERT, DOCUMENT, DOCUMENT_FORMAT } from "../sequence/formats/document.ts";
 import { outline } from "../sequence/formats/document-outline.ts";
-import type { Version } from "../sequence/history/version.ts";
 import type { SequenceLimits } from "../sequence/options.ts";
 import { isReplicaId } from "../sequence/replicas.ts";
+import type { Version } from "../sequence/version.ts";
 import { UNITS_TAG } from "./units.ts";
 
 /** The columns of a document with a single insertion: one operation of the first replica, and its position. */

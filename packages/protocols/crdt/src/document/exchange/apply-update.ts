@@ -5,14 +5,14 @@ import type { Contents } from "../contents/contents.ts";
 import { DocumentState } from "../document-state.ts";
 import { epochAfter } from "../epoch.ts";
 import { beginEpoch } from "../forgetting/new-epoch.ts";
-import { encodeDocument } from "../formats/document-format.ts";
+import { encodeDocument } from "../formats/document.ts";
 import { decodeLong } from "../formats/lengths.ts";
 import { withLocalKeys } from "../formats/local-keys.ts";
-import { decodeShort, isShort, startOf, type UnknownReplica } from "../formats/short-format.ts";
+import { decodeShort, isShort, startOf, type UnknownReplica } from "../formats/short-update.ts";
 import { adoptStored, isStored, readStored } from "../formats/stored-document.ts";
-import { COMPACT_FORMAT, type Section, type Update, withoutRuns } from "../formats/update-format.ts";
+import { COMPACT_FORMAT, type Section, type Update, withoutRuns } from "../formats/update.ts";
 import { countOf } from "../history/history.ts";
-import { BASE } from "../history/version.ts";
+import { BASE } from "../version.ts";
 import { type Checked, check, commit, missingCause, missingChangesIn } from "./exchange.ts";
 import { applyKeystroke } from "./keystroke.ts";
 

@@ -7,29 +7,23 @@ import {
   LimitExceededError,
   ReplicaReusedError,
 } from "../../errors.ts";
-import { covers, type Version } from "../../sequence/history/version.ts";
 import type { SequenceOptions } from "../../sequence/options.ts";
 import type { MissingCause } from "../../sequence/replicas.ts";
+import { covers, type Version } from "../../sequence/version.ts";
 import type { Contents } from "../contents/contents.ts";
 import { decodedPart, type SequencePart, sequenceOptionsOf } from "../contents/sequences.ts";
 import type { Epoch } from "../epoch.ts";
 import type { Events } from "../events.ts";
 import { readNew, updateOfNew } from "../formats/new-texts.ts";
-import { encodeShort } from "../formats/short-format.ts";
+import { encodeShort } from "../formats/short-update.ts";
 import type { StoredDocument } from "../formats/stored-document.ts";
-import {
-  encodeUpdate,
-  type Operations,
-  type Section,
-  type Update,
-  withoutRuns,
-} from "../formats/update-format.ts";
+import { encodeUpdate, type Operations, type Section, type Update, withoutRuns } from "../formats/update.ts";
 import { countOf, History, isDiscarded, type Run, withoutDeltas } from "../history/history.ts";
-import type { DocumentVersion } from "../history/version.ts";
 import { Change } from "../lattices/change.ts";
 import { latticePlugin } from "../lattices/lattice-plugin.ts";
 import type { Deltas, ForeignLattices, LatticeState } from "../lattices/lattices.ts";
 import { encodeKinds, kindsOf } from "../schema/kinds.ts";
+import type { DocumentVersion } from "../version.ts";
 
 /** A replica that lacks more lattice changes, and has sent a summary, gets only their result. */
 const DELTAS_MAX = 64;

@@ -1,4 +1,4 @@
-import type { Update } from "../formats/update-format.ts";
+import type { Update } from "../formats/update.ts";
 import type { Replica } from "./exchange.ts";
 
 /**

@@ -3,9 +3,9 @@ import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError, LimitExceededError } from "../../errors.ts";
 import { type Compression, inflate, sealBody } from "../../sequence/formats/body.ts";
-import { covers, type Version } from "../../sequence/history/version.ts";
+import { covers, type Version } from "../../sequence/version.ts";
 import { COMPRESSED, type DOCUMENT, inflated, isStored } from "../formats/stored-document.ts";
-import type { UPDATE } from "../formats/update-format.ts";
+import type { UPDATE } from "../formats/update.ts";
 import { isDiscarded } from "../history/history.ts";
 import { ownUpdate, type Replica } from "./exchange.ts";
 

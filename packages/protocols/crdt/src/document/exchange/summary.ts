@@ -13,7 +13,7 @@ import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { getOrCreate } from "../../collections.ts";
 import { DotColumns } from "../../kernel/dot-columns.ts";
-import type { Version } from "../../sequence/history/version.ts";
+import type { Version } from "../../sequence/version.ts";
 import type { Entry } from "../entries/entry.ts";
 import { type History, sizeOf } from "../history/history.ts";
 import { type AnyLattices, type LatticeState, stateOf } from "../lattices/lattices.ts";

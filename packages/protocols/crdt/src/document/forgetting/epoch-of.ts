@@ -1,7 +1,7 @@
 import { Reader } from "../../bytes/reader.ts";
 import { readDigest } from "../../sequence/replicas.ts";
 import { decodeLong } from "../formats/lengths.ts";
-import { isShort } from "../formats/short-format.ts";
+import { isShort } from "../formats/short-update.ts";
 import { isStored, readStored } from "../formats/stored-document.ts";
 
 /** The epoch of an update or a document; undefined if the bytes are damaged, or a raw, compact or compressed document. */

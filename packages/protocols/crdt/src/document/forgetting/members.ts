@@ -1,5 +1,5 @@
-import { covers, type Version } from "../../sequence/history/version.ts";
-import { joinOf } from "../history/version.ts";
+import { covers, type Version } from "../../sequence/version.ts";
+import { joinOf } from "../version.ts";
 
 /** The versions that the members have seen. History is discarded only when all members have seen it. */
 export class Members {

@@ -1,9 +1,9 @@
 import type { Joinable, Step } from "../../sequence/events/changes.ts";
-import type { Version } from "../../sequence/history/version.ts";
+import type { Version } from "../../sequence/version.ts";
 import { emptyPart, kindOf, type SequencePart, sequenceOptionsOf } from "../contents/sequences.ts";
 import type { DocumentState } from "../document-state.ts";
 import { epochAfter } from "../epoch.ts";
-import { hasHistory } from "../formats/document-format.ts";
+import { hasHistory } from "../formats/document.ts";
 import { History, sizeOf } from "../history/history.ts";
 import { baseAt } from "../history/time-travel.ts";
 import { Change } from "../lattices/change.ts";

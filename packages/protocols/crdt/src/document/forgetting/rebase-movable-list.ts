@@ -1,8 +1,8 @@
 import { ItemsAt } from "../../list/items-at.ts";
 import type { Slot, Slots } from "../../list/slots.ts";
 import type { Engine } from "../../sequence/engine.ts";
-import type { Version } from "../../sequence/history/version.ts";
 import { INSERT_RIGHT } from "../../sequence/log.ts";
+import type { Version } from "../../sequence/version.ts";
 import { type Parent, Rebase, underRoot } from "./rebase.ts";
 
 /**

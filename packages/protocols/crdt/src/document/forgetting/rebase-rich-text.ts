@@ -2,7 +2,7 @@ import { canonicalJson } from "../../kernel/codec.ts";
 import { formattingOf, marksAt } from "../../rich/formatting-at.ts";
 import type { Anchor, Mark } from "../../rich/mark.ts";
 import type { AppliedMark, RichUnits } from "../../rich/rich-units.ts";
-import { BASE } from "../history/version.ts";
+import { BASE } from "../version.ts";
 import { type Parent, Rebase, underRoot } from "./rebase.ts";
 
 /** A range of slots with one attribute. */

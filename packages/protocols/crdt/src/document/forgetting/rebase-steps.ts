@@ -1,7 +1,7 @@
 import type { Joinable, Step } from "../../sequence/events/changes.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import { fingerprint } from "../fingerprint.ts";
-import { BASE } from "../history/version.ts";
+import { BASE } from "../version.ts";
 import type { Outcome } from "./rebase.ts";
 
 /**

@@ -5,9 +5,9 @@ import type { Engine } from "../../sequence/engine.ts";
 import { inCanonicalOrder } from "../../sequence/formats/canonical-order.ts";
 import { ElementsAt } from "../../sequence/history/elements-at.ts";
 import { type Past, pastOf } from "../../sequence/history/time-travel.ts";
-import type { Version } from "../../sequence/history/version.ts";
 import { INSERT_LEFT, INSERT_RIGHT, type Kind, REMOVE_FORWARD, ROOT } from "../../sequence/log.ts";
-import { BASE } from "../history/version.ts";
+import type { Version } from "../../sequence/version.ts";
+import { BASE } from "../version.ts";
 
 /** The parent of an element: the side of the parent on which the element is, and the parent's replica and sequence number. */
 export type Parent = readonly [kind: Kind, refReplica: number, refSeq: number];

@@ -11,15 +11,15 @@ import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { getOrCreate } from "../../collections.ts";
 import { CorruptBytesError } from "../../errors.ts";
-import { DOCUMENT, DOCUMENT_FORMAT } from "../../sequence/formats/document-format.ts";
+import { DOCUMENT, DOCUMENT_FORMAT } from "../../sequence/formats/document.ts";
 import type { SequenceOptions } from "../../sequence/options.ts";
 import type { Contents } from "../contents/contents.ts";
 import { decodedPart, insertedPart, type SequencePart } from "../contents/sequences.ts";
 import type { Entry } from "../entries/entry.ts";
 import { UnknownPartError } from "../entries/key-lookup.ts";
-import { BASE, checkReceivedReplica } from "../history/version.ts";
 import { localName } from "../schema/hidden-fields.ts";
 import type { Kinds } from "../schema/kinds.ts";
+import { BASE, checkReceivedReplica } from "../version.ts";
 
 /** Also the encoding of every empty store. */
 const ABSENT = 0;

@@ -2,7 +2,7 @@ import { isBytes } from "../../bytes/is-bytes.ts";
 import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import type { AnyLattices } from "../lattices/lattices.ts";
-import { decodeUpdate, UPDATE, type Update } from "./update-format.ts";
+import { decodeUpdate, UPDATE, type Update } from "./update.ts";
 
 /** The format of updates and documents that are followed by the lengths of their parts. */
 export const LENGTHS_FORMAT = 7;

@@ -4,7 +4,7 @@ import type { Run } from "../history/history.ts";
 import { Change } from "../lattices/change.ts";
 import type { AnyLattices } from "../lattices/lattices.ts";
 import { adoptKinds, type Rename } from "../schema/hidden-fields.ts";
-import type { Section, Update } from "./update-format.ts";
+import type { Section, Update } from "./update.ts";
 
 export function withLocalKeys(update: Update, lattices: AnyLattices): Update {
   const rename = adoptKinds(lattices, update.kinds);

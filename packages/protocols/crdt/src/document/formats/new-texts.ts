@@ -2,11 +2,11 @@
 import { isBytes } from "../../bytes/is-bytes.ts";
 import { Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
-import { OP_SCALE, UPDATE, UPDATE_FORMAT } from "../../sequence/formats/update-format.ts";
+import { OP_SCALE, UPDATE, UPDATE_FORMAT } from "../../sequence/formats/update.ts";
 import { INSERT_RIGHT } from "../../sequence/log.ts";
 import { UNITS_TAG } from "../../text/units.ts";
 import type { FirstInsertion } from "../../text/unopened-text.ts";
-import type { Operations } from "./update-format.ts";
+import type { Operations } from "./update.ts";
 
 const utf8 = new TextEncoder();
 const out = new Writer(256);

@@ -6,11 +6,11 @@ import { type Compression, inflate } from "../../sequence/formats/body.ts";
 import type { Contents } from "../contents/contents.ts";
 import type { Epoch } from "../epoch.ts";
 import type { Base } from "../history/history.ts";
-import { readVersion } from "../history/version.ts";
 import { adoptKinds } from "../schema/hidden-fields.ts";
+import { readVersion } from "../version.ts";
 import { LENGTHS_FORMAT, readLengths } from "./lengths.ts";
 import { renamedSections } from "./local-keys.ts";
-import { readSections, type Section } from "./update-format.ts";
+import { readSections, type Section } from "./update.ts";
 
 export const DOCUMENT = 0xc9;
 export const FORMAT = 3;

@@ -1,6 +1,6 @@
 import { firstIndex, getOrCreate } from "../../collections.ts";
-import type { Version } from "../../sequence/history/version.ts";
 import { Replicas } from "../../sequence/replicas.ts";
+import type { Version } from "../../sequence/version.ts";
 import type { Change } from "../lattices/change.ts";
 
 /** Consecutive operations of one replica: edits of one text or list, where their numbers start at `seq`, or lattice changes. */

@@ -2,7 +2,7 @@ import { HistoryNotKeptError } from "../../errors.ts";
 import type { Engine } from "../../sequence/engine.ts";
 import type { Joinable } from "../../sequence/events/changes.ts";
 import { isErasedSince } from "../../sequence/history/time-travel.ts";
-import { checkKnown, covers, type Version } from "../../sequence/history/version.ts";
+import { checkKnown, covers, type Version } from "../../sequence/version.ts";
 import { Reading } from "../contents/reading.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import type { ReadablePart } from "../entries/entry.ts";
@@ -10,8 +10,8 @@ import type { Replica } from "../exchange/exchange.ts";
 import { latticePlugin } from "../lattices/lattice-plugin.ts";
 import type { AnyLattices } from "../lattices/lattices.ts";
 import type { AnyChange } from "../schema/schema.ts";
+import { BASE, type DocumentVersion } from "../version.ts";
 import { type Base, isDiscarded, sizeOf } from "./history.ts";
-import { BASE, type DocumentVersion } from "./version.ts";
 
 /** Throws HistoryNotKeptError if a text or list has content in a version that a replica without history has erased since. */
 export function checkNotErased({ sequence, content }: Engine, version: Version): void {

@@ -6,8 +6,8 @@ import type { ElementId } from "../../sequence/content.ts";
 import type { Cursor, CursorSide } from "../../sequence/cursor.ts";
 import type { Text } from "../../text/text.ts";
 import type { AnySequence, SequenceCell } from "../contents/sequences.ts";
-import { BASE } from "../history/version.ts";
 import type { ListView, MovableListView, Path, RichTextView, TextView } from "../schema/schema.ts";
+import { BASE } from "../version.ts";
 
 /** The view of a text or list. On each access, the view looks up the part. Edits are made in transactions. */
 class PartView<S extends AnySequence> {

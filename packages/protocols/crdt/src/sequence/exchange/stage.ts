@@ -7,15 +7,8 @@ import {
 } from "../../errors.ts";
 import { grown } from "../columns.ts";
 import type { Content, ElementId } from "../content.ts";
-import { DOCUMENT } from "../formats/document-format.ts";
-import {
-  OP_CHAIN,
-  OP_DROPPED,
-  OP_SCALE,
-  SHORT_FORMAT,
-  UPDATE,
-  UPDATE_FORMAT,
-} from "../formats/update-format.ts";
+import { DOCUMENT } from "../formats/document.ts";
+import { OP_CHAIN, OP_DROPPED, OP_SCALE, SHORT_FORMAT, UPDATE, UPDATE_FORMAT } from "../formats/update.ts";
 import { INSERT_LEFT, INSERT_RIGHT, type Kind, ROOT, SEQ_MAX } from "../log.ts";
 import { AMBIGUOUS, isReplicaId, type MissingCause, nameOfDigest, readDigest } from "../replicas.ts";
 import type { Sequence } from "../sequence.ts";

@@ -1,7 +1,7 @@
 import { openSealed, Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError, InvalidArgumentError } from "../../errors.ts";
-import { COMPRESSED, DOCUMENT, DOCUMENT_FORMAT, WITH_HISTORY } from "./document-format.ts";
+import { COMPRESSED, DOCUMENT, DOCUMENT_FORMAT, WITH_HISTORY } from "./document.ts";
 
 /** Compression functions, such as `deflateRawSync` and `inflateRawSync` of `node:zlib`. */
 export interface Compression {

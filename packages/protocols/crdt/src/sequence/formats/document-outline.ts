@@ -1,11 +1,11 @@
 import { Reader } from "../../bytes/reader.ts";
 import { CorruptBytesError, InvalidUpdateError, LimitExceededError } from "../../errors.ts";
 import { noBytes } from "../columns.ts";
-import type { Version } from "../history/version.ts";
 import { SEQ_MAX } from "../log.ts";
 import type { SequenceLimits } from "../options.ts";
 import { checkReplicaId } from "../replicas.ts";
-import { AT_REMOVE, AT_REMOVE_BACKWARD, BY_ID } from "./document-format.ts";
+import type { Version } from "../version.ts";
+import { AT_REMOVE, AT_REMOVE_BACKWARD, BY_ID } from "./document.ts";
 
 const column = (): Reader => new Reader(noBytes);
 /** Reused for all bodies, because a document can have ten thousand texts. */

@@ -12,7 +12,7 @@ import {
   SEQ_MAX,
 } from "../log.ts";
 import type { Sequence } from "../sequence.ts";
-import { AT_INSERT, AT_REMOVE, AT_REMOVE_BACKWARD } from "./document-format.ts";
+import { AT_INSERT, AT_REMOVE, AT_REMOVE_BACKWARD } from "./document.ts";
 import { readTable } from "./document-outline.ts";
 
 /**

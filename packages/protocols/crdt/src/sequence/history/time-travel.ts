@@ -3,7 +3,7 @@ import { type Joinable, type Step, Steps } from "../events/changes.ts";
 import type { ShownContent } from "../events/watch.ts";
 import { INSERT_LEFT, REMOVE_FORWARD } from "../log.ts";
 import type { Sequence } from "../sequence.ts";
-import { checkKnown, type Version } from "./version.ts";
+import { checkKnown, type Version } from "../version.ts";
 
 /**
  * The content at a version. The order of elements never changes, so this function only selects the elements that existed and

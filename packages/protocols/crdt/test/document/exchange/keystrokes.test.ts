@@ -1,7 +1,7 @@
 // The short path for one writer's edits of one text must accept nothing that the full validation rejects or delays.
 import test from "ava";
 import { applyKeystroke } from "../../../src/document/exchange/keystroke.ts";
-import { decodeUpdate } from "../../../src/document/formats/update-format.ts";
+import { decodeUpdate } from "../../../src/document/formats/update.ts";
 import { createDocument, schema } from "../../../src/index.ts";
 
 function typed() {

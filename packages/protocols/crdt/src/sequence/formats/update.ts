@@ -1,9 +1,9 @@
 import { Writer } from "../../bytes/writer.ts";
 import type { Content } from "../content.ts";
-import type { Version } from "../history/version.ts";
 import { INSERT_LEFT, INSERT_RIGHT, REMOVE_FORWARD, ROOT } from "../log.ts";
 import { writeDigest } from "../replicas.ts";
 import type { Sequence } from "../sequence.ts";
+import type { Version } from "../version.ts";
 import { inCanonicalOrder } from "./canonical-order.ts";
 
 /** The first byte of an update, and the version of its format. */

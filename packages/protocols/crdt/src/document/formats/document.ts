@@ -3,8 +3,8 @@ import { Writer } from "../../bytes/writer.ts";
 import { areEqual } from "../../collections.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
 import { type Compression, inflate, sealBody } from "../../sequence/formats/body.ts";
-import { writeVersion } from "../../sequence/history/version.ts";
 import type { SequenceOptions } from "../../sequence/options.ts";
+import { writeVersion } from "../../sequence/version.ts";
 import type { Contents } from "../contents/contents.ts";
 import { Reading } from "../contents/reading.ts";
 import { decodedPart, type SequencePart, sequenceOptionsOf } from "../contents/sequences.ts";
@@ -14,11 +14,11 @@ import type { Epoch } from "../epoch.ts";
 import type { Replica } from "../exchange/exchange.ts";
 import { Feature } from "../feature.ts";
 import { type Base, countOf, History, withoutDeltas } from "../history/history.ts";
-import { BASE, readVersion } from "../history/version.ts";
 import type { DocumentEncodeOptions } from "../options.ts";
 import { addHidden } from "../schema/hidden-fields.ts";
 import { decodeKinds, encodeKinds, type Kinds, kindsOf } from "../schema/kinds.ts";
 import { isCustom } from "../schema/signature.ts";
+import { BASE, readVersion } from "../version.ts";
 import { readParts, writeParts } from "./compact-parts.ts";
 import { documentWithLengths } from "./lengths.ts";
 import {
@@ -30,7 +30,7 @@ import {
   type StoredDocument,
   WITH_HISTORY,
 } from "./stored-document.ts";
-import { COMPACT_FORMAT, readSections, type Section, withoutRuns, writeSections } from "./update-format.ts";
+import { COMPACT_FORMAT, readSections, type Section, withoutRuns, writeSections } from "./update.ts";
 
 /** Only programs with lattices contain the compact format. Other documents have few parts, and would gain little. */
 const latticeFormat = new Feature<{

@@ -2,11 +2,11 @@ import { openSealed, type Reader } from "../../bytes/reader.ts";
 import { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
 import type { OwnOperations } from "../../sequence/exchange/stage.ts";
-import { type Version, writeVersion } from "../../sequence/history/version.ts";
+import { type Version, writeVersion } from "../../sequence/version.ts";
 import type { Epoch } from "../epoch.ts";
 import type { Run } from "../history/history.ts";
-import { readReplica, readVersion } from "../history/version.ts";
 import { Change } from "../lattices/change.ts";
+import { readReplica, readVersion } from "../version.ts";
 
 export const UPDATE = 0xc7;
 export const FORMAT = 3;

@@ -1,10 +1,10 @@
-import { checkVersion, describe } from "../../arguments.ts";
-import { Reader } from "../../bytes/reader.ts";
-import { Writer } from "../../bytes/writer.ts";
-import { CorruptBytesError, InvalidArgumentError, InvalidUpdateError } from "../../errors.ts";
-import { type Version, writeVersion } from "../../sequence/history/version.ts";
-import { REPLICAS_MAX } from "../../sequence/options.ts";
-import { checkReplicaId } from "../../sequence/replicas.ts";
+import { checkVersion, describe } from "../arguments.ts";
+import { Reader } from "../bytes/reader.ts";
+import { Writer } from "../bytes/writer.ts";
+import { CorruptBytesError, InvalidArgumentError, InvalidUpdateError } from "../errors.ts";
+import { REPLICAS_MAX } from "../sequence/options.ts";
+import { checkReplicaId } from "../sequence/replicas.ts";
+import { type Version, writeVersion } from "../sequence/version.ts";
 
 /** The id that owns the content kept when history was discarded. In an ApplyReport, it means that an epoch is missing. */
 export const BASE = "~";

@@ -4,17 +4,17 @@ import { Writer } from "../../bytes/writer.ts";
 import { getOrCreate } from "../../collections.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../../errors.ts";
 import type { OwnOperations } from "../../sequence/exchange/stage.ts";
-import type { Version } from "../../sequence/history/version.ts";
 import { AMBIGUOUS, type Replicas, readDigest, writeDigest } from "../../sequence/replicas.ts";
+import type { Version } from "../../sequence/version.ts";
 import type { Contents } from "../contents/contents.ts";
 import { UnknownPartError } from "../entries/key-lookup.ts";
 import type { Epoch } from "../epoch.ts";
 import type { History, Run } from "../history/history.ts";
-import { BASE, checkReceivedReplica } from "../history/version.ts";
 import { latticePlugin } from "../lattices/lattice-plugin.ts";
+import { BASE, checkReceivedReplica } from "../version.ts";
 import { writeNew } from "./new-texts.ts";
 import { PathReader, PathWriter } from "./relative-paths.ts";
-import { COMPACT_FORMAT, type Operations, UPDATE, type Update } from "./update-format.ts";
+import { COMPACT_FORMAT, type Operations, UPDATE, type Update } from "./update.ts";
 
 /** The format for a replica's own changes, in which each id and name appears only once. */
 const SHORT_FORMAT = 5;

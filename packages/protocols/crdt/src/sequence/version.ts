@@ -1,8 +1,8 @@
-import { checkVersion } from "../../arguments.ts";
-import { Reader } from "../../bytes/reader.ts";
-import { Writer } from "../../bytes/writer.ts";
-import { CorruptBytesError, UnknownVersionError } from "../../errors.ts";
-import { checkReplicaId } from "../replicas.ts";
+import { checkVersion } from "../arguments.ts";
+import { Reader } from "../bytes/reader.ts";
+import { Writer } from "../bytes/writer.ts";
+import { CorruptBytesError, UnknownVersionError } from "../errors.ts";
+import { checkReplicaId } from "./replicas.ts";
 
 /** The operations that a replica has seen: for each replica id, the number of operations. Omits replicas without operations. */
 export type Version = ReadonlyMap<string, number>;
