@@ -16,8 +16,9 @@ export {
   QueueInUseError,
 } from "./errors.ts";
 export type { Queues } from "./node/base-queues.ts";
-export { type ConcurrencyLimit, createConcurrencyLimit } from "./node/concurrency-limit.ts";
-export type { ChildOutcome, Delivery } from "./node/delivery.ts";
+export { type ConcurrencyLimit, createConcurrencyLimit } from "./node/delivery/concurrency-limit.ts";
+export type { ChildOutcome, Delivery } from "./node/delivery/delivery.ts";
+export type { Consumer, Handler } from "./node/delivery/worker.ts";
 export type {
   Attempt,
   History,
@@ -30,8 +31,7 @@ export type {
 export type { Counts, MessageInfo, MessagesPage, QueueInfo, QueuesPage } from "./node/inspector.ts";
 export type { Queue, WaitingMessage } from "./node/named-queue.ts";
 export { createQueues } from "./node/queues.ts";
-export { reasonOf, rejectionOf } from "./node/reason.ts";
-export type { Consumer, Handler } from "./node/worker.ts";
+export { reasonOf, rejectionOf } from "./node/retries/reason.ts";
 export type {
   Flow,
   FlowOptions,

@@ -15,9 +15,9 @@ import type { Answer, Command, Query, Result } from "./core/commands.ts";
 import { historyLimits } from "./core/history/life.ts";
 import type { MessageState } from "./core/inspection.ts";
 import { limits } from "./core/limits.ts";
-import { type QueueSettings, unlimited, version7Settings } from "./core/settings.ts";
-import type { ConcurrencyLimit } from "./node/concurrency-limit.ts";
-import { lostAttemptsMaxDefault } from "./node/lost-attempts.ts";
+import { type QueueSettings, unlimited, version7Settings } from "./core/settings/settings.ts";
+import type { ConcurrencyLimit } from "./node/delivery/concurrency-limit.ts";
+import { lostAttemptsMaxDefault } from "./node/retries/lost-attempts.ts";
 
 /** The replicated log of the queues. */
 export type QueuesLog = FollowedLog<Command, Result, Query, Answer>;

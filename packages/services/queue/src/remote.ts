@@ -1,8 +1,8 @@
 // The queues for a process without a node, and the methods with which a gateway serves it.
 
-export { occupySlot } from "./node/delivery.ts";
-export { endFormerSessions } from "./node/former-sessions.ts";
+export { occupySlot } from "./node/delivery/delivery.ts";
 export { numberOfPut, recordsHistory } from "./node/history/readiness.ts";
+export { endFormerSessions } from "./node/sessions/former-sessions.ts";
 export {
   type JobListener,
   type JobTiming,
@@ -11,6 +11,6 @@ export {
   type QueueLoad,
   timeJobs,
 } from "./node/timing/timing.ts";
-export type { QueuesGuard, QueueUse } from "./remote/permissions.ts";
-export { type QueuesMethodsOptions, queuesMethods } from "./remote/queues-methods.ts";
-export { type RemoteQueuesOptions, remoteQueues } from "./remote/remote-queues.ts";
+export { type RemoteQueuesOptions, remoteQueues } from "./remote/client/remote-queues.ts";
+export type { QueuesGuard, QueueUse } from "./remote/gateway/permissions.ts";
+export { type QueuesMethodsOptions, queuesMethods } from "./remote/gateway/queues-methods.ts";

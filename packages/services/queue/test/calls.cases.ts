@@ -2,8 +2,8 @@
 import { TimeoutError } from "@coterie/host";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
-import { behind, endOf, laggingNodes, lowerLimits, never } from "./lagging-nodes.ts";
-import { testOnNodes, throughClients } from "./roles.ts";
+import { behind, endOf, laggingNodes, lowerLimits, never } from "./support/lagging-nodes.ts";
+import { testOnNodes, throughClients } from "./support/roles.ts";
 
 const leaf = { queue: "q", body: 0 };
 const flowOf = (id, count) => ({ ...leaf, id, children: Array(count).fill(leaf) });

@@ -1,7 +1,7 @@
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { Machine } from "../src/core/machine.ts";
-import { Scene } from "./scene.ts";
+import { Scene } from "./support/scene.ts";
 
 test("messages are delivered by priority, then in the order of their puts, to consumers in turn", (t) => {
   const scene = new Scene();

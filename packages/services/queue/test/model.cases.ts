@@ -1,11 +1,11 @@
 import { depth } from "@coterie/test-support";
 import test from "ava";
+import { isSameFlow } from "../src/core/flows/shapes.ts";
 import { limits } from "../src/core/limits.ts";
-import { isSameFlow } from "../src/core/shapes.ts";
 import { NamedQueue } from "../src/node/named-queue.ts";
-import { checkModel } from "./check-model.ts";
-import { situations } from "./model.ts";
-import { Scene } from "./scene.ts";
+import { checkModel } from "./support/check-model.ts";
+import { situations } from "./support/model.ts";
+import { Scene } from "./support/scene.ts";
 
 const usualLimits = { ...limits };
 const restoreLimits = (t) => t.teardown(() => Object.assign(limits, usualLimits));

@@ -1,5 +1,5 @@
-import { test } from "./roles.ts";
-import { run } from "./two-nodes.ts";
+import { test } from "./support/roles.ts";
+import { run } from "./support/two-nodes.ts";
 
 const bodies = ({ messages }) => messages.map(({ body }) => body);
 

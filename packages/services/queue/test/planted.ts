@@ -3,7 +3,7 @@ export const planted = [
   {
     name: "prefetched-in-another-life",
     what: "starts prefetched messages although their session has ended",
-    file: "src/node/worker.ts",
+    file: "src/node/delivery/worker.ts",
     find: "if (message.isLost || !this.#inbox.isAlive)",
     replace: "if (!this.#inbox.isAlive)",
     test: "test/nodes.simulation.test.ts",
@@ -11,7 +11,7 @@ export const planted = [
   {
     name: "leases-never-end",
     what: "never ends the sessions of dead processes",
-    file: "src/core/leases.ts",
+    file: "src/core/sessions/leases.ts",
     find: "if (session.expiresAt <= state.time) closeSession(state, session, true);",
     replace: "void session;",
     test: "test/quick.test.ts",
@@ -19,7 +19,7 @@ export const planted = [
   {
     name: "all-are-blamed",
     what: "counts the death of a process as a failure of every message that it held",
-    file: "src/core/suspects.ts",
+    file: "src/core/retries/suspects.ts",
     find: "held.size === 1 && !isExcused",
     replace: "true",
     test: "test/quick.test.ts",
@@ -51,25 +51,25 @@ export const planted = [
   {
     name: "unsynced-queues",
     what: "does not sync the state of the queues",
-    file: "src/node/disk-machine.ts",
+    file: "src/node/disk/disk-machine.ts",
     find: "this.#files.sync()",
     replace: "Promise.resolve()",
-    test: "test/disk.cases.ts",
+    test: "test/disk/disk.cases.ts",
   },
   {
     name: "one-worker-shortens-the-memory-of-ids",
     what: "forgets ids early while the worker that declares rememberMs restarts",
-    file: "src/core/origins.ts",
+    file: "src/core/settings/origins.ts",
     find: '"rememberMs",',
     replace: "",
-    test: "test/releases.cases.ts",
+    test: "test/declarations-and-late-work.cases.ts",
   },
   {
     name: "restart-keeps-an-earlier-deadline",
     what: "drops the protective options of a restarting worker at an earlier deadline",
-    file: "src/core/declarations.ts",
+    file: "src/core/sessions/declarations.ts",
     find: "if (queue) queue.reviewAt =",
     replace: "if (queue) queue.reviewAt ||=",
-    test: "test/releases.cases.ts",
+    test: "test/declarations-and-late-work.cases.ts",
   },
 ];

@@ -1,5 +1,5 @@
 // Runs more tests of the public API again, with clients in place of nodes.
-import { throughClients } from "./roles.ts";
+import { throughClients } from "./support/roles.ts";
 
 throughClients.isOn = true;
 const simulated = ["batches", "delays", "ended", "failures", "interrupted", "operations-faults"];

@@ -2,9 +2,9 @@
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { Downtime } from "../src/node/downtime.ts";
-import { keepsTurn } from "../src/node/put-commands.ts";
-import { behind, laggingNodes, never } from "./lagging-nodes.ts";
-import { Scene } from "./scene.ts";
+import { keepsTurn } from "../src/node/puts/put-commands.ts";
+import { behind, laggingNodes, never } from "./support/lagging-nodes.ts";
+import { Scene } from "./support/scene.ts";
 
 test("failed messages cause one warning at once and then at most one per minute, and none after the close", async (t) => {
   const { a, b, queue, until, clock, warnings } = await laggingNodes(

@@ -1,7 +1,7 @@
 import type { Death, Message } from "./message.ts";
 import type { Totals } from "./queue.ts";
-import type { Pool } from "./sessions.ts";
-import type { QueueSettings } from "./settings.ts";
+import type { Pool } from "./session.ts";
+import type { QueueSettings } from "./settings/settings.ts";
 
 /** A message to put. The queue's settings apply to omitted fields. */
 export interface Put {

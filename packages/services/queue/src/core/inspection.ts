@@ -1,12 +1,12 @@
 import { sortedPage } from "@coterie/state-machine";
+import { shownSettings } from "./capacity/quota.ts";
 import { inMemory } from "./collections.ts";
 import type { BasicCounts } from "./commands.ts";
 import { limits } from "./limits.ts";
 import { type Message, type Place, placeOf } from "./message.ts";
-import { type Origins, originsOf } from "./origins.ts";
 import { newPlaces, type Queue } from "./queue.ts";
-import { shownSettings } from "./quota.ts";
-import type { QueueSettings } from "./settings.ts";
+import { type Origins, originsOf } from "./settings/origins.ts";
+import type { QueueSettings } from "./settings/settings.ts";
 import type { State } from "./state.ts";
 
 /** `delayed`: waits for its delay or for a retry. `blocked`: waits for an earlier message with the same key or id, or for its children. */

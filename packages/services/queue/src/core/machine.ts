@@ -1,14 +1,12 @@
 import { type ByteCodec, type LogPosition, type StateMachine, values } from "@coterie/state-machine";
 import { bytesOf } from "./body.ts";
+import { shownSettings } from "./capacity/quota.ts";
 import type { Steps } from "./collections.ts";
 import type { Answer, Command, CommandOf, Peeked, Query, Result } from "./commands.ts";
-import { changeSettings, reviewSettings } from "./declarations.ts";
-import { consume, endTimers, settle } from "./deliveries.ts";
-import { applyKeyLimits, dispatch, removeConsumer } from "./dispatch.ts";
-import { endForwarded, receive } from "./forwarding.ts";
+import { consume, endTimers, settle } from "./delivery/deliveries.ts";
+import { applyKeyLimits, dispatch, removeConsumer } from "./delivery/dispatch.ts";
 import { askHistory, type HistoryQuery, isHistoryQuery } from "./history/queries.ts";
 import { countsOf, type Inspection, inspect, isInspection } from "./inspection.ts";
-import { closeSession, endSessions, openSession, renew } from "./leases.ts";
 import { limits } from "./limits.ts";
 import { isSkippable, type Message } from "./message.ts";
 import {
@@ -20,15 +18,17 @@ import {
   operate,
   performAddition,
 } from "./operations.ts";
-import type { Change } from "./origins.ts";
-import { move, openQueue, publish, purge, put, removeQueue } from "./puts.ts";
+import { urgencyOf } from "./overload.ts";
+import { endForwarded, receive } from "./puts/forwarding.ts";
+import { move, openQueue, publish, purge, put, removeQueue } from "./puts/puts.ts";
 import type { Queue } from "./queue.ts";
-import { shownSettings } from "./quota.ts";
-import type { Session } from "./sessions.ts";
+import { needsSignOfLife } from "./retries/suspects.ts";
+import type { Session } from "./session.ts";
+import { changeSettings, reviewSettings } from "./sessions/declarations.ts";
+import { closeSession, endSessions, openSession, renew } from "./sessions/leases.ts";
+import type { Change } from "./settings/origins.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
 import { State } from "./state.ts";
-import { needsSignOfLife } from "./suspects.ts";
-import { urgencyOf } from "./urgency.ts";
 
 /** The state machine of a group's queues, wherever it keeps its state. */
 export class QueuesMachine {

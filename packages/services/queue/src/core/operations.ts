@@ -1,19 +1,19 @@
 import { reserveStartOf } from "@coterie/state-machine";
+import { usesReserve } from "./capacity/reserve.ts";
 import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";
-import { type CancelId, cancelById, cancelMessage } from "./custom-ids.ts";
-import { type Declare, declare } from "./declarations.ts";
-import { release } from "./dispatch.ts";
-import { type FlowPut, putFlows } from "./flows.ts";
+import { release } from "./delivery/dispatch.ts";
+import { type AcknowledgeLate, acknowledgeLate } from "./delivery/late-acknowledgements.ts";
+import { type CancelId, cancelById, cancelMessage } from "./find-by-id.ts";
+import { type FlowPut, putFlows } from "./flows/flows.ts";
 import type { Report } from "./history/recorder.ts";
-import { type AcknowledgeLate, acknowledgeLate } from "./late-work.ts";
-import { closeSession } from "./leases.ts";
 import { limits } from "./limits.ts";
 import type { Message } from "./message.ts";
-import { mayMove, moveMessage } from "./moves.ts";
-import { type PutBatch, putBatch } from "./put-batch.ts";
+import { type PutBatch, putBatch } from "./puts/put-batch.ts";
 import type { Queue } from "./queue.ts";
-import { usesReserve } from "./reserve.ts";
+import { mayMove, moveMessage } from "./retries/moves.ts";
+import { type Declare, declare } from "./sessions/declarations.ts";
+import { closeSession } from "./sessions/leases.ts";
 import type { State } from "./state.ts";
 
 /**

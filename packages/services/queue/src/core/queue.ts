@@ -1,5 +1,7 @@
 import { type Collections, pagesOf, type Sorted, type Steps } from "./collections.ts";
-import { hasKeyLimits, KeyLimits, keyRateWindowOf, keyTurnOrder } from "./key-limits.ts";
+import { ExpiringIds } from "./ids/expiring-ids.ts";
+import { type IdsGroup, RememberedIds } from "./ids/remembered-ids.ts";
+import { hasKeyLimits, KeyLimits, keyRateWindowOf, keyTurnOrder } from "./keys/key-limits.ts";
 import {
   byTurn,
   edgeOfKey,
@@ -13,12 +15,10 @@ import {
   sizeOf,
   turnOrder,
 } from "./message.ts";
-import { ExpiringIds } from "./own-ids.ts";
-import { type IdsGroup, RememberedIds } from "./put-ids.ts";
-import { Rate } from "./rate.ts";
-import type { Consumer, Session } from "./sessions.ts";
-import { type Override, type QueueSettings, unlimited } from "./settings.ts";
-import { Suspects } from "./suspects.ts";
+import { Rate } from "./rate-limits/rate.ts";
+import { Suspects } from "./retries/suspects.ts";
+import type { Consumer, Session } from "./session.ts";
+import { type Override, type QueueSettings, unlimited } from "./settings/settings.ts";
 import { type Tree, tree } from "./tree.ts";
 
 type Memory = readonly [RememberedIds, forMs: number];

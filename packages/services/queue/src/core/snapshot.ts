@@ -1,18 +1,18 @@
 import { batches, snapshotRecords, values } from "@coterie/state-machine";
 import { bodyOf, bytesOf } from "./body.ts";
 import type { View } from "./collections.ts";
-import { addConsumer } from "./dispatch.ts";
+import { addConsumer } from "./delivery/dispatch.ts";
 import type { ArchiveHead } from "./history/archive.ts";
 import type { HistoryClock } from "./history/recorder.ts";
-import { hasKeyLimits } from "./key-limits.ts";
+import type { ExpiringIds } from "./ids/expiring-ids.ts";
+import { hasKeyLimits } from "./keys/key-limits.ts";
 import { type Message, optionalFields, sizeOf, usual } from "./message.ts";
-import type { ExpiringIds } from "./own-ids.ts";
 import type { Queue, Totals } from "./queue.ts";
-import type { RateEntry } from "./rate.ts";
-import type { Consumer, Session } from "./sessions.ts";
-import type { QueueSettings } from "./settings.ts";
+import type { RateEntry } from "./rate-limits/rate.ts";
+import { watch } from "./retries/suspects.ts";
+import type { Consumer, Session } from "./session.ts";
+import type { QueueSettings } from "./settings/settings.ts";
 import { State } from "./state.ts";
-import { watch } from "./suspects.ts";
 import { noShift, type Shift } from "./timers.ts";
 
 // A snapshot is a list of records, each preceded by its length in 4 bytes: a head, the queues, the sessions with their

@@ -16,8 +16,8 @@ import {
 } from "../options.ts";
 import type { History } from "./history/types.ts";
 import type { MessageInfo, QueuesPage } from "./inspector.ts";
-import { shownDeath } from "./lost-attempts.ts";
 import { NamedQueue, type Queue, type QueueParts } from "./named-queue.ts";
+import { shownDeath } from "./retries/lost-attempts.ts";
 import type { Catalog } from "./views.ts";
 
 /** One process's access to the queues of a group. */

@@ -16,8 +16,8 @@ import {
 } from "../core/inspection.ts";
 import { limits } from "../core/limits.ts";
 import { customIdOf, type Death, placeOf } from "../core/message.ts";
-import type { Origins } from "../core/origins.ts";
-import { unlimited, version7Settings } from "../core/settings.ts";
+import type { Origins } from "../core/settings/origins.ts";
+import { unlimited, version7Settings } from "../core/settings/settings.ts";
 import { NoQueueError } from "../errors.ts";
 import {
   type CurrentOptions,
@@ -27,9 +27,9 @@ import {
   pageTable,
   type QueuesLog,
 } from "../options.ts";
-import { type ChildOutcome, childOutcomeOf } from "./delivery.ts";
-import { lostAttemptsMaxDefault, shownDeath, shownReason } from "./lost-attempts.ts";
-import { causeOf } from "./stored-error.ts";
+import { type ChildOutcome, childOutcomeOf } from "./delivery/delivery.ts";
+import { lostAttemptsMaxDefault, shownDeath, shownReason } from "./retries/lost-attempts.ts";
+import { causeOf } from "./retries/stored-error.ts";
 
 /** The number of a queue's messages in each state. */
 export interface Counts extends BasicCounts {

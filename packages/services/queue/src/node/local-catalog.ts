@@ -2,11 +2,11 @@ import { type Clock, Deadline, type Wait } from "@coterie/host";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { QueuesMachine } from "../core/machine.ts";
-import { type Change, changedValues, isSame, resolve } from "../core/origins.ts";
-import { unlimited, version7Settings } from "../core/settings.ts";
+import { type Change, changedValues, isSame, resolve } from "../core/settings/origins.ts";
+import { unlimited, version7Settings } from "../core/settings/settings.ts";
 import { QueueElsewhereError, valuesOf } from "../errors.ts";
 import { chooseQueueOptions, type QueueOptions, type QueuesLog } from "../options.ts";
-import type { Clusters } from "./clusters.ts";
+import type { Clusters } from "./forwarding/clusters.ts";
 import type { Catalog } from "./views.ts";
 
 /** The queues in this node's copy of the state. */

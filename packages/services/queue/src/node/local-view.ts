@@ -1,15 +1,15 @@
 import { ifAvailable, isUnavailable } from "@coterie/disk-state/internal";
 import type { Clock, Wait } from "@coterie/host";
+import { usesReserve } from "../core/capacity/reserve.ts";
 import type { QueuesMachine } from "../core/machine.ts";
-import type { PutBatch } from "../core/put-batch.ts";
-import { usesReserve } from "../core/reserve.ts";
-import type { QueueSettings } from "../core/settings.ts";
+import type { PutBatch } from "../core/puts/put-batch.ts";
+import type { QueueSettings } from "../core/settings/settings.ts";
 import { rethrowAfter } from "../errors.ts";
 import type { QueuesLog } from "../options.ts";
-import { wasCancelled } from "./cancelled-ids.ts";
-import type { PutCommand } from "./put-commands.ts";
-import { checkAfterPut, checkBeforePut, type Flows } from "./repeated-flows.ts";
-import { type Lack, Room } from "./room.ts";
+import { wasCancelled } from "./puts/cancelled-ids.ts";
+import type { PutCommand } from "./puts/put-commands.ts";
+import { checkAfterPut, checkBeforePut, type Flows } from "./puts/repeated-flows.ts";
+import { type Lack, Room } from "./puts/wait-for-room.ts";
 import { Upgrade } from "./upgrade.ts";
 import type { InboxView, ProducerView } from "./views.ts";
 

@@ -5,7 +5,7 @@ import { values } from "@coterie/state-machine";
 import type { Command, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition, Operation } from "../core/operations.ts";
-import type { Origins } from "../core/origins.ts";
+import type { Origins } from "../core/settings/origins.ts";
 import { NoQueueError, QueueInUseError, rethrowAfter, valuesOf } from "../errors.ts";
 import {
   type CurrentOptions,
@@ -22,14 +22,14 @@ import {
   type QueueOptions,
   type QueuesLog,
 } from "../options.ts";
-import type { Delivery, HeldMessage } from "./delivery.ts";
+import type { Delivery, HeldMessage } from "./delivery/delivery.ts";
+import type { Inbox } from "./delivery/inbox.ts";
+import { type Consumer, type Handler, Worker } from "./delivery/worker.ts";
 import type { Move } from "./early-moves.ts";
-import type { Inbox } from "./inbox.ts";
 import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
-import { shownDeath } from "./lost-attempts.ts";
-import type { Producer } from "./producer.ts";
+import type { Producer } from "./puts/producer.ts";
+import { shownDeath } from "./retries/lost-attempts.ts";
 import type { ProducerView } from "./views.ts";
-import { type Consumer, type Handler, Worker } from "./worker.ts";
 
 /** A message that `peek` has found. */
 export interface WaitingMessage<Body>

@@ -1,12 +1,12 @@
 // What the code that callers use must know about the group. A node looks into its own copy of the state. A client knows only
 // what its gateway has told it, and leaves the other checks to the gateway.
 import type { Cancel, Wait } from "@coterie/host";
-import type { PutBatch } from "../core/put-batch.ts";
-import type { QueueSettings } from "../core/settings.ts";
+import type { PutBatch } from "../core/puts/put-batch.ts";
+import type { QueueSettings } from "../core/settings/settings.ts";
 import type { QueueOptions } from "../options.ts";
-import type { PutCommand } from "./put-commands.ts";
-import type { Flows } from "./repeated-flows.ts";
-import type { Lack, Room } from "./room.ts";
+import type { PutCommand } from "./puts/put-commands.ts";
+import type { Flows } from "./puts/repeated-flows.ts";
+import type { Lack, Room } from "./puts/wait-for-room.ts";
 import type { Upgrades } from "./upgrade.ts";
 
 /** Knows and creates queues. */

@@ -4,13 +4,13 @@ import type { Command } from "../core/commands.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Addition } from "../core/operations.ts";
-import { originsOf } from "../core/origins.ts";
 import type { Queue } from "../core/queue.ts";
+import { originsOf } from "../core/settings/origins.ts";
 import type { QueuesLog } from "../options.ts";
-import type { Inbox } from "./inbox.ts";
+import type { Inbox } from "./delivery/inbox.ts";
 import type { Inspector } from "./inspector.ts";
-import { shownReason } from "./lost-attempts.ts";
 import { capitalized, nounOfStored } from "./nouns.ts";
+import { shownReason } from "./retries/lost-attempts.ts";
 
 const checkMs = 5_000;
 /** Failures within this time share a warning. */

@@ -1,5 +1,5 @@
 // The names of a delivery's fields take longer to encode than its values, so a gateway sends lists. New fields go to the end.
-import type { Delivered } from "../node/delivery.ts";
+import type { Delivered } from "../node/delivery/delivery.ts";
 
 export type DeliveryRow = readonly unknown[];
 

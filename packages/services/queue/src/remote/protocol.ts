@@ -2,8 +2,8 @@
 import type { RemoteLog } from "@coterie/client-protocol/internal";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import type { MessageNews } from "../core/history/life.ts";
-import type { QueueSettings } from "../core/settings.ts";
-import type { Delivered } from "../node/delivery.ts";
+import type { QueueSettings } from "../core/settings/settings.ts";
+import type { Delivered } from "../node/delivery/delivery.ts";
 import type { DeliveryRow } from "./delivery-rows.ts";
 
 /** The answer to a query, with the gateway's times. */

@@ -1,6 +1,6 @@
 import type { Body } from "../body.ts";
 import type { Collections, Steps } from "../collections.ts";
-import type { QueueSettings } from "../settings.ts";
+import type { QueueSettings } from "../settings/settings.ts";
 import { Blobs, kinds } from "./blobs.ts";
 import { addBlock, appendRecord, Block, type Ended, type Extras } from "./blocks.ts";
 import { type EndState, endStates, historyLimits, keepMsOf, type StoredOutcome, tagBytesOf } from "./life.ts";

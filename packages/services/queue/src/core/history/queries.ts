@@ -1,4 +1,4 @@
-import { findById } from "../custom-ids.ts";
+import { findById } from "../find-by-id.ts";
 import type { State } from "../state.ts";
 import { type FoundEvents, type FoundLife, findEvents, findLife } from "./lookup.ts";
 import { type FoundPage, type Search, search } from "./search.ts";

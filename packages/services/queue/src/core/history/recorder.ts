@@ -5,7 +5,7 @@ import type { Put, Result } from "../commands.ts";
 import { limits } from "../limits.ts";
 import { customIdOf, type Message } from "../message.ts";
 import type { Queue } from "../queue.ts";
-import type { Session } from "../sessions.ts";
+import type { Session } from "../session.ts";
 import { Archive, type ArchiveGroup } from "./archive.ts";
 import { kinds } from "./blobs.ts";
 import type { Extras } from "./blocks.ts";

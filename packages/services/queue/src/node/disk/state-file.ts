@@ -8,8 +8,8 @@ import {
 } from "@coterie/disk-state/internal";
 import { NewerDataError, OptionError } from "@coterie/host";
 import { type ReplicaChanges, type ReplicaRecords, values } from "@coterie/state-machine";
-import { hasKeyLimits } from "../../core/key-limits.ts";
-import type { RememberedIds } from "../../core/put-ids.ts";
+import type { RememberedIds } from "../../core/ids/remembered-ids.ts";
+import { hasKeyLimits } from "../../core/keys/key-limits.ts";
 import { headsOf, resume, type StoredRecord, take } from "../../core/snapshot.ts";
 import { State } from "../../core/state.ts";
 import { QueueCorruptError } from "../../errors.ts";

@@ -19,10 +19,10 @@ import { limits } from "../../core/limits.ts";
 import { supersededReason } from "../../core/message.ts";
 import { NoMessageError } from "../../errors.ts";
 import { checkCustomId, checkId, checkName, checkWait, pageTable } from "../../options.ts";
-import { shownReason } from "../lost-attempts.ts";
 import type { QueueParts } from "../named-queue.ts";
 import { capitalized, nounOfStored } from "../nouns.ts";
-import { causeOf } from "../stored-error.ts";
+import { shownReason } from "../retries/lost-attempts.ts";
+import { causeOf } from "../retries/stored-error.ts";
 import type { Catalog } from "../views.ts";
 import type { Attempt, History, LivesPage, MessageLife, SearchOptions, StreamOptions } from "./types.ts";
 

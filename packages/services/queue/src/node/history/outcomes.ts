@@ -2,9 +2,9 @@ import type { Cancel } from "@coterie/host";
 import { values } from "@coterie/state-machine";
 import { pooledBytesOf } from "../../core/body.ts";
 import type { MessageNews, StoredOutcome } from "../../core/history/life.ts";
-import { shownReason } from "../lost-attempts.ts";
-import { awaited } from "../put-commands.ts";
-import { causeOf } from "../stored-error.ts";
+import { awaited } from "../puts/put-commands.ts";
+import { shownReason } from "../retries/lost-attempts.ts";
+import { causeOf } from "../retries/stored-error.ts";
 import type { MessageLife } from "./types.ts";
 
 /** The methods may be called while a command is applied, and must not throw. */

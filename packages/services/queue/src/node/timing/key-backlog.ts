@@ -1,5 +1,5 @@
-import { sharesKeys } from "../../core/key-limits.ts";
-import { firstOfKey } from "../../core/key-order.ts";
+import { sharesKeys } from "../../core/keys/key-limits.ts";
+import { firstOfKey } from "../../core/keys/key-order.ts";
 import { edgeOfKey, type Message, placeOf } from "../../core/message.ts";
 import type { Queue } from "../../core/queue.ts";
 import type { State } from "../../core/state.ts";

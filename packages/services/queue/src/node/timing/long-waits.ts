@@ -1,4 +1,4 @@
-import { firstOfKey } from "../../core/key-order.ts";
+import { firstOfKey } from "../../core/keys/key-order.ts";
 import { edgeOfKey, type Message, placeOf } from "../../core/message.ts";
 import type { Queue } from "../../core/queue.ts";
 import type { State } from "../../core/state.ts";
