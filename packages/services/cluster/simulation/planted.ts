@@ -17,7 +17,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "running-job-not-cancelled",
     "A cancelled run lets its running job go on.",
-    "objects/src/workflows/tasks.ts",
+    "objects/src/workflows/jobs/tasks.ts",
     ".cancel(id, { running: true })",
     ".cancel(id)",
   ),

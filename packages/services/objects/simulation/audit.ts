@@ -1,7 +1,7 @@
 // What must be true in the end, once the nodes are healthy.
-import { dataPrefix, keysOf } from "../src/core/keys.ts";
-import { hasState, parkedAt } from "../src/core/record.ts";
-import { readRun } from "../src/workflows/run-index.ts";
+import { dataPrefix, keysOf } from "../src/core/storage/keys.ts";
+import { hasState, parkedAt } from "../src/core/storage/record.ts";
+import { readRun } from "../src/workflows/search/run-index.ts";
 import { cells, endRun } from "./calls.ts";
 import { followed, type Member } from "./member.ts";
 import type { Observer } from "./observer.ts";

@@ -2,7 +2,7 @@
 import type { Wait } from "@coterie/host";
 import type { Objects } from "../src/index.ts";
 import { defineWorkflow, type RunStreamEvent, searchRuns, streamOf } from "../src/workflows/index.ts";
-import { type ReadRun, scanRuns } from "../src/workflows/run-index.ts";
+import { type ReadRun, scanRuns } from "../src/workflows/search/run-index.ts";
 import type { Job, Observer } from "./observer.ts";
 
 interface Surroundings {

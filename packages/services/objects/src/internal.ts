@@ -1,4 +1,4 @@
 // For the other packages of Coterie. Any release may change these exports.
 
-export { reachJobs } from "./node/cancelled-work.ts";
-export { allowsReports, reportQueueOf } from "./workflows/report-queues.ts";
+export { allowsReports, reportQueueOf } from "./workflows/jobs/report-queues.ts";
+export { reachJobs } from "./workflows/without-worker/cancelled-work.ts";

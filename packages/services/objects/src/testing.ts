@@ -3,7 +3,7 @@ import { nodeWiring } from "./node/create-objects.ts";
 import { startTestObjects, type TestObjects, type TestOptions } from "./test-objects.ts";
 
 export { inspectObjects } from "./test-objects.ts";
-export { type StepWatcher, stepWatchers, type WatchedStep } from "./workflows/step-middleware.ts";
+export { type StepWatcher, stepWatchers, type WatchedStep } from "./workflows/steps/step-middleware.ts";
 export type { TestObjects, TestOptions };
 
 /** Starts objects on a store in memory. It opens no socket and no file. */

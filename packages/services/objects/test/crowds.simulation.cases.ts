@@ -5,17 +5,17 @@ import { StoreLimitError } from "@coterie/store";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { Calls } from "../src/client/calls.ts";
-import { Draft } from "../src/core/draft.ts";
-import { ObjectKeys } from "../src/core/keys.ts";
-import { dueAt, encodeRecord, newRecord, noRecord } from "../src/core/record.ts";
+import { Draft } from "../src/core/storage/draft.ts";
+import { ObjectKeys } from "../src/core/storage/keys.ts";
+import { dueAt, encodeRecord, newRecord, noRecord } from "../src/core/storage/record.ts";
 import { PresenceLists } from "../src/gateway/presence-lists.ts";
 import { PresenceWriter } from "../src/gateway/presence-writer.ts";
 import { createObjects } from "../src/index.ts";
-import { Committer } from "../src/node/committer.ts";
-import { sweepDeleted } from "../src/node/leftovers.ts";
-import { StrandedAlarms } from "../src/node/stranded.ts";
+import { sweepDeleted } from "../src/legacy/deleted-records.ts";
+import { Committer } from "../src/node/storage/committer.ts";
 import { limitedWarnings } from "../src/node/warnings.ts";
 import { defineWorkflow, listRuns, resultOf } from "../src/workflows/index.ts";
+import { StrandedAlarms } from "../src/workflows/without-worker/stranded-alarms.ts";
 import { onStore, upTo } from "./support/store.ts";
 
 test("crowds: each subscriber gets all broadcasts in order, at any pace, and without a later one", async (t) => {

@@ -1,7 +1,7 @@
-import "./oldest-runs.cases.ts";
-import "./repair.cases.ts";
-import "./search.cases.ts";
-import "./definitions.cases.ts";
-import "./limits.cases.ts";
-import "./streams.cases.ts";
-import "./stored-steps.cases.ts";
+import "./workflows/oldest-runs.cases.ts";
+import "./workflows/run-retries.cases.ts";
+import "./workflows/search.cases.ts";
+import "./workflows/definitions.cases.ts";
+import "./workflows/limiter.cases.ts";
+import "./workflows/streams.cases.ts";
+import "./workflows/stored-steps.cases.ts";

@@ -1,5 +1,5 @@
 import { WebSocketLink } from "@coterie/node-kit/web-client";
-import { decode, encodeMessage, isRich } from "../core/json.ts";
+import { decode, encodeMessage, isRich } from "../core/values/json.ts";
 import type { Definitions } from "../definition.ts";
 import { Calls } from "./calls.ts";
 import { GatewayError } from "./error.ts";

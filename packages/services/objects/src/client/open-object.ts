@@ -1,5 +1,5 @@
 import { later, reportListenerError } from "@coterie/node-kit/web-client";
-import { copy } from "../core/json.ts";
+import { copy } from "../core/values/json.ts";
 import type { AnyDefinition } from "../definition.ts";
 import type { Calls, Sender } from "./calls.ts";
 import { GatewayError } from "./error.ts";

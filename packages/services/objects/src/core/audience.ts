@@ -1,7 +1,7 @@
 // Broadcasts for some clients only. The audience is stored with the message, so it also holds for clients that resume.
 import type { Audience, Broadcast, ClientConnection } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
-import { decode } from "./json.ts";
+import { decode } from "./values/json.ts";
 
 /** Earlier releases cannot decode a text with this mark, so their gateways never send it to the wrong clients. */
 const mark = "@";

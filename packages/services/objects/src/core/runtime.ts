@@ -4,8 +4,8 @@ import { type StandardSchema, type TraceContext, validateInput } from "@coterie/
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";
 import type { Counters } from "./counters.ts";
-import { copy } from "./json.ts";
 import { errorLengthMax } from "./limits.ts";
+import { copy } from "./values/json.ts";
 
 /** Why the node has aborted work that it could not wait for any longer. The work is not at fault. */
 export class InterruptedError extends StoppedError {

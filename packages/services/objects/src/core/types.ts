@@ -2,9 +2,9 @@ import { warnOfUnknown } from "@coterie/host";
 import type { AnyDefinition, Definitions } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
 import { connectionMethods } from "./connections.ts";
-import { encode } from "./json.ts";
 import { stateBytesMax } from "./limits.ts";
 import { hooksOf, type WorkflowHooks } from "./runtime.ts";
+import { encode } from "./values/json.ts";
 
 /** A definition that was checked. */
 export interface ObjectType {

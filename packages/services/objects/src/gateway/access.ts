@@ -1,8 +1,8 @@
 import { GatewayError } from "../client/error.ts";
 import type { Invocation } from "../client/wire.ts";
 import { isTextList } from "../core/audience.ts";
-import { copy, encode } from "../core/json.ts";
-import { demandName } from "../core/keys.ts";
+import { demandName } from "../core/storage/keys.ts";
+import { copy, encode } from "../core/values/json.ts";
 import type { BrowserMethods } from "../definition.ts";
 import { demandSafeArgument, demandStorableOutput } from "./client-values.ts";
 import type { GatewayCaller, Grant } from "./options.ts";

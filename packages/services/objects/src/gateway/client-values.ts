@@ -1,5 +1,5 @@
 import { GatewayError } from "../client/error.ts";
-import { encodePart } from "../core/json.ts";
+import { encodePart } from "../core/values/json.ts";
 
 /** A recursive schema would overflow the stack on a deeper argument. */
 const DEPTH_MAX = 200;

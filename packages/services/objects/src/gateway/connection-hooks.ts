@@ -3,7 +3,7 @@ import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Lease } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";
 import { ConnectionKeys, connectMethod, type StoredConnection } from "../core/connections.ts";
-import { encode } from "../core/json.ts";
+import { encode } from "../core/values/json.ts";
 import type { Objects } from "../definition.ts";
 import { disconnect, type Ended } from "../node/disconnects.ts";
 import type { GatewayCaller } from "./options.ts";

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { Heartbeat, POLICY, RESTART, SILENCE_MS_MAX } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
 import type { Call, Open, Problem, ToClient } from "../client/wire.ts";
-import { encodeMessage, isRich } from "../core/json.ts";
+import { encodeMessage, isRich } from "../core/values/json.ts";
 import { Channel, type Client, type GatewayParts } from "./channel.ts";
 import { parseMessage } from "./parse.ts";
 

@@ -1,5 +1,5 @@
 import type { ToGateway } from "../client/wire.ts";
-import { decode } from "../core/json.ts";
+import { decode } from "../core/values/json.ts";
 
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 const isText = (value: unknown): value is string => typeof value === "string";

@@ -2,8 +2,15 @@
 import { OptionError } from "@coterie/host";
 import { timeMax } from "../core/limits.ts";
 import { ObjectVersionError } from "../errors.ts";
-import { cursorOf, type Hit, isCursor, listReader, type Source, walkIndex } from "../workflows/index-walk.ts";
-import { idAt, placeOf, statuses } from "../workflows/run-index.ts";
+import {
+  cursorOf,
+  type Hit,
+  isCursor,
+  listReader,
+  type Source,
+  walkIndex,
+} from "../workflows/search/index-walk.ts";
+import { idAt, placeOf, statuses } from "../workflows/search/run-index.ts";
 import { inputItemOf, type RunState } from "../workflows/state.ts";
 import { hasObjects } from "./list-types.ts";
 import { keysAt, type Reading, runRow } from "./reading.ts";

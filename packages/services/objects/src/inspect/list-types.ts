@@ -1,10 +1,10 @@
 import { OptionError } from "@coterie/host";
-import { dataPrefix, dueKey, parseDue, runsPrefix, typePrefix } from "../core/keys.ts";
-import { parkedAt } from "../core/record.ts";
+import { dataPrefix, dueKey, parseDue, runsPrefix, typePrefix } from "../core/storage/keys.ts";
+import { parkedAt } from "../core/storage/record.ts";
 import { isTypeName } from "../core/types.ts";
-import { idAt, listOf } from "../workflows/run-index.ts";
-import { stuckText } from "../workflows/stuck-steps.ts";
-import { type Need, needOf } from "../workflows/without-code.ts";
+import { idAt, listOf } from "../workflows/search/run-index.ts";
+import { stuckText } from "../workflows/steps/stuck-steps.ts";
+import { type Need, needOf } from "../workflows/without-worker/without-code.ts";
 import { keysAt, type Reading, runIn, runRow } from "./reading.ts";
 import type { RunRow, TypeAddress, TypeHealth, TypeView } from "./views.ts";
 

@@ -1,7 +1,7 @@
-import { decode } from "../core/json.ts";
-import { keysOf, numberOf, typePrefix } from "../core/keys.ts";
 import type { Placement } from "../core/placement.ts";
-import { decodeRecord, hasState, noRecord, type ObjectRecord, parkedAt } from "../core/record.ts";
+import { keysOf, numberOf, typePrefix } from "../core/storage/keys.ts";
+import { decodeRecord, hasState, noRecord, type ObjectRecord, parkedAt } from "../core/storage/record.ts";
+import { decode } from "../core/values/json.ts";
 import { keysAt, type Reading } from "./reading.ts";
 import { cut, valueText } from "./texts.ts";
 import type {

@@ -1,5 +1,5 @@
-import { decode } from "../core/json.ts";
-import { numberOf } from "../core/keys.ts";
+import { numberOf } from "../core/storage/keys.ts";
+import { decode } from "../core/values/json.ts";
 import {
   type HistoryItem,
   hasEnded,
@@ -10,7 +10,7 @@ import {
   type RunState,
   type Turn,
 } from "../workflows/state.ts";
-import { describeStep } from "../workflows/steps.ts";
+import { describeStep } from "../workflows/steps/steps.ts";
 import type { EndedStep, StepKind } from "../workflows/types.ts";
 import { readStream } from "./read-stream.ts";
 import { type FoundRecord, keysAt, type Reading, runRow } from "./reading.ts";

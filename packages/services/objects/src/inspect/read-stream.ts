@@ -1,6 +1,6 @@
 import { StreamText } from "@coterie/service-blocks/internal";
 import { decodeBroadcast } from "../core/audience.ts";
-import { eventsOf } from "../workflows/streams.ts";
+import { eventsOf } from "../workflows/results/streams.ts";
 import { type FoundRecord, keysAt, type Reading } from "./reading.ts";
 import type { ObjectAddress } from "./views.ts";
 

@@ -1,12 +1,12 @@
 import { type Clock, type Deadline, sleep } from "@coterie/host";
 import type { Entry, Keys, Store } from "@coterie/store";
-import { decode } from "../core/json.ts";
-import { nodesPrefix, ObjectKeys, reserveKey } from "../core/keys.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
-import { decodeRecord, type ObjectRecord } from "../core/record.ts";
+import { nodesPrefix, ObjectKeys, reserveKey } from "../core/storage/keys.ts";
+import { decodeRecord, type ObjectRecord } from "../core/storage/record.ts";
+import { decode } from "../core/values/json.ts";
 import { ObjectVersionError } from "../errors.ts";
-import { spoken } from "../workflows/execution.ts";
-import { markKey } from "../workflows/run-index.ts";
+import { spoken } from "../workflows/replay/execution.ts";
+import { markKey } from "../workflows/search/run-index.ts";
 import type { RunState, StoredRun } from "../workflows/state.ts";
 import { readSteps } from "../workflows/stored-steps.ts";
 import { lineOf } from "./texts.ts";

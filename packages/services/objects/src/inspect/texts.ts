@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";
 import type { ErrorInfo } from "@coterie/host";
-import { encode, isRich } from "../core/json.ts";
+import { encode, isRich } from "../core/values/json.ts";
 import type { ErrorView } from "./views.ts";
 
 export const cut = (text: string, lengthMax: number): string =>

@@ -1,13 +1,13 @@
 import type { Cancel } from "@coterie/host";
 import { ChangeWaiter, type ClockJumps } from "@coterie/service-blocks/internal";
 import { StoreLimitError } from "@coterie/store";
-import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/keys.ts";
-import { shares } from "../core/shares.ts";
-import type { Activations } from "./activations.ts";
-import type { Committer } from "./committer.ts";
+import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/storage/keys.ts";
+import { shares } from "../core/storage/reserve-shares.ts";
+import type { Activations } from "./activations/activations.ts";
 import type { Parts } from "./parts.ts";
+import type { Registry } from "./placement/registry.ts";
 import type { Quarantine } from "./quarantine.ts";
-import type { Registry } from "./registry.ts";
+import type { Committer } from "./storage/committer.ts";
 import type { DuePage } from "./wiring.ts";
 
 /** The index is read at least this often, to notice steps of the wall clock and alarms that other nodes have set. */

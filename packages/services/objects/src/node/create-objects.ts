@@ -2,9 +2,9 @@ import type { Host, Wait } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import type { Definitions, Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";
+import { Relay, reachesClients } from "./calls/relay.ts";
 import { ObjectsNode } from "./objects-node.ts";
-import { Relay, reachesClients } from "./relay.ts";
-import { StoredRoster } from "./stored-roster.ts";
+import { StoredRoster } from "./placement/stored-roster.ts";
 import { isSharded, readDue, type Wiring } from "./wiring.ts";
 
 const pageSize = 64;

@@ -2,10 +2,10 @@ import { errorText } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { ConnectionKeys, disconnectMethod, type StoredConnection } from "../core/connections.ts";
 import { isNamed } from "../core/error-names.ts";
-import { decode } from "../core/json.ts";
+import { decode } from "../core/values/json.ts";
 import type { Objects } from "../definition.ts";
 import type { Parts } from "./parts.ts";
-import type { Registry } from "./registry.ts";
+import type { Registry } from "./placement/registry.ts";
 
 const attemptsMax = 3;
 const retryMs = 1_000;

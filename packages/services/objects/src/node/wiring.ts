@@ -1,9 +1,9 @@
 // What differs between the objects of a node and those of a client, apart from the store.
 import type { Cancel, Channel, Wait } from "@coterie/host";
 import type { Store } from "@coterie/store";
-import { type Due, type KeyRange, parseDue } from "../core/keys.ts";
-import type { Message } from "../core/messages.ts";
+import type { Message } from "../core/calls/messages.ts";
 import type { Member } from "../core/placement.ts";
+import { type Due, type KeyRange, parseDue } from "../core/storage/keys.ts";
 
 export interface Wiring {
   /** The address of this process. */

@@ -2,11 +2,11 @@
 
 export { ObjectsInspector, ownKeysOf } from "../inspect/objects-inspector.ts";
 export type * as Views from "../inspect/views.ts";
+export { prefixesOn, reachClients } from "../node/calls/relay.ts";
 export { namedWorkflows } from "../node/create-objects.ts";
-export { prefixesOn, reachClients } from "../node/relay.ts";
 export { defaultPrefix } from "../options.ts";
-export { resultOf } from "../workflows/runs.ts";
-export { streamOf } from "../workflows/streams.ts";
+export { resultOf } from "../workflows/results/runs.ts";
+export { streamOf } from "../workflows/results/streams.ts";
 export { objectsMethods } from "./objects-methods.ts";
 export { remoteObjects } from "./remote-objects.ts";
 export { objectKeysOf } from "./scopes.ts";

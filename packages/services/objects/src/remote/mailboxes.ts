@@ -2,8 +2,8 @@ import type { Caller } from "@coterie/client-protocol/internal/gateway";
 import type { Clock } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { clientAddress } from "../core/addresses.ts";
-import type { Message } from "../core/messages.ts";
-import { type Clients, placeMs } from "../node/relay.ts";
+import type { Message } from "../core/calls/messages.ts";
+import { type Clients, placeMs } from "../node/calls/relay.ts";
 import type { Letter } from "./protocol.ts";
 
 // Lengths are in UTF-16 code units. A message that does not fit is dropped, and its caller repeats the call.

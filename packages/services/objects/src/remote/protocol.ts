@@ -1,5 +1,5 @@
 // The results of a gateway's methods. Every argument has the `prefix` of the objects.
-import type { Message } from "../core/messages.ts";
+import type { Message } from "../core/calls/messages.ts";
 
 /** The result of `objects.open`. */
 export interface Opened {

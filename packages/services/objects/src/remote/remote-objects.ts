@@ -8,10 +8,10 @@ import {
 import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
 import { LeaseLostError, type Store, StoreLimitError } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
-import type { KeyRange } from "../core/keys.ts";
-import type { Message } from "../core/messages.ts";
-import { failed } from "../core/outcome.ts";
+import type { Message } from "../core/calls/messages.ts";
+import { failed } from "../core/calls/outcome.ts";
 import type { Member } from "../core/placement.ts";
+import type { KeyRange } from "../core/storage/keys.ts";
 import type { Definitions, Objects } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
 import { ObjectsNode, type Setup } from "../node/objects-node.ts";

@@ -14,11 +14,11 @@ import {
 import { OptionError } from "@coterie/host";
 import { validTraceContext } from "@coterie/service-blocks/internal";
 import { clientOf } from "../core/addresses.ts";
-import { demandName } from "../core/keys.ts";
+import { isResponse, type Message } from "../core/calls/messages.ts";
+import { errorOf, isFailure } from "../core/calls/outcome.ts";
 import { idLengthMax, listedMethodsMax, messageBytesMax, methodLengthMax } from "../core/limits.ts";
-import { isResponse, type Message } from "../core/messages.ts";
-import { errorOf, isFailure } from "../core/outcome.ts";
 import type { Member } from "../core/placement.ts";
+import { demandName } from "../core/storage/keys.ts";
 import { isTypeName } from "../core/types.ts";
 import { timeoutMsMax } from "../options.ts";
 

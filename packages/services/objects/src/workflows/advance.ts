@@ -1,21 +1,21 @@
 import { messagesOf } from "@coterie/host";
 import { validateInput } from "@coterie/service-blocks/internal";
-import { encode } from "../core/json.ts";
 import { isInvalidInput, runtimeOf } from "../core/runtime.ts";
+import { encode } from "../core/values/json.ts";
 import { jobsOf } from "./background-work.ts";
+import { dropOldItems, renew } from "./continue-as-new.ts";
 import {
   WorkflowCancelledError,
   WorkflowChangedError,
   WorkflowParkedError,
   WorkflowUsageError,
 } from "./errors.ts";
-import { type Command, Execution, labelOf, openStepOf, spoken } from "./execution.ts";
 import { continueFailureHook } from "./failure-hook.ts";
-import { executionOf, outcomeAt, turnsOf } from "./history.ts";
-import { isRetryDue, watchJobs } from "./job-retries.ts";
+import { isRetryDue, watchJobs } from "./jobs/job-retries.ts";
 import { infoOf, shortened, storable } from "./limits.ts";
-import { dropOldItems, renew } from "./renewal.ts";
-import { expire, expiryOf, mayBeRetried } from "./retention.ts";
+import { type Command, Execution, labelOf, openStepOf, spoken } from "./replay/execution.ts";
+import { executionOf, outcomeAt, turnsOf } from "./replay/history.ts";
+import { expire, expiryOf, mayBeRetried } from "./retention/retention.ts";
 import { beginTrace, recordRun, recordWait } from "./run-spans.ts";
 import {
   type Cause,
@@ -29,9 +29,9 @@ import {
   type RunState,
   tellParent,
 } from "./state.ts";
-import { reportFailedRun } from "./step-middleware.ts";
-import { describeStep, isWait, Steps } from "./steps.ts";
-import { jobsStopBy, reviewStopping } from "./stopping.ts";
+import { reportFailedRun } from "./steps/step-middleware.ts";
+import { describeStep, isWait, Steps } from "./steps/steps.ts";
+import { jobsStopBy, reviewStopping } from "./steps/stopping.ts";
 import { isLimited, limitsConcurrency, limitsRate, type Workflow } from "./workflow.ts";
 
 // One call is one transaction, so it adds only this much to the history. Another call continues.

@@ -2,8 +2,7 @@ import { type NoFaults, rebuildError, type Storable } from "@coterie/host";
 import { hooksKey, isInvalidInput, resumeMethod, type WorkflowHooks } from "../core/runtime.ts";
 import type { ObjectDefinition } from "../definition.ts";
 import { advance, isReplayed, park } from "./advance.ts";
-import { backOff } from "./attempts.ts";
-import { isLimiter, limiterMethods, onLimiterAlarm } from "./limiter.ts";
+import { isLimiter, limiterMethods, onLimiterAlarm } from "./limiter/limiter.ts";
 import { after } from "./limits.ts";
 import {
   cancel,
@@ -15,8 +14,8 @@ import {
   start,
   starts,
 } from "./methods.ts";
-import { repairMethods } from "./repair.ts";
-import { asRunMethod, asRunMethods } from "./run-index.ts";
+import { repairMethods } from "./run-retries/retry-methods.ts";
+import { asRunMethod, asRunMethods } from "./search/run-index.ts";
 import {
   type Address,
   addToStream,
@@ -32,7 +31,8 @@ import {
   tellParent,
   ticketOf,
 } from "./state.ts";
-import { noteStopped } from "./stopping.ts";
+import { backOff } from "./steps/attempts.ts";
+import { noteStopped } from "./steps/stopping.ts";
 import type { AnyEvents, RunStatus, WorkflowFunction, WorkflowLike, WorkflowSettings } from "./types.ts";
 import { type Workflow, workflowOf } from "./workflow.ts";
 

@@ -1,11 +1,11 @@
 import { messagesOf } from "@coterie/host";
 import { runtimeOf } from "../core/runtime.ts";
 import { jobsOf } from "./background-work.ts";
-import { outcomeAt } from "./history.ts";
 import { infoOf, stopMs } from "./limits.ts";
+import { outcomeAt } from "./replay/history.ts";
 import { inStepSpan } from "./run-spans.ts";
 import { inputItemOf, type RunObject } from "./state.ts";
-import { runStep } from "./step-middleware.ts";
+import { runStep } from "./steps/step-middleware.ts";
 import type { Workflow } from "./workflow.ts";
 
 /** Lost attempts count too, so that a hook cannot crash processes for ever. */

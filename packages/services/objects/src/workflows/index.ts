@@ -1,10 +1,10 @@
 export { eventStream, type OutputStream, type StreamStatus } from "@coterie/service-blocks/internal";
 export { defineWorkflow, type WorkflowDefinition } from "./define.ts";
 export * from "./errors.ts";
+export { connectTasks, type WorkflowTasks } from "./jobs/tasks.ts";
 export type { RunControls, WorkflowMethods } from "./methods.ts";
-export { type ListRunsOptions, listRuns, type ResultOf, resultOf } from "./runs.ts";
-export { type GetRunOptions, type RunRecord, type RunsHandle, runsOf } from "./runs-handle.ts";
-export { type FoundRun, type RunPage, type SearchRunsOptions, searchRuns } from "./search.ts";
-export { type RunStreamEvent, type StreamOptions, streamOf } from "./streams.ts";
-export { connectTasks, type WorkflowTasks } from "./tasks.ts";
+export { type ListRunsOptions, listRuns, type ResultOf, resultOf } from "./results/runs.ts";
+export { type GetRunOptions, type RunRecord, type RunsHandle, runsOf } from "./results/runs-handle.ts";
+export { type RunStreamEvent, type StreamOptions, streamOf } from "./results/streams.ts";
+export { type FoundRun, type RunPage, type SearchRunsOptions, searchRuns } from "./search/search.ts";
 export type * from "./types.ts";

@@ -1,7 +1,7 @@
 import { type Chosen, describeError, OptionError, type OptionRule, type OptionTable } from "@coterie/host";
 import { isStandardSchema } from "@coterie/service-blocks/internal";
-import { decode, encodePart } from "../core/json.ts";
 import { errorLengthMax } from "../core/limits.ts";
+import { decode, encodePart } from "../core/values/json.ts";
 import { WorkflowUsageError } from "./errors.ts";
 import type { ErrorInfo, StartOptions, StepOptions, WorkflowSettings } from "./types.ts";
 

@@ -2,7 +2,6 @@
 
 import { chooseOptions, OptionError } from "@coterie/host";
 import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-blocks/internal";
-import { encode } from "../core/json.ts";
 import {
   hooksKey,
   limiterName,
@@ -12,12 +11,13 @@ import {
   type WorkflowHooks,
 } from "../core/runtime.ts";
 import { type ObjectType, typeOf } from "../core/types.ts";
+import { encode } from "../core/values/json.ts";
 import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
-import { outcomeAt } from "./history.ts";
 import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
-import { idFreeAt } from "./retention.ts";
-import { asRunMethod, asRunMethods } from "./run-index.ts";
+import { outcomeAt } from "./replay/history.ts";
+import { idFreeAt } from "./retention/retention.ts";
+import { asRunMethod, asRunMethods } from "./search/run-index.ts";
 import {
   type Address,
   hasEnded,
@@ -28,9 +28,9 @@ import {
   type RunState,
   type Start,
 } from "./state.ts";
-import { describeStep } from "./steps.ts";
+import { describeStep } from "./steps/steps.ts";
 import type { AnyEvents, InputArguments, RetryOptions, RunInfo, RunSummary, StartOptions } from "./types.ts";
-import { endWithoutCode, expireWithoutCode } from "./without-code.ts";
+import { endWithoutCode, expireWithoutCode } from "./without-worker/without-code.ts";
 
 /** The methods of a run's object. */
 export type WorkflowMethods<Input, Result> = {

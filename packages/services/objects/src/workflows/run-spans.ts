@@ -2,10 +2,10 @@
 // The workflow's function has no active span. Spans come from work that really runs and from commits, so a replay repeats none.
 import { activeTracer, type Span, type SpanAttributes } from "@coterie/service-blocks/internal";
 import { runAttributes, runtimeOf } from "../core/runtime.ts";
-import type { Command } from "./execution.ts";
+import type { Command } from "./replay/execution.ts";
 import type { RunObject } from "./state.ts";
-import { Postponement } from "./step-context.ts";
-import type { WatchedStep } from "./step-middleware.ts";
+import { Postponement } from "./steps/step-context.ts";
+import type { WatchedStep } from "./steps/step-middleware.ts";
 import type { ErrorInfo } from "./types.ts";
 
 /** Gives the run a new trace, which links to its previous one. */

@@ -1,0 +1,52 @@
+// A node whose address refuses connections has probably crashed. That is only a hint, so the node gets a chance to object: its
+// entry in the list of nodes is marked as doubted, and a live node then writes its entry again. An entry that stays marked is
+// removed, as if its lease had ended. A wrong removal costs repeated work but never safety, because commits are conditional.
+import { errorText, sleep } from "@coterie/host";
+import { decodeMember, encodeMember, type Member } from "../../core/placement.ts";
+import { nodesPrefix } from "../../core/storage/keys.ts";
+import type { Parts } from "../parts.ts";
+import { withReserve } from "../storage/reserve.ts";
+
+/** How long a doubted node has to write its entry again. */
+const objectionMs = 400;
+
+/** Checks each listed node that the transport reports as unreachable, until the signal is aborted. */
+export function checkCrashes(
+  parts: Parts,
+  listed: (id: string) => Member | undefined,
+  signal: AbortSignal,
+): void {
+  const checking = new Set<string>();
+  const stop = parts.host.transport.onUnreachable?.((id) => {
+    if (checking.has(id) || !listed(id)?.answersDoubts) return;
+    checking.add(id);
+    check(parts, id, signal)
+      .catch((error: unknown) => {
+        const text = `The objects of the unreachable node ${id} may not move before its lease ends: ${errorText(error)}`;
+        if (!signal.aborted) parts.warn("crash check", text);
+      })
+      .finally(() => checking.delete(id));
+  });
+  if (stop) signal.addEventListener("abort", stop, { once: true });
+}
+
+async function check(parts: Parts, id: string, signal: AbortSignal): Promise<void> {
+  const { store, host, options } = parts;
+  const key = nodesPrefix(options.prefix) + id;
+  const entry = await store.get(key, { signal });
+  const member = entry && decodeMember(id, entry.value);
+  if (!entry || !member?.answersDoubts) return;
+  let { revision } = entry;
+  if (!member.isDoubted) {
+    const put = { put: key, value: encodeMember({ ...member, isDoubted: true }), lease: { id: entry.lease } };
+    const marked = await withReserve(
+      parts,
+      { if: [[key, "revision", "=", revision]], do: [put] },
+      { signal },
+    );
+    if (!marked.succeeded) return;
+    revision = marked.revision;
+  }
+  await sleep(host.clock, objectionMs, signal);
+  await store.txn({ if: [[key, "revision", "=", revision]], do: [{ delete: key }] }, { signal });
+}

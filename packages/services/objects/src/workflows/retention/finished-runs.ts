@@ -1,0 +1,138 @@
+import { errorText } from "@coterie/host";
+import { ChangeWaiter } from "@coterie/service-blocks/internal";
+import { fullnessOf } from "@coterie/store/face";
+import { isClient } from "../../core/addresses.ts";
+import { Draft } from "../../core/storage/draft.ts";
+import { ObjectKeys } from "../../core/storage/keys.ts";
+import { decodeRecord } from "../../core/storage/record.ts";
+import type { Registry } from "../../node/placement/registry.ts";
+import { type IndexedRun, oldestFinishedRuns } from "../search/oldest-runs.ts";
+import { entriesOf, runIn } from "../search/run-index.ts";
+import { hasEnded } from "../state.ts";
+import { type DeletionParts, deleteRun } from "./delete-run.ts";
+import { idFreeAt } from "./retention.ts";
+
+type OwnParts = DeletionParts & { readonly registry: Registry };
+
+/** Whether runs were deleted, some may be deleted soon, or there are none to delete. */
+type Relief = "deleted" | "soon" | "none";
+
+/** Runs are deleted from the first share of the store's steady quota, until the store is below the second. */
+const [highShare, lowShare] = [0.9, 0.85];
+/** A run stays at least this long after its end, for callers that its node does not know. */
+const graceMs = 2_000;
+/** A caller that has waited for a run has this long to fetch the result. */
+const awaitedMs = 60_000;
+const awaitedMax = 100_000;
+const batchMax = 64;
+const warnEveryMs = 600_000;
+
+/** Deletes the oldest finished runs of this process's workflows while the store is almost full. */
+export class FinishedRuns {
+  readonly #parts: OwnParts;
+  readonly #types: readonly string[];
+  /** The sessions that wait for each run, by the key of its record. */
+  readonly #awaited: Map<string, Set<string>> = new Map();
+  #pass: Promise<Relief> | undefined;
+  #warnAt = 0;
+
+  constructor(parts: OwnParts) {
+    this.#parts = parts;
+    this.#types = [...parts.types].flatMap(([type, { workflow }]) => (workflow ? type : []));
+  }
+
+  /** Must be called when a caller has asked for the result of a run. */
+  onAsked({ record }: ObjectKeys, session: string, mustWait: boolean): void {
+    const sessions = this.#awaited.get(record) ?? new Set();
+    if (mustWait) sessions.add(session);
+    else sessions.delete(session);
+    if (sessions.size > 0) this.#awaited.set(record, sessions);
+    else this.#awaited.delete(record);
+    if (this.#awaited.size > awaitedMax) this.#awaited.delete(this.#awaited.keys().next().value!);
+  }
+
+  /** Runs until the node stops, and never rejects. */
+  async watch(): Promise<void> {
+    const { host, wiring, stopped } = this.#parts;
+    while (this.#types.length > 0 && !stopped.aborted) {
+      const fullness = (await this.#fullness()) ?? 0;
+      if (fullness >= highShare) await this.makeRoom();
+      // A client has to ask its gateway.
+      const pauseMs = isClient(wiring.address) && fullness < 0.5 ? 5_000 : 1_000;
+      await new ChangeWaiter(host.clock).next([stopped], host.clock.now() + pauseMs);
+    }
+  }
+
+  #fullness(): Promise<number | null> {
+    return fullnessOf(this.#parts.store, { signal: this.#parts.stopped });
+  }
+
+  /** Deletes runs if the quota is almost used up, whatever else has refused a write. Never rejects. */
+  makeRoom(): Promise<Relief> {
+    const { stopped, warn } = this.#parts;
+    this.#pass ??= this.#deleteOldest()
+      .catch((error: unknown): Relief => {
+        if (!stopped.aborted)
+          warn("finished runs", `Finished runs cannot be deleted to make room: ${errorText(error)}`);
+        return "none";
+      })
+      .finally(() => {
+        this.#pass = undefined;
+      });
+    return this.#pass;
+  }
+
+  async #deleteOldest(): Promise<Relief> {
+    const { store, options, isSharded, stopped: signal } = this.#parts;
+    // If only one shard is full, it soon gets a higher limit or hands over keys.
+    if (((await this.#fullness()) ?? 0) < highShare) return isSharded ? "soon" : "none";
+    const runs = oldestFinishedRuns({ store, prefix: options.prefix }, this.#types, { signal });
+    const seen = new Set<Relief>();
+    // The batches grow, so that a small store loses few runs, and a large one makes room quickly.
+    for (let size = 1, isOver = false; !isOver; size = Math.min(batchMax, size + 1)) {
+      const steps = await Promise.all(Array.from({ length: size }, () => runs.next()));
+      const batch = steps.flatMap(({ done, value }) => (done ? [] : this.#delete(value)));
+      for (const relief of await Promise.all(batch)) seen.add(relief);
+      isOver = batch.length < size || (seen.has("deleted") && ((await this.#fullness()) ?? 0) < lowShare);
+    }
+    return seen.has("deleted") ? "deleted" : seen.has("soon") ? "soon" : "none";
+  }
+
+  async #delete({ type, id, startedAt, key }: IndexedRun): Promise<Relief> {
+    const { host, store, options, registry, wiring, stopped: signal } = this.#parts;
+    const keys = new ObjectKeys(options.prefix, type, id);
+    const now = Math.floor(host.clock.wall());
+    // Only the run's node knows who waits for it.
+    const isElsewhere = (registry.placement.owner(type, id, 1)?.id ?? wiring.address) !== wiring.address;
+    const isRecent = (at: number): boolean =>
+      Math.abs(now - at) < (isElsewhere || this.#awaited.has(keys.record) ? awaitedMs : graceMs);
+    if (isRecent(startedAt)) return "soon";
+    const entry = await store.get(keys.record, { signal });
+    const draft = entry && new Draft(keys, decodeRecord(entry.value), entry.revision);
+    const run = draft && runIn(draft.record);
+    // An interrupted deletion has left this entry of the index.
+    if (!run) await store.delete(key, { signal });
+    // The outbox has the result until the parent has stored it.
+    if (!run || !hasEnded(run) || run.outbox.length > 0 || run.hook) return "none";
+    if (isRecent(run.endedAt!)) return "soon";
+    // The alarm is at the end of `keepMs`, unless a failed run has stayed beyond it.
+    const keepMs = this.#parts.types.get(type)?.workflow?.keepMs;
+    const freeAt = run.status === "failed" ? idFreeAt(run, keepMs) : draft.record.alarm;
+    // Only its parent starts a child. The idempotency keys stay the same, unless the parent was retried.
+    const takenUntil = run.parent ? null : freeAt;
+    if (!(await deleteRun(this.#parts, draft, entriesOf(options.prefix, type, id, run), takenUntil)))
+      return "soon";
+    this.#awaited.delete(keys.record);
+    this.#warn(keys, now - run.endedAt!);
+    return "deleted";
+  }
+
+  #warn({ type, name }: ObjectKeys, ageMs: number): void {
+    const { host } = this.#parts;
+    if (host.clock.now() < this.#warnAt) return;
+    this.#warnAt = host.clock.now() + warnEveryMs;
+    host.warn?.(
+      `The store is almost full, so the oldest finished runs are deleted before their keepMs ends. Their ids stay taken until then, and count towards the quota. Run "${name}" of ${type} was kept for ${Math.round(ageMs / 1_000)} s. Give the store more room, or lower keepMs for later runs.`,
+    );
+  }
+}

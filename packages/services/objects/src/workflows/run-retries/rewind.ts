@@ -1,0 +1,318 @@
+// A retry cuts the history before a turn, and opens the steps again that were open there. The items after the cut stay, and
+// replays skip them. Step numbers are never used twice, so late messages for the dropped steps find nothing.
+
+import { jobsOf } from "../background-work.ts";
+import { WorkflowCancelledError, WorkflowUsageError } from "../errors.ts";
+import type { FailedWork } from "../jobs/job-reports.ts";
+import { openStepsMax, shortened } from "../limits.ts";
+import { type Command, Execution, openStepOf } from "../replay/execution.ts";
+import { executionOf, turnsOf } from "../replay/history.ts";
+import {
+  addToStream,
+  type Cause,
+  keyOf,
+  type OpenStep,
+  type Output,
+  type RunObject,
+  type RunState,
+  stepKeyOf,
+} from "../state.ts";
+import { Steps } from "../steps/steps.ts";
+import type { EndedStep, ErrorInfo } from "../types.ts";
+import type { Workflow } from "../workflow.ts";
+
+/** Each retry may add a range to the state. */
+const retriesMax = 1_000;
+
+/** Where a retry begins. Without `from` and `childId`, it begins at the failure or the cancellation. */
+export interface Target {
+  readonly from?: string | undefined;
+  /** The child that was retried. */
+  readonly childId?: string;
+  /** The retry happens only if it continues this step. */
+  readonly needs?: FailedWork;
+  /** Only tells whether the retry is possible. */
+  readonly isTrial?: boolean;
+  readonly version?: number | undefined;
+}
+
+/** A step of the history. `started` and `ended` are the indexes of turns. */
+interface PastStep {
+  readonly number: number;
+  readonly name: string;
+  readonly isWork: boolean;
+  readonly started: number;
+  end?: EndedStep & {
+    readonly ended: number;
+    readonly item: number;
+    readonly hasWritten: boolean;
+    readonly alias: number;
+  };
+}
+
+/** The history without its values, which may not fit into memory. */
+interface Past {
+  readonly turns: readonly { readonly item: number; readonly type: Cause["type"] }[];
+  readonly steps: ReadonlyMap<number, PastStep>;
+  /** The turn in which the function has ended, or has got the cancellation that ended the run. Otherwise the number of turns. */
+  readonly last: number;
+  readonly nextNumber: number;
+}
+
+/**
+ * Lets a run that has ended or is blocked continue from an earlier point. Returns false if the run has no failed step with the
+ * target's child or `needs`. Throws `WorkflowUsageError` and `WorkflowChangedError`, and has then changed nothing.
+ */
+export async function rewind(object: RunObject, workflow: Workflow, target: Target): Promise<boolean> {
+  const run = object.state.run!;
+  const { from, childId, version = run.version } = target;
+  if ((run.skipped?.length ?? 0) + Object.keys(run.redone ?? {}).length >= retriesMax)
+    throw new WorkflowUsageError("The run was retried too often. Start a new run.");
+  const past = await readPast(object);
+  const steps = [...past.steps.values()];
+  let step: PastStep | undefined;
+  if (from !== undefined) step = stepNamed(steps, from);
+  else if (childId !== undefined) {
+    step = steps.findLast(({ end }) => end?.child?.id === childId && end.status === "failed");
+    if (step === undefined) return false;
+  } else if (run.status === "failed") step = failedStep(steps, past.turns.length, run.error);
+  let cut = Math.min(step?.end?.ended ?? past.last, past.last);
+  let { execution, mismatch } = await replay(object, workflow, version, cut);
+  if (mismatch) {
+    cut = mismatch.turn;
+    if (from !== undefined && cut < step!.started)
+      throw new WorkflowUsageError(`Retry from an earlier step than "${from}". ${mismatch.reason}`);
+  }
+  // The steps of the last turn never began if the run has failed in it.
+  const begun = past.turns.length - Number(run.status === "failed");
+  const repeated = steps.filter(({ isWork, started }) => isWork && started >= cut && started < begun);
+  if (from === undefined && repeated.length > 0) {
+    if (run.status !== "cancelled") throw unclear(repeated, mismatch?.reason, step);
+    // A cancelled child has undone its work.
+    cut = 0;
+  }
+  if (execution.turns !== cut) ({ execution } = await replay(object, workflow, version, cut));
+  const events = eventsAfter(past, cut, run);
+  const { needs } = target;
+  if (needs && !steps.some((step) => execution.open.has(step.number) && isStepOf(run, step, needs)))
+    return false;
+  if (target.isTrial) return true;
+  const redone = from !== undefined && step!.end?.status === "completed" ? step : undefined;
+  // The run may have undone the work of this step.
+  if (from !== undefined) run.unseen = run.unseen?.filter((unseen) => unseen.step !== step!.number);
+  apply(object, workflow, { past, cut, execution, redone, childId });
+  Object.assign(run, { version, events, left: undefined, unseen: undefined });
+  return true;
+}
+
+function isStepOf(run: RunState, step: PastStep, { key, alias }: FailedWork): boolean {
+  const { end } = step;
+  return (
+    stepKeyOf(run, step) === key &&
+    end?.status !== "completed" &&
+    (alias === undefined || alias === end?.alias)
+  );
+}
+
+async function readPast(object: RunObject): Promise<Past> {
+  const run = object.state.run!;
+  const turns: Past["turns"][number][] = [];
+  const steps = new Map<number, PastStep>();
+  let [number, last]: [number, number | undefined] = [0, undefined];
+  for await (const { number: item, value } of turnsOf(object)) {
+    const { cause, started: labels, firstNumber } = value;
+    const index = turns.push({ item, type: cause.type }) - 1;
+    if (cause.type === "end")
+      steps.get(cause.number)!.end = {
+        ...cause.step,
+        error: briefly(cause.step.error),
+        ended: index,
+        alias: cause.alias ?? cause.number,
+        item,
+        hasWritten: !!cause.hasWritten,
+      };
+    if (value.hasEnded || (cause.type === "cancel" && run.status === "cancelled")) last ??= index;
+    number = firstNumber ?? number;
+    for (const label of labels) {
+      const name = label.slice(label.indexOf('"') + 1, label.lastIndexOf('"'));
+      steps.set(number, { number, name, isWork: !/^(sleep|event) /.test(label), started: index });
+      number++;
+    }
+  }
+  last ??= Math.max(0, turns.length - Number(run.status === "failed"));
+  return { turns, steps, last, nextNumber: Math.max(number, run.nextNumber ?? 0) };
+}
+
+const briefly = (error: ErrorInfo | undefined): ErrorInfo | undefined =>
+  error && { name: error.name, message: error.message.slice(0, 100) };
+
+function stepNamed(steps: readonly PastStep[], name: string): PastStep {
+  const step = steps.findLast((step) => step.name === name);
+  if (step) return step;
+  const names = [...new Set(steps.map(({ name }) => `"${name}"`))].join(", ");
+  throw new WorkflowUsageError(`The run has no step "${name}". Its steps are: ${shortened(names, 500)}.`);
+}
+
+/** The step whose failure has ended the run. Undefined if the function has failed by itself. */
+function failedStep(
+  steps: readonly PastStep[],
+  turns: number,
+  error: ErrorInfo | undefined,
+): PastStep | undefined {
+  const failed = steps
+    .filter(({ end }) => end?.status === "failed")
+    .sort((a, b) => a.end!.ended - b.end!.ended);
+  const lastStart = steps.findLast(({ started }) => started < turns - 1)?.started ?? -1;
+  const unanswered = failed.find(({ end }) => end!.ended > lastStart);
+  if (unanswered) return unanswered;
+  // The function has run other steps, and then thrown the step's error again.
+  for (let cause: Partial<ErrorInfo> | undefined = error; cause; cause = cause.cause as ErrorInfo) {
+    const { message = "" } = cause;
+    const thrown = failed.findLast(({ name, end }) =>
+      message.startsWith(end!.kind === "event" ? end!.error!.message : `Step "${name}" has failed: `),
+    );
+    if (thrown) return thrown;
+  }
+}
+
+function unclear(
+  repeated: readonly PastStep[],
+  mismatch: string | undefined,
+  step: PastStep | undefined,
+): Error {
+  const names = shortened([...new Set(repeated.map(({ name }) => `"${name}"`))].join(", "), 300);
+  if (mismatch !== undefined)
+    return new WorkflowUsageError(
+      `${mismatch} A retry would drop ${names} from the history. To do that, pass { from: "${repeated[0]!.name}" }.`,
+    );
+  const name = (step ?? repeated[0]!).name;
+  return new WorkflowUsageError(
+    `The run has started ${names} after its failure, which may have undone earlier steps. Pass the first step to repeat as from, or { from: "${name}" } if nothing was undone.`,
+  );
+}
+
+/** Replays the turns before `cut`, or up to the first one that does not match the code. */
+async function replay(
+  object: RunObject,
+  workflow: Workflow,
+  version: number,
+  cut: number,
+): Promise<{ execution: Execution; mismatch?: { turn: number; reason: string } }> {
+  const execution = await executionOf(object, workflow, version);
+  for await (const { value } of turnsOf(object)) {
+    const turn = execution.turns;
+    if (turn === cut) break;
+    const reason = await execution.replay(value);
+    if (reason !== undefined) return { execution, mismatch: { turn, reason } };
+  }
+  return { execution };
+}
+
+/** The events that the dropped turns have taken come first. An item's number keeps their order, and is before any time limit. */
+function eventsAfter({ steps }: Past, cut: number, run: RunState): RunState["events"] {
+  const taken = [...steps.values()].flatMap(({ name, end }) =>
+    end?.kind === "event" && end.status === "completed" && end.ended >= cut
+      ? [{ name, item: end.item, at: end.item }]
+      : [],
+  );
+  const events = [...taken.sort((a, b) => a.item - b.item), ...(run.left?.events ?? run.events)];
+  if (events.length > openStepsMax)
+    throw new WorkflowUsageError(
+      `The run would have to take ${events.length} events again, and the limit is ${openStepsMax}. Retry from a later step.`,
+    );
+  return events;
+}
+
+interface Plan {
+  readonly past: Past;
+  readonly cut: number;
+  /** The function at the cut. */
+  readonly execution: Execution;
+  /** A step that has completed, and runs again with a new key. */
+  readonly redone: PastStep | undefined;
+  readonly childId: string | undefined;
+}
+
+function apply(object: RunObject, { recoveryMs }: Workflow, plan: Plan): void {
+  const run = object.state.run!;
+  const { past, cut, execution } = plan;
+  const steps = new Steps(object, jobsOf(object), recoveryMs);
+  const stillOpen = new Map(run.open.map((step) => [step.number, step]));
+  for (const step of run.open)
+    if (!execution.open.has(step.number))
+      steps.stop(step, new WorkflowCancelledError("A retry has dropped this step."));
+  steps.messages.withdrawReport();
+  deleteDroppedJobs(run, plan);
+  run.nextNumber = past.nextNumber;
+  const unfinished = run.left?.steps ?? run.open;
+  run.open = [...execution.open.values()].map(
+    (command) => stillOpen.get(command.number) ?? reopen(run, command, plan, object.now),
+  );
+  for (const step of run.open) step.lostAttempts = undefined;
+  addToStream(
+    object,
+    restartsOf(run, plan, new Set(unfinished.flatMap((step) => (step.batches ? step.number : [])))),
+  );
+  const first = past.turns[cut]?.item;
+  if (first !== undefined)
+    run.skipped = [...(run.skipped ?? []).filter(([from]) => from < first), [first, object.items.last]];
+  if (run.status === "cancelled" || past.turns.slice(cut).some(({ type }) => type === "cancel"))
+    run.cancellation = undefined;
+  run.retries = (run.retries ?? 0) + 1;
+  run.digest = keyOf(run.digest, run.retries, cut, run.nextNumber);
+  Object.assign(run, { status: "running", turns: cut, error: undefined, endedAt: undefined });
+  Object.assign(run, { blockedAt: undefined, isParked: undefined });
+  object.memory.delete(Execution);
+}
+
+/** The failed jobs of dropped steps can never continue. */
+function deleteDroppedJobs(run: RunState, { past, cut }: Plan): void {
+  for (const { started, end } of past.steps.values()) {
+    if (started < cut || end?.status !== "failed" || !end.job || run.outbox.length >= openStepsMax) continue;
+    if (!isBeingCancelled(run, end.alias))
+      run.outbox.push({ kind: "cancel-task", step: end.alias, taskId: end.job.id });
+  }
+}
+
+const isBeingCancelled = ({ outbox }: RunState, alias: number): boolean =>
+  outbox.some(({ kind, step }) => kind === "cancel-task" && step === alias);
+
+/** Tells readers which chunks no longer count. A step that goes on does that with its next attempt. */
+function restartsOf({ open }: RunState, { past, cut }: Plan, writing: ReadonlySet<number>): Output[] {
+  const restarts = [...past.steps.values()].flatMap(({ number, name, end }) => {
+    const step = open.find((step) => step.number === number);
+    const hasWritten = end ? end.hasWritten && end.ended >= cut : writing.has(number);
+    return hasWritten && !step?.batches
+      ? { step: name, stepNumber: number, attempt: (step?.attempts ?? 0) + 1 }
+      : [];
+  });
+  return restarts.slice(-openStepsMax);
+}
+
+function reopen(run: RunState, command: Command, { past, redone, childId }: Plan, now: number): OpenStep {
+  const { number, kind } = command;
+  const { end } = past.steps.get(number)!;
+  const left = run.left?.steps.find((step) => step.number === number);
+  const isRedone = number === redone?.number;
+  const step = openStepOf(command, kind === "sleep" && !isRedone ? command.at : now);
+  if (kind === "event") return step;
+  const done = end?.status === "completed" ? end : run.unseen?.find(({ step }) => step === number);
+  const report = done ? { item: done.item, at: done.item } : left?.report;
+  const attempts = kind === "step" ? ((end ?? left)?.attempts ?? 1) : 0;
+  if (report && !isRedone)
+    return {
+      ...step,
+      attempts,
+      report,
+      taskId: end?.job?.id,
+      state: kind === "step" ? "running" : "sent",
+      batches: end?.hasWritten ? 1 : left?.batches,
+    };
+  step.alias = run.nextNumber!++;
+  if (isRedone) run.redone = { ...run.redone, [number]: step.alias };
+  else if (kind === "child") step.restart = end?.child && end.child.id === childId ? "follow" : "retry";
+  else if (kind === "task")
+    step.continues = end && !isBeingCancelled(run, end.alias) ? end.job?.id : left?.continues;
+  else if (attempts > 0) return { ...step, state: "backing-off", attempts, until: now };
+  return step;
+}

@@ -1,0 +1,315 @@
+import test, { type ExecutionContext } from "ava";
+import {
+  defineWorkflow,
+  resultOf,
+  type StepContext,
+  WorkflowFailedError,
+} from "../../src/workflows/index.ts";
+import { testObjects } from "../support/test-objects.ts";
+
+const once = { retries: 0 };
+
+/** Steps that note their names and keys, and fail while their name is in `broken`. */
+function bench(...names: string[]) {
+  const broken = new Set(names);
+  const log: string[] = [];
+  const keys: Record<string, string[]> = {};
+  const step = (run, name: string, options = {}) =>
+    run.step(
+      name,
+      ({ key }: StepContext) => {
+        log.push(name);
+        keys[name] = [...(keys[name] ?? []), key];
+        if (broken.has(name)) throw new Error(`${name} is broken`);
+        return name;
+      },
+      { ...once, ...options },
+    );
+  return { broken, log, step, keysOf: (name: string) => new Set(keys[name]).size };
+}
+
+const defined = (runs) =>
+  Object.fromEntries(
+    Object.entries(runs).map(([type, run]) => [
+      type,
+      defineWorkflow(typeof run === "function" ? { run } : run),
+    ]),
+  );
+
+/** Starts the run "1" of the workflow `flow`, and lets it go as far as it can. */
+async function started(t: ExecutionContext, runs, input?) {
+  const objects = await testObjects(defined(runs), { workWaitMs: 100 });
+  t.teardown(() => objects[Symbol.asyncDispose]());
+  const flow = objects.get("flow", "1");
+  const inspect = async () => {
+    await objects.advance(0);
+    return flow.inspect();
+  };
+  await flow.start(input);
+  await objects.advance(0);
+  return { objects, flow, inspect, result: () => resultOf(objects, "flow", "1") };
+}
+
+test("retry: the failed step runs again with its key, and the steps before it do not [slow]", async (t) => {
+  const { broken, log, step, keysOf } = bench("b");
+  const { objects, flow, inspect, result } = await started(t, {
+    flow: async (run) => [await step(run, "a"), await step(run, "b"), await run.waitForEvent("go")],
+  });
+  await t.throwsAsync(result, { instanceOf: WorkflowFailedError });
+  t.true(await flow.retry());
+  t.is((await inspect()).status, "failed");
+  broken.clear();
+  t.true(await flow.retry());
+  t.false(await flow.retry(), "the run is running");
+  await objects.advance(8 * 86_400_000);
+  await objects.restart();
+  await flow.send("go", "c");
+  t.deepEqual(await result(), ["a", "b", "c"]);
+  t.deepEqual([log, keysOf("b")], [["a", "b", "b", "b"], 1]);
+  t.like(await inspect(), { retries: 2, error: undefined });
+  t.false(await flow.retry({ from: "a" }), "the run has completed");
+  await t.throwsAsync(objects.get("flow", "2").retry(), { code: "WORKFLOW_NOT_FOUND" });
+});
+
+test("retry: after compensation the caller chooses, and repeated steps get new keys and the same events", async (t) => {
+  const { broken, log, step, keysOf } = bench("ship");
+  const { objects, flow, result } = await started(t, {
+    async flow(run) {
+      await step(run, "charge");
+      const address = await run.waitForEvent("address");
+      try {
+        await step(run, "ship");
+      } catch (error) {
+        await step(run, "refund");
+        throw error;
+      }
+      return [address, await run.waitForEvent("address")];
+    },
+  });
+  await Promise.all([flow.send("address", "Vienna"), flow.send("address", "Graz")]);
+  await t.throwsAsync(result);
+  await t.throwsAsync(flow.retry(), { code: "WORKFLOW_USAGE", message: /"refund".*from: "ship"/ });
+  await t.throwsAsync(flow.retry({ from: "chrge" }), { message: /no step "chrge".*"charge"/ });
+  await flow.retry({ from: "charge" });
+  await t.throwsAsync(result);
+  broken.clear();
+  await objects.restart();
+  await flow.retry({ from: "charge" });
+  t.deepEqual(await result(), ["Vienna", "Graz"]);
+  t.is(log.join(), "charge,ship,refund,charge,ship,refund,charge,ship");
+  t.deepEqual(["charge", "ship", "refund"].map(keysOf), [3, 3, 2]);
+});
+
+test("retry: parallel steps that completed after the failure keep their results", async (t) => {
+  const { broken, log, step } = bench("a", "c");
+  const { flow, result } = await started(t, {
+    async flow(run) {
+      const ends = await Promise.allSettled(["a", "b", "c", "d"].map((name) => step(run, name)));
+      if (ends.some(({ status }) => status === "rejected")) throw new Error("Some have failed.");
+      return ends.map(({ value }) => value);
+    },
+  });
+  broken.clear();
+  await flow.retry();
+  t.deepEqual(await result(), ["a", "b", "c", "d"]);
+  t.is(log.join(), "a,b,c,d,a,c");
+});
+
+test("retry: a run that failed outside a step continues with a fix, also one in a new version", async (t) => {
+  const { log, step } = bench();
+  const faulty = async (run) => (await step(run, "a")).missing.field;
+  const fixed = async (run) => (await step(run, "a")) + (await step(run, "b"));
+  const { objects, flow, inspect, result } = await started(t, { flow: faulty });
+  await objects.restart(defined({ flow: { version: 2, run: fixed, earlier: { 1: faulty } } }));
+  await flow.retry();
+  t.like(await inspect(), { status: "failed", version: 1 });
+  await t.throwsAsync(flow.retry({ version: 3 }), { message: /no version 3/ });
+  await flow.retry({ version: 2 });
+  t.deepEqual([await result(), log], ["ab", ["a", "b"]]);
+});
+
+test("retry: a blocked run follows the new code, and drops steps only if the caller names one", async (t) => {
+  const { log, step } = bench();
+  const through = (names: string[]) => async (run) => {
+    for (const name of names) await step(run, name);
+    return run.waitForEvent("go");
+  };
+  const { objects, flow, inspect, result } = await started(t, { flow: through(["a", "b"]) });
+  await objects.restart(defined({ flow: through(["a", "b", "c"]) }));
+  t.true(await flow.retry());
+  t.like(await inspect(), { status: "running" });
+  await objects.restart(defined({ flow: through(["a", "x", "c"]) }));
+  await t.throwsAsync(flow.retry(), { message: /would drop "b", "c".*from: "b"/ });
+  await t.throwsAsync(flow.retry({ from: "c" }), { message: /earlier step than "c"/ });
+  await flow.retry({ from: "b" });
+  await objects.advance(0);
+  await objects.restart();
+  await flow.send("go", 1);
+  t.deepEqual([await result(), log.join()], [1, "a,b,c,x,c"]);
+});
+
+/** A parent with a child that fails, and one that its failure cancels. */
+async function family(t: ExecutionContext) {
+  const steps = bench("bad 2");
+  const { step } = steps;
+  const world = await started(t, {
+    flow: (run) => run.child("parent", "parent"),
+    parent: (run) => Promise.all(["bad", "slow"].map((name) => run.child(name, "child", name))),
+    async child(run, name) {
+      await step(run, `${name} 1`);
+      await run.sleep("wait", name === "slow" ? 5_000 : 1_000);
+      return step(run, `${name} 2`);
+    },
+  });
+  await world.objects.advance(2_000);
+  const {
+    status,
+    steps: [parent],
+  } = await world.inspect();
+  t.is(status, "failed");
+  const [bad] = (await world.objects.get("parent", parent.child.id).inspect()).steps;
+  steps.broken.clear();
+  return { ...world, ...steps, bad: world.objects.get("child", bad.child.id) };
+}
+
+for (const who of ["bad", "flow"])
+  test(`retry: a retry of the ${who === "bad" ? "child" : "parent"} continues the whole family`, async (t) => {
+    const world = await family(t);
+    t.true(await world[who].retry());
+    await world.objects.advance(5_000);
+    t.like(await world.inspect(), { status: "completed", result: ["bad 2", "slow 2"] });
+    t.is(world.log.toSorted().join(), "bad 1,bad 2,bad 2,slow 1,slow 2");
+    t.is(world.keysOf("bad 2"), 1);
+  });
+
+test("retry: a parent that has compensated does not continue by itself, and says so", async (t) => {
+  const { broken, log, step } = bench("work");
+  const { objects, flow, inspect, result } = await started(t, {
+    flow: (run) =>
+      run.child("child", "child").catch(async (error) => {
+        await step(run, "undo");
+        throw error;
+      }),
+    child: (run) => step(run, "work"),
+  });
+  broken.clear();
+  await objects.get("child", (await inspect()).steps[0].child.id).retry();
+  t.is((await inspect()).status, "failed");
+  t.regex(objects.warnings.join(), /does not continue with its retried child/);
+  await flow.retry({ from: "child" });
+  t.deepEqual([await result(), log.join()], ["work", "work,undo,work"]);
+});
+
+test("continueAsNew: a run lasts beyond stepsMax in bounded space, and loses no event", async (t) => {
+  const keys = new Set();
+  const { objects, flow, inspect, result } = await started(
+    t,
+    {
+      flow: {
+        stepsMax: 3,
+        async run(run, seen: number[]) {
+          const value = await run.waitForEvent("number");
+          if (value === null) return [seen, await run.waitForEvent("late")];
+          await run.step("note", ({ key }) => void keys.add(key));
+          return run.continueAsNew([...seen, value]);
+        },
+      },
+    },
+    [],
+  );
+  await flow.send("late", "kept");
+  const numbers = Array.from({ length: 30 }, (_, i) => i);
+  await Promise.all(numbers.map((number) => flow.send("number", number)));
+  t.like(await inspect(), { continuations: 30, steps: [], events: ["late"] });
+  const { entries } = await objects.store.range({ prefix: "$objects/data/flow/1\0i" });
+  t.is(entries.length, 3, "the input, the event and the first turn");
+  await objects.restart();
+  await flow.send("number", null);
+  t.deepEqual([await result(), keys.size], [[numbers, "kept"], 30]);
+});
+
+test("continueAsNew: the next round has the latest version, and can be retried and cancelled", async (t) => {
+  const { broken, step, keysOf } = bench("new");
+  const round = (name: string) => async (run) => {
+    await step(run, name);
+    await run.sleep("pause", 1_000);
+    return run.continueAsNew();
+  };
+  const { objects, flow, inspect } = await started(t, { flow: round("old") });
+  await objects.restart(defined({ flow: { version: 2, run: round("new"), earlier: { 1: round("old") } } }));
+  await objects.advance(1_000);
+  t.like(await inspect(), { status: "failed", version: 2 });
+  broken.clear();
+  await flow.retry();
+  await objects.advance(2_000);
+  await flow.cancel();
+  t.deepEqual([(await inspect()).status, keysOf("new")], ["cancelled", 3]);
+});
+
+test("a run that reaches stepsMax can still run cleanup steps", async (t) => {
+  const { log, step } = bench();
+  const run = async (run) => {
+    try {
+      for (;;) await step(run, "book");
+    } finally {
+      await step(run, "release", { cleanup: true });
+    }
+  };
+  const { result } = await started(t, { flow: { run, stepsMax: 2 } });
+  await t.throwsAsync(result, { message: /limit of 2 steps/ });
+  t.is(log.join(), "book,book,release");
+});
+
+test("retry: a child gets the input that its parent passes now, and keeps its completed steps", async (t) => {
+  const { log, step } = bench();
+  let [to, checks] = ["wrong", 0];
+  const validate = (value) =>
+    value.to === "" ? { issues: [{ message: "is empty" }] } : { value: { ...value, check: ++checks } };
+  const { objects, flow, inspect, result } = await started(t, {
+    flow: (run) => run.child("child", "child", { to }),
+    child: {
+      input: { "~standard": { version: 1, vendor: "test", validate } },
+      async run(run, input) {
+        await step(run, "render");
+        const send = () => {
+          log.push(`${input.to} ${input.check}`);
+          if (input.to !== "ada") throw new Error("unknown");
+        };
+        await run.step("send", send, once);
+        await run.waitForEvent("go");
+        return input.to;
+      },
+    },
+  });
+  const child = objects.get("child", (await inspect()).steps[0].child.id);
+  const retry = async (next: string) => {
+    to = next;
+    await flow.retry();
+    return (await inspect()).error?.message;
+  };
+  await retry("wrong");
+  t.regex(await retry(""), /is empty/);
+  await retry("bob");
+  await retry("bob");
+  t.is(await retry("ada"), undefined);
+  await objects.restart();
+  await child.send("go");
+  t.is(await result(), "ada");
+  t.deepEqual(log, ["render", "wrong 1", "wrong 1", "bob 2", "bob 2", "ada 3"]);
+});
+
+for (const isDeleted of [true, false])
+  test(`retry: a failed child ${isDeleted ? "starts over with a warning after" : "continues within"} its keepMs`, async (t) => {
+    const { broken, step, keysOf } = bench("ship");
+    const { objects, flow, result } = await started(t, {
+      flow: (run) => run.child("order", "order"),
+      order: { keepMs: 600_000, run: async (run) => [await step(run, "charge"), await step(run, "ship")] },
+    });
+    await t.throwsAsync(result, { instanceOf: WorkflowFailedError });
+    await objects.advance(isDeleted ? 700_000 : 0);
+    broken.clear();
+    await flow.retry();
+    t.deepEqual(await result(), ["charge", "ship"]);
+    t.is(keysOf("charge"), isDeleted ? 2 : 1);
+    t.is(/new idempotency keys/.test(objects.warnings.join()), isDeleted);
+  });
