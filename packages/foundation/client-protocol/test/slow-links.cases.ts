@@ -3,7 +3,7 @@ import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { kinds } from "../src/frames.ts";
 import { Wire } from "../src/wire.ts";
-import { networkOf } from "./networks.ts";
+import { networkOf } from "./support/networks.ts";
 
 const long = { timeoutMs: 600_000 };
 const transfers = {

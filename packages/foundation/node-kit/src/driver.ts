@@ -1,11 +1,11 @@
 import type { Channel } from "@coterie/ports";
 import { withoutContext } from "#context";
-import { Alarm } from "./alarm.ts";
 import type { Core, Effect, Persist, Send } from "./core.ts";
 import { errorText, StoppedError } from "./errors.ts";
-import type { Host } from "./host.ts";
-import type { MetricsSource } from "./metrics.ts";
-import { isError } from "./value-kind.ts";
+import type { Host } from "./host/host.ts";
+import type { MetricsSource } from "./monitoring/metrics.ts";
+import { Alarm } from "./time/alarm.ts";
+import { isError } from "./values/value-kind.ts";
 
 /** A deadline within this many milliseconds gets a timer of its own, which is cancelled when the deadline is postponed. */
 const soonMs = 1;

@@ -1,5 +1,5 @@
 import { classSharer } from "@coterie/options";
-import { isError } from "./value-kind.ts";
+import { isError } from "./values/value-kind.ts";
 
 const share = /* @__PURE__ */ classSharer("node-kit");
 

@@ -1,4 +1,4 @@
-import { UnsupportedNodeError } from "./rpc/errors.ts";
+import { UnsupportedNodeError } from "./transport-errors.ts";
 
 /**
  * Throws `UnsupportedNodeError` if `engines` in package.json excludes this Node.js. Package managers only warn about it, and it

@@ -1,6 +1,6 @@
 import test from "ava";
+import { nextOpening } from "../src/host/opening.ts";
 import { processIdOf, seededRandom } from "../src/index.ts";
-import { nextOpening } from "../src/opening.ts";
 
 test("the same seed gives the same stream", (t) => {
   const draw = () =>

@@ -1,8 +1,9 @@
-export { Admission, type AdmissionOptions } from "./admission.ts";
-export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./batcher.ts";
-export { ChangeWaiter } from "./change-waiter.ts";
+export { Admission, type AdmissionOptions } from "./calls/admission.ts";
+export { Batcher, type BatcherOptions, type BatchSize, takeFitting } from "./calls/batcher.ts";
+export { ChangeWaiter } from "./calls/change-waiter.ts";
+export { drawKey, keyedBy, keyOption } from "./calls/idempotency-key.ts";
+export { insist } from "./calls/insist.ts";
 export { ClockJumps } from "./clock-jumps.ts";
-export { drawKey, keyedBy, keyOption } from "./idempotency-key.ts";
 export {
   type InputIssue,
   InvalidInputError,
@@ -11,19 +12,19 @@ export {
   rawInput,
   type StandardSchema,
   validateInput,
-} from "./input-schema.ts";
-export { insist } from "./insist.ts";
+} from "./jobs/input-schema.ts";
 export {
   demandRemovable,
   type InternalQueue,
   internalQueueOf,
   isReservedQueue,
   type QueueOwner,
-} from "./internal-queues.ts";
-export { type OwningRun, ownerOption, owning } from "./job-owner.ts";
-export { checkTags } from "./job-tags.ts";
+} from "./jobs/internal-queues.ts";
+export { type OwningRun, ownerOption, owning } from "./jobs/job-owner.ts";
+export { checkTags } from "./jobs/job-tags.ts";
+export { NonRetryableError, retryDelayOf } from "./jobs/non-retryable.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
-export { LeaseDeadline } from "./lease-deadline.ts";
+export { eitherName } from "./legacy/older-names.ts";
 export { LogClock, type LogTime } from "./log-clock.ts";
 export { Marker } from "./marker.ts";
 export {
@@ -37,8 +38,6 @@ export {
 } from "./members/reconciler.ts";
 export { uncountedVoter } from "./members/uncounted.ts";
 export { hasLostVote, openReports, VoteKeeper, type VoteKeeperOptions } from "./members/vote-keeper.ts";
-export { NonRetryableError, retryDelayOf } from "./non-retryable.ts";
-export { eitherName } from "./older-names.ts";
 export {
   type GroupOptions,
   type OpenedGroup,
@@ -46,14 +45,15 @@ export {
   type OpenLog,
   openGroup,
 } from "./open-group.ts";
+export { LeaseDeadline } from "./sessions/lease-deadline.ts";
 export {
   type SessionCommands,
   type SessionDemand,
   type SessionEvents,
   SessionKeeper,
   type SessionKeeperOptions,
-} from "./session-keeper.ts";
-export { SessionRequests } from "./session-requests.ts";
+} from "./sessions/session-keeper.ts";
+export { SessionRequests } from "./sessions/session-requests.ts";
 export { ChunkWriter, chunkBytesMax } from "./streams/chunk-writer.ts";
 export { endMessage, eventStream, keepAliveMs } from "./streams/event-stream.ts";
 export {

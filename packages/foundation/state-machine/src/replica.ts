@@ -2,12 +2,12 @@ import { decodeCommand } from "./command.ts";
 import { RecordFormatError, ResultNotKeptError, SnapshotFormatError } from "./errors.ts";
 import type { AppliedPosition, FileTransfer, OnDiskStateMachine, ReplicaRecords } from "./on-disk.ts";
 import { encodeResult, isLostResult, isResultFailure, isThenable, lostResult } from "./results.ts";
-import { encodeNumbers } from "./session-table.ts";
-import { type SessionOptions, Sessions } from "./sessions.ts";
-import { SnapshotReader } from "./snapshot-reader.ts";
-import { beginSnapshot, withHead } from "./snapshot-records.ts";
+import { encodeNumbers } from "./sessions/session-table.ts";
+import { type SessionOptions, Sessions } from "./sessions/sessions.ts";
+import { SnapshotReader } from "./snapshots/snapshot-reader.ts";
+import { beginSnapshot, withHead } from "./snapshots/snapshot-records.ts";
 import type { DefaultDigest, LogPosition, StateMachine, Urgency } from "./state-machine.ts";
-import { joined } from "./values.ts";
+import { joined } from "./values/values.ts";
 
 /** A state machine in memory or on disk. */
 export type AnyStateMachine<Command, Result, Query, Answer> =

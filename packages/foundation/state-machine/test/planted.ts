@@ -3,7 +3,7 @@ export const planted = [
   {
     name: "answered-is-applied",
     what: "applies a command again after its answer was removed",
-    file: "src/sessions.ts",
+    file: "src/sessions/sessions.ts",
     find: "if (sequence <= session.forgotten) throw new AnswerForgottenError(id, sequence);",
     replace: "",
     test: "test/quick.test.ts",
@@ -11,7 +11,7 @@ export const planted = [
   {
     name: "expired-at-the-bound",
     what: "ends a session that has been idle for exactly as long as it may be",
-    file: "src/sessions.ts",
+    file: "src/sessions/sessions.ts",
     find: "if (time - lastActive <= this.#timeoutMs) return;",
     replace: "if (time - lastActive < this.#timeoutMs) return;",
     test: "test/quick.test.ts",
@@ -19,7 +19,7 @@ export const planted = [
   {
     name: "records-keep-the-buffer",
     what: "keeps the answers of stored records in the buffers that they were read into",
-    file: "src/session-records.ts",
+    file: "src/sessions/session-records.ts",
     find: "answer: bytes.slice(8) });",
     replace: "answer: bytes.subarray(8) });",
     test: "test/quick.test.ts",
@@ -27,7 +27,7 @@ export const planted = [
   {
     name: "closed-session-comes-back",
     what: "does not remove the answers of an ended session from the disk",
-    file: "src/session-records.ts",
+    file: "src/sessions/session-records.ts",
     find: "    for (const sequence of answers.keys()) this.forgotten(id, sequence);\n",
     replace: "",
     test: "test/quick.test.ts",

@@ -1,11 +1,11 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
-import "./bounds.cases.ts";
+import "./sessions/bounds.cases.ts";
 import "./formats.cases.ts";
 import "./on-disk.cases.ts";
-import "./releases.cases.ts";
+import "./simple/releases.cases.ts";
 import "./repairs.cases.ts";
-import "./replica.cases.ts";
-import "./simple.cases.ts";
+import "./sessions/replica.cases.ts";
+import "./simple/simple.cases.ts";
 import "./snapshot-records.cases.ts";
 import "./topics.cases.ts";
 import "./values.cases.ts";

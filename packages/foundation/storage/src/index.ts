@@ -1,9 +1,12 @@
 export type { Disk, DiskFile } from "@coterie/ports";
-export { fileDisk } from "#node/file-disk";
-export { lockFolder } from "#node/folder-lock";
+export { fileDisk } from "#node/disk/file-disk";
+export { lockFolder } from "#node/disk/folder-lock";
 export { crc32 } from "#node/journal/checksum";
-export { type AtomicFile, type AtomicFileOptions, openAtomicFile } from "./atomic-file.ts";
-export { type DiskRoom, diskRoomOf, type RoomHost } from "./disk-room.ts";
+export { type AtomicFile, type AtomicFileOptions, openAtomicFile } from "./atomic-file/atomic-file.ts";
+export { type MirroredFile, openMirroredFile, readMirroredFile } from "./atomic-file/mirrored-file.ts";
+export { type DiskRoom, diskRoomOf, type RoomHost } from "./disk/disk-room.ts";
+export type { FileDiskOptions } from "./disk/file-disk.ts";
+export { memoryDisk } from "./disk/memory-disk.ts";
 export {
   AtomicFileCorruptError,
   AtomicFileFailedError,
@@ -26,7 +29,6 @@ export {
   SnapshotCorruptError,
   SnapshotStateError,
 } from "./errors.ts";
-export type { FileDiskOptions } from "./file-disk.ts";
 export {
   type CompactingJournal,
   type CompactingJournalOptions,
@@ -36,12 +38,10 @@ export {
 export { type Healing, type HealingJournalOptions, openHealingJournal } from "./journal/healing-journal.ts";
 export { type Journal, openJournal } from "./journal/journal.ts";
 export type { JournalOptions } from "./journal/options.ts";
-export { peekJournal } from "./journal/peek.ts";
-export type { Excerpt } from "./journal/read.ts";
 export * from "./journal/records.ts";
-export type { Replay } from "./journal/scan.ts";
-export { memoryDisk } from "./memory-disk.ts";
-export { type MirroredFile, openMirroredFile, readMirroredFile } from "./mirrored-file.ts";
+export { peekJournal } from "./journal/recovery/peek.ts";
+export type { Replay } from "./journal/recovery/scan.ts";
+export type { Excerpt } from "./journal/segments/read.ts";
 export type { Snapshot } from "./snapshot/reader.ts";
 export { openSnapshots, type SnapshotOptions, type SnapshotStore } from "./snapshot/store.ts";
 export type { SnapshotWriter } from "./snapshot/writer.ts";

@@ -1,3 +1,3 @@
-export { withDescriptor } from "./descriptors.ts";
-export { fileMode, folderMode } from "./modes.ts";
-export { FileSystem, isFolder } from "./threads/file-system.ts";
+export { withDescriptor } from "./disk/descriptors.ts";
+export { fileMode, folderMode } from "./disk/modes.ts";
+export { FileSystem, isFolder } from "./disk/threads/file-system.ts";

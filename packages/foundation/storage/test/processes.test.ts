@@ -1,3 +1,3 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
-import "./folder-lock.cases.ts";
-import "./journal.process.cases.ts";
+import "./disk/folder-lock.cases.ts";
+import "./journal/journal.process.cases.ts";

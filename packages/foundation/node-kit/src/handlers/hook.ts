@@ -1,7 +1,7 @@
 // Services call the application's handlers only through this file. From the outside in, a call passes the context of running
 // work, the test kit's watcher, the span, and the application's middleware.
 import { asRunningWork } from "#context";
-import type { Host } from "../host.ts";
+import type { Host } from "../host/host.ts";
 import type { HandlerCall, Middleware } from "./handler-call.ts";
 import { MiddlewareChain } from "./middleware.ts";
 import type { Reloader } from "./reloader.ts";

@@ -1,5 +1,5 @@
 import type { Cancel, Channel, Clock, Codec, NodeId, SendOptions } from "@coterie/ports";
-import { waitForRoom } from "../outbox-room.ts";
+import { waitForRoom } from "../network/outbox-room.ts";
 import { FastWriter } from "../wire/writer.ts";
 import { type Envelope, envelope, kinds, type Outgoing } from "./envelope.ts";
 import { excessText } from "./sending.ts";

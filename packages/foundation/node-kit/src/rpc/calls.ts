@@ -1,5 +1,12 @@
 import type { Cancel, Channel, Clock, Codec, NodeId, QueuedMessage, Wait } from "@coterie/ports";
-import type { LateAnswers } from "../late-answers.ts";
+import type { LateAnswers } from "../network/late-answers.ts";
+import {
+  CallTimeoutError,
+  RemoteError,
+  TooManyCallsError,
+  TransportClosedError,
+  UnreachableError,
+} from "../transport-errors.ts";
 import { CallTable } from "./call-table.ts";
 import {
   type Envelope,
@@ -10,13 +17,6 @@ import {
   nothing,
   readBody,
 } from "./envelope.ts";
-import {
-  CallTimeoutError,
-  RemoteError,
-  TooManyCallsError,
-  TransportClosedError,
-  UnreachableError,
-} from "./errors.ts";
 import { type Method, methodId } from "./method.ts";
 import { Sending } from "./sending.ts";
 

@@ -1,9 +1,10 @@
 // Remote calls and streams on any `Transport`. @coterie/transport re-exports and documents them.
-export type { StreamSource } from "../stream/outgoing.ts";
-export { createStreams, type FetchOptions, type Streams, type StreamsOptions } from "../stream/streams.ts";
+
+export * from "../transport-errors.ts";
 export type { CallOptions } from "./calls.ts";
-export * from "./errors.ts";
 export { failureOf } from "./failure.ts";
 export type { CleanupMethod, Handler, IncomingCall, Method, ServeOptions } from "./method.ts";
 export { createRpc, type Rpc, type RpcDependencies, type RpcOptions } from "./rpc.ts";
 export { Sending } from "./sending.ts";
+export type { StreamSource } from "./streams/outgoing.ts";
+export { createStreams, type FetchOptions, type Streams, type StreamsOptions } from "./streams/streams.ts";

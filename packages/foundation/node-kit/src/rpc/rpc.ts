@@ -1,8 +1,8 @@
 import type { Clock, NodeId, Transport } from "@coterie/ports";
-import { LateAnswers } from "../late-answers.ts";
+import { LateAnswers } from "../network/late-answers.ts";
+import { InvalidOptionError } from "../transport-errors.ts";
 import { type CallOptions, Calls } from "./calls.ts";
 import { envelopeCodec, kinds } from "./envelope.ts";
-import { InvalidOptionError } from "./errors.ts";
 import type { Handler, Method, ServeOptions } from "./method.ts";
 import { Server } from "./server.ts";
 

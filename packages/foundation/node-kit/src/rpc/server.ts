@@ -1,8 +1,8 @@
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import { withoutContext } from "#context";
+import { MethodInUseError, UnencodableMessageError } from "../transport-errors.ts";
 import { Answers } from "./answers.ts";
 import { type Envelope, envelope, kinds, nothing, readBody } from "./envelope.ts";
-import { MethodInUseError, UnencodableMessageError } from "./errors.ts";
 import { failureOf } from "./failure.ts";
 import { type Handler, type IncomingCall, type Method, methodId, type ServeOptions } from "./method.ts";
 import { Once } from "./once.ts";

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { WebSocket, WebSocketServer } from "ws";
 import { errorText } from "../errors.ts";
-import type { Host } from "../host.ts";
+import type { Host } from "../host/host.ts";
 import { ORIGIN_COOKIE, WRONG_ORIGIN } from "./handshake.ts";
 import { isRebound, judgeOrigin } from "./origin.ts";
 import { declineUpgrade, offersOtherThanWebSocket, refuseUpgrade } from "./upgrade-offers.ts";

@@ -1,4 +1,4 @@
-import { isError } from "../value-kind.ts";
+import { isError } from "../values/value-kind.ts";
 
 /** Calls `run` after `ms`. Returns a function that cancels the call. */
 export type Later = (ms: number, run: () => void) => () => void;

@@ -1,7 +1,7 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { Codec } from "@coterie/ports";
 import { errorText } from "../errors.ts";
-import { UnencodableMessageError } from "../rpc/errors.ts";
+import { UnencodableMessageError } from "../transport-errors.ts";
 
 /**
  * A codec for JSON values, for first experiments without a proto file. Messages are several times longer and slower than with

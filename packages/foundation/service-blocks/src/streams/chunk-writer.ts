@@ -1,6 +1,6 @@
 import { BusyError, type Clock, OptionError, withoutContext } from "@coterie/host";
-import { takeFitting } from "../batcher.ts";
-import { ChangeWaiter } from "../change-waiter.ts";
+import { takeFitting } from "../calls/batcher.ts";
+import { ChangeWaiter } from "../calls/change-waiter.ts";
 
 /** The least time between the starts of two sends. */
 const pauseMs = 100;

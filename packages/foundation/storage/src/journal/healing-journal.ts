@@ -3,7 +3,7 @@ import { isDamage, JournalCorruptError } from "../errors.ts";
 import { inside } from "../path.ts";
 import { type Journal, openJournal } from "./journal.ts";
 import type { JournalOptions } from "./options.ts";
-import { salvageRecords } from "./salvage.ts";
+import { salvageRecords } from "./recovery/salvage.ts";
 
 /** How a journal deals with damage, if its owner has all needed records in memory. */
 export interface Healing<Record = Uint8Array> {

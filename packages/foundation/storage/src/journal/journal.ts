@@ -1,11 +1,11 @@
 import type { Disk, DiskFile } from "@coterie/ports";
-import { GroupCommitter } from "./committer.ts";
-import { demandExtent, ExtentFile, readExtent } from "./extent.ts";
 import { identityHash } from "./format.ts";
+import { GroupCommitter } from "./group-commit/committer.ts";
 import { type JournalOptions, journalSettings } from "./options.ts";
-import type { Excerpt } from "./read.ts";
-import { recover } from "./recovery.ts";
-import { createSegment, findSegments, type Segment } from "./segment.ts";
+import { recover } from "./recovery/recovery.ts";
+import { demandExtent, ExtentFile, readExtent } from "./segments/extent.ts";
+import type { Excerpt } from "./segments/read.ts";
+import { createSegment, findSegments, type Segment } from "./segments/segment.ts";
 import { openAsOnlyWriter } from "./single-writer.ts";
 
 /**

@@ -1,9 +1,9 @@
 import type { Chosen } from "@coterie/options";
 import type { Clock } from "@coterie/ports";
-import type { DiskRoom } from "../disk-room.ts";
+import type { DiskRoom } from "../disk/disk-room.ts";
 import { InvalidOptionError } from "../errors.ts";
 import { identityBytesMax, recordHeaderBytes, segmentHeaderBytes } from "./format.ts";
-import type { Replay } from "./scan.ts";
+import type { Replay } from "./recovery/scan.ts";
 
 export interface JournalOptions {
   /** The folder of the journal's files. It is created if it does not exist, and must not contain other files. */

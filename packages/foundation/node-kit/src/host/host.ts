@@ -1,0 +1,74 @@
+import type { Clock, Disk, NodeId, StateDisk, Transport } from "@coterie/ports";
+import type { Health } from "../monitoring/health.ts";
+import type { LogFields } from "../monitoring/log.ts";
+import type { MetricsSource } from "../monitoring/metrics.ts";
+import type { Random } from "../random.ts";
+
+/**
+ * Everything that a protocol may use on its machine. The real host provides ZeroMQ, files and the monotonic clock. A simulated
+ * host provides virtual time, a faulty network and a faulty disk, all from one seed. Protocols cannot tell the difference.
+ *
+ * Wrap a host with `withHost`, which passes on every member that it does not replace.
+ */
+export interface Host extends AsyncDisposable {
+  readonly id: NodeId;
+  /** The number of times this node has started with its current disk, up to 2^21. */
+  readonly epoch: number;
+  /**
+   * The epoch in which this node's folder was last found to be a copy: restored from a backup, or moved to another disk. A copy
+   * lacks everything that the node wrote after the copy was made. 0 or undefined: the folder is the original.
+   */
+  readonly restoredAt?: number;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly transport: Transport;
+  readonly disk: Disk;
+  /** Where services with the option `folder` keep their SQLite files. Default: the machine's file system. */
+  readonly stateDisk?: StateDisk;
+  /**
+   * Aborted when the node must stop, with the error as its reason: after a failed sync, a broken invariant or a corrupt
+   * journal. Everything on the host stops, and the application should exit.
+   */
+  readonly failed: AbortSignal;
+  /** Stops the node permanently. Only the first error is reported. */
+  fail(error: Error): void;
+  /**
+   * Consensus protocols call this when a majority of `electors` has committed a decision together with this node. From then on,
+   * the cluster refuses connections from any other cluster that has committed a decision. Repeated calls are harmless.
+   */
+  settle?(electors: readonly NodeId[]): void;
+  /**
+   * Call this on a node that bootstraps a cluster. It fixes the cluster's identity at once, so that the node still admits new
+   * nodes but refuses every other cluster. Resolves with true once the identity is on disk, and with false if the node has
+   * already become part of a cluster with other founders. Throws the disk's errors. Simulated hosts do not have this method.
+   */
+  beginCluster?(): Promise<boolean>;
+  /**
+   * Call this repeatedly before several nodes whose hosts have the option `undecided` begin a cluster together. Returns true once
+   * the other founders share this node's identity. Simulated hosts do not have this method.
+   */
+  foundCluster?(founders: readonly NodeId[]): boolean;
+  /**
+   * The random marks of the folders that founded this node's cluster. Nodes of one cluster have a mark in common. A cluster that
+   * was restored or recovered has none in common with the original. Simulated hosts do not have this method.
+   */
+  founderMarks?(): readonly string[];
+  /**
+   * Resolves when the addresses stored on this node's disk may be used. This happens at once, unless the folder is a copy. The
+   * stored addresses may then belong to another cluster, so the configured addresses are tried first.
+   */
+  recall?(): Promise<void>;
+  /** Shows a warning to the operator. Only a logger gets `fields`. Simulated hosts do not have this method. */
+  warn?(text: string, fields?: LogFields): void;
+  /** The problems of a node that still runs, and the background checks of its stored data. Simulated hosts have it on request. */
+  readonly health?: Health;
+  /** Marks a point at which a crash may be critical, such as `raft:after-persist`. A simulated host can crash exactly there. */
+  reach(point: string): void;
+  /**
+   * The metrics of everything that runs on the host, in snake_case and prefixed with the name of their source:
+   * `transport_dropped_outbox_full`. All hosts in this project provide them.
+   */
+  metrics?(): Readonly<Record<string, number>>;
+  /** Adds a source to `metrics`, under a unique name. Returns a function that removes it. */
+  measure?(name: string, source: MetricsSource): () => void;
+}

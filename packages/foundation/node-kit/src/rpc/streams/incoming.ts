@@ -1,0 +1,152 @@
+import type { Cancel, Clock, NodeId } from "@coterie/ports";
+import { StreamKind, type StreamMessage } from "../../gen/stream.ts";
+import { StreamFailedError, StreamInterruptedError } from "../../transport-errors.ts";
+import { release } from "../../wire/release.ts";
+
+export interface IncomingBounds {
+  /** The bytes of one stream that may be in flight or waiting to be read. Default: 1 MiB. */
+  readonly windowBytes: number;
+  /** After this time without a message from the other end, a stream is resumed or ended, unless the link is busy with it. Default: 5,000 ms. */
+  readonly silenceMs: number;
+  /** How many times in a row a stream may be resumed without receiving a new byte. Default: 5. */
+  readonly resumesMax: number;
+}
+
+/** The limits of a reader, and the functions that send its messages to the writer. */
+export interface IncomingParts extends IncomingBounds {
+  readonly from: NodeId;
+  readonly name: string;
+  readonly clock: Clock;
+  /** Requests the stream, starting at an offset. Returns the id of this attempt. */
+  open(offset: number, credit: number): number;
+  credit(id: number, credit: number): void;
+  cancel(id: number): void;
+  /** Whether the next bytes may be on their way, although none have arrived since this time. */
+  mayArrive(since: number): boolean;
+}
+
+/** The reading end of a stream. It holds at most one window of bytes, and resumes the stream if a message was lost. */
+export class IncomingStream {
+  readonly #parts: IncomingParts;
+  readonly #waiting: Uint8Array[] = [];
+  #id = 0;
+  /** All bytes before this offset have arrived. */
+  #received: number;
+  /** All bytes before this offset were read. */
+  #read: number;
+  #credit: number;
+  #ended = false;
+  #error: unknown;
+  #resumes = 0;
+  #heardAt: number;
+  #cancelWake: Cancel = () => {};
+  #wakeReader: (() => void) | undefined;
+
+  constructor(offset: number, parts: IncomingParts) {
+    this.#parts = parts;
+    this.#received = offset;
+    this.#read = offset;
+    this.#credit = offset + parts.windowBytes;
+    this.#heardAt = parts.clock.now();
+  }
+
+  start(): void {
+    this.#id = this.#parts.open(this.#received, this.#credit);
+    this.#watch(this.#heardAt);
+  }
+
+  /** Handles a message from the writer. Messages for earlier attempts are ignored. */
+  receive(message: StreamMessage): void {
+    if (message.id !== this.#id || this.#done) return;
+    this.#heardAt = this.#parts.clock.now();
+    if (message.kind === StreamKind.FAILURE)
+      this.fail(new StreamFailedError(this.#parts.from, this.#parts.name, message.code, message.message));
+    else if (message.offset !== this.#received) {
+      // A message before this one was lost.
+      this.#resume();
+    } else if (message.kind === StreamKind.END) {
+      this.#ended = true;
+      this.#wakeReader?.();
+    } else if (message.kind === StreamKind.DATA) {
+      this.#resumes = 0;
+      this.#received += message.data.length;
+      this.#waiting.push(message.data);
+      this.#wakeReader?.();
+    }
+  }
+
+  fail(error: unknown): void {
+    if (this.#done) return;
+    this.#error = error;
+    // A reader that has stopped halfway never ends the stream, and the timer would keep it in memory until it fires.
+    this.#cancelWake?.();
+    this.#wakeReader?.();
+  }
+
+  /** With `borrow`, the memory of each piece is released when the next piece is requested. */
+  async *read(borrow: boolean): AsyncGenerator<Uint8Array, void, undefined> {
+    try {
+      for (;;) {
+        const piece = this.#waiting.shift();
+        if (piece !== undefined) {
+          const { length } = piece;
+          yield piece;
+          if (borrow) release(piece);
+          this.#read += length;
+          this.#grant();
+        } else if (this.#error !== undefined) throw this.#error;
+        else if (this.#ended) return;
+        else await this.#more();
+      }
+    } finally {
+      this.#cancelWake();
+      if (!this.#ended) this.#parts.cancel(this.#id);
+      this.#ended = true;
+    }
+  }
+
+  get #done(): boolean {
+    return this.#ended || this.#error !== undefined;
+  }
+
+  async #more(): Promise<void> {
+    await new Promise<void>((resolve) => {
+      this.#wakeReader = resolve;
+    });
+    this.#wakeReader = undefined;
+  }
+
+  /** Grants credit in steps of half a window. This needs few messages, and the writer never has to wait for a fast reader. */
+  #grant(): void {
+    const { windowBytes } = this.#parts;
+    if (this.#credit - this.#read > windowBytes / 2) return;
+    this.#credit = this.#read + windowBytes;
+    if (!this.#ended) this.#parts.credit(this.#id, this.#credit);
+  }
+
+  #resume(): void {
+    if (this.#resumes++ >= this.#parts.resumesMax) {
+      this.fail(new StreamInterruptedError(this.#parts.from, this.#parts.name, this.#received));
+      return;
+    }
+    this.#parts.cancel(this.#id);
+    this.#heardAt = this.#parts.clock.now();
+    this.#id = this.#parts.open(this.#received, this.#credit);
+  }
+
+  /** Resumes the stream if the writer is silent, unless the reader is behind: the writer may then be waiting for credit. */
+  #watch(from: number): void {
+    const { silenceMs } = this.#parts;
+    this.#cancelWake = this.#parts.clock.wake(from + silenceMs, () => {
+      if (this.#done) return;
+      const now = this.#parts.clock.now();
+      const readerIsSlow = this.#read < this.#received;
+      if (readerIsSlow) this.#heardAt = now;
+      else if (now >= this.#heardAt + silenceMs) {
+        if (this.#parts.mayArrive(this.#heardAt)) return this.#watch(now);
+        this.#resume();
+      }
+      if (!this.#done) this.#watch(this.#heardAt);
+    });
+  }
+}

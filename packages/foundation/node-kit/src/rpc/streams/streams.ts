@@ -1,0 +1,173 @@
+import type { Clock, NodeId, Transport } from "@coterie/ports";
+import { withoutContext } from "#context";
+import { StreamKind, StreamMessage } from "../../gen/stream.ts";
+import { LateAnswers } from "../../network/late-answers.ts";
+import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../../transport-errors.ts";
+import { Sending } from "../sending.ts";
+import { type IncomingBounds, IncomingStream } from "./incoming.ts";
+import { emptyMessage, OutgoingStream, type StreamSource } from "./outgoing.ts";
+
+export interface StreamsOptions extends Partial<IncomingBounds> {
+  /** The name of the channel for streams. It uses the bulk lane. Default: `stream`. */
+  readonly channel?: string;
+  /** The size of one message. Default: 64 KiB. */
+  readonly chunkBytes?: number;
+  /** The maximum number of streams that peers may read from this node at a time. Default: 64. */
+  readonly outgoingMax?: number;
+}
+
+export interface FetchOptions {
+  /** The first byte to read. Default: 0. */
+  readonly offset?: number;
+  /** When the signal is aborted, reading throws the signal's reason. */
+  readonly signal?: AbortSignal;
+  /**
+   * Releases the memory of each piece when the next piece is requested; its length is then 0. The reader must copy what it
+   * keeps. This avoids garbage collection, which is about half of the work of receiving and causes pauses. Default: false.
+   */
+  readonly borrow?: boolean;
+}
+
+/**
+ * Transfers large payloads in constant memory. The reader grants credit for one window at a time, and resumes the stream after
+ * a loss. It gets each byte exactly once and in order, provided that the source yields the same bytes for the same offsets.
+ */
+export interface Streams extends Disposable {
+  /** Lets peers read a stream by its name, until the result is disposed of. Throws `StreamInUseError`. */
+  offer(name: string, source: StreamSource): Disposable;
+  /**
+   * Reads a stream from a peer. Throws `StreamFailedError` if the source throws, `StreamInterruptedError` (with the offset to
+   * continue at) if the peer stops responding, or the signal's reason.
+   */
+  fetch(from: NodeId, name: string, options?: FetchOptions): AsyncGenerator<Uint8Array, void, undefined>;
+  /** Gauges: streams being read and streams being written. */
+  metrics(): Readonly<Record<string, number>>;
+}
+
+/** A reader's messages overtake the streams that its own node writes. */
+const urgent = { urgent: true } as const;
+
+/** Opens the channel for streams. A transport can open each channel name only once at a time. */
+export function createStreams(
+  { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
+  options: StreamsOptions = {},
+): Streams {
+  const {
+    windowBytes = 1024 * 1024,
+    chunkBytes = 64 * 1024,
+    silenceMs = 5_000,
+    resumesMax = 5,
+    outgoingMax = 64,
+  } = options;
+  for (const [name, value] of Object.entries({ windowBytes, chunkBytes, silenceMs, outgoingMax }))
+    if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
+  if (windowBytes < 2 * chunkBytes)
+    throw new InvalidOptionError(
+      `windowBytes is ${windowBytes}: use at least twice chunkBytes, ${chunkBytes}`,
+    );
+
+  const channel = transport.open(options.channel ?? "stream", StreamMessage, { lane: "bulk", lend: true });
+  const late = new LateAnswers(transport, channel);
+  const sources = new Map<string, StreamSource>();
+  const outgoing = new Map<string, OutgoingStream>();
+  const incoming = new Map<number, { from: NodeId; stream: IncomingStream }>();
+  // The first id is derived from the current time, so that ids are never reused after a restart.
+  let lastId = Math.floor(clock.wall()) * 1_024;
+  let closed = false;
+
+  const ended = (): void => {
+    if (incoming.size + outgoing.size === 0) late.clear();
+  };
+
+  const open = (from: NodeId, { id, name, offset, credit }: StreamMessage): void => {
+    const refuse = (code: string, message: string): void =>
+      void channel.send(from, { ...emptyMessage, kind: StreamKind.FAILURE, id, code, message });
+    const source = sources.get(name);
+    if (source === undefined) return refuse("ERR_UNKNOWN_STREAM", `"${name}" is not offered here`);
+    if (outgoing.size >= outgoingMax)
+      return refuse("ERR_OVERLOADED", `${outgoingMax} streams are being read`);
+    const key = `${from} ${id}`;
+    const stream = new OutgoingStream(credit, { channel, clock, to: from, id, chunkBytes, silenceMs, late });
+    outgoing.set(key, stream);
+    void withoutContext(() => stream.run(source, offset)).then(() => {
+      outgoing.delete(key);
+      ended();
+    });
+  };
+
+  channel.receive((from, message) => {
+    if (message.kind === StreamKind.OPEN) open(from, message);
+    else if (message.kind === StreamKind.CREDIT) outgoing.get(`${from} ${message.id}`)?.grant(message.credit);
+    else if (message.kind === StreamKind.CANCEL) outgoing.get(`${from} ${message.id}`)?.cancel();
+    else {
+      const reading = incoming.get(message.id);
+      if (reading?.from === from) reading.stream.receive(message);
+    }
+  });
+
+  async function* fetch(
+    from: NodeId,
+    name: string,
+    { offset = 0, signal, borrow = false }: FetchOptions = {},
+  ) {
+    if (closed) throw new TransportClosedError(transport.id);
+    signal?.throwIfAborted();
+    const say = (fields: Partial<StreamMessage>): void =>
+      void channel.send(from, { ...emptyMessage, ...fields }, urgent);
+    const ids: number[] = [];
+    const opening = new Sending();
+    const bounds = { windowBytes, silenceMs, resumesMax };
+    const stream = new IncomingStream(offset, {
+      ...bounds,
+      from,
+      name,
+      clock,
+      open(at, credit) {
+        const id = ++lastId;
+        ids.push(id);
+        incoming.set(id, { from, stream });
+        opening.send(
+          channel,
+          from,
+          { ...emptyMessage, kind: StreamKind.OPEN, id, name, offset: at, credit },
+          urgent,
+        );
+        return id;
+      },
+      mayArrive: (since) => late.mayArrive(from, since, silenceMs, clock.now()),
+      credit: (id, credit) => say({ kind: StreamKind.CREDIT, id, credit }),
+      cancel(id) {
+        incoming.delete(id);
+        if (!opening.withdraw()) say({ kind: StreamKind.CANCEL, id });
+      },
+    });
+    stream.start();
+    const abort = (): void => stream.fail(signal?.reason);
+    signal?.addEventListener("abort", abort, { once: true });
+    try {
+      yield* stream.read(borrow);
+    } finally {
+      opening.withdraw();
+      signal?.removeEventListener("abort", abort);
+      for (const id of ids) incoming.delete(id);
+      ended();
+    }
+  }
+
+  return {
+    offer(name, source) {
+      if (sources.has(name)) throw new StreamInUseError(name);
+      sources.set(name, source);
+      return { [Symbol.dispose]: () => void (sources.get(name) === source && sources.delete(name)) };
+    },
+    fetch,
+    metrics: () => ({ streamsRead: incoming.size, streamsWritten: outgoing.size }),
+    [Symbol.dispose]() {
+      closed = true;
+      for (const { stream } of incoming.values()) stream.fail(new TransportClosedError(transport.id));
+      for (const stream of outgoing.values()) stream.cancel();
+      sources.clear();
+      channel[Symbol.dispose]();
+    },
+  };
+}

@@ -1,0 +1,164 @@
+import { AnswerForgottenError, SessionExpiredError } from "../errors.ts";
+import type { ReplicaRecords } from "../on-disk.ts";
+import type { LogPosition } from "../state-machine.ts";
+import { recordsOf, SessionChanges, sessionsFrom } from "./session-records.ts";
+import { type Session, table } from "./session-table.ts";
+import { UseOrder } from "./use-order.ts";
+
+export interface SessionOptions {
+  /** A session that is idle for this much log time ends. Default: one hour. */
+  readonly sessionTimeoutMs?: number;
+  /** The largest number of sessions. If there are more, the session that was idle longest ends. Default: 10,000. */
+  readonly sessionsMax?: number;
+  /** The number of unacknowledged results that are stored for each session. Default: 1,024. */
+  readonly answersMax?: number;
+}
+
+/** The memory that a stored result takes in addition to its bytes. */
+const answerOverhead = 200;
+
+function bytesOf({ answers }: Session): number {
+  let bytes = 0;
+  for (const answer of answers.values()) bytes += answer.length + answerOverhead;
+  return bytes;
+}
+
+/**
+ * Stores the results of commands by session and sequence number. If a client sends a command again, it gets the stored result,
+ * and the command is not applied twice (Ongaro's thesis, §6.3). The table is part of the replicated state: it is the same on
+ * every replica and is included in snapshots. Sessions expire by log time, never by a local clock.
+ */
+export class Sessions {
+  readonly #timeoutMs: number;
+  readonly #sessionsMax: number;
+  readonly answersMax: number;
+  #sessions: UseOrder<Session> = new UseOrder();
+  #bytes = 0;
+
+  /** The changes since the last call to `takeChanges`; null if changes are not collected. */
+  readonly #changes: SessionChanges | null;
+
+  /** With `keepsChanges`, `takeChanges` must be called regularly. */
+  constructor(options: SessionOptions = {}, keepsChanges = false) {
+    this.#timeoutMs = options.sessionTimeoutMs ?? 3_600_000;
+    this.#sessionsMax = options.sessionsMax ?? 10_000;
+    this.answersMax = options.answersMax ?? 1_024;
+    this.#changes = keepsChanges ? new SessionChanges() : null;
+  }
+
+  get size(): number {
+    return this.#sessions.size;
+  }
+
+  /** About the memory that all stored results take. No command may depend on it. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The fewest sessions that must end so that the results of the others take at most this many bytes. O(results). */
+  largest(bytesLeft: number): number[] {
+    const sizes = Array.from(this.#sessions, ([id, session]) => ({ id, bytes: bytesOf(session) }));
+    const ids: number[] = [];
+    let left = this.#bytes;
+    for (const { id, bytes } of sizes.sort((a, b) => b.bytes - a.bytes)) {
+      if (left <= bytesLeft) break;
+      ids.push(id);
+      left -= bytes;
+    }
+    return ids;
+  }
+
+  open({ index, time }: LogPosition): void {
+    this.expire(time);
+    this.#sessions.add(index, { lastActive: time, forgotten: 0, answers: new Map() });
+    this.#changes?.touched(index, index);
+    if (this.#sessions.size > this.#sessionsMax) this.close(this.#sessions.oldest!.id);
+  }
+
+  close(id: number): void {
+    const session = this.#sessions.get(id);
+    if (session === undefined) return;
+    this.#sessions.delete(id);
+    this.#bytes -= bytesOf(session);
+    this.#changes?.ended(id, session);
+  }
+
+  /** Ends the sessions that were idle for too long. O(ended sessions). */
+  expire(time: number): void {
+    for (let oldest = this.#sessions.oldest; oldest; oldest = this.#sessions.oldest) {
+      const { lastActive } = oldest.value;
+      if (time - lastActive <= this.#timeoutMs) return;
+      this.close(oldest.id);
+    }
+  }
+
+  /**
+   * Returns the stored result, or applies the command and stores its result. Throws `SessionExpiredError` or
+   * `AnswerForgottenError`, the same on every replica.
+   */
+  once(id: number, sequence: number, answered: number, at: LogPosition, apply: () => Uint8Array): Uint8Array {
+    this.expire(at.time);
+    const session = this.#sessions.get(id);
+    if (session === undefined) throw new SessionExpiredError(id);
+    this.#touch(id, session, at);
+    const kept = session.answers.get(sequence);
+    if (kept !== undefined) return kept;
+    if (sequence <= session.forgotten) throw new AnswerForgottenError(id, sequence);
+    const answer = apply();
+    session.answers.set(sequence, answer);
+    this.#bytes += answer.length + answerOverhead;
+    this.#changes?.answered(id, sequence, at.index, answer);
+    this.#forget(id, session, answered);
+    return answer;
+  }
+
+  #touch(id: number, session: Session, { index, time }: LogPosition): void {
+    session.lastActive = time;
+    this.#sessions.use(id);
+    this.#changes?.touched(id, index);
+  }
+
+  #forget(id: number, session: Session, answered: number): void {
+    session.forgotten = Math.max(session.forgotten, answered);
+    // Results are in the order in which their commands were applied, which is nearly the order of their numbers.
+    for (const [sequence, answer] of session.answers) {
+      const tooMany = session.answers.size > this.answersMax;
+      if (sequence > session.forgotten && !tooMany) return;
+      session.answers.delete(sequence);
+      this.#bytes -= answer.length + answerOverhead;
+      session.forgotten = Math.max(session.forgotten, sequence);
+      this.#changes?.forgotten(id, sequence);
+    }
+  }
+
+  save(): Uint8Array {
+    return table.encode([...this.#sessions]);
+  }
+
+  /** Replaces the table with an encoded table. Throws if the bytes are invalid. */
+  load(bytes: Uint8Array): void {
+    this.#replace(table.decode(bytes));
+  }
+
+  #replace(sessions: Iterable<readonly [number, Session]>): void {
+    this.#sessions = new UseOrder(sessions);
+    this.#bytes = 0;
+    for (const [, session] of this.#sessions) this.#bytes += bytesOf(session);
+    this.#changes?.clear();
+  }
+
+  /** Returns the changes since the last call. */
+  takeChanges(): Map<string, Uint8Array | null> {
+    return this.#changes?.take(this.#sessions) ?? new Map();
+  }
+
+  /** Returns the whole table as records. */
+  records(): Map<string, Uint8Array> {
+    return recordsOf(this.#sessions);
+  }
+
+  /** Throws `RecordFormatError`. */
+  loadRecords(records: ReplicaRecords): void {
+    this.#replace(sessionsFrom(records));
+  }
+}

@@ -1,0 +1,227 @@
+import { asResultFailure, isThenable } from "../results.ts";
+import type { ByteCodec, DefaultDigest, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
+import { joined, piecesOf, values } from "../values/values.ts";
+import {
+  addNewFields,
+  type Fields,
+  fieldsOf,
+  foreignFields,
+  missingFields,
+  noFields,
+  unionOf,
+} from "./fields.ts";
+import { notedFields, noteOf, writeState } from "./simple-snapshot.ts";
+import { hashFormat, StateHash, textHash } from "./state-hash.ts";
+
+/** The options of `stateMachine`. */
+export interface SimpleStateMachine<State extends object, Command, Result, Query, Answer> {
+  /**
+   * The state before the first command: an object that `apply` changes, such as a `Map`, or a function that returns such an
+   * object. The state may contain the values that `values` supports. A field that a later release adds gets its initial value.
+   */
+  readonly initial: State | (() => State);
+  /**
+   * Changes the state and returns the result. Must be deterministic: no clock (use `at.time`), no randomness,
+   * no outside data. Return expected failures as results, because an error that `apply` throws stops the group.
+   */
+  readonly apply: (state: State, command: Command, at: LogPosition) => Result;
+  /** Reads the state without changing it. */
+  readonly query?: (state: State, query: Query) => Answer;
+  /** As in a `StateMachine`. */
+  readonly version?: number;
+  /** As in a `StateMachine`. */
+  readonly versionOf?: (command: Command) => number;
+  /** Marks renewals and acknowledgements, which an overloaded member does not refuse. */
+  readonly urgencyOf?: (command: Command) => Urgency | undefined;
+  /** As in a `StateMachine`. By default, members compare hashes of their states, and only warn of a difference. */
+  readonly digest?: (state: State) => string | number;
+  /** Encodes commands. Default: `values()`. */
+  readonly commands?: ByteCodec<Command>;
+  /** Encodes results. Default: `values()`. */
+  readonly results?: ByteCodec<Result>;
+}
+
+/** The options of `stateMachine`, whose functions may be asynchronous. */
+interface Parts<State extends object, Command, Result, Query, Answer>
+  extends Omit<SimpleStateMachine<State, Command, Result, Query, Answer>, "apply" | "query"> {
+  /**
+   * Changes the state and returns the result, or a promise of it. Must be deterministic: no clock (use `at.time`), no randomness,
+   * no outside data. Return expected failures as plain data, because an error that `apply` throws stops the group.
+   */
+  readonly apply: (state: State, command: Command, at: LogPosition) => Result | PromiseLike<Result>;
+  /** Reads the state without changing it. */
+  readonly query?: (state: State, query: Query) => Answer | PromiseLike<Answer>;
+}
+
+/** A state up to this size is sometimes checked for values that a snapshot could not store. */
+const checkedBytesMax = 262_144;
+const checksMax = 1_024;
+
+/**
+ * Creates a state machine from an initial state and a function that changes it. Snapshots are written and restored
+ * automatically, whatever their size. Several members may share the returned object, and each member still has its own state.
+ * Throws `NotKeptError` if the initial state contains a value that a snapshot could not store.
+ */
+export function stateMachine<State extends object, Command, Result, Query = null, Answer = undefined>(
+  parts: Parts<State, Command, Result, Query, Answer>,
+): StateMachine<Command, Result, Query, Answer> {
+  return new Simple(parts);
+}
+
+class Simple<State extends object, Command, Result, Query, Answer>
+  implements StateMachine<Command, Result, Query, Answer>
+{
+  readonly commands: ByteCodec<Command>;
+  readonly results: ByteCodec<Result>;
+  readonly version: number;
+  readonly versionOf?: (command: Command) => number;
+  readonly urgencyOf?: (command: Command) => Urgency | undefined;
+  readonly digest?: () => string | number;
+  readonly #parts: Parts<State, Command, Result, Query, Answer>;
+  readonly defaultDigest?: (sampleAt?: number) => Iterator<void, DefaultDigest | undefined>;
+  readonly #initial: Uint8Array;
+  readonly #fields: Fields;
+  /** The fields of `initial` in all releases that this state has passed through, and those of them that this release lacks. */
+  #known: Fields;
+  #foreign: Fields = noFields;
+  #hasAddedFields = false;
+  #hashes: { readonly initialFields: number; readonly knownFields: number };
+  #onFields: ((paths: readonly string[], areAdded: boolean) => void) | undefined;
+  #state: State;
+  #lastCommand: Command | undefined;
+  #lastIndex: number | undefined;
+  /** The number of applied commands; Infinity when the state is no longer checked. */
+  #applied = 0;
+
+  constructor(parts: Parts<State, Command, Result, Query, Answer>) {
+    this.#parts = parts;
+    const { version = 0, versionOf, urgencyOf, digest } = parts;
+    this.version = version;
+    if (versionOf) this.versionOf = versionOf;
+    if (urgencyOf) this.urgencyOf = urgencyOf;
+    if (digest) this.digest = () => digest(this.#state);
+    this.commands = parts.commands ?? values();
+    this.results = parts.results ?? values();
+    const { initial } = parts;
+    const state = typeof initial === "function" ? (initial as () => State)() : initial;
+    if (typeof state !== "object" || state === null)
+      throw new TypeError(
+        `initial must be an object that apply can change, such as { total: 0 }, not ${String(state)}.`,
+      );
+    this.#initial = values().encode(state);
+    this.#state = values<State>().decode(this.#initial);
+    this.#fields = fieldsOf(this.#state);
+    this.#known = this.#fields;
+    const initialFields = textHash(noteOf(this.#fields));
+    this.#hashes = { initialFields, knownFields: initialFields };
+    if (digest) return;
+    const release = `${hashFormat} ${version} ${initialFields}`;
+    this.defaultDigest = (sampleAt) => this.#hash(release, sampleAt);
+  }
+
+  fresh(): StateMachine<Command, Result, Query, Answer> {
+    return new Simple(this.#parts);
+  }
+
+  apply(command: Command, at: LogPosition): Result | Promise<Result> {
+    this.#lastCommand = command;
+    // Unit tests in JavaScript often pass no position.
+    this.#lastIndex = at?.index;
+    const result = this.#parts.apply(this.#state, command, at);
+    return isThenable(result) ? Promise.resolve(result).then(this.#finish) : this.#finish(result);
+  }
+
+  readonly #finish = (result: Result): Result => {
+    if (this.#applied < checksMax) this.#check();
+    try {
+      return copy(result);
+    } catch (error) {
+      throw asResultFailure(error);
+    }
+  };
+
+  *#hash(release: string, index: number | undefined): Iterator<void, DefaultDigest | undefined> {
+    if (index !== undefined && index !== this.#lastIndex) return undefined;
+    const sample = index === undefined ? undefined : { index, command: this.#lastCommand };
+    const own = new StateHash(sample);
+    // After a rollback, only members that began from a snapshot have the later release's fields, unless commands create them.
+    const hashes = [yield* own.of(this.#state, this.#foreign)];
+    if (this.#foreign.size > 0) hashes.push(yield* new StateHash(sample).of(this.#state));
+    return { scheme: `${release} ${sample ? "sample" : "all"} ${own.unlisted}`, hashes };
+  }
+
+  /** Checks the state after the first, second, fourth, eighth command and so on, so that mistakes are found early. */
+  #check(): void {
+    this.#applied++;
+    if ((this.#applied & (this.#applied - 1)) !== 0) return;
+    const bytes = piecesOf(this.#state).reduce((sum, { length }) => sum + length, 0);
+    if (bytes > checkedBytesMax) this.#applied = Number.POSITIVE_INFINITY;
+  }
+
+  query(query: Query): Answer | Promise<Answer> {
+    const { query: ask } = this.#parts;
+    if (ask === undefined)
+      throw new TypeError("This state machine cannot be queried: pass query to stateMachine.");
+    const answer = ask(this.#state, query);
+    return isThenable(answer) ? Promise.resolve(answer).then(copy) : copy(answer);
+  }
+
+  hasAddedFields(): boolean {
+    return this.#hasAddedFields;
+  }
+
+  fieldHashes(): { readonly initialFields: number; readonly knownFields: number } {
+    return this.#hashes;
+  }
+
+  watchFields(listener: (paths: readonly string[], areAdded: boolean) => void): void {
+    this.#onFields = listener;
+  }
+
+  snapshot(): Uint8Array[] {
+    return writeState(this.#state, this.#known);
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const pieces: Uint8Array[] = [];
+    for await (const chunk of chunks) pieces.push(new Uint8Array(chunk));
+    const snapshot = joined(pieces);
+    const [state, initial] = [values<State>().decode(snapshot), values<State>().decode(this.#initial)];
+    const noted = notedFields(snapshot);
+    // A state without keys is stored as JSON, which has no objects without a prototype.
+    if (noted && Object.getPrototypeOf(initial) === null) Object.setPrototypeOf(state, null);
+    // Without a note, a missing field may be new or deleted, and deleted data must not return.
+    const paths = noted
+      ? addNewFields(state, initial, this.#fields, noted)
+      : missingFields(state, this.#fields);
+    this.#hasAddedFields = noted !== undefined && foreignFields(this.#fields, noted).size > 0;
+    this.#state = state;
+    this.#known = unionOf(this.#fields, noted);
+    this.#foreign = foreignFields(this.#known, this.#fields);
+    this.#lastIndex = undefined;
+    this.#applied = Number.POSITIVE_INFINITY;
+    this.#hashes = { ...this.#hashes, knownFields: textHash(noteOf(this.#known)) };
+    if (paths.length > 0) this.#onFields?.(paths, noted !== undefined);
+  }
+}
+
+/** Copies a value, so that changes by the caller do not affect the state, and changes to the state do not affect the caller. */
+function copy<Value>(value: Value): Value {
+  if (typeof value !== "object" || value === null) {
+    if (typeof value === "function" || typeof value === "symbol") piecesOf(value);
+    return value;
+  }
+  if (isFlat(value)) return { ...value };
+  const codec = values<Value>();
+  return codec.decode(codec.encode(value));
+}
+
+/** Whether the value is a plain object with only primitive values. Most results are such objects. */
+function isFlat(value: object): boolean {
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+  for (const key in value) {
+    const inner = (value as Record<string, unknown>)[key];
+    if (inner !== null && ["object", "function", "symbol"].includes(typeof inner)) return false;
+  }
+  return Object.getOwnPropertySymbols(value).length === 0;
+}

@@ -1,0 +1,89 @@
+import { createHash } from "node:crypto";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import type { Disk } from "@coterie/ports";
+import { type DiskError, FolderInUseError, FolderLockError } from "../errors.ts";
+import { fileDisk } from "./file-disk.ts";
+import { type FileLock, lockFile } from "./file-lock.ts";
+import { FileSystem } from "./threads/file-system.ts";
+
+/** An empty file in the folder. It may be copied with the folder, and must not be removed. */
+const lockPath = "host/lock";
+
+/**
+ * Locks a folder for this process, until the result is disposed of or the process ends in any way. `createHost` locks its own
+ * folder; use this function in tools that work on the folder of a stopped node. `lost` is called if another process gets the
+ * lock nevertheless. Throws `FolderInUseError`, `FolderLockError` and disk errors.
+ *
+ * There are two locks, both held by the kernel. The first is on a file in the folder, and holds across containers, mounts and
+ * users of the operating system. The second is the name of an abstract socket (Linux). Earlier versions use only the socket, as
+ * does this version where files cannot be locked: before Node 22.13, and on some network file systems.
+ */
+export async function lockFolder(
+  directory: string,
+  lost: (error: FolderInUseError) => void = () => {},
+): Promise<AsyncDisposable> {
+  const folder = await new FileSystem(directory).call("realpath", directory);
+  const socket = await lockSocketName(folder, directory);
+  try {
+    const file = await lockFileIn(folder, directory, () => lost(new FolderInUseError(directory)));
+    return {
+      async [Symbol.asyncDispose]() {
+        file?.[Symbol.dispose]();
+        await socket[Symbol.asyncDispose]();
+      },
+    };
+  } catch (error) {
+    await socket[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** Returns `undefined` where files cannot be locked. */
+async function lockFileIn(
+  folder: string,
+  directory: string,
+  lost: () => void,
+): Promise<FileLock | undefined> {
+  const disk = fileDisk(directory);
+  try {
+    await disk.createFolder("host");
+    const lock = lockFile(join(folder, lockPath), lost);
+    if (typeof lock === "object") return lock;
+    // Some file systems that cannot lock report every file as locked by another process.
+    if (lock === "held by another" && (await canLock(disk, folder))) throw new FolderInUseError(directory);
+    // If the disk caused the failure, opening the file throws the disk's own error, which explains the cause best. Closing a
+    // file would release this process's lock on it, but there is none here.
+    await (await disk.open(lockPath, { create: true })).close();
+  } catch (error) {
+    // On a read-only disk no lock is needed, because this process cannot damage the files.
+    if ((error as DiskError).fault !== "read-only") throw error;
+  }
+  return undefined;
+}
+
+/** Whether this process can lock a file that no other process uses. */
+async function canLock(disk: Disk, folder: string): Promise<boolean> {
+  const trial = `${lockPath}.${process.pid}.trial`;
+  const lock = lockFile(join(folder, trial), () => {});
+  if (typeof lock === "object") lock[Symbol.dispose]();
+  await disk.remove(trial);
+  return typeof lock === "object";
+}
+
+async function lockSocketName(folder: string, directory: string): Promise<AsyncDisposable> {
+  if (process.platform !== "linux") return { [Symbol.asyncDispose]: async () => {} };
+  const name = createHash("sha256").update(folder).digest("hex");
+  const server = createServer((socket) => socket.destroy());
+  server.unref();
+  await new Promise<void>((resolve, reject) => {
+    // Never removed, because accepting a connection fails without a free file descriptor. This failure is harmless.
+    server.on("error", (cause: NodeJS.ErrnoException) => {
+      const isTaken = cause.code === "EADDRINUSE";
+      reject(new (isTaken ? FolderInUseError : FolderLockError)(directory, { cause }));
+    });
+    // Exclusive, because the workers of `node:cluster` would otherwise share the socket.
+    server.listen({ path: `\0coterie-${name}`, exclusive: true }, resolve);
+  });
+  return { [Symbol.asyncDispose]: () => new Promise((resolve) => void server.close(() => resolve())) };
+}

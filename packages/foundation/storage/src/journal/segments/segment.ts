@@ -1,0 +1,116 @@
+import type { Disk } from "@coterie/ports";
+import { JournalCorruptError, JournalMismatchError } from "../../errors.ts";
+import { inside } from "../../path.ts";
+import {
+  decodeSegmentHeader,
+  encodeSegmentHeader,
+  type SegmentHeader,
+  segmentHeaderBytes,
+} from "../format.ts";
+
+/** One file of the journal. */
+export interface Segment {
+  readonly path: string;
+  /** Position of the file's first byte. */
+  readonly base: number;
+  readonly bytes: number;
+}
+
+/** A segment of an open journal. */
+export interface UsedSegment extends Segment {
+  /** The position after the segment's last durable record. */
+  end: number;
+}
+
+/** The position where the next segment begins. */
+export function endOf(segment: Segment): number {
+  return segment.base + segment.bytes;
+}
+
+const suffix = ".journal";
+const segmentPattern = /^\d{16}\.journal$/;
+/** The name of a segment that is not complete yet. */
+const draftName = "next.draft";
+/** Zeros are written in several steps, so that the syncs of records need not wait for all of them. */
+const fillBytes = 512 * 1024;
+
+function segmentName(base: number): string {
+  return `${String(base).padStart(16, "0")}${suffix}`;
+}
+
+/** The path of the segment that begins at position `base`. */
+export function segmentPath(folder: string, base: number): string {
+  return inside(folder, segmentName(base));
+}
+
+/**
+ * Creates an empty segment, filled with zeros. Writing a record into it then changes neither the size of the file nor its
+ * block map, and such a write is about a third cheaper to sync than an append. The file gets its name only when it is
+ * complete and durable: a crash leaves a draft, which the next open removes.
+ */
+export async function createSegment(disk: Disk, folder: string, header: SegmentHeader): Promise<Segment> {
+  if (!Number.isSafeInteger(header.base + header.bytes))
+    throw new RangeError(`position ${header.base} is too large: start a new journal`);
+  const draft = inside(folder, draftName);
+  const path = segmentPath(folder, header.base);
+  try {
+    await using file = await disk.open(draft, { create: true });
+    await file.truncate(0);
+    const zeros = new Uint8Array(Math.min(fillBytes, header.bytes));
+    for (let at = 0; at < header.bytes; at += zeros.length)
+      await file.write(at, [zeros.subarray(0, header.bytes - at)]);
+    await file.write(0, [encodeSegmentHeader(header)]);
+    await file.sync();
+  } catch (error) {
+    // Frees the space if the disk is full. The original error is reported even if the removal fails.
+    await disk.remove(draft).catch(() => {});
+    throw error;
+  }
+  await disk.rename(draft, path);
+  await disk.syncFolder(folder);
+  return { path, base: header.base, bytes: header.bytes };
+}
+
+/** Returns the journal's segments, oldest first, and removes an incomplete one. */
+export async function findSegments(disk: Disk, folder: string, identity: string): Promise<Segment[]> {
+  await disk.createFolder(folder);
+  const names = await disk.list(folder);
+  if (names.includes(draftName)) await disk.remove(inside(folder, draftName));
+  // A segment that was created just before the last crash may not have a durable name yet.
+  await disk.syncFolder(folder);
+  const segments: Segment[] = [];
+  for (const path of segmentPaths(folder, names)) segments.push(await inspectSegment(disk, path, identity));
+  for (const [i, segment] of segments.entries()) {
+    const before = segments[i - 1];
+    if (before && endOf(before) !== segment.base)
+      throw new JournalCorruptError(
+        segment.path,
+        0,
+        `the segment at position ${endOf(before)} is missing: ${segmentPath(folder, endOf(before))}`,
+      );
+  }
+  return segments;
+}
+
+/** The paths of the complete segments among the names of a folder. */
+export function segmentPaths(folder: string, names: readonly string[]): string[] {
+  return names.filter((name) => segmentPattern.test(name)).map((name) => inside(folder, name));
+}
+
+export async function inspectSegment(disk: Disk, path: string, identity: string): Promise<Segment> {
+  await using file = await disk.open(path);
+  const header = decodeSegmentHeader(await file.read(0, segmentHeaderBytes), path);
+  if (!header) throw new JournalCorruptError(path, 0, "the header is damaged");
+  if (header.identity !== identity)
+    throw new JournalMismatchError(`${path} belongs to "${header.identity}", not to "${identity}"`);
+  if (!path.endsWith(segmentName(header.base)))
+    throw new JournalCorruptError(path, 0, `the file was renamed, it was ${segmentName(header.base)}`);
+  const size = await file.size();
+  if (size !== header.bytes)
+    throw new JournalCorruptError(
+      path,
+      Math.min(size, header.bytes),
+      `${size} bytes instead of ${header.bytes}`,
+    );
+  return { path, base: header.base, bytes: header.bytes };
+}
