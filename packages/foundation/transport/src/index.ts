@@ -30,13 +30,14 @@ export {
   type Transport,
   type Wait,
 } from "@coterie/ports";
+export { generateKeys, keysFromSecret, keysFromSecrets } from "#node/security/keys";
 export { checkLibzmq, createZmqTransport } from "#node/zmq/create";
-export { generateKeys, keysFromSecret, keysFromSecrets } from "#node/zmq/keys";
 export * from "./errors.ts";
 export type { Encounter, Greeting } from "./greeting.ts";
 export { type MemoryNetwork, type MemoryTransportOptions, memoryNetwork } from "./memory/network.ts";
 export { objectCodec } from "./object-codec.ts";
-export type { OutboxOptions } from "./outbox.ts";
+export type { CertificateOptions, ZmqTransportOptions } from "./options.ts";
+export type { OutboxOptions } from "./outbox/outbox.ts";
 export { createPusher, type Pusher, type PusherOptions } from "./pipeline/pusher.ts";
 export { createWorker, type PipelineWorker, type WorkerOptions } from "./pipeline/worker.ts";
 export { createTopics, type Publication, type Topics, type TopicsOptions } from "./publish/topics.ts";
@@ -44,8 +45,7 @@ export { type RefusedListener, type RefusedPeer, warnOfRefusal } from "./refused
 export { callGroup, type FirstGroupAnswers, type GroupAnswers, type GroupCallOptions } from "./rpc/group.ts";
 export { type ExportedObject, exportObject, followReference, type Reference } from "./rpc/reference.ts";
 export * from "./rpc/service.ts";
-export type { KeyPair, SecurityOptions, SharedKeys } from "./zmq/keys.ts";
+export type { KeyPair, SecurityOptions, SharedKeys } from "./security/keys.ts";
+export { whyGuessable } from "./security/secret-flaws.ts";
 export type { LinkChange } from "./zmq/link-changes.ts";
-export type { CertificateOptions, ZmqTransportOptions } from "./zmq/options.ts";
 export type { Refusal } from "./zmq/refusal-events.ts";
-export { whyGuessable } from "./zmq/secret-flaws.ts";

@@ -1,6 +1,6 @@
 import { createZmqTransport, generateKeys } from "@coterie/transport";
 import test from "ava";
-import { zmqSettings } from "../src/zmq/options.ts";
+import { zmqSettings } from "../src/options.ts";
 import { text } from "./support/text.ts";
 import { listenOnLoopback, until } from "./support/zmq.ts";
 

@@ -5,7 +5,7 @@ import { Situations, swarm } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
 import { Counters } from "../src/metrics.ts";
-import { Outbox, outboxLimits } from "../src/outbox.ts";
+import { Outbox, outboxLimits } from "../src/outbox/outbox.ts";
 import { frameBytes } from "../src/wire/frame.ts";
 import { countsOf } from "./support/counts.ts";
 import { textsIn } from "./support/frames.ts";

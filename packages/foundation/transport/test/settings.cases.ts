@@ -9,7 +9,7 @@ import {
   memoryNetwork,
 } from "@coterie/transport";
 import test from "ava";
-import { checkConnectable, zmqSettings } from "../src/zmq/options.ts";
+import { checkConnectable, zmqSettings } from "../src/options.ts";
 import { ManualClock } from "./support/manual-clock.ts";
 import { text } from "./support/text.ts";
 

@@ -1,8 +1,8 @@
 import type { Dealer, Event } from "zeromq";
 import { addressesOf } from "../name-lookup.ts";
+import { type Connection, type ConnectionUser, handshakeFailures } from "../sockets.ts";
 import { readLinkFrame } from "../wire/link-frame.ts";
 import { reversedMagic } from "../wire/reversed.ts";
-import { type Connection, type ConnectionUser, handshakeFailures } from "../zmq/sockets.ts";
 import { endpointOf, hasName } from "../zmtp/endpoint.ts";
 import { giveUpOn, observe } from "./observe.ts";
 

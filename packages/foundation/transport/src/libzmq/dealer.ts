@@ -1,7 +1,7 @@
 import { type Context, Dealer } from "zeromq";
-import { frameBytesMax } from "../outbox.ts";
-import type { ZmqSettings } from "../zmq/options.ts";
-import { answerBytesMax, type DealerOptions } from "../zmq/sockets.ts";
+import type { ZmqSettings } from "../options.ts";
+import { frameBytesMax } from "../outbox/outbox.ts";
+import { answerBytesMax, type DealerOptions } from "../sockets.ts";
 
 /**
  * A pause that never ends, because the link closes a broken socket at once. If reconnecting is turned off instead, libzmq 4.3.5

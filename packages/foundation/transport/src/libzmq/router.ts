@@ -1,9 +1,9 @@
 import { endsWithin, errorText, systemClock } from "@coterie/node-kit";
 import { type Context, Router } from "zeromq";
 import { AddressInUseError, InvalidAddressError, InvalidOptionError } from "../errors.ts";
-import { frameBytesMax } from "../outbox.ts";
-import type { ZmqSettings } from "../zmq/options.ts";
-import type { Reports } from "../zmq/sockets.ts";
+import type { ZmqSettings } from "../options.ts";
+import { frameBytesMax } from "../outbox/outbox.ts";
+import type { Reports } from "../sockets.ts";
 import { kernelTimers, queuedMessagesMax } from "./dealer.ts";
 import { giveUpOn, observe } from "./observe.ts";
 import { UnreportedHandshakes } from "./unreported-handshakes.ts";

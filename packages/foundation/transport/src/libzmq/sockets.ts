@@ -1,14 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Context, type Router } from "zeromq";
 import type { Counters } from "../metrics.ts";
-import type { ZmqSettings } from "../zmq/options.ts";
-import {
-  type Connection,
-  endingMax,
-  type Reports,
-  type RouterReceiver,
-  type Sockets,
-} from "../zmq/sockets.ts";
+import type { ZmqSettings } from "../options.ts";
+import { type Connection, endingMax, type Reports, type RouterReceiver, type Sockets } from "../sockets.ts";
 import { LibzmqConnection } from "./connection.ts";
 import { openDealer } from "./dealer.ts";
 import { listen } from "./router.ts";

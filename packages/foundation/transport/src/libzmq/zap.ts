@@ -1,7 +1,7 @@
 import { type Context, Router } from "zeromq";
-import { admitsKey, unknownKeyStatus } from "../zmq/key-check.ts";
-import type { SecurityOptions } from "../zmq/keys.ts";
-import type { Reports } from "../zmq/sockets.ts";
+import { admitsKey, unknownKeyStatus } from "../security/key-check.ts";
+import type { SecurityOptions } from "../security/keys.ts";
+import type { Reports } from "../sockets.ts";
 
 export const zapDomain = "coterie";
 

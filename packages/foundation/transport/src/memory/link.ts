@@ -1,6 +1,6 @@
-import type { FlushQueue } from "../flush-queue.ts";
 import type { Counters } from "../metrics.ts";
-import { Outbox, type OutboxLimits } from "../outbox.ts";
+import type { FlushQueue } from "../outbox/flush-queue.ts";
+import { Outbox, type OutboxLimits } from "../outbox/outbox.ts";
 import { frameBytes, type SealedFrame } from "../wire/frame.ts";
 
 /** The first and the longest pause before a refused link is tried again. */

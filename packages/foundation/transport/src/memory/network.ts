@@ -8,13 +8,13 @@ import {
   PeerRefusedError,
   TransportClosedError,
 } from "../errors.ts";
-import { FlushQueue } from "../flush-queue.ts";
 import { type Encounter, type Greeting, greetingOf, judge } from "../greeting.ts";
 import { Counters } from "../metrics.ts";
-import { type OutboxLimits, type OutboxOptions, outboxLimits } from "../outbox.ts";
+import type { ZmqTransportOptions } from "../options.ts";
+import { FlushQueue } from "../outbox/flush-queue.ts";
+import { type OutboxLimits, type OutboxOptions, outboxLimits } from "../outbox/outbox.ts";
 import { RefusedPeers } from "../refused-peers.ts";
 import type { SealedFrame } from "../wire/frame.ts";
-import type { ZmqTransportOptions } from "../zmq/options.ts";
 import { MemoryLink } from "./link.ts";
 
 export interface MemoryTransportOptions

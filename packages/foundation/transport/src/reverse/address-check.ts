@@ -1,9 +1,9 @@
 import { errorText } from "@coterie/node-kit";
 import { Opening } from "../link/opening.ts";
+import { keyOf } from "../security/keys.ts";
+import { type Connection, endingMax } from "../sockets.ts";
 import { question } from "../wire/link-frame.ts";
-import { keyOf } from "../zmq/keys.ts";
 import type { LinkParts, LinkTarget } from "../zmq/link-parts.ts";
-import { type Connection, endingMax } from "../zmq/sockets.ts";
 
 const firstPauseMs = 2_000;
 const pauseMsMax = 300_000;

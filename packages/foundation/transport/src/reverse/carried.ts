@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/ports";
-import { newNonce } from "../wire-v1/routing-id.ts";
-import type { Connection, RouterReceiver } from "../zmq/sockets.ts";
+import { newNonce } from "../legacy/routing-id.ts";
+import type { Connection, RouterReceiver } from "../sockets.ts";
 
 /** A connection that this node has dialed, and the identity that its peer has proven. */
 export interface Dialed {

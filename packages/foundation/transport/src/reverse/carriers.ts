@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/ports";
 import type { IncomingConnection, IncomingConnections } from "../link/incoming.ts";
-import { knownKey } from "../zmq/keys.ts";
-import { askEveryMsMax, type ZmqSettings } from "../zmq/options.ts";
+import { askEveryMsMax, type ZmqSettings } from "../options.ts";
+import { knownKey } from "../security/keys.ts";
 
 /** An admitted connection whose peer has offered to receive over it. */
 export interface Carrier {

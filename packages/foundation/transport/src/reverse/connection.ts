@@ -1,8 +1,8 @@
 import type { NodeId } from "@coterie/ports";
 import { LinkKind } from "../gen/link.ts";
+import type { Connection, ConnectionUser, Sockets } from "../sockets.ts";
 import { linkFrame, readLinkFrame } from "../wire/link-frame.ts";
 import { reversedHeader } from "../wire/reversed.ts";
-import type { Connection, ConnectionUser, Sockets } from "../zmq/sockets.ts";
 import type { Carrier, Carriers } from "./carriers.ts";
 
 export interface ReversedParts {

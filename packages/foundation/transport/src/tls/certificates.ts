@@ -3,7 +3,7 @@ import { emitWarning, errorText } from "@coterie/node-kit";
 import { CertificateWatch, type Pems, pemFiles } from "@coterie/node-kit/certificates";
 import type { Clock } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
-import type { CertificateOptions } from "../zmq/options.ts";
+import type { CertificateOptions } from "../options.ts";
 
 /** Throws `InvalidOptionError`. */
 export async function watchCertificates(

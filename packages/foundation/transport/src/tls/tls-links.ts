@@ -12,9 +12,9 @@ import {
 } from "node:tls";
 import type { CertificateWatch, Pems } from "@coterie/node-kit/certificates";
 import type { Clock } from "@coterie/ports";
+import type { ZmqSettings } from "../options.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
-import { fromZ85, sharedKeysOf } from "../zmq/keys.ts";
-import type { ZmqSettings } from "../zmq/options.ts";
+import { fromZ85, sharedKeysOf } from "../security/keys.ts";
 import { certificateProblem, watchCertificates } from "./certificates.ts";
 import { PreSharedKey } from "./pre-shared-key.ts";
 

@@ -2,14 +2,14 @@ import { timingSafeEqual } from "node:crypto";
 import { isNodeId } from "@coterie/ports";
 import type { Hello } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
+import { type Identity, parseIdentity } from "../legacy/routing-id.ts";
 import { type IncomingConnection, IncomingConnections, type RejectedAs } from "../link/incoming.ts";
 import type { Counters } from "../metrics.ts";
+import type { ZmqSettings } from "../options.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
 import type { Dialed } from "../reverse/carried.ts";
-import { type Identity, parseIdentity } from "../wire-v1/routing-id.ts";
-import { knownKey } from "./keys.ts";
-import type { ZmqSettings } from "./options.ts";
-import type { Proofs } from "./proof.ts";
+import { knownKey } from "../security/keys.ts";
+import type { Proofs } from "../security/proof.ts";
 import type { RefusalEvents } from "./refusal-events.ts";
 
 export interface AdmissionParts {

@@ -1,6 +1,6 @@
 import { checkNode } from "@coterie/node-kit";
 import type { Transport } from "@coterie/ports";
-import { type ZmqTransportOptions, zmqSettings } from "./options.ts";
+import { type ZmqTransportOptions, zmqSettings } from "../options.ts";
 
 /** Loads the addon of libzmq, without opening a socket. Throws `InvalidOptionError` if the addon cannot run here. */
 export async function checkLibzmq(): Promise<void> {

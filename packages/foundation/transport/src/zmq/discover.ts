@@ -6,11 +6,11 @@ import { NobodyAnsweredError, PeerRefusedError } from "../errors.ts";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
 import { Opening } from "../link/opening.ts";
+import type { ZmqSettings } from "../options.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
+import { anyNode } from "../security/keys.ts";
+import type { Connection, Sockets } from "../sockets.ts";
 import { question } from "../wire/link-frame.ts";
-import { anyNode } from "./keys.ts";
-import type { ZmqSettings } from "./options.ts";
-import type { Connection, Sockets } from "./sockets.ts";
 
 /** If the node does not respond, the socket is replaced this long after the connect timeout. */
 const answerMs = 1_000;

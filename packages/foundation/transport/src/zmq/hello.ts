@@ -1,11 +1,11 @@
 import type { NodeId } from "@coterie/ports";
 import { Hello } from "../gen/link.ts";
 import { greetingOf } from "../greeting.ts";
+import { newNonce, routingIdOf } from "../legacy/routing-id.ts";
+import type { ZmqSettings } from "../options.ts";
+import { keyOf } from "../security/keys.ts";
+import type { Proofs } from "../security/proof.ts";
 import { question } from "../wire/link-frame.ts";
-import { newNonce, routingIdOf } from "../wire-v1/routing-id.ts";
-import { keyOf } from "./keys.ts";
-import type { ZmqSettings } from "./options.ts";
-import type { Proofs } from "./proof.ts";
 
 /** What this node tells its peers about itself. */
 export interface LocalNode {

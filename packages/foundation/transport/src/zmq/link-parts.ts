@@ -1,18 +1,18 @@
 import type { Clock, NodeId } from "@coterie/ports";
-import type { FlushQueue } from "../flush-queue.ts";
+import type { Challenges } from "../legacy/challenges.ts";
 import type { Siblings } from "../link/pace.ts";
 import type { PeerLocation } from "../link/peer-location.ts";
 import type { Counters } from "../metrics.ts";
+import type { ZmqSettings } from "../options.ts";
+import type { FlushQueue } from "../outbox/flush-queue.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
 import type { CarriedConnections } from "../reverse/carried.ts";
 import type { Carriers } from "../reverse/carriers.ts";
 import type { Ways } from "../reverse/direction.ts";
-import type { Challenges } from "../wire-v1/challenges.ts";
+import type { Proofs } from "../security/proof.ts";
+import type { Connection, Sockets } from "../sockets.ts";
 import type { LocalNode } from "./hello.ts";
 import type { LinkWarnings } from "./link-warnings.ts";
-import type { ZmqSettings } from "./options.ts";
-import type { Proofs } from "./proof.ts";
-import type { Connection, Sockets } from "./sockets.ts";
 
 /** The measurements to which all links of a peer contribute. */
 export interface Traffic {

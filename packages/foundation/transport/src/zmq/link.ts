@@ -6,16 +6,16 @@ import type { Progress } from "../link/opening.ts";
 import { OutgoingLink, unusedMs } from "../link/outgoing.ts";
 import type { Pace } from "../link/pace.ts";
 import { Transfers } from "../link/transfers.ts";
-import { Outbox } from "../outbox.ts";
+import { Outbox } from "../outbox/outbox.ts";
 import { ReversedConnection } from "../reverse/connection.ts";
 import { Direction } from "../reverse/direction.ts";
 import { WayBack } from "../reverse/way-back.ts";
+import { type Connection, type ConnectionUser, endingMax } from "../sockets.ts";
 import { frameBytes, type SealedFrame } from "../wire/frame.ts";
 import { linkFrame, linkMagic, question } from "../wire/link-frame.ts";
 import { createHello } from "./hello.ts";
 import { publishChange } from "./link-changes.ts";
 import type { LinkParts, LinkTarget } from "./link-parts.ts";
-import { type Connection, type ConnectionUser, endingMax } from "./sockets.ts";
 
 /** The time that a peer gets to replace a carrier, before a failed dial reports it as unreachable. */
 const returnMs = 1_000;

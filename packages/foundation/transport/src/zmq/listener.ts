@@ -3,22 +3,22 @@ import type { Clock, NodeId } from "@coterie/ports";
 import type { Channels } from "../channels.ts";
 import { Hello, LinkKind } from "../gen/link.ts";
 import { greetingOf } from "../greeting.ts";
+import type { Challenges } from "../legacy/challenges.ts";
+import { beginsWithHello, parseIdentity } from "../legacy/routing-id.ts";
 import { Arrivals } from "../link/arrivals.ts";
 import type { IncomingConnection } from "../link/incoming.ts";
 import type { Counters } from "../metrics.ts";
+import type { ZmqSettings } from "../options.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
 import type { CarriedConnections } from "../reverse/carried.ts";
 import type { Carriers } from "../reverse/carriers.ts";
+import type { Sockets } from "../sockets.ts";
 import { linkFrame, linkMagic, question, readLinkFrame } from "../wire/link-frame.ts";
 import { Assembly, pieceMagic } from "../wire/pieces.ts";
 import { reversedMagic } from "../wire/reversed.ts";
-import type { Challenges } from "../wire-v1/challenges.ts";
-import { beginsWithHello, parseIdentity } from "../wire-v1/routing-id.ts";
 import type { Admission } from "./admission.ts";
 import type { ForeignSockets } from "./foreign-sockets.ts";
-import type { ZmqSettings } from "./options.ts";
 import type { Peers } from "./peers.ts";
-import type { Sockets } from "./sockets.ts";
 
 export interface ListenerParts {
   readonly sockets: Sockets;

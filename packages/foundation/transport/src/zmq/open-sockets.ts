@@ -1,10 +1,10 @@
 import { isIP } from "node:net";
 import { errorText, warnOfSetting } from "@coterie/node-kit";
 import { InvalidOptionError } from "../errors.ts";
+import type { ZmqSettings } from "../options.ts";
+import { sharedKeysOf } from "../security/keys.ts";
+import type { Reports, Sockets } from "../sockets.ts";
 import { endpointOf, listenEndpointOf } from "../zmtp/endpoint.ts";
-import { sharedKeysOf } from "./keys.ts";
-import type { ZmqSettings } from "./options.ts";
-import type { Reports, Sockets } from "./sockets.ts";
 
 /** Loads the implementation that the settings select, and listens. Throws `AddressInUseError`, `InvalidAddressError`, `InvalidOptionError`. */
 export async function openSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {

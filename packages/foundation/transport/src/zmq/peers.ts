@@ -2,11 +2,11 @@ import { emitWarning } from "@coterie/node-kit";
 import type { LinkStatus, NodeId } from "@coterie/ports";
 import { forgetTicks } from "../link/incoming.ts";
 import { PeerLocation } from "../link/peer-location.ts";
+import type { ZmqSettings } from "../options.ts";
 import type { AddressCheck } from "../reverse/address-check.ts";
 import type { Ways } from "../reverse/direction.ts";
 import type { ZmqLink } from "./link.ts";
 import type { Traffic } from "./link-parts.ts";
-import type { ZmqSettings } from "./options.ts";
 
 /** Lanes whose rates were measured at most this far apart have shared the network. */
 const togetherMs = 500;

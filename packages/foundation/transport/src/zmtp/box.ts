@@ -6,7 +6,7 @@ import {
   type KeyObject,
 } from "node:crypto";
 import { hsalsa, xsalsa20poly1305 } from "@noble/ciphers/salsa.js";
-import { fromZ85, type KeyPair } from "../zmq/keys.ts";
+import { fromZ85, type KeyPair } from "../security/keys.ts";
 import { ProtocolError } from "./frames.ts";
 
 /** An X25519 key pair. */

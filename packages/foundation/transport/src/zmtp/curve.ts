@@ -9,7 +9,7 @@
  *     MESSAGE   nonce, box(flags, body)                         between C' and S'
  */
 import { randomBytes, timingSafeEqual } from "node:crypto";
-import { unknownKeyStatus } from "../zmq/key-check.ts";
+import { unknownKeyStatus } from "../security/key-check.ts";
 import { Box, type BoxKeys, transientKeys } from "./box.ts";
 import { command, commandBody, more, ProtocolError } from "./frames.ts";
 import { type Cipher, expectCommand, type Mechanism, type Step } from "./handshake.ts";

@@ -1,6 +1,6 @@
+import { handshakeFailures } from "../sockets.ts";
 import { handshakeRecord } from "../tls/first-bytes.ts";
 import type { ForeignSign } from "../zmq/foreign-sockets.ts";
-import { handshakeFailures } from "../zmq/sockets.ts";
 import { commandBody, commandData, ProtocolError } from "./frames.ts";
 
 /** One end of a security handshake, without I/O. */

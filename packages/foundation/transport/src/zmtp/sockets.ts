@@ -1,8 +1,8 @@
 import { endsWithin, systemClock } from "@coterie/node-kit";
-import { admitsKey } from "../zmq/key-check.ts";
-import { fromZ85, sharedKeysOf } from "../zmq/keys.ts";
-import type { ZmqSettings } from "../zmq/options.ts";
-import type { DealerOptions, Reports, Sockets } from "../zmq/sockets.ts";
+import type { ZmqSettings } from "../options.ts";
+import { admitsKey } from "../security/key-check.ts";
+import { fromZ85, sharedKeysOf } from "../security/keys.ts";
+import type { DealerOptions, Reports, Sockets } from "../sockets.ts";
 import { type Attempt, NetConnection } from "./dealer.ts";
 import { type Mechanism, metadataOf, nullMechanism, nullServer, refusingMechanism } from "./handshake.ts";
 import { NetRouter } from "./router.ts";

@@ -4,7 +4,7 @@ import test from "ava";
 import fc from "fast-check";
 import { Window } from "../../src/link/window.ts";
 import { Counters } from "../../src/metrics.ts";
-import { Outbox, outboxLimits } from "../../src/outbox.ts";
+import { Outbox, outboxLimits } from "../../src/outbox/outbox.ts";
 import { text } from "../support/text.ts";
 
 const channel = {

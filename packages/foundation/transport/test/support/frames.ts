@@ -1,6 +1,6 @@
 import { channelId } from "@coterie/node-kit/wire";
 import { Counters } from "../../src/metrics.ts";
-import { Outbox, outboxLimits } from "../../src/outbox.ts";
+import { Outbox, outboxLimits } from "../../src/outbox/outbox.ts";
 import { frameHeaderBytes, recordHeaderBytes } from "../../src/wire/frame.ts";
 import { text } from "./text.ts";
 

@@ -1,11 +1,11 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { Counters } from "../../src/metrics.ts";
+import { zmqSettings } from "../../src/options.ts";
 import { RefusedPeers } from "../../src/refused-peers.ts";
 import { readLinkFrame } from "../../src/wire/link-frame.ts";
 import { Assembly } from "../../src/wire/pieces.ts";
 import { reversedMagic } from "../../src/wire/reversed.ts";
 import { ForeignSockets } from "../../src/zmq/foreign-sockets.ts";
-import { zmqSettings } from "../../src/zmq/options.ts";
 import { RefusalEvents } from "../../src/zmq/refusal-events.ts";
 import { ZmqTransport } from "../../src/zmq/transport.ts";
 import { textsIn } from "./frames.ts";

@@ -4,8 +4,8 @@ import type { KeyPair } from "@coterie/transport";
 import type { ExecutionContext } from "ava";
 import { Dealer, Router } from "zeromq";
 import { LinkKind } from "../../src/gen/link.ts";
+import { formatIdentity, parseIdentity } from "../../src/legacy/routing-id.ts";
 import { linkFrame, linkMagic, question, readLinkFrame } from "../../src/wire/link-frame.ts";
-import { formatIdentity, parseIdentity } from "../../src/wire-v1/routing-id.ts";
 import { textFrame, textsIn } from "./frames.ts";
 
 export interface WireV1Options {

@@ -1,0 +1,47 @@
+import { channelId } from "@coterie/node-kit/wire";
+import { generateKeys, keysFromSecret } from "@coterie/transport";
+import test from "ava";
+import { fromZ85, keyOf, toZ85 } from "../../src/security/keys.ts";
+import { Proofs } from "../../src/security/proof.ts";
+import { strayPartOf, whyGuessable } from "../../src/security/secret-flaws.ts";
+
+test("keys are encoded as in ZeroMQ's RFC 32", (t) => {
+  const bytes = Buffer.of(0x86, 0x4f, 0xd2, 0x6f, 0xb5, 0x59, 0xf7, 0x5b);
+  t.is(toZ85(bytes), "HelloWorld");
+  t.deepEqual(fromZ85("HelloWorld"), bytes);
+  t.deepEqual(fromZ85(toZ85(Buffer.alloc(8, 0xff))), Buffer.alloc(8, 0xff));
+});
+
+test("keys, proofs and ids of channels are those that nodes of earlier versions compute", (t) => {
+  const keys = keysFromSecret("3f9a1c7e5b2d4860");
+  t.is(keys.publicKey, "?Y#ajfE*6dZJ+!Zxg4KWEb$$dccppv*3q9lUCc[I");
+  t.is(keyOf(keys, "anyone"), keys.publicKey);
+  t.is(
+    Buffer.from(new Proofs(keys).of(keys.publicKey, "route", Uint8Array.of(1))).toString("hex"),
+    "d8c9524fe03ce1dd7dcb70b1c31ff400aee4417751e1bd0223a7ef332979939b",
+  );
+  t.is(channelId("é"), 513_665_217);
+});
+
+test("a node's own key comes before the key of all others", (t) => {
+  const security = { ...generateKeys(), peers: new Map(Object.entries({ "*": "shared", b: "own" })) };
+  t.deepEqual([keyOf(security, "b"), keyOf(security, "c")], ["own", "shared"]);
+});
+
+test("a short secret is refused, and the flaws of others are named", (t) => {
+  for (const secret of ["x".repeat(15), undefined])
+    t.throws(() => keysFromSecret(secret), { code: "ERR_INVALID_OPTION" });
+  for (const [secret, flaw] of [
+    ["please-CHANGE_ME-now", /placeholder/],
+    ['"<the cluster secret>"', /placeholder/],
+    ["$(openssl rand -hex 32)", /variable/],
+    ["$CLUSTER_KEY # from the vault", /variable/],
+    ["/run/secrets/cluster", /path/],
+    ["a\0b\0", /UTF-16/],
+    ["3f9a1c7e\n", /white space/],
+    ["3f9a\n1c7e", /several lines/],
+    ["3f9a1c7e # ours", /comment/],
+    ["/$3f9a#1c%7e5b%", /^none$/],
+  ])
+    t.regex(whyGuessable(secret) ?? strayPartOf(secret) ?? "none", flaw);
+});
