@@ -101,7 +101,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "old-worker-fails-new-job",
     "A job fails when one worker refuses its input.",
-    "tasks/src/refused-inputs.ts",
+    "tasks/src/retries/refused-inputs.ts",
     "count >= refusalsMax",
     "true",
   ),

@@ -13,9 +13,10 @@ export {
   type StreamEvent,
   type StreamStatus,
 } from "@coterie/service-blocks/internal";
+export type { AddedTask, ChildResult } from "./adding/flows.ts";
+export type { AddAllOptions } from "./adding/task-producer.ts";
+export { type Act, type Balancer, createBalancer } from "./assignment/balancer.ts";
 export * from "./assignment/policies.ts";
-export type { Task, TaskContext } from "./attempts.ts";
-export { type Act, type Balancer, createBalancer } from "./balancer.ts";
 export {
   type AnyTaskDefinition,
   type DefinedTask,
@@ -33,7 +34,6 @@ export {
   TaskPostponedError,
   TaskTimeoutError,
 } from "./errors.ts";
-export type { AddedTask, ChildResult } from "./flows.ts";
 export { createTasks } from "./node-tasks.ts";
 export type {
   BalancerOptions,
@@ -46,6 +46,17 @@ export type {
   WorkerOptions,
   WorkOptions,
 } from "./options.ts";
+export type {
+  FoundTask,
+  FoundTasks,
+  SearchTasksOptions,
+  StreamOptions,
+  TaskAttempt,
+  TaskRecord,
+  TaskRecordState,
+  TaskRecordsPage,
+  TaskStatus,
+} from "./outcomes/task-history.ts";
 export type { Schedule, ScheduleInfo, StoredScheduleInfo } from "./schedules/schedules.ts";
 export type {
   CancelOptions,
@@ -57,20 +68,9 @@ export type {
   TasksPage,
 } from "./stored-tasks.ts";
 export type {
-  FoundTask,
-  FoundTasks,
-  SearchTasksOptions,
-  StreamOptions,
-  TaskAttempt,
-  TaskRecord,
-  TaskRecordState,
-  TaskRecordsPage,
-  TaskStatus,
-} from "./task-history.ts";
-export type { AddAllOptions } from "./task-producer.ts";
-export type {
   RunOptions,
   StoredSchedulesOptions,
   Tasks,
 } from "./tasks.ts";
 export type { HandlerOf, TasksHandle } from "./tasks-handle.ts";
+export type { Task, TaskContext } from "./working/attempts.ts";

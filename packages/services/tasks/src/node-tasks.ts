@@ -1,9 +1,9 @@
 import { chooseOptions, type Host } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { Assigner } from "./assigner.ts";
+import { Assigner } from "./assignment/assigner.ts";
+import { ReplyQueue } from "./legacy/replies.ts";
 import { checkParts, type TasksOptions, tasksTable } from "./options.ts";
 import { QueuedTasks } from "./queued-tasks.ts";
-import { ReplyQueue } from "./replies.ts";
 import { ownProcess, type Scheduler } from "./schedules/scheduler.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
 

@@ -3,9 +3,9 @@ import { hookOf, ownHandler } from "@coterie/host/internal";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
 import { NamedQueue } from "@coterie/queue/internal";
 import { eitherName, type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
-import type { Assigner } from "./assigner.ts";
-import { Attempts, type TaskContext, timestampMin } from "./attempts.ts";
-import { reportCompletion } from "./completion-hook.ts";
+import type { AddedTask } from "./adding/flows.ts";
+import { type AddAllOptions, TaskProducer } from "./adding/task-producer.ts";
+import type { Assigner } from "./assignment/assigner.ts";
 import {
   type AnyTaskDefinition,
   checkInput,
@@ -15,10 +15,8 @@ import {
   nameOf,
   withScheduleDefaults,
 } from "./definition.ts";
-import { consumeFailures, failureQueueOf } from "./failure-hook.ts";
-import type { AddedTask } from "./flows.ts";
-import { HandlerThreads } from "./handler-threads.ts";
 import { type AddingCall, knownOptions, warnOfLoneTimeout } from "./known-options.ts";
+import { Replies, type ReplyRoute } from "./legacy/replies.ts";
 import {
   checkedListener,
   checkHandler,
@@ -26,8 +24,20 @@ import {
   type ScheduleOptions,
   type TaskWorkOptions,
 } from "./options.ts";
-import { asDeclared, type ConfigureOptions, configure } from "./queue-settings.ts";
-import { Replies, type ReplyRoute } from "./replies.ts";
+import { reportCompletion } from "./outcomes/completion-hook.ts";
+import { consumeFailures, failureQueueOf } from "./outcomes/failure-hook.ts";
+import {
+  type FoundTask,
+  type FoundTasks,
+  type Lookup,
+  lookupOf,
+  type SearchTasksOptions,
+  type StreamOptions,
+  TaskHistory,
+} from "./outcomes/task-history.ts";
+import { TaskOutcomes } from "./outcomes/task-outcomes.ts";
+import { asDeclared, type ConfigureOptions, configure } from "./queues/queue-settings.ts";
+import { TaskRetries } from "./retries/task-retries.ts";
 import {
   type Schedule,
   type ScheduleInfo,
@@ -45,22 +55,12 @@ import {
   type TaskReadOptions,
   type TasksPage,
 } from "./stored-tasks.ts";
-import {
-  type FoundTask,
-  type FoundTasks,
-  type Lookup,
-  lookupOf,
-  type SearchTasksOptions,
-  type StreamOptions,
-  TaskHistory,
-} from "./task-history.ts";
-import { TaskOutcomes } from "./task-outcomes.ts";
-import { type AddAllOptions, TaskProducer } from "./task-producer.ts";
-import { TaskRetries } from "./task-retries.ts";
-import { TaskWorker } from "./task-worker.ts";
 import type { RunOptions } from "./tasks.ts";
 import type { TasksHandle } from "./tasks-handle.ts";
-import { UnservedTasks } from "./unserved.ts";
+import { Attempts, type TaskContext, timestampMin } from "./working/attempts.ts";
+import { HandlerThreads } from "./working/handler-threads.ts";
+import { TaskWorker } from "./working/task-worker.ts";
+import { UnservedTasks } from "./working/unserved.ts";
 
 type Named = string | AnyTaskDefinition;
 type Due = Date | number;

@@ -9,10 +9,10 @@ import type {
   Queues,
 } from "@coterie/queue";
 import { type OwningRun, type TraceContext, traceIdIn } from "@coterie/service-blocks/internal";
-import { openQueue } from "./open-queue.ts";
+import { needsReply, type Replies, type ReplyTo } from "./legacy/replies.ts";
 import { checkOptions } from "./options.ts";
-import { ignoreMissing } from "./queue-tail.ts";
-import { needsReply, type Replies, type ReplyTo } from "./replies.ts";
+import { openQueue } from "./queues/open-queue.ts";
+import { ignoreMissing } from "./queues/queue-tail.ts";
 
 /** The message for a job in its queue. */
 export interface TaskMessage<Input> {

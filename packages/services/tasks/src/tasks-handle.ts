@@ -1,7 +1,7 @@
 import type { NoFaults, Storable, Wait } from "@coterie/host";
 import type { Consumer, PutOptions } from "@coterie/queue";
 import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
-import type { TaskContext } from "./attempts.ts";
+import type { AddAllOptions } from "./adding/task-producer.ts";
 import type {
   AnyTaskDefinition,
   DefinedTask,
@@ -11,7 +11,8 @@ import type {
   TaskOutput,
 } from "./definition.ts";
 import type { ScheduleOptions, TaskWorkOptions } from "./options.ts";
-import type { ConfigureOptions } from "./queue-settings.ts";
+import type { FoundTask, FoundTasks, SearchTasksOptions, StreamOptions } from "./outcomes/task-history.ts";
+import type { ConfigureOptions } from "./queues/queue-settings.ts";
 import type { Schedule, StoredScheduleInfo } from "./schedules/schedules.ts";
 import type {
   CancelOptions,
@@ -20,9 +21,8 @@ import type {
   TaskReadOptions,
   TasksPage,
 } from "./stored-tasks.ts";
-import type { FoundTask, FoundTasks, SearchTasksOptions, StreamOptions } from "./task-history.ts";
-import type { AddAllOptions } from "./task-producer.ts";
 import type { RunOptions, Tasks } from "./tasks.ts";
+import type { TaskContext } from "./working/attempts.ts";
 
 /**
  * `Defined` for a call with a definition, and `Named` for a call with a name, for which the compiler infers the constraint.

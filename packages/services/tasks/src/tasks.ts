@@ -1,12 +1,12 @@
 import type { NoFaults, Storable, Wait } from "@coterie/host";
 import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
-import type { TaskHandler } from "./attempts.ts";
+import type { AddedTask } from "./adding/flows.ts";
+import type { AddAllOptions } from "./adding/task-producer.ts";
 import type { NewTask } from "./definition.ts";
-import type { AddedTask } from "./flows.ts";
 import type { ScheduleOptions, WorkOptions } from "./options.ts";
 import type { Schedule, ScheduleInfo, StoredScheduleInfo } from "./schedules/schedules.ts";
 import type { ListTasksOptions, TaskCounts, TaskInfo, TaskReadOptions, TasksPage } from "./stored-tasks.ts";
-import type { AddAllOptions } from "./task-producer.ts";
+import type { TaskHandler } from "./working/attempts.ts";
 
 export interface StoredSchedulesOptions extends Wait {
   /** Lists only the schedules of jobs with this name. Default: all that the client's token may read. */

@@ -1,9 +1,9 @@
 import { jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { createTasks, leastLoaded, TaskFailedError } from "../src/index.ts";
-import { expectReplies } from "./client-world.ts";
-import { start } from "./small-world.ts";
-import { testOnNodes } from "./through-clients.ts";
+import { expectReplies } from "./support/client-world.ts";
+import { start } from "./support/small-world.ts";
+import { testOnNodes } from "./support/through-clients.ts";
 
 test("a task gets its input and attempt, and its caller the latest progress and the output", async (t) => {
   const { world, ask, sleep } = await start();

@@ -5,11 +5,11 @@ import { sleep } from "@coterie/simulation/test/waiting";
 import { idle, ManualClock } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { addedTasksOf, flowsOf } from "../src/flows.ts";
+import { addedTasksOf, flowsOf } from "../src/adding/flows.ts";
 import { ProgressReports } from "../src/progress.ts";
-import { ScheduleRecords } from "../src/schedules/records.ts";
-import { UnservedTasks } from "../src/unserved.ts";
-import { run } from "./outside-world.ts";
+import { ScheduleRecords } from "../src/schedules/records/records.ts";
+import { UnservedTasks } from "../src/working/unserved.ts";
+import { run } from "./support/outside-world.ts";
 
 test("cancel finds a task that is moved at any moment of the call", async (t) => {
   const outcomes = new Set();

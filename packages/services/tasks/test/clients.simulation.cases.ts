@@ -2,7 +2,7 @@ import test from "ava";
 import fc from "fast-check";
 import { leastLoaded } from "../src/index.ts";
 import { remoteTasks } from "../src/remote.ts";
-import { expectReplies, start } from "./client-world.ts";
+import { expectReplies, start } from "./support/client-world.ts";
 
 const double = ({ input, progress }) => {
   progress("begun");

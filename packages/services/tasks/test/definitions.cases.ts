@@ -2,7 +2,7 @@ import test from "ava";
 import * as v from "valibot";
 import { z } from "zod";
 import { defineTask, InvalidInputError } from "../src/index.ts";
-import { start } from "./small-world.ts";
+import { start } from "./support/small-world.ts";
 
 const email = defineTask("email", { input: z.object({ to: z.array(z.string()) }) });
 const invalid = { instanceOf: InvalidInputError, code: "COTERIE_INVALID_INPUT" };

@@ -3,7 +3,7 @@ import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createTasks, leastLoaded } from "../src/index.ts";
-import { startAround, throughClients } from "./through-clients.ts";
+import { startAround, throughClients } from "./support/through-clients.ts";
 
 /** Runs a program in virtual time, and returns its result. `other` has the tasks of a second process. */
 async function run(program, options = {}) {

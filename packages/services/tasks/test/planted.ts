@@ -11,7 +11,7 @@ export const planted = [
   {
     name: "busy-is-final",
     what: "drops an output because the log was busy",
-    file: "src/replies.ts",
+    file: "src/legacy/replies.ts",
     find: "if (!isPassing(error) || clock.now()",
     replace: "if (isPassing(error) || clock.now()",
     test: "test/nodes.simulation.test.ts",
@@ -19,7 +19,7 @@ export const planted = [
   {
     name: "progress-ignored",
     what: "a new leader repeats the runs of stored schedules",
-    file: "src/schedules/stored-schedules.ts",
+    file: "src/schedules/records/stored-schedules.ts",
     find: "const { id, at } = firstOf(stored);",
     replace: "const { id, at } = firstOf(stored); if (id > 0) return at;",
     test: "test/clients.simulation.test.ts",
@@ -27,7 +27,7 @@ export const planted = [
   {
     name: "chunks-not-flushed",
     what: "ends an attempt before its last chunks are stored",
-    file: "src/attempt-reports.ts",
+    file: "src/working/attempt-reports.ts",
     find: "await this.#writer?.close();",
     replace: "",
     test: "test/quick.test.ts",
@@ -35,7 +35,7 @@ export const planted = [
   {
     name: "failed-run-succeeds",
     what: "does not tell a caller that its job has failed",
-    file: "src/task-outcomes.ts",
+    file: "src/outcomes/task-outcomes.ts",
     find: "if (error) throw error;",
     replace: "void error;",
     test: "test/quick.test.ts",
@@ -46,6 +46,6 @@ export const planted = [
     file: "src/schedules/edits.ts",
     find: "[name, input, key]",
     replace: "[name, input]",
-    test: "test/every.cases.ts",
+    test: "test/schedules/every.cases.ts",
   },
 ];

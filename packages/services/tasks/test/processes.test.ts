@@ -44,7 +44,7 @@ test.skipIf(process.platform === "win32")(
       return Promise.race([promise, ended.promise]);
     };
     for (const id of ids) {
-      const child = fork(join(import.meta.dirname, "worker.ts"), [id, join(directory, id)], {
+      const child = fork(join(import.meta.dirname, "programs/worker.ts"), [id, join(directory, id)], {
         execArgv: ["--conditions=@coterie/source"],
       });
       children.set(id, child);

@@ -1,8 +1,8 @@
 // Listing and changing stored tasks, and what happens after a refusal.
 import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
-import { Replies, ReplyQueue } from "../src/replies.ts";
-import { start } from "./small-world.ts";
+import { Replies, ReplyQueue } from "../src/legacy/replies.ts";
+import { start } from "./support/small-world.ts";
 
 const states = ["waiting", "delayed", "running", "failed"];
 

@@ -4,7 +4,7 @@ import { createRaft } from "@coterie/raft";
 import type { World } from "@coterie/simulation";
 import test from "ava";
 import { createTasks, type Tasks } from "../src/index.ts";
-import { nodeOf, roleWorld } from "./through-clients.ts";
+import { nodeOf, roleWorld } from "./support/through-clients.ts";
 
 /** Three nodes in virtual time. */
 class Group {

@@ -1,5 +1,5 @@
 // Runs the tests of the public API again, with clients in place of nodes.
-import { throughClients } from "./through-clients.ts";
+import { throughClients } from "./support/through-clients.ts";
 
 throughClients.isOn = true;
 const files = [
@@ -8,4 +8,4 @@ const files = [
   ...["operations", "steps", "stored", "closing.simulation", "interrupted.simulation", "tasks.simulation"],
 ];
 await Promise.all(files.map((name) => import(`./${name}.cases.ts`)));
-await import("./operations-faults.simulation.test.ts");
+await import("./faults/operations-faults.simulation.test.ts");

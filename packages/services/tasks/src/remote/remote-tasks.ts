@@ -1,9 +1,9 @@
 import { keepPolling, type Link, UnsupportedError } from "@coterie/client-protocol/internal";
 import { chooseOptions, type Host, OptionError } from "@coterie/host";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
+import { RemoteReplies } from "../legacy/replies.ts";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
-import { RemoteReplies } from "../replies.ts";
 import type { Declaration } from "../schedules/declaration.ts";
 import type { ScheduleStore } from "../schedules/schedule-store.ts";
 import type { TasksHandle } from "../tasks-handle.ts";

@@ -13,7 +13,6 @@ import {
 } from "@coterie/client-protocol/internal/gateway";
 import { BusyError, OptionError } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { chooseScheduleOptions } from "../options.ts";
 import {
   acknowledgeReply,
   type Content,
@@ -21,8 +20,9 @@ import {
   putReply,
   ReplyIndex,
   type ReplyTo,
-} from "../replies.ts";
-import { CronTimes } from "../schedule.ts";
+} from "../legacy/replies.ts";
+import { chooseScheduleOptions } from "../options.ts";
+import { CronTimes } from "../schedules/cron/cron-times.ts";
 import { type Declaration, zoneOf } from "../schedules/declaration.ts";
 import { fingerprintOf } from "../schedules/identity.ts";
 import {

@@ -1,7 +1,7 @@
-import { CronTimes } from "../schedule.ts";
+import { CronTimes } from "./cron/cron-times.ts";
 import { type Declaration, type Times, zoneOf } from "./declaration.ts";
 import { fingerprintOf } from "./identity.ts";
-import type { Previous, ScheduleRecord, Stored } from "./record-kinds.ts";
+import type { Previous, ScheduleRecord, Stored } from "./records/record-kinds.ts";
 
 /** If a process still declares a schedule this long after it has got an `id`, both fire. */
 export const overlapMsMax = 3_600_000;

@@ -1,12 +1,12 @@
 import { type Clock, type Deadline, StoppedError } from "@coterie/host";
 import { reasonOf } from "@coterie/queue";
-import { isPassing } from "../passing.ts";
-import { CronTimes } from "../schedule.ts";
+import { isPassing } from "../transient-errors.ts";
+import { CronTimes } from "./cron/cron-times.ts";
 import { type Declaration, timesOf, titleOf, zoneOf } from "./declaration.ts";
 import { overlapMsMax } from "./edits.ts";
 import { MultiMap } from "./multi-map.ts";
-import type { Question, Stored } from "./record-kinds.ts";
-import type { Changer, StoredSchedules } from "./stored-schedules.ts";
+import type { Question, Stored } from "./records/record-kinds.ts";
+import type { Changer, StoredSchedules } from "./records/stored-schedules.ts";
 
 /** One call of `every`. */
 export interface Held {

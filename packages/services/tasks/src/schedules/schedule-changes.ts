@@ -1,7 +1,7 @@
 import { type Cancel, type Clock, StoppedError, sleepUntil, TimeoutError } from "@coterie/host";
 import { reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-blocks/internal";
-import { isPassing } from "../passing.ts";
+import { isPassing } from "../transient-errors.ts";
 import { type Declaration, titleOf } from "./declaration.ts";
 import { type Action, changesMax, declaredMax, type ScheduleStore } from "./schedule-store.ts";
 

@@ -1,9 +1,9 @@
 import type { Clock } from "@coterie/host";
 import { Turns } from "../turns.ts";
 import { titleOf } from "./declaration.ts";
-import type { Progress, Question, Stored } from "./record-kinds.ts";
-import { skewMsMax } from "./records.ts";
-import type { StoredSchedules } from "./stored-schedules.ts";
+import type { Progress, Question, Stored } from "./records/record-kinds.ts";
+import { skewMsMax } from "./records/records.ts";
+import type { StoredSchedules } from "./records/stored-schedules.ts";
 
 export interface ScheduleProblem {
   readonly kind: "undeclared-schedule" | "skipped-runs";

@@ -3,17 +3,17 @@ import { type Queues, reasonOf } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { shared, Turns } from "../turns.ts";
 import { titleOf } from "./declaration.ts";
-import { DueRuns } from "./due-runs.ts";
+import { DueRuns } from "./firing/due-runs.ts";
+import { limitWarnings, runsPerTurn, ScheduledRuns, type ScheduleParts } from "./firing/scheduled-runs.ts";
+import { Timetable } from "./firing/timetable.ts";
 import { type Held, HeldSchedules } from "./held-schedules.ts";
 import { MultiMap } from "./multi-map.ts";
-import { type Checkpoint, firstOf, type Stored } from "./record-kinds.ts";
-import { ScheduleRecords } from "./records.ts";
-import { cursorOf } from "./schedule-index.ts";
+import { type Checkpoint, firstOf, type Stored } from "./records/record-kinds.ts";
+import { ScheduleRecords } from "./records/records.ts";
+import { cursorOf } from "./records/schedule-index.ts";
+import { type Search, StoredSchedules } from "./records/stored-schedules.ts";
 import { askMs, type ScheduleProblem, ScheduleStates } from "./schedule-states.ts";
 import type { ListedPage, ListedSchedule, ListQuery, ScheduleStore } from "./schedule-store.ts";
-import { limitWarnings, runsPerTurn, ScheduledRuns, type ScheduleParts } from "./scheduled-runs.ts";
-import { type Search, StoredSchedules } from "./stored-schedules.ts";
-import { Timetable } from "./timetable.ts";
 
 /** A process that uses the stored schedules. */
 export interface Declarer {

@@ -2,8 +2,8 @@ import { type Cancel, Deadline, endsWithin, type Host, OptionError, type Wait } 
 import type { Queues } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { chooseScheduleOptions, looksLikeScheduleOptions, type ScheduleOptions } from "../options.ts";
-import { CronTimes } from "../schedule.ts";
 import { Turns } from "../turns.ts";
+import { CronTimes } from "./cron/cron-times.ts";
 import {
   compact,
   type Declaration,
@@ -13,14 +13,14 @@ import {
   versionOf,
   zoneOf,
 } from "./declaration.ts";
+import { addJob } from "./firing/scheduled-job.ts";
+import { runsPerTurn } from "./firing/scheduled-runs.ts";
 import type { Held } from "./held-schedules.ts";
 import { MultiMap } from "./multi-map.ts";
+import type { Changer } from "./records/stored-schedules.ts";
 import { ScheduleChanges } from "./schedule-changes.ts";
 import type { ListedSchedule, ListQuery, ScheduleStore } from "./schedule-store.ts";
-import { addJob } from "./scheduled-job.ts";
-import { runsPerTurn } from "./scheduled-runs.ts";
 import { Scheduler } from "./scheduler.ts";
-import type { Changer } from "./stored-schedules.ts";
 
 /** A schedule that this process has declared with `every`. */
 export interface ScheduleInfo {

@@ -1,0 +1,435 @@
+import { asRunningWork, type Clock, type Deadline, OptionError } from "@coterie/host";
+import type { Queues } from "@coterie/queue";
+import { Turns } from "../../turns.ts";
+import { type Declaration, identityOf, identityOfId, timesOf, titleOf, versionOf } from "../declaration.ts";
+import { areApart, jobOf, overlapMsMax, previousOf, rankOf, timeAfter } from "../edits.ts";
+import { MultiMap } from "../multi-map.ts";
+import type { Action } from "../schedule-store.ts";
+import {
+  type Body,
+  type Checkpoint,
+  compactRecord,
+  firstOf,
+  isRetirement,
+  isSchedule,
+  keyOf,
+  type Progress,
+  type Question,
+  type Retirement,
+  type ScheduleRecord,
+  type Stored,
+} from "./record-kinds.ts";
+import { type Entry, RecordQueue } from "./record-queue.ts";
+import { ScheduleIndex } from "./schedule-index.ts";
+
+/** For schedules that end with their processes, `hold` is like `store`, and `drop` like `release`. `resume` replaces nothing. */
+type Change = Action | "hold" | "resume" | "drop";
+
+/** How far the schedules of one name without an `id` were compared with those that a process declares. */
+export interface Search {
+  /** The process declared the schedules in the messages up to this one, or they were retired. */
+  upTo: number;
+  /** The schedules that the process has stopped declaring since then. */
+  readonly dropped: Set<string>;
+}
+
+/** The process that makes a change. */
+export interface Changer {
+  /** Protects a schedule from being retired. */
+  readonly isNeeded: (identity: string) => boolean;
+  /** By name. Lasts from one change to the next. */
+  readonly searches: Map<string, Search>;
+  readonly warn: (text: string) => void;
+  /** Differs after a restart. */
+  readonly process?: string;
+  /** When each schedule was declared. Default: now. */
+  readonly times?: ReadonlyMap<Declaration, number>;
+}
+
+const schedulesMax = 100_000;
+const putMax = 1_000;
+/** A process may declare its schedules one after the other. A schedule that returns within this time misses no run. */
+const returnMs = 60_000;
+/** A retired schedule is deleted after this time, unless a node has renewed its retirement. */
+const retiredMs = 86_400_000;
+/** More siblings than this come from data, and share no runs. */
+const siblingsMax = 20;
+
+/** A copy of the cluster's schedules, and the rules for changing them. */
+export class StoredSchedules {
+  readonly records: RecordQueue<Body>;
+  /** By identity. Includes retired schedules. */
+  readonly all: Map<string, Stored> = new Map();
+  /** The highest number of a stored schedule's message. */
+  lastId = 0;
+  /** How many of the schedules outlive their processes. */
+  storedCount = 0;
+  /** The identities with an open question or skipped runs. */
+  readonly flagged: Set<string> = new Set();
+  /** Whether records about a deleted schedule may be left. */
+  hasOrphans = false;
+  readonly index: ScheduleIndex<Stored> = new ScheduleIndex();
+  readonly #clock: Clock;
+  readonly #turns: Turns;
+  /** The identity of each retired record. */
+  readonly #retired: Map<number, string> = new Map();
+  /** The schedules without an `id`, by their job. Includes retired ones. */
+  readonly #byJob: MultiMap<Stored> = new MultiMap();
+  #changing: Promise<unknown> = Promise.resolve();
+
+  constructor(clock: Clock, queues: Queues, onChange: (identity: string) => void) {
+    this.#clock = clock;
+    this.#turns = new Turns(clock, 500);
+    this.records = new RecordQueue<Body>(clock, queues, {
+      name: "coterie.stored-schedules",
+      keyOf,
+      compact: compactRecord,
+      onChange: (body) => {
+        if (body.kind === "checkpoint") return;
+        if (!(isSchedule(body) || isRetirement(body))) return this.#flag(body.identity);
+        this.#index(body);
+        onChange(body.identity);
+      },
+    });
+  }
+
+  #index(body: ScheduleRecord | Retirement): void {
+    const { identity } = body;
+    if (isRetirement(body) && this.#latest(`retired ${body.record}`))
+      this.#retired.set(body.record, identity);
+    else if (isRetirement(body)) this.#retired.delete(body.record);
+    const stored = this.records.entriesOf(identity).at(-1) as Stored | undefined;
+    const before = this.all.get(identity);
+    const { declaration } = (stored ?? before)?.body ?? {};
+    const job = declaration && declaration.id === undefined && jobOf(declaration);
+    if (job && before) this.#byJob.delete(job, before);
+    if (job && stored) this.#byJob.add(job, stored);
+    if (before) this.index.delete(before);
+    if (stored && !this.isRetired(stored)) this.index.add(stored);
+    if (stored) this.all.set(identity, stored);
+    else this.all.delete(identity);
+    this.hasOrphans ||= !stored;
+    this.storedCount += Number(stored?.body.kind === "schedule") - Number(before?.body.kind === "schedule");
+    if (stored?.body.kind === "schedule") this.lastId = Math.max(this.lastId, stored.id);
+  }
+
+  #flag(identity: string): void {
+    this.hasOrphans ||= !this.all.has(identity);
+    if (
+      this.#latest(`question ${identity}`)?.body.kind === "question" ||
+      this.progressOf(identity)?.skippedSince
+    )
+      this.flagged.add(identity);
+    else this.flagged.delete(identity);
+  }
+
+  #latest<Kind extends Body>(key: string): Entry<Kind> | undefined {
+    return this.records.entriesOf(key).at(-1) as Entry<Kind> | undefined;
+  }
+
+  retirementOf({ id }: Pick<Stored, "id">): Entry<Retirement> | undefined {
+    return this.#latest(`retired ${id}`);
+  }
+
+  progressOf(identity: string): Progress | undefined {
+    return this.#latest<Progress>(`progress ${identity}`)?.body;
+  }
+
+  questionOf({ id, body }: Stored): Entry<Question> | undefined {
+    const latest = this.#latest<Question>(`question ${body.identity}`);
+    return latest?.body.record === id ? latest : undefined;
+  }
+
+  /** The schedule has no run left to add up to this time. */
+  doneUntil(stored: Stored): number {
+    const { id, at } = firstOf(stored);
+    const { checkpoint } = this;
+    const isCovered = stored.body.kind === "schedule" && checkpoint && id <= checkpoint.upTo;
+    return Math.max(at, isCovered ? checkpoint.at : at, this.progressOf(stored.body.identity)?.at ?? at);
+  }
+
+  isRetired({ id }: Stored): boolean {
+    return this.#retired.has(id);
+  }
+
+  get checkpoint(): Checkpoint | undefined {
+    return this.#latest<Checkpoint>("checkpoint")?.body;
+  }
+
+  current(identity: string): Stored | undefined {
+    const stored = this.all.get(identity);
+    return stored && !this.isRetired(stored) ? stored : undefined;
+  }
+
+  /** Changes run one at a time, so that only the first of many equal declarations writes. */
+  async #inTurn<Result>(time: Deadline, change: () => Promise<Result>): Promise<Result> {
+    const late = "The stored schedules could not be read in time: is a majority of the voters up?";
+    await time.race(this.records.catchUp(), late);
+    const earlier = this.#changing;
+    const result = time.race(earlier, late).then(change);
+    this.#changing = Promise.allSettled([earlier, result]).then(() => {});
+    return result;
+  }
+
+  /** Writes nothing if nothing changes. Describes the first schedules without an `id` that were replaced. */
+  change(
+    action: Change,
+    declarations: readonly Declaration[],
+    changer: Changer,
+    time: Deadline,
+  ): Promise<string[]> {
+    return this.#inTurn(time, async () => {
+      const { isNeeded, searches } = changer;
+      const kind = action === "store" ? "schedule" : "held";
+      const ends = action === "release" || action === "drop";
+      const added: ScheduleRecord[] = [];
+      const batch = new MultiMap<Declaration>();
+      const skipping: Declaration[] = [];
+      const retired = new Map<Stored, Pick<Retirement, "successor" | "process">>();
+      const searched = new Map<string, Search>();
+      const latest = new Map<string, Declaration>();
+      for (const declaration of declarations) {
+        await this.#turns.take();
+        latest.set(identityOf(declaration), declaration);
+      }
+      for (const [identity, declaration] of latest) {
+        await this.#turns.take();
+        const version = versionOf(declaration);
+        const current = this.current(identity);
+        const isSame = current?.body.version === version;
+        if (ends) {
+          const isOwn = isSame && (action === "drop") === (current.body.kind === "held");
+          if (isOwn && (action === "drop" || !isNeeded(identity)))
+            retired.set(current, declaration.catchUp === "none" ? { process: changer.process } : {});
+          continue;
+        }
+        const at = Math.floor(changer.times?.get(declaration) ?? this.#clock.wall());
+        const before = this.all.get(identity);
+        const siblings = this.siblingsOf({ identity, declaration });
+        const own = siblings.filter(({ body }) => isNeeded(body.identity) || latest.has(body.identity));
+        const isBack = current !== undefined && this.wasAway(current, at);
+        const others = siblings.filter((one) => !(own.includes(one) || retired.get(one)?.successor));
+        const mayEdit = (action === "store" || action === "hold") && (!current || isBack);
+        const edited = mayEdit ? this.#editedBy(declaration, before, others, at) : undefined;
+        const skips = isBack && declaration.catchUp === "none";
+        if (skips && declaration.addsLate) skipping.push(declaration);
+        let beside: string[] | undefined;
+        if (declaration.id === undefined) {
+          const known = siblings.filter((one) => own.includes(one) || (before && areApart(before, one)));
+          const job = jobOf(declaration);
+          beside = [...known.map(({ body }) => body.identity), ...few(batch.get(job)).map(identityOf)];
+          batch.add(job, declaration);
+        }
+        for (const one of beside && current && action === "store" ? others : [])
+          if (one.body.kind === "schedule" && !this.isRetired(one) && !areApart(current!, one))
+            retired.set(one, {});
+        const place = { beside, rank: before && !isBack ? rankOf(before) : undefined };
+        if (isSame && !edited && !skips && covers(current.body, kind, declaration)) {
+          if (beside && own.some((one) => !areApart(current, one)))
+            added.push({ ...current.body, ...place, first: firstOf(current) });
+          continue;
+        }
+        if (kind === "held" && current?.body.kind === "schedule") retired.set(current, {});
+        if (edited && declaration.id !== undefined) retired.set(edited, { successor: identity });
+        const record = { kind, identity, version, declaration, at, ...place } as const;
+        if (action !== "replace")
+          added.push(skips && !edited ? record : { ...record, ...this.#pastOf(record, edited, changer) });
+        if (current || action === "resume" || this.storedCount === 0) continue;
+        for (const other of this.#predecessorsOf(declaration, searches, searched)) {
+          if (other.body.kind === "schedule" && !retired.has(other) && !isNeeded(other.body.identity))
+            retired.set(other, {});
+          await this.#turns.take();
+        }
+      }
+      if (
+        action === "store" &&
+        this.storedCount + added.filter(({ identity }) => !this.all.has(identity)).length > schedulesMax
+      )
+        throw new OptionError(`At most ${schedulesMax} schedules can be stored. Remove some of them.`);
+      // The retirements come first: a caller that tries again after an error finds its schedule still new.
+      const retirements = Array.from(retired, ([stored, why]) => ({ ...this.#retire(stored), ...why }));
+      await this.put([...retirements, ...added], time);
+      const raced = added.flatMap((own) => (action === "resume" ? [] : this.#overlookedBy(own, changer)));
+      await this.put(raced.map(this.#retire, this), time);
+      if (skipping.length > 0)
+        changer.warn(
+          `The ${titleOf(skipping[0]!)}${skipping.length > 1 ? `, like ${skipping.length - 1} more,` : ""} has skipped its runs while no process declared it. To add such runs in future, pass catchUp to every.`,
+        );
+      for (const [name, { upTo, dropped }] of searched) {
+        const search = searches.get(name) ?? { upTo, dropped: new Set() };
+        searches.set(name, Object.assign(search, { upTo }));
+        for (const identity of dropped) search.dropped.delete(identity);
+      }
+      const replaced = ends ? [] : [...retired.keys(), ...raced].map(({ body }) => body.declaration);
+      return replaced.flatMap((old) => (old.id === undefined ? titleOf(old) : [])).slice(0, 3);
+    });
+  }
+
+  siblingsOf({ identity, declaration }: Pick<ScheduleRecord, "identity" | "declaration">): Stored[] {
+    const all = this.#byJob.size === 0 ? [] : few(this.#byJob.get(jobOf(declaration)));
+    return all.filter((one) => one.body.identity !== identity && !this.retirementOf(one)?.body.successor);
+  }
+
+  /** The siblings that another process has stored just before a new schedule. */
+  #overlookedBy(own: ScheduleRecord, { isNeeded }: Changer): Stored[] {
+    return (own.beside && own.rank === undefined ? this.siblingsOf(own) : [])
+      .filter(({ id, body }) => body.kind === "schedule" && id < (this.all.get(own.identity)?.id ?? 0))
+      .filter((one) => !(this.isRetired(one) || isNeeded(one.body.identity)));
+  }
+
+  /** Whether a held schedule was listed as undeclared at one of its times up to `at`. */
+  wasAway(stored: Stored, at: number): boolean {
+    const since = stored.body.kind === "held" && this.questionOf(stored)?.body.listedAt;
+    return since ? timeAfter(stored.body.declaration, since) <= at : false;
+  }
+
+  /** The sibling after whose last run a new or returning schedule continues. */
+  #editedBy(next: Declaration, before: Stored | undefined, others: Stored[], at: number): Stored | undefined {
+    return others
+      .filter((one) => !(this.isRetired(one) || this.wasAway(one, at)) && one.id > (before?.id ?? 0))
+      .filter(({ body }) => next.id === undefined || timesOf(body.declaration) === timesOf(next))
+      .sort((a, b) => this.doneUntil(b) - this.doneUntil(a))[0];
+  }
+
+  /**
+   * Yields the schedules that a new schedule may be a later version of. Leaves out those that earlier searches have seen, and
+   * notes in `searched` what this search has seen.
+   */
+  *#predecessorsOf(
+    declaration: Declaration,
+    searches: ReadonlyMap<string, Search>,
+    searched: Map<string, Search>,
+  ): Iterable<Stored> {
+    const { name, id } = declaration;
+    if (searched.has(name) || this.index.nextWithoutId(name, 0) === undefined) return;
+    if (id !== undefined) {
+      const same = this.current(identityOf({ ...declaration, id: undefined }));
+      if (same) yield same;
+      return;
+    }
+    const search = { upTo: searches.get(name)?.upTo ?? 0, dropped: new Set(searches.get(name)?.dropped) };
+    searched.set(name, search);
+    for (const identity of search.dropped) if (this.current(identity)) yield this.current(identity)!;
+    for (
+      let next = this.index.nextWithoutId(name, search.upTo);
+      next;
+      next = this.index.nextWithoutId(name, next.id)
+    ) {
+      search.upTo = next.id;
+      yield next;
+    }
+  }
+
+  /** Where a new record continues: at an earlier record with the same times, or after the version that it replaces. */
+  #pastOf(
+    record: ScheduleRecord,
+    other: Stored | undefined,
+    { process }: Changer,
+  ): Pick<ScheduleRecord, "first" | "previous"> {
+    const { identity, declaration, at } = record;
+    const wall = this.#clock.wall();
+    // A version that was replaced at once may still owe the runs of the one before it.
+    const doneBy = (old: Stored): number => {
+      const added = this.progressOf(old.body.identity)?.at ?? 0;
+      const owed = old.body.previous?.missed.find((missed) => missed > added);
+      return owed === undefined ? this.doneUntil(old) : owed - 1;
+    };
+    if (other) return { previous: previousOf(other.body, record, doneBy(other), wall) };
+    const before = this.all.get(identity);
+    const ended = before && this.retirementOf(before)?.body;
+    const catchesUp = declaration.catchUp !== "none" && !ended?.successor;
+    const isOver = ended && (at - ended.at > returnMs || (process && ended.process === process));
+    if (!before || (isOver && !catchesUp)) return {};
+    if (timesOf(before.body.declaration) === timesOf(declaration))
+      return { first: firstOf(before), previous: before.body.previous };
+    return { previous: previousOf(before.body, record, doneBy(before), wall) };
+  }
+
+  #retire({ id, body: { kind, identity } }: Stored): Retirement {
+    return {
+      kind: kind === "held" ? "ended" : "retired",
+      identity,
+      record: id,
+      at: Math.floor(this.#clock.wall()),
+    };
+  }
+
+  async put(bodies: readonly Body[], time: Deadline): Promise<void> {
+    if (bodies.length === 0) return;
+    const queue = await this.records.open(time.left);
+    // A worker declares its schedules when it starts, and full queues need that worker.
+    for (let i = 0; i < bodies.length; i += putMax)
+      await asRunningWork(() =>
+        queue.putAll(bodies.slice(i, i + putMax), { ...time.left, whenFull: "refuse" }),
+      );
+    await this.records.update();
+  }
+
+  /** `id` is the option of `every`, or the identity of a schedule without that option. `onRemoved` deletes its other records. */
+  remove(
+    name: string,
+    id: string,
+    onRemoved: (identity: string) => Promise<void>,
+    time: Deadline,
+  ): Promise<boolean> {
+    return this.#inTurn(time, async () => {
+      const stored = this.all.get(identityOfId(name, id)) ?? this.all.get(id);
+      if (stored?.body.declaration.name !== name) return false;
+      const { identity } = stored.body;
+      await this.records.delete(
+        this.records.entriesOf(identity).map((entry) => entry.id),
+        time.left,
+      );
+      await onRemoved(identity);
+      return true;
+    });
+  }
+
+  /** Keeps the retired schedules that are still declared from being deleted, and lets the edited ones fire again. */
+  async renewRetired(isDeclared: (stored: Stored) => boolean, time: Deadline): Promise<void> {
+    const renewed: Retirement[] = [];
+    for (const [record, identity] of this.#retired) {
+      const stored = this.all.get(identity);
+      const isOld = Math.abs(this.#clock.wall() - this.retirementOf({ id: record })!.body.at) > overlapMsMax;
+      if (isOld && stored?.id === record && stored.body.kind === "schedule" && isDeclared(stored))
+        renewed.push(this.#retire(stored));
+      await this.#turns.take();
+    }
+    await this.put(renewed, time);
+  }
+
+  /** Deletes the records that have no effect any more, oldest first. A retirement outlasts its schedule. */
+  async deleteOutdated(time: Deadline): Promise<void> {
+    const ids = new Set(this.records.replaced);
+    for (const [record, identity] of this.#retired) {
+      const { id, readAt, body } = this.retirementOf({ id: record })!;
+      if (this.all.get(identity)?.id !== record) ids.add(id);
+      else if (this.#clock.now() - readAt > (body.process ? returnMs : retiredMs)) ids.add(record);
+      await this.#turns.take();
+    }
+    const unchecked = this.hasOrphans ? this.records.all : [];
+    this.hasOrphans = false;
+    for (const entries of unchecked) {
+      for (const { id, body } of entries) if ("identity" in body && !this.all.has(body.identity)) ids.add(id);
+      await this.#turns.take();
+    }
+    return this.records.delete(
+      [...ids].sort((a, b) => a - b),
+      time.left,
+    );
+  }
+}
+
+function few<Item>(siblings: Iterable<Item>): Item[] {
+  const all: Item[] = [];
+  for (const one of siblings) if (all.push(one) > siblingsMax) return [];
+  return all;
+}
+
+/** Whether a record of the same version makes a new one unnecessary. A stored schedule stays stored. */
+function covers(record: ScheduleRecord, kind: ScheduleRecord["kind"], declaration: Declaration): boolean {
+  if (record.kind !== kind) return kind === "held";
+  return (["addsLate", "needsCode", "isRaw"] as const).every(
+    (flag) => declaration[flag] === undefined || declaration[flag] === record.declaration[flag],
+  );
+}
