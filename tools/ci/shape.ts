@@ -16,7 +16,7 @@ const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+
 const excused = [
   "log-engine/src/core/recovery.ts",
   "broker/src/core/hash-ring.ts",
-  "store/src/core/packed-transaction.ts",
+  "store/src/core/encoding/packed-transaction.ts",
   "ledger/src/core/hashes.ts",
   "ledger/src/core/keys.ts",
 ];

@@ -52,7 +52,7 @@ test("nx hashes the dependencies, the messages and the borrowed files of a proje
     "packages/foundation/storage/src/index.ts",
     "packages/protocols/raft/proto/raft.proto",
     "packages/protocols/raft/test/support/calm-raft.ts",
-    "packages/services/store/test/disk.cases.ts",
+    "packages/services/store/test/disk/disk.cases.ts",
   ])
     t.true(files.includes(file), file);
   t.false(files.includes("packages/servers/broker/src/index.ts"));

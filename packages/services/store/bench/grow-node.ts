@@ -4,7 +4,7 @@ import { createHost } from "@coterie/host";
 import { createRaftGroups } from "@coterie/raft";
 import { CompactedError } from "../src/index.ts";
 import { openStore } from "../src/node/open.ts";
-import type { Shards } from "../src/node/shards.ts";
+import type { Shards } from "../src/node/shards/shards.ts";
 import { type GrowOrder, type GrowStart, grownKey, type Holds, value, type Waits } from "./load.ts";
 
 const { id, directory, addresses, voters, groups, keys }: GrowStart = JSON.parse(process.argv[2]!);

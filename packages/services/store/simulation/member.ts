@@ -7,7 +7,7 @@ import { CompactedError } from "../src/errors.ts";
 import type { Change } from "../src/index.ts";
 import type { Group } from "../src/node/group.ts";
 import { openStore } from "../src/node/open.ts";
-import { Shards } from "../src/node/shards.ts";
+import { Shards } from "../src/node/shards/shards.ts";
 import type { StoreNode } from "../src/node/store-node.ts";
 
 /** One node of the worlds: a store, and a client there that watches everything from the beginning. */

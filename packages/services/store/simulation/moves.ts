@@ -1,7 +1,7 @@
 import type { Random, Wait } from "@coterie/host";
 import type { FaultKind, Workload } from "@coterie/simulation";
 import type { KeyRange } from "../src/core/key-range.ts";
-import { Shards } from "../src/node/shards.ts";
+import { Shards } from "../src/node/shards/shards.ts";
 import type { Member } from "./member.ts";
 
 /** Has keys leave one group for another. */

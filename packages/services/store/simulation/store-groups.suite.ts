@@ -1,6 +1,6 @@
 import type { Suite } from "@coterie/simulation";
 import { allKeys } from "../src/core/key-range.ts";
-import type { Shards } from "../src/node/shards.ts";
+import type { Shards } from "../src/node/shards/shards.ts";
 import { groupsInvariants } from "./groups-invariants.ts";
 import type { Member } from "./member.ts";
 import { faults, groups, type Move, withMoves } from "./moves.ts";

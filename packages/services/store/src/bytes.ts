@@ -1,5 +1,5 @@
 import { isBytes } from "@coterie/host";
-import { isAscii, toLatin1 } from "./core/codec.ts";
+import { isAscii, toLatin1 } from "./core/encoding/codec.ts";
 import { allKeys, type Bytes, common, type KeyRange, keysWithPrefix, oneKey } from "./core/key-range.ts";
 import { StoreOptionError } from "./errors.ts";
 

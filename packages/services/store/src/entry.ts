@@ -1,6 +1,6 @@
 import { textOf } from "./bytes.ts";
-import { fromLatin1 } from "./core/codec.ts";
-import type { KeyValue } from "./core/versions.ts";
+import { fromLatin1 } from "./core/encoding/codec.ts";
+import type { KeyValue } from "./core/keyspace/versions.ts";
 
 /** A key and its value at some revision. */
 export class Entry {

@@ -4,16 +4,15 @@ import type { Wait } from "@coterie/host";
 import type { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Command, Result, ServerCommand } from "./core/commands.ts";
 import type { KeyRange } from "./core/key-range.ts";
+import type { KeyspaceSnapshot } from "./core/keyspace/versions.ts";
 import type { LeaseId } from "./core/lease-id.ts";
 import type { Lease } from "./core/leases.ts";
 import type { Kept } from "./core/state.ts";
-import type { KeyspaceSnapshot } from "./core/versions.ts";
 import type { Base, Position } from "./node/base.ts";
 import type { StoreLog } from "./node/group.ts";
 import { onlyGroupOf } from "./node/only-group.ts";
 import type { Store } from "./store.ts";
 
-export { fromLatin1, toLatin1 } from "./core/codec.ts";
 export type {
   Answer,
   Answers,
@@ -29,21 +28,22 @@ export type {
   Step,
   Transaction,
 } from "./core/commands.ts";
+export { fromLatin1, toLatin1 } from "./core/encoding/codec.ts";
 export { contains, type KeyRange, keysWithPrefix, oneKey } from "./core/key-range.ts";
-export type { Page } from "./core/keyspace.ts";
+export type { Page } from "./core/keyspace/keyspace.ts";
+export type { KeyspaceSnapshot, KeyValue, Version } from "./core/keyspace/versions.ts";
 export { type Leased, type LeaseId, leaseFields, leaseIdOf, leaseOf } from "./core/lease-id.ts";
 /** The state machine of each group, for tools that inspect the groups, or fill a store with existing data. */
 export { Machine } from "./core/machine.ts";
-export { placeReplicas } from "./core/placement.ts";
+export { placeReplicas } from "./core/shards/placement.ts";
 export { type Kept, type StateLimits, stateLimits } from "./core/state.ts";
-export type { KeyspaceSnapshot, KeyValue, Version } from "./core/versions.ts";
 export { isFullError } from "./errors.ts";
 export type { Base, Position } from "./node/base.ts";
 export { type HeldGroup, heldGroupsOf, nextChangeOf } from "./node/held-groups.ts";
-export { hasLeftShard, noteLeftShard } from "./node/left-shards.ts";
 export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.ts";
-export { recoveredShards } from "./node/recovered-shards.ts";
-export { type ShardView, shardNames, shardsOf } from "./node/shard-views.ts";
+export { hasLeftShard, noteLeftShard } from "./node/replicas/left-shards.ts";
+export { recoveredShards } from "./node/shards/recovered-shards.ts";
+export { type ShardView, shardNames, shardsOf } from "./node/shards/shard-views.ts";
 
 /** The low-level API of a store with one group, for servers of other protocols. */
 export interface StoreApi extends Pick<Base, "propose" | "read" | "revision" | "status"> {

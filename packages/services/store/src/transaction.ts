@@ -2,7 +2,7 @@ import { warnOfUnknown } from "@coterie/host";
 import { bytesOf, type Data, type Keys, keyOf, rangeOf } from "./bytes.ts";
 import type { Answer, Comparison, Operation, Relation, Transaction } from "./core/commands.ts";
 import { contains, isOneKey } from "./core/key-range.ts";
-import type { Page as StoredPage } from "./core/keyspace.ts";
+import type { Page as StoredPage } from "./core/keyspace/keyspace.ts";
 import { Entry } from "./entry.ts";
 import { StoreOptionError } from "./errors.ts";
 

@@ -1,7 +1,7 @@
 // What happens among the simulator's own faults. An incident may fail with a transient error.
 import type { NodeId, Random } from "@coterie/host";
 import { pick, shuffle } from "@coterie/simulation";
-import type { Shards } from "../../../store/src/node/shards.ts";
+import type { Shards } from "../../../store/src/node/shards/shards.ts";
 import { checkBackup } from "../../src/index.ts";
 import { callKinds } from "../workload/calls.ts";
 import { bucketFaults } from "./bucket.ts";

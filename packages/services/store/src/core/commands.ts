@@ -1,7 +1,7 @@
 import type { Bytes, KeyRange } from "./key-range.ts";
-import type { Page } from "./keyspace.ts";
+import type { Page } from "./keyspace/keyspace.ts";
+import type { KeyValue } from "./keyspace/versions.ts";
 import type { Leased } from "./lease-id.ts";
-import type { KeyValue } from "./versions.ts";
 
 // The log contains the field names of these commands. Later releases must read old logs, so fields may only be added.
 

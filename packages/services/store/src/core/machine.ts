@@ -1,11 +1,11 @@
 import type { ByteCodec, LogPosition, StateMachine, Urgency } from "@coterie/state-machine";
 import type { Batch } from "./batch.ts";
 import { type Command, isOfVersion2, type Query, type Result } from "./commands.ts";
-import { commands, results } from "./put-codec.ts";
-import { readSnapshot, writeSnapshot } from "./snapshot.ts";
+import { commands, results } from "./encoding/put-codec.ts";
+import { readSnapshot, writeSnapshot } from "./encoding/snapshot.ts";
+import type { KeyValue } from "./keyspace/versions.ts";
 import { State, type StateLimits, stateLimits } from "./state.ts";
 import { finish, type Pause, type Steps } from "./steps.ts";
-import type { KeyValue } from "./versions.ts";
 
 /**
  * The versions of members. An odd version means that the member was opened with shards, and an even version that it was not.

@@ -1,4 +1,4 @@
-import type { HistoryLimits } from "./keyspace.ts";
+import type { HistoryLimits } from "./keyspace/keyspace.ts";
 
 /** Limits of the store. They are not options, because all members must have the same limits. Tests use smaller ones. */
 export interface StateLimits {

@@ -12,20 +12,20 @@ import {
   type ServerCommand,
   type Transaction,
 } from "./commands.ts";
-import type { HistoryAges } from "./history-ages.ts";
 import { allKeys, type Bytes, type KeyRange, oneKey, overlaps } from "./key-range.ts";
-import { Keyspace } from "./keyspace.ts";
+import type { HistoryAges } from "./keyspace/history-ages.ts";
+import { Keyspace } from "./keyspace/keyspace.ts";
+import { MemoryVersionStore } from "./keyspace/version-store.ts";
+import { type KeyValue, plain, sizeOf, type VersionStore } from "./keyspace/versions.ts";
 import { type LeaseId, leaseOf } from "./lease-id.ts";
 import { type Lease, Leases } from "./leases.ts";
-import { OwnedRanges } from "./owned-ranges.ts";
-import { lackOfRoom } from "./room.ts";
-import type { ShardSummary } from "./shard-summary.ts";
+import { lackOfRoom } from "./quota.ts";
+import { OwnedRanges } from "./shards/owned-ranges.ts";
+import type { ShardSummary } from "./shards/shard-summary.ts";
 import type { StateLimits } from "./state-limits.ts";
 import { finish, StepCounter, type Steps, workOf } from "./steps.ts";
 import { changesMoreThan, deleteRange, execute, type OnChange, operationsOf, planOf } from "./transaction.ts";
 import { Tree } from "./tree.ts";
-import { MemoryVersionStore } from "./version-store.ts";
-import { type KeyValue, plain, sizeOf, type VersionStore } from "./versions.ts";
 
 export { type StateLimits, stateLimits } from "./state-limits.ts";
 

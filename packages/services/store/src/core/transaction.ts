@@ -1,9 +1,9 @@
 import type { Answer, Answers, Comparison, Operation, Relation, Transaction } from "./commands.ts";
 import { type Bytes, isOneKey, type KeyRange } from "./key-range.ts";
-import type { Keyspace } from "./keyspace.ts";
+import type { Keyspace } from "./keyspace/keyspace.ts";
+import { type KeyValue, plain } from "./keyspace/versions.ts";
 import { type LeaseId, leaseOf } from "./lease-id.ts";
 import { type Steps, workOf } from "./steps.ts";
-import { type KeyValue, plain } from "./versions.ts";
 
 /** As in etcd, all fields of a missing key are 0, and comparisons with its value never hold. */
 const absent = { value: null, version: 0, created: 0, revision: 0, lease: 0 };

@@ -3,7 +3,7 @@ import type { LogStatus, ReadOptions } from "@coterie/log-engine";
 import type { Batch, WriteResult } from "../core/batch.ts";
 import type { Command, Done, Operation, Query, Refusal, Result } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";
-import type { KeyValue, Version } from "../core/versions.ts";
+import type { KeyValue, Version } from "../core/keyspace/versions.ts";
 import type { ExplainFull } from "../errors.ts";
 
 /** The backend of a store: a single group, several shards, or a gateway. */

@@ -5,14 +5,14 @@ import { LogClock } from "@coterie/service-blocks/internal";
 import type { LogPosition } from "@coterie/state-machine";
 import { type Command, type Query, type Result, reserveVersion } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";
+import { plain } from "../core/keyspace/versions.ts";
 import type { StoreMachine } from "../core/machine.ts";
 import type { State } from "../core/state.ts";
-import { plain } from "../core/versions.ts";
 import type { Base, Position } from "./base.ts";
-import { type FollowOptions, GroupPosition } from "./group-position.ts";
 import { RecentRevisions } from "./recent-revisions.ts";
-import { SleepingWatches } from "./sleeping-watches.ts";
-import { type Changeable, isChangeable } from "./voters.ts";
+import { type Changeable, isChangeable } from "./replicas/voters.ts";
+import { type FollowOptions, GroupPosition } from "./watches/group-position.ts";
+import { SleepingWatches } from "./watches/sleeping-watches.ts";
 
 export type StoreLog = FollowedLog<Command, Result, Query, Result>;
 

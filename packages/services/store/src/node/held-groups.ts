@@ -1,11 +1,11 @@
 // For the code that keeps a store within its share of a disk or a heap.
 import type { Wait } from "@coterie/host";
 import type { Command, Result } from "../core/commands.ts";
-import type { HistoryAges } from "../core/history-ages.ts";
+import type { HistoryAges } from "../core/keyspace/history-ages.ts";
 import type { ExplainFull } from "../errors.ts";
 import type { Store } from "../store.ts";
 import { Group } from "./group.ts";
-import { Shards } from "./shards.ts";
+import { Shards } from "./shards/shards.ts";
 import { StoreNode } from "./store-node.ts";
 
 /** This node's copy of a shard, or of a store without shards. */

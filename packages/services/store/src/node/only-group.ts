@@ -1,9 +1,9 @@
 import { StoreOptionError } from "../errors.ts";
 import type { Store } from "../store.ts";
-import type { ChangeFeed } from "./change-feed.ts";
 import { Group } from "./group.ts";
-import { Shards } from "./shards.ts";
+import { Shards } from "./shards/shards.ts";
 import { StoreNode } from "./store-node.ts";
+import type { ChangeFeed } from "./watches/change-feed.ts";
 
 /** Throws `StoreOptionError` unless the store has one group, and this node has a copy of it. */
 export function onlyGroupOf(store: Store): { readonly group: Group; readonly feed: ChangeFeed } {

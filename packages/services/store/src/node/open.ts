@@ -2,20 +2,20 @@ import { join } from "node:path";
 import { type Host, type NodeId, sleep } from "@coterie/host";
 import * as kit from "@coterie/service-blocks/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
-import { groupsMax } from "../core/keyspace.ts";
+import { groupsMax } from "../core/keyspace/keyspace.ts";
 import { Machine } from "../core/machine.ts";
-import type { Candidate } from "../core/placement.ts";
+import type { Candidate } from "../core/shards/placement.ts";
 import { type StateLimits, stateLimits } from "../core/state.ts";
 import { StoreOptionError } from "../errors.ts";
 import type { Store } from "../store.ts";
-import { ChangeFeed } from "./change-feed.ts";
-import { DiskMachine } from "./disk-machine.ts";
+import { DiskMachine } from "./disk/disk-machine.ts";
 import { Group, type GroupParts } from "./group.ts";
-import { hasLeftShard } from "./left-shards.ts";
-import { recoveredShards, repairOwners } from "./recovered-shards.ts";
-import { shardNames } from "./shard-views.ts";
-import { type OpenedShard, Shards } from "./shards.ts";
+import { hasLeftShard } from "./replicas/left-shards.ts";
+import { recoveredShards, repairOwners } from "./shards/recovered-shards.ts";
+import { shardNames } from "./shards/shard-views.ts";
+import { type OpenedShard, Shards } from "./shards/shards.ts";
 import { StoreNode } from "./store-node.ts";
+import { ChangeFeed } from "./watches/change-feed.ts";
 
 /** The options that the store passes to its log. */
 export interface StoreLogOptions extends kit.GroupOptions<Command, Result, Query, Result> {}

@@ -1,10 +1,10 @@
 import { type Call, logReply } from "@coterie/client-protocol/internal/gateway";
 import { errorText, StoppedError } from "@coterie/host";
-import { detached, sizeOf, type Version } from "../core/versions.ts";
+import { detached, sizeOf, type Version } from "../core/keyspace/versions.ts";
 import { CompactedError } from "../errors.ts";
-import type { ChangeFeed } from "../node/change-feed.ts";
+import { batchBytes } from "../node/request-costs.ts";
+import type { ChangeFeed } from "../node/watches/change-feed.ts";
 import type { Backend, ClientPosition } from "./backend.ts";
-import { batchBytes } from "./costs.ts";
 import type { ChangeBatch, Cursor } from "./messages.ts";
 
 /** A poll looks at about this many changes at a time. */

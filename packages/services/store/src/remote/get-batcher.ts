@@ -3,8 +3,8 @@ import { type Clock, Deadline } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { Batcher } from "@coterie/service-blocks/internal";
 import type { Bytes } from "../core/key-range.ts";
-import type { KeyValue } from "../core/versions.ts";
-import { type BatchedCall, inBatches } from "../node/batched-calls.ts";
+import type { KeyValue } from "../core/keyspace/versions.ts";
+import { type BatchedCall, inBatches } from "../node/writes/batched-calls.ts";
 import type { Found } from "./messages.ts";
 
 export interface GetBatcherParts {

@@ -2,10 +2,10 @@ import { ifAvailable } from "@coterie/disk-state/internal";
 import { type Command, isListing, type Query, type Result } from "../core/commands.ts";
 import type { State } from "../core/state.ts";
 import { StoreOptionError } from "../errors.ts";
-import type { ChangeFeed } from "../node/change-feed.ts";
 import type { Group } from "../node/group.ts";
+import { bounded, charge, costOf, costOfFewKeys } from "../node/request-costs.ts";
+import type { ChangeFeed } from "../node/watches/change-feed.ts";
 import type { Backend } from "./backend.ts";
-import { bounded, charge, costOf, costOfFewKeys } from "./costs.ts";
 import { findKeys, nothingFound } from "./served-batches.ts";
 
 /** An answer to a poll takes about as long as this many changes. */

@@ -1,7 +1,7 @@
 // What clients and gateways send each other, besides the store's commands, queries and results. Fields may only be added.
 import type { Done } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";
-import type { Version } from "../core/versions.ts";
+import type { Version } from "../core/keyspace/versions.ts";
 
 /** The id of a lease is easy to guess. So a client renews or revokes a lease with the signatures that came with it. */
 export interface Signed {

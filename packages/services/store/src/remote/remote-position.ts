@@ -1,7 +1,7 @@
 import type { CallOptions } from "@coterie/client-protocol/internal";
 import type { Cancel, Clock } from "@coterie/host";
 import type { KeyRange } from "../core/key-range.ts";
-import type { Version } from "../core/versions.ts";
+import type { Version } from "../core/keyspace/versions.ts";
 import { CompactedError } from "../errors.ts";
 import type { Position, Step } from "../node/base.ts";
 import type { ChangeBatch, Cursor, Recent, Samples } from "./messages.ts";

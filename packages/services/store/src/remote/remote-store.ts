@@ -12,12 +12,12 @@ import {
   type Result,
 } from "../core/commands.ts";
 import { type Bytes, type KeyRange, oneKey } from "../core/key-range.ts";
-import type { Page } from "../core/keyspace.ts";
-import type { KeyValue } from "../core/versions.ts";
+import type { Page } from "../core/keyspace/keyspace.ts";
+import type { KeyValue } from "../core/keyspace/versions.ts";
 import { done, StoreLimitError, StoreOptionError } from "../errors.ts";
 import type { Base, KeptLease, Position, Put, Written } from "../node/base.ts";
-import { ChangeFeed } from "../node/change-feed.ts";
 import { StoreNode } from "../node/store-node.ts";
+import { ChangeFeed } from "../node/watches/change-feed.ts";
 import type { Store } from "../store.ts";
 import { GatewayOffer } from "./batch-offer.ts";
 import { GetBatcher } from "./get-batcher.ts";

@@ -13,7 +13,7 @@ import { keyBytesMax } from "../bytes.ts";
 import { batchLimits, type Write } from "../core/batch.ts";
 import type { Command, Comparison, Operation, Query, Transaction } from "../core/commands.ts";
 import type { Bytes, KeyRange } from "../core/key-range.ts";
-import { groupsMax } from "../core/keyspace.ts";
+import { groupsMax } from "../core/keyspace/keyspace.ts";
 import { StoreOptionError } from "../errors.ts";
 import type { Put } from "../node/base.ts";
 import { demandTtl } from "../options.ts";

@@ -14,11 +14,11 @@ import {
   type WriteResult,
 } from "../core/batch.ts";
 import { type Bytes, oneKey } from "../core/key-range.ts";
+import { sizeOf } from "../core/keyspace/versions.ts";
 import type { State } from "../core/state.ts";
-import { sizeOf } from "../core/versions.ts";
 import { StoreLimitError } from "../errors.ts";
+import { batchBytes, demandFewOverlaps } from "../node/request-costs.ts";
 import type { Backend } from "./backend.ts";
-import { batchBytes, demandFewOverlaps } from "./costs.ts";
 import type { KeyRights } from "./key-rights.ts";
 import type { Found, FoundKeys } from "./messages.ts";
 import { type SentBatch, writeOf } from "./requests.ts";

@@ -7,10 +7,10 @@ import { SessionExpiredError } from "@coterie/state-machine";
 import type { Batch } from "../core/batch.ts";
 import { type Command, isListing, type Result, type Transaction } from "../core/commands.ts";
 import { StoreOptionError } from "../errors.ts";
-import type { ChangeFeed } from "../node/change-feed.ts";
-import type { Shards } from "../node/shards.ts";
+import { batchBytes, bounded, type Cost, charge, costOfFewKeys, totalOf } from "../node/request-costs.ts";
+import type { Shards } from "../node/shards/shards.ts";
+import type { ChangeFeed } from "../node/watches/change-feed.ts";
 import type { Backend, ClientPosition, Reading } from "./backend.ts";
-import { batchBytes, bounded, type Cost, charge, costOfFewKeys, totalOf } from "./costs.ts";
 import type { Cursor, NoSessions, Recent } from "./messages.ts";
 
 /** The results that one client's reads may hold on a gateway. */

@@ -13,12 +13,12 @@ import { type BatchResult, batchLimits, fitsBatches, takesBatches } from "../cor
 import { batchVersion, type Command, type Done } from "../core/commands.ts";
 import { allKeys, oneKey } from "../core/key-range.ts";
 import { onlyGroupOf } from "../node/only-group.ts";
-import { Shards } from "../node/shards.ts";
+import { demandFewOverlaps } from "../node/request-costs.ts";
+import { Shards } from "../node/shards/shards.ts";
 import { StoreNode } from "../node/store-node.ts";
 import type { Store } from "../store.ts";
 import type { Backend } from "./backend.ts";
 import { pollChanges } from "./change-polls.ts";
-import { demandFewOverlaps } from "./costs.ts";
 import { groupBackend } from "./group-backend.ts";
 import { KeyRights, type PrefixRule } from "./key-rights.ts";
 import type { BatchCounts } from "./messages.ts";

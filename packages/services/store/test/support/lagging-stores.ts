@@ -2,10 +2,10 @@ import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
 import { Machine } from "../../src/core/machine.ts";
 import { stateLimits } from "../../src/core/state.ts";
-import { ChangeFeed } from "../../src/node/change-feed.ts";
 import { Group } from "../../src/node/group.ts";
-import { Shards } from "../../src/node/shards.ts";
+import { Shards } from "../../src/node/shards/shards.ts";
 import { StoreNode } from "../../src/node/store-node.ts";
+import { ChangeFeed } from "../../src/node/watches/change-feed.ts";
 
 /**
  * Nodes of a store without a network. Each has a replica of every shard. Without `shards`, the store is not sharded. The first

@@ -1,6 +1,6 @@
 import type { Command, Comparison, Operation, Transaction } from "../../src/core/commands.ts";
 import type { KeyRange } from "../../src/core/key-range.ts";
-import type { KeyValue } from "../../src/core/versions.ts";
+import type { KeyValue } from "../../src/core/keyspace/versions.ts";
 
 interface ModelLease {
   readonly ttlMs: number;

@@ -1,5 +1,5 @@
 import type { Bytes } from "../../core/key-range.ts";
-import { sizeOf } from "../../core/versions.ts";
+import { sizeOf } from "../../core/keyspace/versions.ts";
 
 export interface StoredRevision {
   readonly revision: number;

@@ -1,5 +1,5 @@
 import type { SqliteFile } from "@coterie/disk-state/internal";
-import { type KeyValue, linked, type Piece, type Version } from "../../core/versions.ts";
+import { type KeyValue, linked, type Piece, type Version } from "../../core/keyspace/versions.ts";
 import { RevisionBlocks } from "./revision-blocks.ts";
 import { hashOf } from "./row-checksums.ts";
 import { VersionRows, type VersionsRoot } from "./version-rows.ts";

@@ -1,8 +1,6 @@
 import type { SqliteFile } from "@coterie/disk-state/internal";
 import { type IndexPage, KeyIndex, RowCache } from "@coterie/disk-state/internal";
 import { type Bytes, isOneKey, type KeyRange } from "../../core/key-range.ts";
-import { withExactLease } from "../../core/lease-id.ts";
-import { workOf } from "../../core/steps.ts";
 import {
   detached,
   existedAt,
@@ -14,7 +12,9 @@ import {
   sizeOf,
   type Version,
   type VersionStore,
-} from "../../core/versions.ts";
+} from "../../core/keyspace/versions.ts";
+import { withExactLease } from "../../core/lease-id.ts";
+import { workOf } from "../../core/steps.ts";
 import { type ChangeSummary, type StoredRevision, summaryBytes } from "./block-codec.ts";
 import { readVersions } from "./disk-snapshot.ts";
 import { firstAfter, RevisionBlocks } from "./revision-blocks.ts";

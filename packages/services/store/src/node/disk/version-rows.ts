@@ -1,6 +1,6 @@
 import type { KeyIndexRoot, Row, SqliteFile } from "@coterie/disk-state/internal";
+import { type KeyValue, sizeOf } from "../../core/keyspace/versions.ts";
 import { leaseFields, leaseIdOf } from "../../core/lease-id.ts";
-import { type KeyValue, sizeOf } from "../../core/versions.ts";
 import { RowBuffer } from "./row-buffer.ts";
 import { RowChecksums } from "./row-checksums.ts";
 

@@ -1,0 +1,162 @@
+// Typed views, on members and through clients whose connections break.
+import test from "ava";
+import { z } from "zod";
+import { storeView } from "../../src/index.ts";
+import { run } from "../support/run.ts";
+import { bothWays, members } from "../support/stores.ts";
+
+const schema = z.object({ name: z.string(), since: z.coerce.date().optional() });
+const failureOf = (call) =>
+  call.then(
+    () => "no error",
+    (error) => error,
+  );
+
+bothWays("a view writes JSON under its prefix, and reads the JSON of other programs", async (t, start) => {
+  await run(await start(1), async (store) => {
+    const users = storeView(store, "üsers/", { schema });
+    await store.put("üsers/bob", '{ "name": "Bob" }');
+    await store.put("üsersx", "outside");
+    await using changes = users.watch({ from: (await users.list()).revision + 1 });
+    const revision = await users.put("ada", { name: "Ada", since: new Date(0) });
+    await users.put("ada/2", { name: "Two" });
+    t.is((await store.get("üsers/ada")).value, '{"name":"Ada","since":"1970-01-01T00:00:00.000Z"}');
+    const ada = { key: "ada", value: { name: "Ada", since: new Date(0) }, revision };
+    t.deepEqual([await users.get("ada"), await users.get("eve")], [ada.value, undefined]);
+    t.like(await users.list({ limit: 1 }), { entries: [ada], next: "ada" });
+    t.like(await users.list({ after: "ada" }), {
+      entries: [{ key: "ada/2" }, { key: "bob" }],
+      next: undefined,
+    });
+    const keys = async (options) => (await Array.fromAsync(users.entries(options))).map(({ key }) => key);
+    t.deepEqual([await keys({ limit: 1 }), await keys({ prefix: "b" })], [["ada", "ada/2", "bob"], ["bob"]]);
+    t.deepEqual([await users.delete("ada"), await users.delete("ada")], [true, false]);
+    t.deepEqual((await changes.next()).value, { ...ada, type: "put", more: false });
+    await changes.next();
+    t.like((await changes.next()).value, { type: "delete", key: "ada", value: undefined });
+    const waiting = changes.next();
+    await changes.return();
+    t.true((await waiting).done);
+  });
+});
+
+bothWays("a view names the key of a value that it cannot read, and put repairs it", async (t, start) => {
+  await run(await start(2), async (store) => {
+    const users = storeView(store, "users/", { schema });
+    for (const [text, message] of [
+      ["Ada", /users\/ada .*JSON/],
+      ['{"name":1}', /users\/ada .*name: /],
+    ]) {
+      const revision = await store.put("users/ada", text);
+      const watch = users.watch({ from: revision });
+      for (const read of [
+        () => users.get("ada"),
+        () => users.list(),
+        () => users.update("ada", (v) => v),
+        watch.next,
+      ]) {
+        const error = await failureOf(read());
+        t.like(error, { code: "STORE_VALUE", key: "users/ada", revision });
+        t.regex(error.message, message);
+      }
+      t.true((await watch.next()).done);
+    }
+    await users.put("ada", { name: "Ada" });
+    t.deepEqual(await users.get("ada"), { name: "Ada" });
+  });
+});
+
+test("a view refuses what it could not read back, and writes nothing", async (t) => {
+  await run(await members(3), async (store) => {
+    const [plain, users] = [storeView(store, "plain/"), storeView(store, "users/", { schema })];
+    const cycle = [];
+    cycle.push(cycle);
+    for (const value of [
+      undefined,
+      [undefined],
+      { a: Number.NaN },
+      new Map(),
+      { a: new Date(0) },
+      1n,
+      cycle,
+      Buffer.of(1),
+    ])
+      t.regex((await failureOf(plain.put("a", value))).message, /cannot be stored as JSON/);
+    const slow = storeView(store, "slow/", { schema: z.number().refine(async (number) => number > 0) });
+    for (const write of [users.put("a", { name: 1 }), users.update("a", () => ({})), slow.put("a", 0)].map(
+      failureOf,
+    ))
+      t.is((await write).code, "COTERIE_INVALID_INPUT");
+    for (const change of [() => {}, async () => 1, 1])
+      t.regex((await failureOf(plain.update("a", change))).message, /return(s)? the new value/);
+    t.is((await failureOf(plain.put(undefined, 1))).code, "STORE_OPTION");
+    t.throws(() => storeView(store, "users/", schema), { message: /\{ schema \}/ });
+    t.throws(() => storeView(Promise.resolve(store), "users/"), { message: /await/ });
+    t.deepEqual((await store.range({})).entries, []);
+    await Promise.all([plain.put("a", { gone: undefined }), plain.put("a", null)]);
+    t.is(await plain.get("a"), null);
+  });
+});
+
+bothWays(
+  "concurrent updates of several processes lose nothing, and keep the key's lease",
+  async (t, start) => {
+    const world = await start(4, 3);
+    const lease = await run(world, (store) => store.lease({ ttlMs: 600_000 }));
+    await run(world, (store) => storeView(store, "n/").put("a", 0, { lease }));
+    let [attempts, ended] = [0, 0];
+    const results = [];
+    const increment = (count) => {
+      attempts++;
+      return count + 1;
+    };
+    for (const node of ["n1", "n2", "n3"])
+      await run(
+        world,
+        async (store) => {
+          const counts = storeView(store, "n/");
+          for (let i = 0; i < 25; i++)
+            void counts
+              .update("a", increment)
+              .then((count) => results.push(count))
+              .finally(() => ended++);
+        },
+        node,
+      );
+    await world.until(() => ended === 75, 600_000);
+    t.is(new Set(results).size, 75);
+    t.true(attempts > 75 && attempts <= 3 * 75, `${attempts} attempts`);
+    t.like(await run(world, (store) => store.get("n/a")), { value: "75", lease: lease.id });
+  },
+);
+
+test("an update gives up after 100 conflicts, can be aborted while it waits, and skips an equal value", async (t) => {
+  await run(await members(5), async (store) => {
+    const counts = storeView(store, "n/");
+    let attempts = 0;
+    const stop = new AbortController();
+    const calls = [
+      counts.update("a", () => {
+        void store.put("n/a", `${++attempts}`);
+        return -1;
+      }),
+      counts.update("a", () => t.fail(), { signal: stop.signal }),
+      counts.update("a", (count) => count),
+    ].map((call) => call.catch(({ name }) => name));
+    stop.abort();
+    t.deepEqual(await Promise.all(calls), ["BusyError", "AbortError", 100]);
+    t.is((await store.get("n/a")).version, 100);
+  });
+});
+
+test("without a majority, waiting updates time out together", async (t) => {
+  const world = await members(6, 3);
+  world.crash("n2");
+  world.crash("n3");
+  const ends = await run(world, (store) => {
+    const counts = storeView(store, "n/");
+    const update = () => counts.update("a", () => 1, { timeoutMs: 1_000 }).catch(() => world.now);
+    return Promise.all(Array.from({ length: 20 }, update));
+  });
+  t.true(ends.at(-1) - ends[0] < 2_000, String(ends));
+});
