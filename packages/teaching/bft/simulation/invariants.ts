@@ -1,5 +1,5 @@
 import type { Invariant } from "@coterie/simulation";
-import { contradict } from "../src/core/evidence.ts";
+import { contradict } from "../src/core/votes/evidence.ts";
 import type { Vote } from "../src/gen/bft.ts";
 import type { BftNode } from "../src/node/bft-node.ts";
 import { byzantineOf } from "./members.ts";

@@ -1,6 +1,6 @@
 export type { OnceOptions, ProposeOptions, ReadOptions, Session } from "@coterie/log-engine";
-export { drawHeight } from "./core/draw-height.ts";
-export { accuse, contradict, type Evidence, findEvidence } from "./core/evidence.ts";
+export { drawHeight } from "./core/votes/draw-height.ts";
+export { accuse, contradict, type Evidence, findEvidence } from "./core/votes/evidence.ts";
 export * from "./errors.ts";
 export type { Validator, Vote } from "./gen/bft.ts";
 export type { Bft, BftEvents, BftStatus } from "./node/bft.ts";

@@ -3,9 +3,9 @@ import test from "ava";
 import { FakeSignatures } from "../simulation/fake-signatures.ts";
 import { textOfVote } from "../src/core/signatures.ts";
 import { ValidatorSet } from "../src/core/validators.ts";
-import { VoteLog } from "../src/core/vote-log.ts";
+import { VoteLog } from "../src/core/votes/vote-log.ts";
 import { VoteKind } from "../src/gen/bft.ts";
-import { Network, validators } from "./network.ts";
+import { Network, validators } from "./support/network.ts";
 
 const at = { height: 1, validators: ValidatorSet.first(validators({ a: 1, b: 1, c: 1, d: 1 })) };
 const newLog = () => new VoteLog(new FakeSignatures("a"), "chain");

@@ -1,8 +1,8 @@
 import test from "ava";
-import { AdaptiveTimeouts } from "../src/core/adaptive-timeouts.ts";
+import { AdaptiveTimeouts } from "../src/core/rounds/adaptive-timeouts.ts";
 import { VoteKind } from "../src/gen/bft.ts";
-import { ByzantineMember } from "./byzantine-member.ts";
-import { type Envelope, Network } from "./network.ts";
+import { ByzantineMember } from "./support/byzantine-member.ts";
+import { type Envelope, Network } from "./support/network.ts";
 
 const ids = ["a", "b", "c", "d"];
 const among =

@@ -3,7 +3,7 @@ export const planted = [
   {
     name: "votes-against-its-lock",
     what: "prevotes any valid proposal, regardless of its lock",
-    file: "src/core/tendermint-core.ts",
+    file: "src/core/rounds/tendermint-core.ts",
     find: "return locked === undefined || ",
     replace: "return true || ",
     test: "test/quick.test.ts",
@@ -11,7 +11,7 @@ export const planted = [
   {
     name: "forgets-what-is-valid",
     what: "proposes a new block although one already has a quorum of prevotes",
-    file: "src/core/tendermint-core.ts",
+    file: "src/core/rounds/tendermint-core.ts",
     find: "const { valid } = this;",
     replace: "const valid = undefined as QuorumBlock | undefined;",
     test: "test/quick.test.ts",
@@ -27,7 +27,7 @@ export const planted = [
   {
     name: "believes-every-signature",
     what: "does not verify the signatures of votes",
-    file: "src/core/vote-log.ts",
+    file: "src/core/votes/vote-log.ts",
     find: "key !== undefined && this.#signatures.verify(key, textOfVote(this.#chain, vote), vote.signature)",
     replace: "key !== undefined",
     test: "test/quick.test.ts",
@@ -35,7 +35,7 @@ export const planted = [
   {
     name: "speaks-before-it-is-durable",
     what: "sends votes before they are durable",
-    file: "src/core/outbox.ts",
+    file: "src/core/votes/outbox.ts",
     find: "whenDurable: [stored, ...whenDurable] }];",
     replace: "whenDurable: [stored] }, ...whenDurable];",
     test: "test/quick.test.ts",

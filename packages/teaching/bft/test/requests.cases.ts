@@ -1,6 +1,6 @@
 import test from "ava";
-import { BatchPool } from "../src/core/batch-pool.ts";
-import { bytesOf, Requests } from "../src/core/requests.ts";
+import { BatchPool } from "../src/core/batches/batch-pool.ts";
+import { bytesOf, Requests } from "../src/core/batches/requests.ts";
 
 const data = (length) => new Uint8Array(length);
 const idsOf = (batch) => batch?.commands.map(({ id }) => id);

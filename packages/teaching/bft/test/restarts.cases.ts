@@ -1,6 +1,6 @@
 import { seededRandom } from "@coterie/host";
 import test from "ava";
-import { Network, validators } from "./network.ts";
+import { Network, validators } from "./support/network.ts";
 
 const ids = ["a", "b", "c", "d"];
 

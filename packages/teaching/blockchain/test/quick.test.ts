@@ -1,8 +1,8 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
-import "./block-fetcher.cases.ts";
-import "./chain-core.cases.ts";
-import "./chain-network.cases.ts";
-import "./draw-chain.cases.ts";
+import "./core/block-fetcher.cases.ts";
+import "./core/chain-core.cases.ts";
+import "./core/chain-network.cases.ts";
+import "./core/draw-chain.cases.ts";
 import "./headers/difficulty.cases.ts";
 import "./headers/header-chain.cases.ts";
 import "./headers/limits.cases.ts";
@@ -14,8 +14,8 @@ import "./ledger/invalid-blocks.cases.ts";
 import "./ledger/mempool.cases.ts";
 import "./ledger/miners.cases.ts";
 import "./lost-values.cases.ts";
-import "./merkle.cases.ts";
+import "./core/merkle.cases.ts";
 import "./reversal.cases.ts";
 import "./rules.cases.ts";
-import "./spreading.cases.ts";
-import "./stored.cases.ts";
+import "./core/spreading.cases.ts";
+import "./core/stored.cases.ts";

@@ -10,7 +10,7 @@ import {
   type Model,
   type Verdict,
 } from "@coterie/checker";
-import { linearizableHistory, withStaleRead } from "../test/histories.ts";
+import { linearizableHistory, withStaleRead } from "../test/support/histories.ts";
 import { serializableHistory } from "./transactions.ts";
 
 export const peers: Readonly<Record<string, string>> = {};

@@ -1,5 +1,5 @@
 import type { ListAppendStep, Operation } from "@coterie/checker";
-import { createRandom } from "../test/arbitrary.ts";
+import { createRandom } from "../test/support/arbitrary.ts";
 
 export interface TransactionShape {
   readonly seed: number;

@@ -3,7 +3,7 @@ import type { Operation } from "../src/history/operation.ts";
 import { checkLinearizable } from "../src/linearizability/check.ts";
 import { type KvInput, type KvOutput, kv } from "../src/models/kv.ts";
 import { drawLinearizability } from "../src/picture/linearizability.ts";
-import { linearizableHistory, withStaleRead } from "./histories.ts";
+import { linearizableHistory, withStaleRead } from "./support/histories.ts";
 
 const count = (text: string, what: RegExp): number => text.match(what)?.length ?? 0;
 

@@ -4,6 +4,7 @@ export { interruptCall } from "#node/interrupt";
 export { calmDisk, type DiskModel, type Platter } from "./disk/platter.ts";
 export { AmbientUseError, PlanError, PlantError, UnknownNodeError, WorldOptionsError } from "./errors.ts";
 export type { InterruptedCall, Interruption, WaitOptions } from "./interrupt.ts";
+export type { Fate, NodeStep, Release } from "./machine.ts";
 export type { HintModel } from "./network/hints.ts";
 export { calmNetwork, type Disturbance, type NetworkModel, type Pair } from "./network/network.ts";
 export { simulatedAddress } from "./network/transport.ts";
@@ -24,7 +25,6 @@ export type { Outcome, Violation } from "./plan/run.ts";
 export type { ShrinkOptions } from "./plan/shrink.ts";
 export type { Planted, PlantedBug } from "./plant.ts";
 export { shivizLog, shivizParser } from "./report/shiviz.ts";
-export type { Trace, TraceEntry } from "./report/trace.ts";
 export { type Report, type SimulateOptions, simulate } from "./simulate.ts";
 export { faultAtEveryStep, type StepCounts } from "./steps/every-step.ts";
 export { outsideStep, outsideSteps } from "./steps/outside.ts";
@@ -44,6 +44,6 @@ export {
   type SetsAccess,
   sets,
 } from "./workloads/sets-and-counters.ts";
-export type { Fate, NodeStep, Release } from "./world/machine.ts";
 export type { MachineModel } from "./world/machine-model.ts";
+export type { Trace, TraceEntry } from "./world/trace.ts";
 export { type CrashKind, type NodeFailure, World, type WorldOptions } from "./world/world.ts";

@@ -21,22 +21,22 @@ import {
   type Vote,
   VoteKind,
 } from "../gen/bft.ts";
-import { AdaptiveTimeouts } from "./adaptive-timeouts.ts";
-import { Applier } from "./applier.ts";
-import { BatchPool } from "./batch-pool.ts";
-import { Batches } from "./batches.ts";
-import { CatchUp } from "./catch-up.ts";
-import { Chain } from "./chain.ts";
-import type { BftEffect, Evidence } from "./evidence.ts";
-import { Gathering } from "./gathering.ts";
-import { hasShortSignature, NextBlock, type NextBlockOptions } from "./next-block.ts";
-import { Outbox } from "./outbox.ts";
-import { Requests } from "./requests.ts";
+import { BatchPool } from "./batches/batch-pool.ts";
+import { Batches } from "./batches/batches.ts";
+import { Requests } from "./batches/requests.ts";
+import { Applier } from "./blocks/applier.ts";
+import { Chain } from "./blocks/chain.ts";
+import { hasShortSignature, NextBlock, type NextBlockOptions } from "./blocks/next-block.ts";
+import { CatchUp } from "./catch-up/catch-up.ts";
+import { StatusExchange } from "./catch-up/status-exchange.ts";
+import { AdaptiveTimeouts } from "./rounds/adaptive-timeouts.ts";
+import { Gathering } from "./rounds/proposal-delay.ts";
+import { type Decided, type QuorumBlock, TendermintCore, type Timeouts } from "./rounds/tendermint-core.ts";
 import type { Signatures } from "./signatures.ts";
-import { Signer } from "./signer.ts";
-import { StatusExchange } from "./status-exchange.ts";
-import { type Decided, type QuorumBlock, TendermintCore, type Timeouts } from "./tendermint-core.ts";
-import { VoteLog, type VotingHeight } from "./vote-log.ts";
+import type { BftEffect, Evidence } from "./votes/evidence.ts";
+import { Outbox } from "./votes/outbox.ts";
+import { Signer } from "./votes/signer.ts";
+import { VoteLog, type VotingHeight } from "./votes/vote-log.ts";
 
 export interface BftCoreOptions extends Timeouts, NextBlockOptions {
   readonly id: NodeId;

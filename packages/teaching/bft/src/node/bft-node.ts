@@ -1,7 +1,7 @@
 import { Events } from "@coterie/host";
 import { LogNode, type Opened } from "@coterie/log-engine";
 import type { BftCore } from "../core/bft-core.ts";
-import type { BftEffect } from "../core/evidence.ts";
+import type { BftEffect } from "../core/votes/evidence.ts";
 import type { Message } from "../gen/bft.ts";
 import type { Bft, BftEvents, BftStatus } from "./bft.ts";
 

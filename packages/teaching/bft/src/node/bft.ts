@@ -1,5 +1,5 @@
 import type { LogEvents, LogStatus, ReplicatedLog } from "@coterie/log-engine";
-import type { Evidence } from "../core/evidence.ts";
+import type { Evidence } from "../core/votes/evidence.ts";
 import type { Validator, Vote } from "../gen/bft.ts";
 
 export interface BftStatus extends LogStatus {

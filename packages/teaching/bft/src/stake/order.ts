@@ -1,5 +1,5 @@
-import { contradict, type Evidence } from "../core/evidence.ts";
 import { textOfVote } from "../core/signatures.ts";
+import { contradict, type Evidence } from "../core/votes/evidence.ts";
 import { Ed25519Signatures, isSignedBy } from "../node/keys.ts";
 
 /** An action of an account's owner. Amounts are positive integers. */

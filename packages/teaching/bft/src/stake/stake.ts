@@ -1,6 +1,6 @@
 import { isNodeId } from "@coterie/host";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
-import type { Evidence } from "../core/evidence.ts";
+import type { Evidence } from "../core/votes/evidence.ts";
 import { OptionError } from "../errors.ts";
 import { areValidators, type BftValidator, validatorsMax as countMax } from "../options.ts";
 import { type Accounts, accountOf, atStake, electValidators, releaseUnbonded } from "./accounts.ts";

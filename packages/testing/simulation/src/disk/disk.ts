@@ -1,9 +1,9 @@
 import { type Disk, DiskError, type DiskFile, FileNotFoundError, InvalidPathError } from "@coterie/storage";
-import type { Trace } from "../report/trace.ts";
+import type { Fate, Machine, NodeStep } from "../machine.ts";
 import { type Delay, drawDelay } from "../time/chance.ts";
 import { hashText } from "../time/digest.ts";
 import { orderGapMs, type Timeline } from "../time/timeline.ts";
-import type { Fate, Machine, NodeStep } from "../world/machine.ts";
+import type { Trace } from "../world/trace.ts";
 import { folderOf, type Inode } from "./platter.ts";
 
 /** The operations that change the disk. */

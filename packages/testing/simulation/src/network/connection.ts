@@ -1,7 +1,7 @@
 import { keptLinks, unusedMs, Window } from "@coterie/transport/link";
+import type { Event, Machine } from "../machine.ts";
 import { drawDelay, happens } from "../time/chance.ts";
 import { orderGapMs, type Timeline } from "../time/timeline.ts";
-import type { Event, Machine } from "../world/machine.ts";
 import { Outbox, type Parcel } from "./outbox.ts";
 import { latecomerFactor, type Wire } from "./wire.ts";
 

@@ -7,9 +7,9 @@
  * any peer, on one machine or on all of them at once.
  */
 import type { Random } from "@coterie/host";
+import type { Machine } from "../machine.ts";
 import { happens, pick } from "../time/chance.ts";
 import type { Timeline } from "../time/timeline.ts";
-import type { Machine } from "../world/machine.ts";
 import type { Network } from "./network.ts";
 
 /** How reliable hints are. */

@@ -17,11 +17,11 @@
  */
 import type { NodeId, Random } from "@coterie/host";
 import type { LinkStatus, SendOptions } from "@coterie/transport";
-import type { Trace } from "../report/trace.ts";
+import { anyIncarnation, type Fate, type Machine } from "../machine.ts";
 import { drawDelay, happens } from "../time/chance.ts";
 import { hashBytes } from "../time/digest.ts";
 import type { Timeline } from "../time/timeline.ts";
-import { anyIncarnation, type Fate, type Machine } from "../world/machine.ts";
+import type { Trace } from "../world/trace.ts";
 import { Link } from "./link.ts";
 import { calmNetwork, type NetworkModel } from "./model.ts";
 import { latecomerFactor, type Uplink, Wire } from "./wire.ts";

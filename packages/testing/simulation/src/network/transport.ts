@@ -16,8 +16,8 @@ import {
   type Wait,
 } from "@coterie/transport";
 import type { WarningCode } from "../errors.ts";
+import type { Machine } from "../machine.ts";
 import type { Timeline } from "../time/timeline.ts";
-import type { Machine } from "../world/machine.ts";
 import type { Lane, Network } from "./network.ts";
 
 /** What the transport needs from its world. */

@@ -1,6 +1,6 @@
 import type { Random } from "@coterie/host";
+import type { Machine } from "../machine.ts";
 import { drawDelay } from "../time/chance.ts";
-import type { Machine } from "../world/machine.ts";
 import type { NetworkModel } from "./model.ts";
 
 /** A message that is delivered out of order takes this many times the usual latency on average. */

@@ -1,8 +1,8 @@
 import type { NodeId, Random } from "@coterie/host";
 import { calmDisk } from "../disk/platter.ts";
+import type { Release } from "../machine.ts";
 import { calmNetwork, type Pair } from "../network/network.ts";
 import { pick, shuffle } from "../time/chance.ts";
-import type { Release } from "../world/machine.ts";
 import type { CrashKind, NodeFailure, World } from "../world/world.ts";
 import { hasCause } from "./causes.ts";
 import { between } from "./cuts.ts";

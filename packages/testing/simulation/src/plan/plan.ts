@@ -1,9 +1,9 @@
 import type { NodeId } from "@coterie/host";
 import type { DiskModel } from "../disk/platter.ts";
 import { PlanError } from "../errors.ts";
+import type { Release } from "../machine.ts";
 import type { HintModel } from "../network/hints.ts";
 import type { NetworkModel, Pair } from "../network/network.ts";
-import type { Release } from "../world/machine.ts";
 import type { CrashKind } from "../world/world.ts";
 
 /** The kinds of faults, as suites name them. */

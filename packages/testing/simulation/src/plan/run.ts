@@ -1,9 +1,9 @@
 import { type NodeId, seededRandom } from "@coterie/host";
 import { WorldOptionsError } from "../errors.ts";
-import type { Trace } from "../report/trace.ts";
+import type { Event } from "../machine.ts";
 import type { Invariant, Operation, Script, Stage, Suite } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
-import type { Event } from "../world/machine.ts";
+import type { Trace } from "../world/trace.ts";
 import { type NodeFailure, namesOf, World, type WorldOptions } from "../world/world.ts";
 import { type Answers, countAnswers, findSilent } from "./answers.ts";
 import { Clients } from "./clients.ts";

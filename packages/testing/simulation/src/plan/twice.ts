@@ -1,5 +1,5 @@
+import type { Event } from "../machine.ts";
 import type { Suite } from "../suite.ts";
-import type { Event } from "../world/machine.ts";
 import type { Plan } from "./plan.ts";
 import { type Outcome, runPlan, type Violation } from "./run.ts";
 

@@ -1,8 +1,8 @@
 import type { Plan } from "../plan/plan.ts";
 import { runPlan, type Violation } from "../plan/run.ts";
 import type { Suite } from "../suite.ts";
+import { describeMessage, type TraceEntry } from "../world/trace.ts";
 import { namesOf } from "../world/world.ts";
-import { describeMessage, type TraceEntry } from "./trace.ts";
 
 /** More entries than this make a page slow, so it has only the latest. A message has two. */
 const entriesMax = 40_000;

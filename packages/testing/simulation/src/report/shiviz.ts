@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import type { TraceEntry } from "./trace.ts";
+import type { TraceEntry } from "../world/trace.ts";
 
 /** The regular expression to give to ShiViz together with the log. */
 export const shivizParser: string = "(?<event>.*)\\n(?<host>\\S*) (?<clock>{.*})";

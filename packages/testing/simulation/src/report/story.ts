@@ -2,7 +2,7 @@ import { isError } from "@coterie/host";
 import { tellAnswers } from "../plan/answers.ts";
 import { describeStep, type Plan } from "../plan/plan.ts";
 import type { Outcome } from "../plan/run.ts";
-import type { TraceEntry } from "./trace.ts";
+import type { TraceEntry } from "../world/trace.ts";
 
 /** How many entries of the trace a story includes. */
 const lastEntries = 40;

@@ -1,6 +1,6 @@
 import { type NodeId, warnOfUnknown } from "@coterie/host";
 import { WorldOptionsError } from "../errors.ts";
-import type { NodeStep } from "../world/machine.ts";
+import type { NodeStep } from "../machine.ts";
 import { type GivenScene, type Place, type StepFault, type SteppedOperation, TrialRun } from "./trial.ts";
 
 /** What `faultAtEveryStep` has tried. A test uses it to prove that the faults had an effect. */

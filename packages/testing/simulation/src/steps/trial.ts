@@ -1,6 +1,6 @@
 // One run of an operation, with at most one fault.
 import type { NodeId } from "@coterie/host";
-import type { Fate, NodeStep } from "../world/machine.ts";
+import type { Fate, NodeStep } from "../machine.ts";
 import type { CrashKind, World } from "../world/world.ts";
 
 /**

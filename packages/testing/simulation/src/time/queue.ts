@@ -1,4 +1,4 @@
-import type { Event } from "../world/machine.ts";
+import type { Event } from "../machine.ts";
 
 function before(a: Event, b: Event): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order);

@@ -1,5 +1,5 @@
 import type { Random } from "@coterie/host";
-import { type Event, type Kind, kinds, type Machine } from "../world/machine.ts";
+import { type Event, type Kind, kinds, type Machine } from "../machine.ts";
 import { Digest } from "./digest.ts";
 import { EventQueue } from "./queue.ts";
 

@@ -10,11 +10,11 @@ import {
 } from "@coterie/host";
 import { SimulatedDisk } from "../disk/disk.ts";
 import { SimulatedStateDisk } from "../disk/state-disk.ts";
+import type { Fate, Machine } from "../machine.ts";
 import { SimulatedTransport, type TransportParts } from "../network/transport.ts";
-import type { Trace } from "../report/trace.ts";
 import type { Timeline } from "../time/timeline.ts";
-import type { Fate, Machine } from "./machine.ts";
 import type { MachineModel } from "./machine-model.ts";
+import type { Trace } from "./trace.ts";
 
 /** What the host needs from its world. */
 export interface HostParts extends TransportParts {

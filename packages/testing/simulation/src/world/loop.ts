@@ -1,9 +1,9 @@
 import { WorldOptionsError } from "../errors.ts";
+import type { Event, Machine } from "../machine.ts";
 import { forbiddenGlobals, type Globals } from "../time/ambient.ts";
 import type { Timeline } from "../time/timeline.ts";
 import { inTurns } from "../time/turns.ts";
 import { CombinedSignals } from "./combined-signals.ts";
-import type { Event, Machine } from "./machine.ts";
 
 export interface LoopParts {
   readonly timeline: Timeline;

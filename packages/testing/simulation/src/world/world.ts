@@ -2,18 +2,18 @@ import { type Host, type NodeId, type Random, seededRandom } from "@coterie/host
 import { calmDisk, type DiskCopy, type DiskModel, Platter } from "../disk/platter.ts";
 import type { SimulatedStateDisk } from "../disk/state-disk.ts";
 import { UnknownNodeError, WorldOptionsError } from "../errors.ts";
+import { type Event, type Fate, type Kind, Machine, type NodeStep, type Release } from "../machine.ts";
 import { type HintModel, Hints } from "../network/hints.ts";
 import { calmNetwork, type Disturbance, Network, type NetworkModel, type Pair } from "../network/network.ts";
-import { describeMessage, Trace } from "../report/trace.ts";
 import type { Globals } from "../time/ambient.ts";
 import { worldBeganAt } from "../time/clock.ts";
 import { hashText } from "../time/digest.ts";
 import { orderGapMs, Timeline } from "../time/timeline.ts";
 import { type HostParts, SimulatedHost } from "./host.ts";
 import { Loop } from "./loop.ts";
-import { type Event, type Fate, type Kind, Machine, type NodeStep, type Release } from "./machine.ts";
 import { checkMachineModel, type MachineModel } from "./machine-model.ts";
 import { CrashPoints } from "./points.ts";
+import { describeMessage, Trace } from "./trace.ts";
 
 /** Options of a world. */
 export interface WorldOptions<Node> {
