@@ -15,7 +15,7 @@ const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+
 /** These files import only an error class, or the cryptography or compression of Node.js, which only compute. */
 const excused = [
   "log-engine/src/core/recovery.ts",
-  "broker/src/core/hash-ring.ts",
+  "broker/src/core/routing/hash-ring.ts",
   "store/src/core/encoding/packed-transaction.ts",
   "ledger/src/core/hashes.ts",
   "ledger/src/core/keys.ts",

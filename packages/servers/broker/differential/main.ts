@@ -8,7 +8,7 @@ import { isDeepStrictEqual, parseArgs } from "node:util";
 import { type Random, seededRandom } from "@coterie/host";
 import { type ChannelModel, type ConfirmChannel, connect, type GetMessage, type Message } from "amqplib";
 import type { BrokerHandle } from "../src/index.ts";
-import { Brokers } from "../test/brokers.ts";
+import { Brokers } from "../test/support/brokers.ts";
 import { differences } from "./differences.ts";
 import { checkFederation } from "./federation.ts";
 import { hasRabbitMq, RabbitMq } from "./rabbitmq.ts";

@@ -1,8 +1,8 @@
 import { createRaft } from "@coterie/raft";
 import type { Suite } from "@coterie/simulation";
 import { latestRules } from "../src/core/rules.ts";
-import { DiskOverflow } from "../src/node/disk-overflow.ts";
 import { Server } from "../src/node/server.ts";
+import { DiskOverflow } from "../src/node/storage/disk-overflow.ts";
 import { settingsOf } from "../src/options.ts";
 import { Client, type Known, nothingKnown, queue, stream } from "./client.ts";
 

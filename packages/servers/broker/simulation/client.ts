@@ -1,9 +1,9 @@
 import type { Arguments, Method, MethodName } from "../src/amqp/methods.ts";
 import { readProperties } from "../src/amqp/properties.ts";
-import { admit } from "../src/node/connection.ts";
-import { frameType } from "../src/node/frames.ts";
+import { admit } from "../src/amqp091/connection.ts";
+import { frameType } from "../src/amqp091/frames.ts";
 import type { Server } from "../src/node/server.ts";
-import { declare, empty, subscribe } from "../test/harness.ts";
+import { declare, empty, subscribe } from "../test/support/harness.ts";
 import { MemorySocket } from "./memory-socket.ts";
 
 export const queue = "work";

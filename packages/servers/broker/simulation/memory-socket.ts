@@ -8,7 +8,7 @@ import {
   writeMethod,
 } from "../src/amqp/methods.ts";
 import { Writer } from "../src/amqp/writer.ts";
-import { type Frame, Frames, frameEnd, frameType } from "../src/node/frames.ts";
+import { type Frame, Frames, frameEnd, frameType } from "../src/amqp091/frames.ts";
 
 /** The part of a socket that a broker uses, in memory, with a client at the other end. */
 export class MemorySocket extends EventEmitter {

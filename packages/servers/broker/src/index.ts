@@ -5,6 +5,7 @@ export type {
   Policy,
   TopicPermission,
 } from "./core/access/records.ts";
+export { createBroker } from "./create-broker.ts";
 export { BrokerCorruptError, BrokerOptionError, BrokerRefusedError, type RefusalReason } from "./errors.ts";
 export { type Management, type ManagementOptions, serveManagement } from "./management/listener.ts";
 export type {
@@ -15,7 +16,7 @@ export type {
   UserReport,
   VhostChange,
   VhostReport,
-} from "./node/admin-types.ts";
+} from "./node/access/admin-types.ts";
 export type {
   Broker,
   BrokerHandle,
@@ -24,8 +25,7 @@ export type {
   QueuePlace,
   QueueReport,
 } from "./node/broker.ts";
-export { createBroker } from "./node/create-broker.ts";
-export type { Format } from "./node/formats.ts";
+export type { Format } from "./node/conversion/formats.ts";
 export type {
   BrokerLog,
   BrokerLogOptions,

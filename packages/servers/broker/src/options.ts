@@ -4,7 +4,7 @@ import type { ListenerTls } from "@coterie/server-shell/internal";
 import type * as kit from "@coterie/service-blocks/internal";
 import type { Entry } from "./core/entries.ts";
 import { BrokerOptionError } from "./errors.ts";
-import type { Format } from "./node/formats.ts";
+import type { Format } from "./node/conversion/formats.ts";
 
 export type BrokerLog = ReplicatedLog<Entry, null, null, null>;
 

@@ -1,6 +1,6 @@
 import test from "ava";
 import type { Table, Value } from "../src/amqp/table.ts";
-import { declare, Harness, operation, subscribe } from "./harness.ts";
+import { declare, Harness, operation, subscribe } from "./support/harness.ts";
 
 const table = (values: Readonly<Record<string, Value>>): Table => new Map(Object.entries(values));
 

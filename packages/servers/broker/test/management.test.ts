@@ -1,7 +1,7 @@
 // The tests of the command line and the HTTP API share one process.
-import "./definitions.cases.ts";
-import "./flags.cases.ts";
-import "./management.cases.ts";
-import "./members.cases.ts";
-import "./management-api.cases.ts";
-import "./management-routes.cases.ts";
+import "./management/definitions.cases.ts";
+import "./run/flags.cases.ts";
+import "./management/management.cases.ts";
+import "./cluster/members.cases.ts";
+import "./management/management-api.cases.ts";
+import "./management/management-routes.cases.ts";

@@ -7,11 +7,11 @@ import { readProperties } from "../src/amqp/properties.ts";
 import { MemoryMachine } from "../src/core/machine.ts";
 import { packMessages } from "../src/core/message.ts";
 import { latestRules } from "../src/core/rules.ts";
-import { timedRecords } from "../src/core/snapshot.ts";
-import { metadataRecords } from "../src/core/snapshot-metadata.ts";
-import { declare, Harness, operation, subscribe } from "./harness.ts";
-import { BrokerModel, vhostNames } from "./model/broker.ts";
-import { drawEntry, drawSettings } from "./model/draw.ts";
+import { timedRecords } from "../src/core/snapshots/snapshot.ts";
+import { metadataRecords } from "../src/core/snapshots/snapshot-metadata.ts";
+import { declare, Harness, operation, subscribe } from "./support/harness.ts";
+import { BrokerModel, vhostNames } from "./support/model/broker.ts";
+import { drawEntry, drawSettings } from "./support/model/draw.ts";
 
 /** Packs a few messages into a segment, so that queues have several. */
 const overflow = {

@@ -1,7 +1,7 @@
 import { createConsole } from "@coterie/console";
 import test from "ava";
 import { brokerPanels } from "../src/panels.ts";
-import { Brokers, Client } from "./brokers.ts";
+import { Brokers, Client } from "./support/brokers.ts";
 
 test.serial(
   "the console shows queues, messages, exchanges and connections, and moves and purges",

@@ -6,9 +6,9 @@ import { until } from "@coterie/test-support";
 import { connect as connectByAmqp, credentials } from "amqplib";
 import test from "ava";
 import { type BrokerOptions, createBroker } from "../src/index.ts";
-import { Brokers, Client, smallRaft } from "./brokers.ts";
-import type { Harness } from "./harness.ts";
-import { MqttClient } from "./mqtt-client.ts";
+import { Brokers, Client, smallRaft } from "./support/brokers.ts";
+import type { Harness } from "./support/harness.ts";
+import { MqttClient } from "./support/mqtt-client.ts";
 
 test.serial(
   "after a restart durable queues are complete, and unacknowledged messages are delivered again",

@@ -1,11 +1,11 @@
 import { memoryDisk } from "@coterie/storage";
 import test from "ava";
 import { MemoryMachine } from "../src/core/machine.ts";
-import { streamStepMax } from "../src/core/streams.ts";
-import { DiskMachine } from "../src/node/disk-machine.ts";
-import { DiskOverflow } from "../src/node/disk-overflow.ts";
-import { TestChannel, table } from "./channel.ts";
-import { Harness, memoryOverflow } from "./harness.ts";
+import { streamStepMax } from "../src/core/streams/streams.ts";
+import { DiskMachine } from "../src/node/storage/disk-machine.ts";
+import { DiskOverflow } from "../src/node/storage/disk-overflow.ts";
+import { TestChannel, table } from "./support/channel.ts";
+import { Harness, memoryOverflow } from "./support/harness.ts";
 
 const stream = { "x-queue-type": "stream" };
 const from = (offset) => ({ "x-stream-offset": offset });

@@ -2,8 +2,8 @@ import { createHost } from "@coterie/host";
 import { methodBytes } from "../src/amqp/methods.ts";
 import { writeProperties } from "../src/amqp/properties.ts";
 import type { ClientOutput } from "../src/core/model.ts";
-import { DiskMachine } from "../src/node/disk-machine.ts";
-import { DiskOverflow } from "../src/node/disk-overflow.ts";
+import { DiskMachine } from "../src/node/storage/disk-machine.ts";
+import { DiskOverflow } from "../src/node/storage/disk-overflow.ts";
 
 const noClients: ClientOutput = { send() {}, confirm() {}, nodeEnded() {}, stateReplaced() {} };
 const declare = {

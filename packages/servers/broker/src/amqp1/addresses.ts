@@ -1,6 +1,6 @@
 import type { AmqpError as LinkError } from "rhea";
 import type { Vhost } from "../core/model.ts";
-import { replyTo } from "../core/publishing.ts";
+import { replyTo } from "../core/publishing/publishing.ts";
 
 /** The target of a link's address: an existing queue, a queue that is declared if it is missing, or an exchange. */
 export type LinkAddress =

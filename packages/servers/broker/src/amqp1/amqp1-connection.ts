@@ -14,11 +14,11 @@ import { type Arguments, type MethodName, methodBytes } from "../amqp/methods.ts
 import type { Operation } from "../core/entries.ts";
 import { type Content, costOf } from "../core/model.ts";
 import { nodeName } from "../management/route.ts";
-import type { ClientConnection } from "../node/client-connection.ts";
-import { clusterName, serverProperties } from "../node/login.ts";
-import { type Login, ownLogin } from "../node/logins.ts";
+import { clusterName, serverProperties } from "../node/access/handshake.ts";
+import { type Login, ownLogin } from "../node/access/logins.ts";
+import type { ClientConnection } from "../node/connections/client-connection.ts";
+import { Silence } from "../node/connections/silence.ts";
 import type { Server } from "../node/server.ts";
-import { Silence } from "../node/silence.ts";
 import type { LinkAddress } from "./addresses.ts";
 import { ConsumerLink } from "./consumer-link.ts";
 import { isCoordinator, markCoordinators } from "./coordinators.ts";

@@ -1,7 +1,7 @@
 import type { Delivery, Sender } from "rhea";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import type { Content } from "../core/model.ts";
-import { replyTo } from "../core/publishing.ts";
+import { replyTo } from "../core/publishing/publishing.ts";
 import { type LinkAddress, missingTarget, parseAddress } from "./addresses.ts";
 import type { Call, Link, LinkConnection } from "./link.ts";
 import { StreamFilters } from "./stream-filters.ts";

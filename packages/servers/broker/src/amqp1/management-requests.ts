@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import rhea from "rhea";
 import { type Table, writeTable } from "../amqp/table.ts";
 import { Writer } from "../amqp/writer.ts";
-import { type Binding, Exchange } from "../core/exchange.ts";
 import type { Queue, Vhost } from "../core/model.ts";
+import { type Binding, Exchange } from "../core/routing/exchange.ts";
 import type { Call, Topology } from "./link.ts";
 import { plain, tableValue } from "./translation.ts";
 

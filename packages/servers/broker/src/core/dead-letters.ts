@@ -1,11 +1,11 @@
 import { type Properties, readProperties } from "../amqp/properties.ts";
 import { shortened, type Table, type Value } from "../amqp/table.ts";
-import { delay, delayedBytesMax } from "./delaying.ts";
 import { edited } from "./editing.ts";
-import type { Exchange } from "./exchange.ts";
 import type { Message } from "./message.ts";
 import type { Queue } from "./model.ts";
-import { enqueue, type Publish, route } from "./routing.ts";
+import { delay, delayedBytesMax } from "./routing/delaying.ts";
+import type { Exchange } from "./routing/exchange.ts";
+import { enqueue, type Publish, route } from "./routing/routing.ts";
 import { countValue } from "./rules.ts";
 import type { State } from "./state.ts";
 

@@ -5,18 +5,18 @@ import {
   type Urgency,
   values,
 } from "@coterie/state-machine";
-import { expire, processChanges } from "./delivering.ts";
+import { expire, processChanges } from "./delivery/delivering.ts";
 import { type Entry, entries } from "./entries.ts";
 import type { ClientOutput, Node } from "./model.ts";
 import { expireSessions } from "./mqtt/sessions.ts";
-import type { Overflow } from "./overflow.ts";
 import { perform } from "./perform.ts";
-import { publishDelayed } from "./publishing.ts";
+import { publishDelayed } from "./publishing/publishing.ts";
 import { deleteQueue, endNode } from "./removing.ts";
 import { latestRules } from "./rules.ts";
-import { writeSnapshot } from "./snapshot.ts";
-import { readSnapshot } from "./snapshot-reader.ts";
+import { writeSnapshot } from "./snapshots/snapshot.ts";
+import { readSnapshot } from "./snapshots/snapshot-reader.ts";
 import { State } from "./state.ts";
+import type { Overflow } from "./storage/overflow.ts";
 
 /** How long a node may be silent, in log time, before it is declared lost. */
 export const leaseMs = 10_000;

@@ -1,13 +1,13 @@
 import type { Arguments, MethodName } from "../amqp/methods.ts";
 import type { Table } from "../amqp/table.ts";
 import type { ClientDetails } from "./access/details.ts";
-import type { Binding, BindingTarget, Exchange } from "./exchange.ts";
-import { Fifo } from "./fifo.ts";
-import { Lane, type PackedSegment } from "./lane.ts";
 import type { Message } from "./message.ts";
-import type { Overflow } from "./overflow.ts";
-import type { QueueSettings } from "./queue-settings.ts";
-import { earlierOf } from "./timed-messages.ts";
+import type { QueueSettings } from "./queues/queue-settings.ts";
+import type { Binding, BindingTarget, Exchange } from "./routing/exchange.ts";
+import { Fifo } from "./storage/fifo.ts";
+import { Lane, type PackedSegment } from "./storage/lane.ts";
+import type { Overflow } from "./storage/overflow.ts";
+import { earlierOf } from "./storage/timed-messages.ts";
 
 // Clients and queues are defined in one file, because their types refer to each other.
 

@@ -3,8 +3,13 @@ import { DecodeCache } from "../amqp/decode-cache.ts";
 import { type Arguments, idOf, type Method, type MethodName, methodId, readMethod } from "../amqp/methods.ts";
 import { checkRequest } from "./access/checking.ts";
 import { performForNode } from "./access/node-requests.ts";
-import { acknowledge, nack, recover } from "./acknowledging.ts";
-import { consume, get, setPrefetch, startDelivery } from "./consuming.ts";
+import { acknowledge, nack, recover } from "./delivery/acknowledging.ts";
+import { consume, get, setPrefetch, startDelivery } from "./delivery/consuming.ts";
+import { markReady } from "./delivery/delivering.ts";
+import type { Operation } from "./entries.ts";
+import type { Channel, Connection, Node } from "./model.ts";
+import { performMqtt } from "./mqtt/sessions.ts";
+import { publish } from "./publishing/publishing.ts";
 import {
   bindExchange,
   bindQueue,
@@ -15,13 +20,8 @@ import {
   purgeQueue,
   unbindExchange,
   unbindQueue,
-} from "./declaring.ts";
-import { markReady } from "./delivering.ts";
-import type { Operation } from "./entries.ts";
-import type { Channel, Connection, Node } from "./model.ts";
-import { move } from "./moving.ts";
-import { performMqtt } from "./mqtt/sessions.ts";
-import { publish } from "./publishing.ts";
+} from "./queues/declaring.ts";
+import { move } from "./queues/moving.ts";
 import { closeChannel, closeConnection, removeConsumer } from "./removing.ts";
 import type { State } from "./state.ts";
 

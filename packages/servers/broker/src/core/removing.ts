@@ -1,8 +1,8 @@
 import { deadLetter } from "./dead-letters.ts";
-import { markReady } from "./delivering.ts";
-import type { Binding, Exchange } from "./exchange.ts";
+import { markReady } from "./delivery/delivering.ts";
 import type { Channel, Connection, Consumer, Node, Queue, UnackedMessage, Vhost } from "./model.ts";
-import { replyAddressOf } from "./publishing.ts";
+import { replyAddressOf } from "./publishing/publishing.ts";
+import type { Binding, Exchange } from "./routing/exchange.ts";
 import type { State } from "./state.ts";
 
 /** Why a message is requeued: after nack or reject, after `basic.recover`, or because its channel was closed. */

@@ -1,13 +1,13 @@
 import { AmqpError } from "../amqp/codes.ts";
 import { Access } from "./access/access.ts";
-import { Exchange, type ExchangeType } from "./exchange.ts";
 import type { DelayedMessage, Message } from "./message.ts";
 import type { ClientOutput, Consumer, Node, Queue, Vhost } from "./model.ts";
 import { MqttState } from "./mqtt/mqtt-state.ts";
-import type { Overflow } from "./overflow.ts";
-import { applyPolicies } from "./queue-policies.ts";
-import { streamDueAt } from "./stream-timers.ts";
-import { TimedMessages } from "./timed-messages.ts";
+import { applyPolicies } from "./queues/queue-policies.ts";
+import { Exchange, type ExchangeType } from "./routing/exchange.ts";
+import type { Overflow } from "./storage/overflow.ts";
+import { TimedMessages } from "./storage/timed-messages.ts";
+import { streamDueAt } from "./streams/stream-timers.ts";
 import { Tree } from "./tree.ts";
 
 const given: readonly (readonly [string, ExchangeType])[] = [

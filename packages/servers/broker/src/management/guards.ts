@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { OptionError, parseExactJson } from "@coterie/host";
 import { FOREIGN_ORIGIN, isCrossOrigin, isLocalRequest, readBody } from "@coterie/node-kit/web-server";
 import { decodeBody } from "@coterie/server-shell/internal/http";
-import type { Login } from "../node/logins.ts";
+import type { Login } from "../node/access/logins.ts";
 import type { Server } from "../node/server.ts";
 import { Fields } from "./fields.ts";
 import { badRequest, HttpError } from "./http-error.ts";

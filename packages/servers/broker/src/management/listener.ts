@@ -12,16 +12,16 @@ import { listenOn } from "@coterie/server-shell/internal";
 import { decodeQuery } from "@coterie/server-shell/internal/http";
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";
 import type { Broker } from "../node/broker.ts";
+import { secureOptions } from "../node/connections/tls.ts";
 import { metricsTextOf, metricsType } from "../node/metrics-text.ts";
 import { Server } from "../node/server.ts";
-import { secureOptions } from "../node/tls.ts";
 import { mqttSettingsOf } from "../options.ts";
 import { authenticate, checkSite, readFields } from "./guards.ts";
-import { readiness } from "./health.ts";
 import { HttpError, notFound } from "./http-error.ts";
 import { Rates } from "./rates.ts";
 import { type Listener, ok, type Reply, type Request } from "./route.ts";
 import { authorize, matchRoute } from "./router.ts";
+import { readiness } from "./routes/health.ts";
 
 /** Options of `serveManagement`. */
 export interface ManagementOptions {

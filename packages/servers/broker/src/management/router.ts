@@ -1,18 +1,18 @@
-import { bindingRoutes } from "./bindings.ts";
-import { clientRoutes } from "./clients.ts";
-import { clusterRoutes } from "./cluster.ts";
-import { exchangeRoutes } from "./exchanges.ts";
-import { exportCluster, exportVhost } from "./export.ts";
-import { healthRoutes } from "./health.ts";
+import { exportCluster, exportVhost } from "./definitions/export.ts";
+import { importDefinitions } from "./definitions/import.ts";
 import { badRequest, HttpError, notAuthorised, notFound } from "./http-error.ts";
-import { importDefinitions } from "./import.ts";
-import { messageRoutes } from "./messages.ts";
-import { parameterRoutes } from "./parameters.ts";
-import { policyRoutes } from "./policies.ts";
-import { queueRoutes } from "./queues.ts";
 import { hasRole, mayUse, noContent, ok, type Reply, type Request, type Role, type Route } from "./route.ts";
-import { userRoutes } from "./users.ts";
-import { vhostRoutes } from "./vhosts.ts";
+import { bindingRoutes } from "./routes/bindings.ts";
+import { clientRoutes } from "./routes/clients.ts";
+import { clusterRoutes } from "./routes/cluster.ts";
+import { exchangeRoutes } from "./routes/exchanges.ts";
+import { healthRoutes } from "./routes/health.ts";
+import { messageRoutes } from "./routes/messages.ts";
+import { parameterRoutes } from "./routes/parameters.ts";
+import { policyRoutes } from "./routes/policies.ts";
+import { queueRoutes } from "./routes/queues.ts";
+import { userRoutes } from "./routes/users.ts";
+import { vhostRoutes } from "./routes/vhosts.ts";
 
 /** Most tools discard the body of a successful reply, so the node reports the warnings too. */
 async function runImport(request: Request): Promise<Reply> {

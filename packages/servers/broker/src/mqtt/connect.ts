@@ -4,7 +4,7 @@ import type { IConnectPacket } from "mqtt-packet";
 import type { Arguments } from "../amqp/methods.ts";
 import type { Content } from "../core/model.ts";
 import { subscriptionQueue } from "../core/mqtt/names.ts";
-import type { Login } from "../node/logins.ts";
+import type { Login } from "../node/access/logins.ts";
 import type { Server } from "../node/server.ts";
 import { fromMqtt } from "./messages.ts";
 import { MqttRefusal, reason } from "./reasons.ts";

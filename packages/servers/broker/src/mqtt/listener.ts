@@ -1,5 +1,5 @@
 import type { Listener } from "../node/broker.ts";
-import { listen } from "../node/listen.ts";
+import { listen } from "../node/connections/listen.ts";
 import type { Server } from "../node/server.ts";
 import type { MqttOptions } from "../options.ts";
 import { MqttConnection } from "./mqtt-connection.ts";

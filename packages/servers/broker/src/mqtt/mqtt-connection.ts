@@ -4,9 +4,9 @@ import { generate, type IConnectPacket, type IDisconnectPacket, type Packet } fr
 import type { AmqpError } from "../amqp/codes.ts";
 import { type Arguments, type MethodName, methodBytes, methodId } from "../amqp/methods.ts";
 import { type Content, costOf } from "../core/model.ts";
-import type { ClientConnection } from "../node/client-connection.ts";
+import type { ClientConnection } from "../node/connections/client-connection.ts";
+import { Silence } from "../node/connections/silence.ts";
 import type { Server } from "../node/server.ts";
-import { Silence } from "../node/silence.ts";
 import type { ClientLink } from "./client-link.ts";
 import { logIn, type SessionRequest, sessionRequest } from "./connect.ts";
 import { PacketReader } from "./packet-reader.ts";

@@ -8,9 +8,9 @@ import type {
 import type { Arguments } from "../amqp/methods.ts";
 import { readProperties } from "../amqp/properties.ts";
 import type { Table, Value } from "../amqp/table.ts";
-import { isSameTable } from "../core/headers.ts";
 import type { Content, Vhost } from "../core/model.ts";
 import { mqttExchange, type Qos, qosLevels, retainedHeader, subscriptionQueue } from "../core/mqtt/names.ts";
+import { isSameTable } from "../core/routing/headers.ts";
 import type { ClientLink } from "./client-link.ts";
 import { header, mqttPropertiesOf, qosOf } from "./messages.ts";
 import { MqttRefusal, reason } from "./reasons.ts";

@@ -1,7 +1,7 @@
 import { Topics } from "@coterie/state-machine";
 import type { Table, Value } from "../amqp/table.ts";
-import type { Binding } from "../core/exchange.ts";
 import type { Qos } from "../core/mqtt/names.ts";
+import type { Binding } from "../core/routing/exchange.ts";
 
 /** The binding argument with a subscription's options. */
 const optionsArgument = "x-mqtt-subscription-opts";

@@ -3,7 +3,7 @@ import { readProperties } from "../amqp/properties.ts";
 import { FloatValue, shortened, type Value } from "../amqp/table.ts";
 import type { Message } from "../core/message.ts";
 import type { State } from "../core/state.ts";
-import type { BrokerAdmin } from "./admin-types.ts";
+import type { BrokerAdmin } from "./access/admin-types.ts";
 
 /** The current state of a queue, and its totals since it was declared. */
 export interface QueueReport {

@@ -3,11 +3,11 @@ import { type Arguments, type Method, type MethodName, methodBytes } from "../am
 import type { Change } from "../core/access/records.ts";
 import { type Operation, operationBytes } from "../core/entries.ts";
 import type { Content } from "../core/model.ts";
-import { stepMax } from "../core/moving.ts";
+import { stepMax } from "../core/queues/moving.ts";
 import type { State } from "../core/state.ts";
 import { BrokerRefusedError, type RefusalReason } from "../errors.ts";
+import { type Login, type Logins, ownLogin } from "./access/logins.ts";
 import type { QueuePlace } from "./broker.ts";
-import { type Login, type Logins, ownLogin } from "./logins.ts";
 
 const timeoutMs = 10_000;
 const channel = 1;

@@ -15,7 +15,8 @@ import { leaseMs, MemoryMachine } from "../core/machine.ts";
 import type { Channel, ClientOutput, Connection as ConnectionState, Content, Node } from "../core/model.ts";
 import { BrokerCorruptError } from "../errors.ts";
 import type { BrokerLog, BrokerOptions } from "../options.ts";
-import { Admin } from "./admin.ts";
+import { Admin } from "./access/admin.ts";
+import { Logins } from "./access/logins.ts";
 import {
   type BrokerHandle,
   type Listener,
@@ -25,18 +26,17 @@ import {
   queueReports,
   reportOf,
 } from "./broker.ts";
-import type { ClientConnection } from "./client-connection.ts";
-import { Converter } from "./converter.ts";
-import { DiskMachine } from "./disk-machine.ts";
-import { DiskOverflow } from "./disk-overflow.ts";
+import { Membership } from "./cluster/membership.ts";
+import { entriesMax, Proposer } from "./cluster/proposer.ts";
+import { RulesKeeper } from "./cluster/rules-keeper.ts";
+import type { ClientConnection } from "./connections/client-connection.ts";
+import { listen } from "./connections/listen.ts";
+import { OpenConnections } from "./connections/open-connections.ts";
+import { Converter } from "./conversion/converter.ts";
 import { type Call, InternalClient, type Reply, type RequestOptions } from "./internal-client.ts";
-import { listen } from "./listen.ts";
-import { Logins } from "./logins.ts";
-import { Membership } from "./membership.ts";
-import { OpenConnections } from "./open-connections.ts";
-import { entriesMax, Proposer } from "./proposer.ts";
-import { RulesKeeper } from "./rules-keeper.ts";
-import type { TemporaryOverflow } from "./temporary-overflow.ts";
+import { DiskMachine } from "./storage/disk-machine.ts";
+import { DiskOverflow } from "./storage/disk-overflow.ts";
+import type { TemporaryOverflow } from "./storage/temporary-overflow.ts";
 
 /** Space for everything in an entry except the largest message. */
 const overheadBytes = 1_114_112;

@@ -1,6 +1,6 @@
 import { TimeoutError } from "@coterie/host";
 import { BrokerRefusedError } from "../errors.ts";
-import { importDefinitions } from "../management/import.ts";
+import { importDefinitions } from "../management/definitions/import.ts";
 import type { Server } from "../node/server.ts";
 import { readText } from "./text-file.ts";
 

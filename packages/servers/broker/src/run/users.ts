@@ -1,6 +1,6 @@
 import { folderOwner } from "@coterie/host";
 import { fileDisk, openAtomicFile } from "@coterie/storage";
-import type { BrokerAdmin } from "../node/admin-types.ts";
+import type { BrokerAdmin } from "../node/access/admin-types.ts";
 import { type Flags, flawsOfUser, usersOf } from "./flags.ts";
 import { readText } from "./text-file.ts";
 

@@ -1,6 +1,6 @@
 import { AmqpError } from "../../amqp/codes.ts";
 import type { Connection } from "../model.ts";
-import { applyPolicies } from "../queue-policies.ts";
+import { applyPolicies } from "../queues/queue-policies.ts";
 import { closeConnection, deleteQueue } from "../removing.ts";
 import type { State } from "../state.ts";
 import { type Access, configuredTags, everything, keyOf, type User } from "./access.ts";

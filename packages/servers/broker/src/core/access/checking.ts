@@ -2,7 +2,7 @@ import { AmqpError } from "../../amqp/codes.ts";
 import type { Arguments, Method } from "../../amqp/methods.ts";
 import { readProperties } from "../../amqp/properties.ts";
 import type { Channel } from "../model.ts";
-import { keysOf, replyTo } from "../publishing.ts";
+import { keysOf, replyTo } from "../publishing/publishing.ts";
 import type { State } from "../state.ts";
 import { allows, keyOf } from "./access.ts";
 import type { ClientDetails } from "./details.ts";

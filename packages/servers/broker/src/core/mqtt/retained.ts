@@ -1,8 +1,8 @@
 import { Topics } from "@coterie/state-machine";
 import { readProperties, writeProperties } from "../../amqp/properties.ts";
 import type { Content, Queue, Vhost } from "../model.ts";
-import { expiryOf } from "../publishing.ts";
-import { enqueue } from "../routing.ts";
+import { expiryOf } from "../publishing/publishing.ts";
+import { enqueue } from "../routing/routing.ts";
 import type { State } from "../state.ts";
 import { retainedSize } from "./mqtt-state.ts";
 import { mqttExchange, retainedHeader } from "./names.ts";

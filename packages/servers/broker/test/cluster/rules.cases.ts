@@ -1,0 +1,59 @@
+import test from "ava";
+import { RulesKeeper } from "../../src/node/cluster/rules-keeper.ts";
+
+/** A node that has not yet applied the `committed` rules, in a cluster whose oldest member knows `supported`. */
+function start(committed, supported) {
+  const state = { rules: 0 };
+  const log = {
+    supported,
+    barrier: async () => Object.assign(state, { rules: committed }),
+    async propose({ rules }) {
+      if (rules > log.supported) throw Object.assign(new Error(), { name: "MembersBehindError" });
+      state.rules = rules;
+    },
+  };
+  return { state, log, keeper: new RulesKeeper(log, { state }) };
+}
+
+test("only a new cluster of new members activates the rules that prevent a rollback by itself", async (t) => {
+  for (const [committed, supported, expected] of [
+    [0, 4, 4],
+    [0, 3, 3],
+    [2, 4, 3],
+    [3, 4, 3],
+  ]) {
+    const { state, log, keeper } = start(committed, supported);
+    await keeper.step();
+    log.supported = 4;
+    await keeper.step();
+    t.deepEqual([state.rules, keeper.hasWork, keeper.isFounding], [expected, false, false]);
+  }
+});
+
+test("an operator can activate the latest rules once all members support them", async (t) => {
+  const { state, log, keeper } = start(3, 3);
+  await keeper.step();
+  t.deepEqual([await keeper.activateLatest(), state.rules], [false, 3]);
+  log.supported = 4;
+  t.deepEqual([await keeper.activateLatest(), state.rules], [true, 4]);
+});
+
+test("a node warns once of the disabled flag, but not while it is behind or its cluster is being founded", async (t) => {
+  for (const [answers, expected] of [
+    [[3, 3, 3, 3], 1],
+    [[3, 4, 4], 0],
+    [[null, null, null, 4], 0],
+    [[null, null, 3, 3], 1],
+  ]) {
+    const { state, log, keeper } = start(3, 4);
+    const warnings = [];
+    const host = { warn: (text) => warnings.push(text) };
+    await keeper.step();
+    for (const rules of answers) {
+      log.barrier = async () => (rules ? Object.assign(state, { rules }) : Promise.reject(new Error()));
+      await Promise.all([keeper.warnOfFlag(host), keeper.warnOfFlag(host)]);
+    }
+    t.is(warnings.length, expected);
+    for (const text of warnings) t.regex(text, /keep_transient\/enable.*cannot roll back/);
+  }
+});
