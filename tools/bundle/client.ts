@@ -27,7 +27,8 @@ const serverCode: readonly RegExp[] = [
   /^server-shell\/node\//,
   /^service-blocks\/(marker|members\/|open-group)/,
   /^client-protocol\/gateway\/(connection|gateway|served-log)/,
-  /^cluster\/(core|backup|gateway|settings|local|thread|node)/,
+  /^cluster\/(core|backup|gateway|legacy|local|node|peers|problems|recovery|settings|thread)/,
+  /^cluster\/(http\/(api|routes)|tokens\/(?!tokens\.|client-token|token-source)|share-folder|verify-backup)/,
   /^(store|queue|coordination)\/(core\/(machine|state|snapshot|version-store)|node\/(open\.|disk\/))/,
 ];
 

@@ -1,8 +1,5 @@
 import type { NodeId, Wait } from "@coterie/host";
 
-/** The name under which the queues or workflows beyond a limit are reported together. */
-export const otherName = "(other)";
-
 /** An hour has steps of a minute, a day steps of 5 minutes, and a week steps of 30 minutes. */
 export type MetricsPeriod = "hour" | "day" | "week";
 

@@ -1,4 +1,4 @@
-// The queues record no history while a node runs an earlier release. Until then, each job is the only child of a flow whose parent,
+// For clusters with a node of 0.1.0, in which the queues record no history. Each job is then the only child of a flow whose parent,
 // the receipt, never runs. The queues store the job's outcome in the receipt, and delete the receipt when it expires.
 import type { Wait } from "@coterie/host";
 import type { ChildOutcome, Queues } from "@coterie/queue";

@@ -1,11 +1,6 @@
 import { values } from "@coterie/state-machine";
-import {
-  type Durations,
-  type MetricsPeriod,
-  type MetricsStep,
-  otherName,
-  type QueueActivity,
-} from "../metrics-history.ts";
+import type { Durations, MetricsPeriod, MetricsStep, QueueActivity } from "../metrics-history.ts";
+import { otherName } from "../problems/labels.ts";
 import {
   addQueue,
   addQueueSteps,

@@ -1,7 +1,7 @@
 import type { JobListener, QueueLoad } from "@coterie/queue/remote";
 import { Histogram, type HistogramData } from "@coterie/server-shell/internal";
 import { isReservedQueue } from "@coterie/service-blocks/internal";
-import { otherName } from "../metrics-history.ts";
+import { otherName } from "../problems/labels.ts";
 import { emptyJobSample, type JobSample, jobFields } from "./samples.ts";
 
 export const queueNamesMax = 200;

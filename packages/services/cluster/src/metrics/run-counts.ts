@@ -1,7 +1,7 @@
 import { type Clock, withoutContext } from "@coterie/host";
 import type { Views } from "@coterie/objects/remote";
 import type { Inspector } from "../inspector.ts";
-import { otherName } from "../metrics-history.ts";
+import { otherName } from "../problems/labels.ts";
 
 export const workflowNamesMax = 200;
 export const runStatuses = ["failed", "blocked", "stranded"] as const;

@@ -1,5 +1,4 @@
-import type { Deadline, NodeId } from "@coterie/host";
-import { errorText } from "@coterie/host";
+import { type Deadline, errorText, type NodeId } from "@coterie/host";
 import { type GroupStatus, transfer } from "@coterie/server-shell/internal";
 import { RemoteError, type Rpc } from "@coterie/transport";
 import { ClusterMemberError } from "../errors.ts";

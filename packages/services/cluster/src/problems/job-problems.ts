@@ -3,7 +3,7 @@ import type { MessageInfo, Queue, QueueInfo, Queues } from "@coterie/queue";
 import { counted, type ListedProblem, numberText } from "@coterie/server-shell/internal";
 import { type InternalQueue, internalQueueOf } from "@coterie/service-blocks/internal";
 import type { MetricsHistory } from "../metrics-history.ts";
-import { namesPerKindMax } from "./work-problems.ts";
+import { namesPerKindMax } from "./labels.ts";
 
 const sampleMax = 100;
 /** The history has a step for each minute. */

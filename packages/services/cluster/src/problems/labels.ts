@@ -1,6 +1,8 @@
 import type { ListedProblem } from "@coterie/server-shell/internal";
-import { otherName } from "../metrics-history.ts";
-import { namesPerKindMax } from "./work-problems.ts";
+
+/** The name under which the queues or workflows beyond a limit are reported together. */
+export const otherName = "(other)";
+export const namesPerKindMax = 50;
 
 export type ProblemLabels = Readonly<Record<"kind" | "name" | "level", string>>;
 

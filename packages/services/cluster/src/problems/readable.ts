@@ -4,7 +4,7 @@ import { defaultPrefix } from "@coterie/objects/remote";
 import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
 import { internalQueueOf } from "@coterie/service-blocks/internal";
 import type { ClusterStatus } from "../cluster.ts";
-import { otherName } from "../metrics-history.ts";
+import { otherName } from "./labels.ts";
 
 function mayRead(
   access: Access,

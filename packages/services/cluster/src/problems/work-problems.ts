@@ -4,7 +4,7 @@ import { workSubjects } from "@coterie/server-shell/internal";
 import { type InternalQueue, internalQueueOf, isReservedQueue } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
 import type { RunCount } from "../metrics/run-counts.ts";
-import { otherName } from "../metrics-history.ts";
+import { namesPerKindMax, otherName } from "./labels.ts";
 import {
   expiryProblem,
   type Finding,
@@ -14,7 +14,6 @@ import {
   workerProblem,
 } from "./problem-texts.ts";
 
-export const namesPerKindMax = 50;
 const lossesMax = 10_000;
 const expiredMs = 3_600_000;
 /** The process that replaces a worker has another id, so only time can end this problem. */

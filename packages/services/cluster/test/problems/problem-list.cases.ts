@@ -141,8 +141,8 @@ test("problem list: only a backup that lags gets advice on reaching the bucket",
 
 test("problem list: a warning of a lasting trouble without another entry is an incident", (t) => {
   const warnings = {
-    "backup/uploader": [" has a gap before "],
-    "backup/upkeep": [
+    "backup/upload/uploader": [" has a gap before "],
+    "backup/retention/maintenance": [
       "may no longer be restorable",
       "cannot check the backup for missing objects",
       "The backup cannot merge",

@@ -2,8 +2,9 @@ import { sleep } from "@coterie/host";
 import test from "ava";
 import { listedQueues } from "../../src/http/routes/listed-queues.ts";
 import { defineTask, defineWorkflow } from "../../src/index.ts";
+import { namesPerKindMax } from "../../src/problems/labels.ts";
 import { VoterLog } from "../../src/problems/voter-log.ts";
-import { namesPerKindMax, WorkProblems } from "../../src/problems/work-problems.ts";
+import { WorkProblems } from "../../src/problems/work-problems.ts";
 import { testCluster } from "../../src/testing/index.ts";
 
 const minute = 60_000;

@@ -124,8 +124,8 @@ for (const [place, directory, problem] of [
 
 test.serial("a folder that may be in a build's output on purpose gets only a warning", async (t) => {
   const output = enter("app/.next");
-  writeFileSync("../../package.json", "{}");
-  for (const directory of [join(output, "volume"), "../../dist/data", "../../node_modules/.cache"]) {
+  writeFileSync("../package.json", "{}");
+  for (const directory of [join(output, "volume"), "../dist/data", "../node_modules/.cache"]) {
     await start({ directory });
     t.regex(said.at(-2)!, /the next build/, directory);
   }

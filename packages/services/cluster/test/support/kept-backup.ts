@@ -1,11 +1,11 @@
 import { Archive } from "../../src/backup/format/archive.ts";
-import { Upkeep } from "../../src/backup/retention/maintenance.ts";
+import { Maintenance } from "../../src/backup/retention/maintenance.ts";
 import { key, TestBucket } from "./backups.ts";
 
 export const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
 const run = { id: "run", first: 1, generation: 1, followsGap: false };
 
-/** The upkeep of a backup without a cluster, so that weeks are cheap. It calls `Upkeep` as the uploader does. */
+/** The maintenance of a backup without a cluster, so that weeks are cheap. It calls `Maintenance` as the uploader does. */
 export class KeptBackup {
   now = 0;
   wallOffset = Date.UTC(2027, 0);
@@ -23,7 +23,7 @@ export class KeptBackup {
     },
   };
   archive;
-  upkeep;
+  maintenance;
   last;
   base;
 
@@ -44,12 +44,17 @@ export class KeptBackup {
     };
     this.bucket = this.bucket.view();
     this.archive = this.open(this.bucket);
-    this.upkeep = new Upkeep(parts, new AbortController().signal);
+    this.maintenance = new Maintenance(parts, new AbortController().signal);
   }
 
   async append(data = Buffer.alloc(0), bytes = (this.last?.header.bytes ?? 0) + data.length) {
     const number = (this.last?.number ?? 0) + 1;
-    const header = { run, time: this.clock.wall(), steadyTime: this.upkeep.steadyTime(this.last), bytes };
+    const header = {
+      run,
+      time: this.clock.wall(),
+      steadyTime: this.maintenance.steadyTime(this.last),
+      bytes,
+    };
     await this.archive.append({
       number,
       header,
@@ -62,16 +67,19 @@ export class KeptBackup {
   /** Lets time pass, and uploads `data` if there is any. */
   async round(ms, data?) {
     this.now += ms;
-    if (data || this.upkeep.isPointDue(this.last)) await this.append(data);
-    if (this.upkeep.isDue)
-      await this.upkeep.start(this.archive, this.last, this.base, this.needed, { merges: true, ownFrom: 0 });
-    if (!this.upkeep.isBaseDue(this.base, this.last)) return;
+    if (data || this.maintenance.isPointDue(this.last)) await this.append(data);
+    if (this.maintenance.isDue)
+      await this.maintenance.start(this.archive, this.last, this.base, this.needed, {
+        merges: true,
+        ownFrom: 0,
+      });
+    if (!this.maintenance.isBaseDue(this.base, this.last)) return;
     await this.append(undefined, 0);
     const { number, header } = this.last;
     const parts = Math.ceil(this.stateBytes / 2 ** 23);
     this.base = { ...header, id: "id", first: number, point: number, parts, bytes: this.stateBytes };
     for (let part = 0; part < parts; part++) await this.archive.addPart(this.base, part, []);
     await this.archive.addBase(this.base);
-    this.upkeep.noteBase();
+    this.maintenance.noteBase();
   }
 }

@@ -1,4 +1,5 @@
 import type { Clock } from "@coterie/host";
+import { ClusterBackupError } from "../../errors.ts";
 import type { Bucket } from "../buckets/bucket.ts";
 import {
   type Author,
@@ -172,3 +173,6 @@ export class Archive extends Objects {
     return this.readAll(Array.from({ length: base.parts }, (_, part) => partName(base, part)).slice(from));
   }
 }
+
+export const foreignSegment = ({ url }: Archive, number: number): Error =>
+  new ClusterBackupError(`${url}/${segmentName(number)} belongs to another backup.`);

@@ -1,7 +1,6 @@
 // Finds the branches of a continuous backup, and reads them around missing and damaged objects.
 
-import { ClusterBackupError } from "../../errors.ts";
-import type { Archive } from "./archive.ts";
+import { type Archive, foreignSegment } from "./archive.ts";
 import { WrongKeyError } from "./encryption.ts";
 import { type Base, type BaseName, baseName, type Link, segmentName } from "./layout.ts";
 import { isDamage } from "./objects.ts";
@@ -175,9 +174,6 @@ export interface Route {
   readonly base: Base;
   readonly legs: readonly (Point & { readonly first: number })[];
 }
-
-export const foreignSegment = ({ url }: Archive, number: number): Error =>
-  new ClusterBackupError(`${url}/${segmentName(number)} belongs to another backup.`);
 
 /** The routes to a point on which no damage is known, shortest first. */
 export async function* routesTo(branches: readonly Branch[], point: Point): AsyncIterable<Route> {

@@ -1,15 +1,8 @@
 // Chooses what a restore reads.
 import type { Clock } from "@coterie/host";
 import { ClusterBackupError } from "../../errors.ts";
-import type { Archive } from "../format/archive.ts";
-import {
-  type Branch,
-  foreignSegment,
-  openBranches,
-  openRecent,
-  type Route,
-  routesTo,
-} from "../format/branches.ts";
+import { type Archive, foreignSegment } from "../format/archive.ts";
+import { type Branch, openBranches, openRecent, type Route, routesTo } from "../format/branches.ts";
 import type { Base, BranchStart, Link } from "../format/layout.ts";
 import type { Segment } from "../format/segment.ts";
 import { timeText } from "../format/times.ts";

@@ -10,9 +10,9 @@ import { Merger } from "./merger.ts";
 import { prune, removeParts } from "./pruning.ts";
 import { doubtMs, isBaseDue, oldestNeeded, SteadyClock, steadyTimeOf } from "./retention.ts";
 
-type UpkeepParts = Pick<UploaderParts, "host" | "settings" | "tell" | "membership">;
+type MaintenanceParts = Pick<UploaderParts, "host" | "settings" | "tell" | "membership">;
 
-interface UpkeepWork {
+interface MaintenanceWork {
   /** False while uploads fail, because merging needs them. */
   readonly merges: boolean;
   /** Parts from this `first` on may belong to an upload of the caller that still runs. */
@@ -26,8 +26,8 @@ const hourMs = 3_600_000;
 const singleMs = 60_000;
 
 /** Checks, merges and prunes the objects of a branch. It runs next to the uploads, so that it does not delay those. */
-export class Upkeep {
-  readonly #parts: UpkeepParts;
+export class Maintenance {
+  readonly #parts: MaintenanceParts;
   readonly #signal: AbortSignal;
   readonly #everyMs: number;
   #branch: { readonly url: string; readonly inventory: Inventory; readonly merger: Merger } | undefined;
@@ -40,7 +40,7 @@ export class Upkeep {
   #toldLosses: ReadonlySet<string> = new Set();
   #warnAt = 0;
 
-  constructor(parts: UpkeepParts, signal: AbortSignal) {
+  constructor(parts: MaintenanceParts, signal: AbortSignal) {
     this.#parts = parts;
     this.#signal = signal;
     this.#everyMs = Math.min(everyMsMax, Math.max(1_000, parts.settings.retentionMs / 6));
@@ -89,7 +89,7 @@ export class Upkeep {
     last: Link,
     base: Base | undefined,
     needed: number,
-    work: UpkeepWork,
+    work: MaintenanceWork,
   ): Promise<void> {
     [this.#isRunning, this.#dueAt] = [true, this.#parts.host.clock.now() + this.#everyMs];
     return this.#run(archive, last, base, needed, work)
@@ -104,7 +104,7 @@ export class Upkeep {
     last: Link,
     base: Base | undefined,
     needed: number,
-    { merges, ownFrom, ownership }: UpkeepWork,
+    { merges, ownFrom, ownership }: MaintenanceWork,
   ): Promise<void> {
     const { host, settings } = this.#parts;
     const { url } = archive;

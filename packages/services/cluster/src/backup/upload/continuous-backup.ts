@@ -121,7 +121,7 @@ export class ContinuousBackup implements Disposable {
     if (!this.#isStale)
       return this.#uploader
         ? (this.#uploader.documentProblem?.replace(/^/, "The backup is incomplete. ") ??
-            this.#uploader.upkeepProblem)
+            this.#uploader.maintenanceProblem)
         : this.#sameBackup.problem;
     const reason = error === undefined ? "An upload has not ended yet." : errorText(error);
     return `The backup at ${this.#parts.settings.bucket.url} lacks the latest writes. ${reason}`;

@@ -7,7 +7,7 @@ import type { UploaderParts } from "./uploader-parts.ts";
 const renewalsMs = 300_000;
 
 /** Finds out whether the logs have entries that are worth a segment. */
-export class News {
+export class PendingEntries {
   readonly #parts: UploaderParts;
   /** For each group, the index up to which the entries that the backup lacks are known to be renewals. */
   readonly #renewedUpTo: Map<string, number> = new Map();

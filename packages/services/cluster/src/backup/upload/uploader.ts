@@ -21,11 +21,11 @@ import { hasWrites } from "../ownership/own-writes.ts";
 import { type Fork, Ownership } from "../ownership/ownership.ts";
 import { placeOf } from "../ownership/policy.ts";
 import { progressTo } from "../progress.ts";
-import { Upkeep } from "../retention/maintenance.ts";
+import { Maintenance } from "../retention/maintenance.ts";
 import { BaseUpload } from "./base-upload.ts";
 import { ChangedDocuments } from "./changed-documents.ts";
 import { CutLogs, type Slice } from "./cut-logs.ts";
-import { News } from "./pending-entries.ts";
+import { PendingEntries } from "./pending-entries.ts";
 import type { UploaderParts, Writer } from "./uploader-parts.ts";
 
 /** What all segments of a point have in common. */
@@ -43,8 +43,8 @@ export class Uploader implements Disposable {
   readonly #root: Archive;
   readonly #ownership: Ownership;
   readonly #documents: ChangedDocuments;
-  readonly #news: News;
-  readonly #upkeep: Upkeep;
+  readonly #pending: PendingEntries;
+  readonly #maintenance: Maintenance;
   #branch = 1;
   #start: BranchStart | undefined;
   /** Set if the next segment begins a branch. */
@@ -83,8 +83,8 @@ export class Uploader implements Disposable {
     });
     this.#ownership = new Ownership(parts, writer, this.#root, this.#stop.signal);
     this.#documents = new ChangedDocuments(parts.host.clock, parts.documents);
-    this.#news = new News(parts);
-    this.#upkeep = new Upkeep(parts, this.#stop.signal);
+    this.#pending = new PendingEntries(parts);
+    this.#maintenance = new Maintenance(parts, this.#stop.signal);
   }
 
   /** The last entry of each group that the backup has. */
@@ -106,8 +106,8 @@ export class Uploader implements Disposable {
   }
 
   /** A whole message. It does not mean that uploads fail. */
-  get upkeepProblem(): string | undefined {
-    return this.#upkeep.problem ?? this.#ownership.problem;
+  get maintenanceProblem(): string | undefined {
+    return this.#maintenance.problem ?? this.#ownership.problem;
   }
 
   get documentProblem(): string | undefined {
@@ -134,7 +134,7 @@ export class Uploader implements Disposable {
 
   /** Whether the backup can restore all writes. Needs no answer from the bucket. */
   async hasAll(): Promise<boolean> {
-    return (this.hasBase || this.#isCovered) && !(await this.#hasNews());
+    return (this.hasBase || this.#isCovered) && !(await this.#hasPending());
   }
 
   /** Resolves once the running upload of a base has ended. */
@@ -147,15 +147,15 @@ export class Uploader implements Disposable {
    * must not overlap.
    */
   async round(): Promise<boolean> {
-    const isUpkeepDue = this.#upkeep.isDue;
+    const isMaintenanceDue = this.#maintenance.isDue;
     // Unlike the next segment, the one that is found still names a base that has been lost.
     let found: Link | undefined;
     try {
-      if (!this.#confirmed || isUpkeepDue || (await this.look())) await this.#open();
+      if (!this.#confirmed || isMaintenanceDue || (await this.look())) await this.#open();
       found = this.#last;
       if (!this.#hasProbed) await this.#root.demandSupport();
       this.#hasProbed = true;
-      if ((await this.#hasNews()) || this.#ownership.owesAnswer) {
+      if ((await this.#hasPending()) || this.#ownership.owesAnswer) {
         await this.#confirm();
         const forks = this.isForking;
         await this.#appendPoint();
@@ -164,18 +164,18 @@ export class Uploader implements Disposable {
     } catch (error) {
       this.#confirmed = undefined;
       // A bucket that is full takes uploads again only once old objects are deleted.
-      if (isUpkeepDue && found && error instanceof BucketError) this.#startUpkeep(found, false);
+      if (isMaintenanceDue && found && error instanceof BucketError) this.#startMaintenance(found, false);
       throw error;
     }
-    if (isUpkeepDue) this.#startUpkeep(found ?? this.#last!, true);
+    if (isMaintenanceDue) this.#startMaintenance(found ?? this.#last!, true);
     this.#startTask();
     return this.hasBase || this.#isCovered;
   }
 
-  #startUpkeep(last: Link, merges: boolean): void {
+  #startMaintenance(last: Link, merges: boolean): void {
     const needed = this.#ownership.neededIn(this.#branch);
     const work = { merges, ownFrom: this.#ownFrom, ownership: this.#ownership };
-    void this.#upkeep.start(this.#archive, last, this.#base, needed, work);
+    void this.#maintenance.start(this.#archive, last, this.#base, needed, work);
   }
 
   get #isFree(): boolean {
@@ -242,16 +242,16 @@ export class Uploader implements Disposable {
     return names;
   }
 
-  async #hasNews(): Promise<boolean> {
+  async #hasPending(): Promise<boolean> {
     const record = this.#parts.knownRecord();
     const names = this.#groupsOf(record);
-    if (this.#beginning || this.#uploaded || this.#documents.areDue || this.#upkeep.isPointDue(this.#last!))
-      return true;
+    if (this.#beginning || this.#uploaded || this.#documents.areDue) return true;
+    if (this.#maintenance.isPointDue(this.#last!)) return true;
     const { isPoint, services, ends, clusterVersion = oldestWritable } = this.#last!.header;
     if (clusterVersion < this.#parts.versions.writable) return true;
     if (!isPoint || services.length !== Object.keys(record.services).length) return true;
     if (this.#tokens !== JSON.stringify(record.tokens ?? null)) return true;
-    return this.#news.hasAny(names, ends, this.#deadline());
+    return this.#pending.hasAny(names, ends, this.#deadline());
   }
 
   /** The record and the logs of one moment. */
@@ -301,7 +301,7 @@ export class Uploader implements Disposable {
     const first = this.#beginning?.first ?? this.#last!.number + 1;
     const previous = fork?.time === undefined ? this.#last?.header : { time: fork.time };
     const stamp = writer.clock.stamp(writer.id, first, moment, previous);
-    const steadyTime = this.#upkeep.steadyTime(this.#last);
+    const steadyTime = this.#maintenance.steadyTime(this.#last);
     if (fork) {
       const { id, isCopy } = await this.#ownership.begin(fork, record, this.#marks);
       const { parent, replaces } = fork;
@@ -447,7 +447,7 @@ export class Uploader implements Disposable {
       );
     this.#writer.uploadedBytes += base.bytes;
     this.#base = base;
-    this.#upkeep.noteBase();
+    this.#maintenance.noteBase();
   }
 
   async #append(segment: Segment): Promise<void> {
@@ -457,7 +457,7 @@ export class Uploader implements Disposable {
     this.#last = { number: segment.number, header: segment.header };
     this.#confirmed = began;
     [this.#beginning, this.#fork] = [undefined, undefined];
-    this.#news.noteSegment();
+    this.#pending.noteSegment();
     this.#ownership.owesAnswer = false;
   }
 
@@ -466,7 +466,7 @@ export class Uploader implements Disposable {
     const { clock } = this.#parts.host;
     if (!this.#isFree) return;
     const [last, stop] = [this.#last!, new AbortController()];
-    if (!this.#upkeep.isBaseDue(this.#base, last)) return;
+    if (!this.#maintenance.isBaseDue(this.#base, last)) return;
     const done = this.#uploadBase(last.header.run, last.number + 1, stop.signal).then(
       (uploaded) => {
         this.#uploaded = uploaded;

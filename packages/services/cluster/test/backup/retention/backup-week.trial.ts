@@ -4,7 +4,7 @@ import { backupTo, problemsOf, put, rangesOf, restored, TestBucket, wallOf } fro
 import { dayMs, KeptBackup, minuteMs } from "../../support/kept-backup.ts";
 import { began, founders, greeting } from "../../support/nodes.ts";
 
-/** Replaces an archive's requests, and counts them. Keeps only the contents that the upkeep reads. */
+/** Replaces an archive's requests, and counts them. Keeps only the contents that the maintenance reads. */
 function countRequests(archive) {
   const objects = new Map();
   const requests = { put: 0, get: 0, list: 0 };

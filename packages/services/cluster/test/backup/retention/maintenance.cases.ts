@@ -116,7 +116,7 @@ test("denied deletes cause a warning but no problem, and are made up for later",
   for (let i = 0; i < 2; i++) await kept.round(10 * minuteMs);
   t.is(kept.lines.length, 1);
   t.regex(kept.lines[0], /cannot delete old objects.*403/);
-  t.is(kept.upkeep.problem, undefined);
+  t.is(kept.maintenance.problem, undefined);
   const damaged = kept.bucket.copy();
   damaged.objects.set(damaged.names("merged/")[0], data);
   t.deepEqual(await readAll(kept, kept.open(damaged)), numbersOf(kept), "the single segments still serve");
@@ -131,13 +131,13 @@ test("a lost merged object and a damaged segment each cause one new base", async
   await kept.round(10 * minuteMs);
   objects.delete(kept.bucket.names("merged/")[0]);
   await kept.round(10 * minuteMs);
-  t.regex(kept.upkeep.problem, /has lost objects.*segments 2 to 39/);
+  t.regex(kept.maintenance.problem, /has lost objects.*segments 2 to 39/);
   await write(70, kept);
   objects.set("log/000000000/075", data);
   kept.restart();
   for (let i = 0; i < 4; i++) await kept.round(10 * minuteMs);
   t.regex(kept.lines.at(-1), /075.*damaged/);
-  t.deepEqual([kept.bucket.names("bases/").length, kept.upkeep.problem], [3, undefined]);
+  t.deepEqual([kept.bucket.names("bases/").length, kept.maintenance.problem], [3, undefined]);
 });
 
 for (const [what, folder, from, to] of [
@@ -240,7 +240,7 @@ test("a branch keeps the segments before its first base for the retention", asyn
   const hasFirstAfter = async (ms) => {
     kept.now += ms;
     const last = { ...kept.last, header: { ...kept.last.header, branch: {} } };
-    await kept.upkeep.start(kept.archive, last, kept.base, kept.needed, { merges: true, ownFrom: 0 });
+    await kept.maintenance.start(kept.archive, last, kept.base, kept.needed, { merges: true, ownFrom: 0 });
     return kept.bucket.objects.has("log/000000000/001");
   };
   t.deepEqual([await hasFirstAfter(7 * dayMs), await hasFirstAfter(dayMs)], [true, false]);
