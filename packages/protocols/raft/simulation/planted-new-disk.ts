@@ -6,7 +6,7 @@ export const newDisk: readonly PlantedBug[] = [
   bug(
     "votes-without-a-past",
     "votes and counts with an empty disk, as if it remembered",
-    "core/disk-identity.ts",
+    "core/lost-disks/disk-identity.ts",
     { find: "isGrown: hasLived", replace: "isGrown: true" },
     60,
     "raft-new-disk",

@@ -17,7 +17,7 @@ export const quorums: readonly PlantedBug[] = [
   bug(
     "other-quorum-in-one-step",
     "changes the commit quorum without a joint configuration",
-    "core/membership-changes.ts",
+    "core/membership/membership-changes.ts",
     {
       find: "difference === 0 ? before.commitQuorum === commitQuorum : ",
       replace: "difference === 0 ? true : ",

@@ -2,14 +2,14 @@ import type { PlantedBug } from "@coterie/simulation";
 import { bug } from "./bug.ts";
 
 const suite = "raft-restored";
-const restored = "core/restored-folder.ts";
+const restored = "core/lost-disks/restored-folder.ts";
 
 /** Bugs of members whose folder was restored from a backup. */
 export const restoredFolder: readonly PlantedBug[] = [
   bug(
     "votes-from-a-backup",
     "votes and counts with a restored folder, as if nothing were missing",
-    "core/disk-identity.ts",
+    "core/lost-disks/disk-identity.ts",
     { find: "if (restoredAt > confirmed)", replace: "if (restoredAt < 0)" },
     200,
     suite,
@@ -28,7 +28,7 @@ export const restoredFolder: readonly PlantedBug[] = [
   bug(
     "commits-what-it-held",
     "commits up to the leader's commit index although the restored log lacks entries",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     { find: "if (!isUnconfirmed(s)) s.commitTo(", replace: "if (true) s.commitTo(" },
     300,
     suite,

@@ -13,7 +13,7 @@ const votes: readonly PlantedBug[] = [
   bug(
     "vote-twice",
     "grants a vote to everyone who asks in a term",
-    "core/election.ts",
+    "core/election/election.ts",
     {
       find: "const mayVote = s.vote === from ||",
       replace: "const mayVote = true || s.vote === from ||",
@@ -78,7 +78,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "leader-counts-unsynced",
     "counts the leader's own entries before they are durable",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     {
       find: "if (voter === s.id) return s.persistence.stable;",
       replace: "if (voter === s.id) return s.log.lastIndex;",
@@ -88,7 +88,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "no-consistency-check",
     "appends entries without checking the entry before them (§5.3)",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     {
       find: "if (s.log.term(prevLogIndex) !== prevLogTerm) {",
       replace: "if (s.log.term(prevLogIndex) === undefined) {",
@@ -98,7 +98,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "truncate-always",
     "truncates the log on every append, not only at a conflict",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     {
       find: "if (term === entry.term) continue;",
       replace: "if (term === entry.term && entry.index <= s.commit) continue;",
@@ -108,7 +108,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "conflict-kept",
     "keeps its own entry instead of a conflicting one of the leader, and acknowledges it",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     { find: "if (term === entry.term) continue;", replace: "if (term !== undefined) continue;" },
     40,
     "raft-elections",
@@ -116,7 +116,7 @@ const replication: readonly PlantedBug[] = [
   bug(
     "acknowledge-end-of-log",
     "acknowledges its whole log, not what the request verified",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     { find: "  accept(verified);", replace: "  accept(s.log.lastIndex);" },
     0,
   ),
@@ -136,7 +136,7 @@ const commitment: readonly PlantedBug[] = [
   bug(
     "commit-older-term",
     "commits an entry of an earlier term by counting (§5.4.2, figure 8)",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     {
       find: "if (index <= s.commit || s.log.term(index) !== s.term) return;",
       replace: "if (index <= s.commit) return;",
@@ -147,7 +147,7 @@ const commitment: readonly PlantedBug[] = [
   bug(
     "commit-beyond-verified",
     "commits up to the end of its log, before a request has verified it",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     {
       find: "if (s.log.term(prevLogIndex) !== prevLogTerm) {",
       replace:
@@ -159,7 +159,7 @@ const commitment: readonly PlantedBug[] = [
   bug(
     "commit-end-of-log",
     "commits up to the end of its log, not of what the request verified",
-    "core/replication.ts",
+    "core/replication/replication.ts",
     {
       find: "s.commitTo(Math.min(leaderCommit, verified));",
       replace: "s.commitTo(Math.min(leaderCommit, s.log.lastIndex));",
@@ -172,7 +172,7 @@ const reads: readonly PlantedBug[] = [
   bug(
     "read-without-quorum",
     "answers reads without confirming that it still leads",
-    "core/reads.ts",
+    "core/reads/reads.ts",
     {
       find: "return progress === undefined || progress.isUnconfirmed ? 0 : progress.round;",
       replace: "return s.reads.round;",
@@ -185,7 +185,7 @@ const proposals: readonly PlantedBug[] = [
   bug(
     "forwarded-twice",
     "appends a forwarded command again when the request comes again",
-    "core/proposals.ts",
+    "core/proposals/proposals.ts",
     {
       find: "if (sequence + i !== taken.next) continue;",
       replace: "if (sequence + i > taken.next) continue;",
@@ -198,7 +198,7 @@ const snapshots: readonly PlantedBug[] = [
   bug(
     "snapshot-cuts-acknowledged",
     "removes acknowledged entries after a snapshot (§7)",
-    "core/snapshots.ts",
+    "core/snapshots/snapshot-transfer.ts",
     { find: "if (s.log.term(meta.index) === meta.term) {", replace: "if (false) {" },
     3_000,
     "raft-elections",
@@ -206,7 +206,7 @@ const snapshots: readonly PlantedBug[] = [
   bug(
     "compacts-too-much",
     "compacts entries that are in no durable snapshot",
-    "core/snapshots.ts",
+    "core/snapshots/snapshot-transfer.ts",
     {
       find: "Math.min(index, s.lastApplied.index, s.persistence.stable)",
       replace: "Math.min(s.lastApplied.index, s.persistence.stable)",
@@ -233,7 +233,7 @@ const snapshots: readonly PlantedBug[] = [
   bug(
     "apply-during-restore",
     "applies entries to a state that is being replaced",
-    "core/snapshots.ts",
+    "core/snapshots/snapshot-transfer.ts",
     { find: "    s.applying = true;\n", replace: "" },
     200,
     "raft-members",
