@@ -49,7 +49,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "lease-keys-not-restored",
     "loses the leases of keys with a snapshot",
-    "core/snapshot.ts",
+    "core/encoding/snapshot.ts",
     "if (entry) state.leases.move(key, 0, leaseOf(entry));",
     "if (entry && entry.lease < 0) state.leases.move(key, 0, leaseOf(entry));",
     40,
@@ -57,7 +57,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "watch-repeats-after-restore",
     "repeats the oldest revision of a restored history",
-    "core/snapshot.ts",
+    "core/encoding/snapshot.ts",
     "state.keyspace.begin(compacted, digest);",
     "state.keyspace.begin(compacted - 1, digest);",
     20,
@@ -65,7 +65,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "watch-splits-a-revision",
     "omits the last of several changes of one revision",
-    "node/watch.ts",
+    "node/watches/watch.ts",
     "this.#returned === this.#batch.length",
     "this.#returned >= Math.min(this.#batch.length, Math.max(1, this.#batch.length - 1))",
     10,
@@ -100,7 +100,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "watch-does-not-wait",
     "returns a change of one shard before it knows earlier ones of others",
-    "node/shards-position.ts",
+    "node/shards/shards-position.ts",
     "upTo = Math.min(upTo, next.upTo);",
     "upTo = Math.min(until, shard === shards[0] ? next.upTo : Math.max(upTo, next.upTo));",
     10,
