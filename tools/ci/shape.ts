@@ -17,8 +17,8 @@ const excused = [
   "log-engine/src/core/recovery.ts",
   "broker/src/core/routing/hash-ring.ts",
   "store/src/core/encoding/packed-transaction.ts",
-  "ledger/src/core/hashes.ts",
-  "ledger/src/core/keys.ts",
+  "ledger/src/core/merkle/hashes.ts",
+  "ledger/src/core/signatures/keys.ts",
 ];
 /** These packages run nothing on a host, so they have no core and no node. */
 const libraries = ["clocks", "crdt", "hashing", "replicated-log"];

@@ -1,5 +1,5 @@
 import { TimeoutError } from "@coterie/host";
-import { contract } from "./group.ts";
+import { contract } from "./support/group.ts";
 
 contract(
   "a barrier opens when all nodes have reached it, and then all pass, even if some have stopped [slow]",

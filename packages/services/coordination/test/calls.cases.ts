@@ -3,7 +3,7 @@ import { StoppedError, TimeoutError } from "@coterie/host";
 import { sleep } from "@coterie/simulation/test/waiting";
 import test from "ava";
 import { createCoordination } from "../src/index.ts";
-import { endOf, laggingNodes, lowerLimits, never } from "./lagging-nodes.ts";
+import { endOf, laggingNodes, lowerLimits, never } from "./support/lagging-nodes.ts";
 
 test("each argument is accepted at its limit, and refused beyond it without a command", async (t) => {
   const { a, until, log } = await laggingNodes();

@@ -3,7 +3,7 @@ import { allowMissIfShort, depth } from "@coterie/test-support";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
-import { CoordinationModel, situations } from "./model.ts";
+import { CoordinationModel, situations } from "./support/model.ts";
 
 const usualLimits = { ...limits };
 const restoreLimits = (t) => t.teardown(() => Object.assign(limits, usualLimits));

@@ -1,4 +1,4 @@
-import { contract } from "./group.ts";
+import { contract } from "./support/group.ts";
 
 contract(
   "a service is found while its node is running, and again after its session was lost",

@@ -10,9 +10,9 @@ import { limits } from "../src/core/limits.ts";
 import { coordinationMachine } from "../src/core/machine.ts";
 import { passBarrier } from "../src/node/barrier.ts";
 import { Caches } from "../src/node/caches.ts";
-import { clientRequests, codecs } from "../src/node/client-requests.ts";
+import { clientRequests, codecs } from "../src/node/clients/client-requests.ts";
+import { LocalLongPoll } from "../src/node/clients/long-poll.ts";
 import { FileTree } from "../src/node/files.ts";
-import { LocalLongPoll } from "../src/node/long-poll.ts";
 import { ServiceNames } from "../src/node/names.ts";
 
 test("a cache returns nothing older than the revision that it has confirmed, however late answers arrive", async (t) => {

@@ -1,3 +1,3 @@
 // Tests that start processes of their own.
-import "./rights.cases.ts";
-import "./stopped-holder.cases.ts";
+import "./rights/rights.cases.ts";
+import "./locks/stopped-holder.cases.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "ava";
-import { freeAddresses } from "./ports.ts";
+import { freeAddresses } from "./support/ports.ts";
 
 test("the job of the README is done by one of three processes, and by another after a crash [slow]", async (t) => {
   const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");

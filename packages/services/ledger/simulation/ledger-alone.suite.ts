@@ -1,5 +1,5 @@
 import type { Suite } from "@coterie/simulation";
-import { readSigner } from "../src/core/keys.ts";
+import { readSigner } from "../src/core/signatures/keys.ts";
 import type { Ledger } from "../src/index.ts";
 import { openLedger } from "../src/node/open-ledger.ts";
 import { type Call, key, workload } from "./workload.ts";

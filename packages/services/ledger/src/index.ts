@@ -1,21 +1,27 @@
 export { type Audit, type AuditOptions, auditLedger } from "./audit/audit.ts";
 export type { Finding } from "./audit/finding.ts";
-export { type Checkpoint, checkpointText, readCheckpoint } from "./core/checkpoint.ts";
-export type { Cosigned } from "./core/cosignature.ts";
 export { drawReceipt } from "./core/draw-receipt.ts";
-export type { Entry } from "./core/entry.ts";
-export { type Hash, leafHash } from "./core/hashes.ts";
-export { type KeyPeriod, verifyKeys } from "./core/key-history.ts";
-export { createKey, type KeyKind, type SecretKey, type VerifierKey, verifierOf } from "./core/keys.ts";
-export { MerkleTree } from "./core/merkle-tree.ts";
-export * from "./core/proofs.ts";
+export type { Entry } from "./core/entries/entry.ts";
+export { verifyDisclosed } from "./core/entries/salted-hash.ts";
+export { type Hash, leafHash } from "./core/merkle/hashes.ts";
+export { MerkleTree } from "./core/merkle/merkle-tree.ts";
+export * from "./core/merkle/proofs.ts";
 export { type Proven, type Trust, type VerifiedReceipt, verifyReceipt } from "./core/receipt.ts";
-export { verifyDisclosed } from "./core/salted-hash.ts";
+export { type Checkpoint, checkpointText, readCheckpoint } from "./core/signatures/checkpoint.ts";
+export { type KeyPeriod, verifyKeys } from "./core/signatures/key-history.ts";
+export {
+  createKey,
+  type KeyKind,
+  type SecretKey,
+  type VerifierKey,
+  verifierOf,
+} from "./core/signatures/keys.ts";
+export type { Cosigned } from "./core/witnesses/cosignature.ts";
 export * from "./errors.ts";
 export { createLedger } from "./node/create-ledger.ts";
 export type { Ledger } from "./node/ledger.ts";
 export type { PersonalData } from "./node/personal-data.ts";
-export { createWitness, type Witness } from "./node/witness.ts";
+export { createWitness, type Witness } from "./node/witnesses/witness.ts";
 export type {
   AskWitness,
   LedgerLog,

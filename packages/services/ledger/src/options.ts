@@ -2,7 +2,7 @@
 /** @ts-ignore: the ledger does not install this package. It comes with the log of a shared ledger. */
 import type { LogOptions, ReplicatedLog } from "@coterie/log-engine";
 import type { Host, NodeId, OptionTable } from "@coterie/node-kit";
-import { isKeyName, type SecretKey, type VerifierKey } from "./core/keys.ts";
+import { isKeyName, type SecretKey, type VerifierKey } from "./core/signatures/keys.ts";
 
 /** A witness's reply: the status and body of the HTTP response that C2SP's `tlog-witness` defines. */
 export interface WitnessAnswer {

@@ -1,16 +1,16 @@
 import { createHash } from "node:crypto";
 import test from "ava";
-import { bundleBytes, readBundle, writeBundle } from "../src/core/bundle.ts";
-import { compareEntries } from "../src/core/compare-entries.ts";
-import { cosign, cosignedBy } from "../src/core/cosignature.ts";
-import { emptyRoot } from "../src/core/hashes.ts";
-import { readSigner, readVerifier } from "../src/core/keys.ts";
-import { readNote, signatureLine, signNote } from "../src/core/note.ts";
+import { bundleBytes, readBundle, writeBundle } from "../src/core/entries/bundle.ts";
+import { compareEntries } from "../src/core/entries/compare-entries.ts";
+import { saltedHash } from "../src/core/entries/salted-hash.ts";
+import { emptyRoot } from "../src/core/merkle/hashes.ts";
+import { log2 } from "../src/core/merkle/subtrees.ts";
+import { partialPaths, Tile, tilePath } from "../src/core/merkle/tiles.ts";
 import { receiptText } from "../src/core/receipt.ts";
-import { saltedHash } from "../src/core/salted-hash.ts";
-import { log2 } from "../src/core/subtrees.ts";
-import { partialPaths, Tile, tilePath } from "../src/core/tiles.ts";
-import { readSignedRequest, rejectionOf, witnessRequestText } from "../src/core/witness-request.ts";
+import { readSigner, readVerifier } from "../src/core/signatures/keys.ts";
+import { readNote, signatureLine, signNote } from "../src/core/signatures/note.ts";
+import { cosign, cosignedBy } from "../src/core/witnesses/cosignature.ts";
+import { readSignedRequest, rejectionOf, witnessRequestText } from "../src/core/witnesses/witness-request.ts";
 import {
   checkpointText,
   createKey,

@@ -40,7 +40,7 @@ needs(
     GOPATH: sources,
     GOCACHE: join(tmpdir(), "coterie-go-cache"),
   };
-  const source = join(import.meta.dirname, "verifier/main.go");
+  const source = join(import.meta.dirname, "programs/verifier/main.go");
   const built = spawnSync("go", ["build", "-o", program, source], { encoding: "utf8", env });
   t.is(built.status, 0, built.stderr);
   const verify = (given: typeof receipts) =>

@@ -2,7 +2,7 @@ import { seededRandom } from "@coterie/host";
 import { memoryDisk } from "@coterie/storage";
 import { depth } from "@coterie/test-support";
 import test from "ava";
-import { readSigner } from "../src/core/keys.ts";
+import { readSigner } from "../src/core/signatures/keys.ts";
 import { createKey, MerkleTree, verifierOf, verifyConsistency, verifyReceipt } from "../src/index.ts";
 import { openLedger } from "../src/node/open-ledger.ts";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { needs } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
-import { leafHash, nodeHash } from "../src/core/hashes.ts";
+import { leafHash, nodeHash } from "../src/core/merkle/hashes.ts";
 import { type Hash, MerkleTree, verifyConsistency, verifyInclusion } from "../src/index.ts";
 
 const entryOf = (i: number): Uint8Array => Buffer.from(`entry ${i}`);

@@ -19,7 +19,7 @@ export const planted = [
   {
     name: "any-height",
     what: "accepts a proof that ends below the root",
-    file: "src/core/proofs.ts",
+    file: "src/core/merkle/proofs.ts",
     find: "return last === 0 && isSame(hash, root);",
     replace: "return isSame(hash, root);",
     test: "test/quick.test.ts",
@@ -27,7 +27,7 @@ export const planted = [
   {
     name: "forgetful-witness",
     what: "lets a witness sign two contradicting logs",
-    file: "src/node/witness.ts",
+    file: "src/node/witnesses/witness.ts",
     find: "file.replace(Buffer.from(parsed.checkpoint + line))",
     replace: "Promise.resolve()",
     test: "test/quick.test.ts",

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { entryBytes } from "../src/core/entry.ts";
+import { entryBytes } from "../src/core/entries/entry.ts";
 import {
   auditLedger,
   createKey,

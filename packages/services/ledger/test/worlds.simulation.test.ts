@@ -1,5 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
-import "./crash.simulation.cases.ts";
-import "./interrupted.simulation.cases.ts";
-import "./shared.simulation.cases.ts";
-import "./operations-faults.simulation.cases.ts";
+import "./faults/crash.simulation.cases.ts";
+import "./faults/interrupted.simulation.cases.ts";
+import "./shared/shared.simulation.cases.ts";
+import "./faults/operations-faults.simulation.cases.ts";

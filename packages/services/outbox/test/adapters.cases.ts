@@ -14,9 +14,9 @@ import knex from "knex";
 import { Kysely, PostgresDialect, SqliteDialect } from "kysely";
 import { z } from "zod";
 import { fromDrizzle, fromKnex, fromKysely, openPostgresOutbox, openSqliteOutbox } from "../src/index.ts";
-import { begin, services } from "./contract.ts";
-import { checkLibrary } from "./libraries.ts";
 import { database, pool, server } from "./postgres.cases.ts";
+import { begin, services } from "./support/contract.ts";
+import { checkLibrary } from "./support/libraries.ts";
 
 const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 

@@ -5,7 +5,7 @@ import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres
 import test from "ava";
 import { Pool, type PoolClient } from "pg";
 import { type OutboxOptions, openPostgresOutbox } from "../src/index.ts";
-import { begin, checkRows, contract, host, services, withPut } from "./contract.ts";
+import { begin, checkRows, contract, host, services, withPut } from "./support/contract.ts";
 
 const onPostgres = needs("PostgreSQL", postgresPrograms, test.serial);
 

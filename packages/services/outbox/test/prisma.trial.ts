@@ -11,7 +11,7 @@ import { needs } from "@coterie/test-support";
 import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
 import test from "ava";
 import { fromPrisma, openPostgresOutbox, openSqliteOutbox } from "../src/index.ts";
-import { checkLibrary } from "./libraries.ts";
+import { checkLibrary } from "./support/libraries.ts";
 
 const version = "7.10.1";
 const packages = ["prisma", "@prisma/client", "@prisma/adapter-pg", "@prisma/adapter-better-sqlite3"];

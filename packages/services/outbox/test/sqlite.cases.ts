@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { openSqliteOutbox } from "../src/index.ts";
-import { begin, checkRows, contract, services, withPut } from "./contract.ts";
+import { begin, checkRows, contract, services, withPut } from "./support/contract.ts";
 
 // The relays share the application's connection, on which they could see rows that are not committed.
 const connection = new DatabaseSync(":memory:");

@@ -1,16 +1,16 @@
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import { type Awaited, awaitCopies, cache, guardCopy, isSettled } from "./caches.ts";
+import { type ClientUpdate, updateOf } from "./client-updates.ts";
 import { type Changes, changesAfter, forgetOld } from "./history.ts";
 import { limits } from "./limits.ts";
 import { type Acquired, acquire, type Granted, release } from "./locks.ts";
-import { type ClientUpdate, updateOf } from "./news.ts";
+import { urgencyOf } from "./overload.ts";
 import { type OverviewQuery, overview } from "./overview.ts";
 import { aclOf, type Caller, type Denied, denied, locksFolder, removalDenied } from "./rights.ts";
 import { type Claims, close, expire, keepAlive, open, type Renewal } from "./sessions.ts";
 import { type Acl, type Claim, type Content, emptyState, type Request, type State } from "./state.ts";
 import { type ConditionalChange, type TransactionResult, transact } from "./transaction.ts";
 import { changeAcl, list, type Page, type Refusal, remove, type Written, write } from "./tree.ts";
-import { urgencyOf } from "./urgency.ts";
 
 /** A condition for a change: the lock `name` must be held with this token. */
 export interface Condition {

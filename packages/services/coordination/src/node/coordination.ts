@@ -34,13 +34,13 @@ import {
 import { anySignal } from "./any-signal.ts";
 import { passBarrier } from "./barrier.ts";
 import { Caches } from "./caches.ts";
+import type { LongPoll } from "./clients/long-poll.ts";
+import type { Observer } from "./clients/topics.ts";
 import { FileTree } from "./files.ts";
 import { type HeldLock, Locker } from "./locker.ts";
-import type { LongPoll } from "./long-poll.ts";
 import { type Names, ServiceNames } from "./names.ts";
 import { Overview, type SessionsOptions } from "./overview.ts";
 import { FileRights, type Rights } from "./rights.ts";
-import type { Observer } from "./topics.ts";
 
 /** The lock that protects the work. */
 export interface Holding {

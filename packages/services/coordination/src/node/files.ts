@@ -26,7 +26,7 @@ import {
   warnOfUnknownOptions,
 } from "../options.ts";
 import type { Caches } from "./caches.ts";
-import type { LongPoll, Until } from "./long-poll.ts";
+import type { LongPoll, Until } from "./clients/long-poll.ts";
 
 export interface FileParts {
   readonly log: CoordinationLog;

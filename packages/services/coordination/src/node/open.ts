@@ -2,10 +2,10 @@ import { chooseOptions, type Host } from "@coterie/host";
 import { openGroup } from "@coterie/service-blocks/internal";
 import { coordinationMachine } from "../core/machine.ts";
 import { type CoordinationOptions, coordinationTable, membersOf, timesOf } from "../options.ts";
-import { clientRequests } from "./client-requests.ts";
+import { clientRequests } from "./clients/client-requests.ts";
+import { LocalLongPoll, type LongPoll } from "./clients/long-poll.ts";
+import { RemoteLog } from "./clients/remote-log.ts";
 import { type Coordination, CoordinationNode } from "./coordination.ts";
-import { LocalLongPoll, type LongPoll } from "./long-poll.ts";
-import { RemoteLog } from "./remote-log.ts";
 
 /**
  * Starts this host's member of a coordination group. Resolves even if there is no majority yet; calls then wait for one. Throws

@@ -1,13 +1,13 @@
 import { keepPolling, type Link, RemoteLog } from "@coterie/client-protocol/internal";
 import { Deadline, StoppedError, TimeoutError, type Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
+import type { ClientUpdate } from "../core/client-updates.ts";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
-import type { ClientUpdate } from "../core/news.ts";
-import { urgencyOf } from "../core/urgency.ts";
+import { urgencyOf } from "../core/overload.ts";
 import { anySignal } from "../node/any-signal.ts";
-import type { LongPoll, Until } from "../node/long-poll.ts";
-import { UpdateReader } from "../node/news-reader.ts";
-import { WatchStarts } from "../node/watch-starts.ts";
+import type { LongPoll, Until } from "../node/clients/long-poll.ts";
+import { UpdateReader } from "../node/clients/update-reader.ts";
+import { WatchStarts } from "../node/clients/watch-starts.ts";
 import type { CoordinationLog } from "../options.ts";
 import { EphemeralFiles } from "./ephemeral-files.ts";
 

@@ -17,8 +17,8 @@ import { type Coordination, CoordinationNode } from "../node/coordination.ts";
 import type { CoordinationLog } from "../options.ts";
 import { validCommand, validQuestion } from "../validate-requests.ts";
 import type { Poll } from "./client-log.ts";
+import { ClientQuota } from "./client-quota.ts";
 import { Polls } from "./polls.ts";
-import { ClientQuota } from "./room.ts";
 import { allowsAll, demandAny, demandForCommand, withinScopes } from "./scopes.ts";
 
 /** What a request counts against the client's rate, in calls. A listing searches all locks or sessions. */

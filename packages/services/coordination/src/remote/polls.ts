@@ -2,8 +2,8 @@ import { type Clock, StoppedError } from "@coterie/host";
 import { limits } from "../core/limits.ts";
 import type { Answer, Query } from "../core/machine.ts";
 import type { State } from "../core/state.ts";
-import { continueAfter, isUnchanged } from "../node/long-poll.ts";
-import { Topics } from "../node/topics.ts";
+import { continueAfter, isUnchanged } from "../node/clients/long-poll.ts";
+import { Topics } from "../node/clients/topics.ts";
 import type { CoordinationLog } from "../options.ts";
 
 /** The polls of a gateway's clients. */

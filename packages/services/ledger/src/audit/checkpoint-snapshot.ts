@@ -1,6 +1,6 @@
 import type { Disk } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
-import { partialPaths } from "../core/tiles.ts";
+import { partialPaths } from "../core/merkle/tiles.ts";
 import { PublicFiles, parentOf, publicFolder, readFile } from "../node/public-files.ts";
 
 /** A checkpoint, and a disk on which its files do not change. */

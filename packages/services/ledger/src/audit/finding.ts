@@ -1,4 +1,4 @@
-import type { Change } from "../core/compare-entries.ts";
+import type { Change } from "../core/entries/compare-entries.ts";
 
 /** A difference between a ledger's folder and its signed state. */
 export interface Finding {

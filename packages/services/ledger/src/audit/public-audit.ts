@@ -1,7 +1,7 @@
-import { readBundle } from "../core/bundle.ts";
-import { compareEntries, type Difference, hashText } from "../core/compare-entries.ts";
-import { isSame, leafHash } from "../core/hashes.ts";
-import { hashesAt, type Tile, tilePath, tileWidth } from "../core/tiles.ts";
+import { readBundle } from "../core/entries/bundle.ts";
+import { compareEntries, type Difference, hashText } from "../core/entries/compare-entries.ts";
+import { isSame, leafHash } from "../core/merkle/hashes.ts";
+import { hashesAt, type Tile, tilePath, tileWidth } from "../core/merkle/tiles.ts";
 import type { PublicFiles } from "../node/public-files.ts";
 import type { RawFinding } from "./finding.ts";
 

@@ -1,9 +1,9 @@
-import { readCheckpoint } from "./checkpoint.ts";
-import { type Entry, entryBytes } from "./entry.ts";
-import { type Hash, isSame, leafHash, nodeHash } from "./hashes.ts";
-import { readNote } from "./note.ts";
+import { type Entry, entryBytes } from "./entries/entry.ts";
+import { type Hash, isSame, leafHash, nodeHash } from "./merkle/hashes.ts";
+import { inclusionPath, type Range } from "./merkle/subtrees.ts";
 import { readReceipt } from "./receipt.ts";
-import { inclusionPath, type Range } from "./subtrees.ts";
+import { readCheckpoint } from "./signatures/checkpoint.ts";
+import { readNote } from "./signatures/note.ts";
 
 interface Part {
   readonly range: Range;

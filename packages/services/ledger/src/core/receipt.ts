@@ -1,12 +1,12 @@
 import { warnOfUnknown } from "@coterie/node-kit";
 import { LedgerOptionError, NoteFormatError, NotProvenError } from "../errors.ts";
-import { type Checkpoint, readCheckpoint, readCount } from "./checkpoint.ts";
-import { type Cosigned, cosignedBy } from "./cosignature.ts";
-import { type Entry, entryBytes } from "./entry.ts";
-import { hashBytes, leafHash } from "./hashes.ts";
-import { base64, fromBase64, readVerifier, type VerifierKey } from "./keys.ts";
-import { openNote, readNote } from "./note.ts";
-import { type InclusionProof, verifyInclusion } from "./proofs.ts";
+import { type Entry, entryBytes } from "./entries/entry.ts";
+import { hashBytes, leafHash } from "./merkle/hashes.ts";
+import { type InclusionProof, verifyInclusion } from "./merkle/proofs.ts";
+import { type Checkpoint, readCheckpoint, readCount } from "./signatures/checkpoint.ts";
+import { base64, fromBase64, readVerifier, type VerifierKey } from "./signatures/keys.ts";
+import { openNote, readNote } from "./signatures/note.ts";
+import { type Cosigned, cosignedBy } from "./witnesses/cosignature.ts";
 
 export const receiptMark = "c2sp.org/tlog-proof@v1";
 /** Maximum height of a tree. */

@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { checkNode, chooseOptions, systemClock } from "@coterie/node-kit";
 import { fileDisk, lockFolder } from "@coterie/storage";
-import { createKey } from "../core/keys.ts";
+import { createKey } from "../core/signatures/keys.ts";
 import { LedgerDamagedError, LedgerOptionError } from "../errors.ts";
 import { type LedgerOptions, ledgerTable } from "../options.ts";
 import type { Ledger } from "./ledger.ts";
-import { readLogKeys } from "./log-keys.ts";
 import { openLedger } from "./open-ledger.ts";
 import { publicFolder } from "./public-files.ts";
+import { readLogKeys } from "./signatures/log-keys.ts";
 
 /** Size of a journal segment. Opening a ledger reads at most a few segments. */
 const segmentBytes = 2 ** 23;

@@ -1,8 +1,8 @@
 import type { Journal } from "@coterie/storage";
-import { bundleBytes, readBundle, writeBundle } from "../core/bundle.ts";
-import { leafHash } from "../core/hashes.ts";
+import { bundleBytes, readBundle, writeBundle } from "../core/entries/bundle.ts";
+import { leafHash } from "../core/merkle/hashes.ts";
 import { LedgerBusyError } from "../errors.ts";
-import type { MerkleLog } from "./merkle-log.ts";
+import type { MerkleLog } from "./merkle/merkle-log.ts";
 import type { Writer } from "./writer.ts";
 
 export interface JournalLimits {

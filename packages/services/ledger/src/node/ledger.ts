@@ -1,11 +1,11 @@
 import { type Clock, type Disk, type Wait, within } from "@coterie/node-kit";
-import { type Entry, entryBytes } from "../core/entry.ts";
-import type { Hash } from "../core/hashes.ts";
-import type { Signer } from "../core/keys.ts";
-import type { ConsistencyProof } from "../core/proofs.ts";
+import { type Entry, entryBytes } from "../core/entries/entry.ts";
+import type { Hash } from "../core/merkle/hashes.ts";
+import type { ConsistencyProof } from "../core/merkle/proofs.ts";
 import { receiptText } from "../core/receipt.ts";
+import type { Signer } from "../core/signatures/keys.ts";
 import { LedgerOptionError, LedgerStoppedError, LedgerTimeoutError } from "../errors.ts";
-import type { MerkleLog } from "./merkle-log.ts";
+import type { MerkleLog } from "./merkle/merkle-log.ts";
 import { type PersonalData, PersonalFiles } from "./personal-data.ts";
 import type { Publisher } from "./publisher.ts";
 import type { Writer } from "./writer.ts";

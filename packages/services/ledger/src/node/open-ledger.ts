@@ -1,16 +1,16 @@
 import { type Journal, openJournal } from "@coterie/storage";
-import { checkpointText } from "../core/checkpoint.ts";
-import { emptyRoot, leafHash } from "../core/hashes.ts";
-import { signNote } from "../core/note.ts";
+import { emptyRoot, leafHash } from "../core/merkle/hashes.ts";
+import { checkpointText } from "../core/signatures/checkpoint.ts";
+import { signNote } from "../core/signatures/note.ts";
 import { LedgerDamagedError } from "../errors.ts";
 import type { LedgerSettings } from "../options.ts";
 import { decodeRecord, type JournalLimits, JournalWriter } from "./journal-writer.ts";
-import { adoptKey, type SignedFolder, verifyFolder } from "./key-change.ts";
 import { type Ledger, LedgerNode, type LedgerParts } from "./ledger.ts";
-import type { LogKeys } from "./log-keys.ts";
-import { MerkleLog } from "./merkle-log.ts";
+import { MerkleLog } from "./merkle/merkle-log.ts";
 import { PublicFiles } from "./public-files.ts";
 import { Publisher } from "./publisher.ts";
+import { adoptKey, type SignedFolder, verifyFolder } from "./signatures/key-change.ts";
+import type { LogKeys } from "./signatures/log-keys.ts";
 import { unsyncedDisk } from "./unsynced-disk.ts";
 
 export interface LedgerEnvironment extends Omit<LedgerParts, "merkleLog" | "writer" | "publisher">, LogKeys {

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Disk } from "@coterie/node-kit";
-import { type Entry, entryBytes } from "../core/entry.ts";
-import { isSaltedHash, saltBytes, saltedHash, withDigits } from "../core/salted-hash.ts";
+import { type Entry, entryBytes } from "../core/entries/entry.ts";
+import { isSaltedHash, saltBytes, saltedHash, withDigits } from "../core/entries/salted-hash.ts";
 import { LedgerDamagedError, LedgerOptionError } from "../errors.ts";
 import { readFile } from "./public-files.ts";
 

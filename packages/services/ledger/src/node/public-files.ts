@@ -1,5 +1,5 @@
 import type { Disk } from "@coterie/node-kit";
-import { Tile, type TilePlace, tilePath, tileWidth } from "../core/tiles.ts";
+import { Tile, type TilePlace, tilePath, tileWidth } from "../core/merkle/tiles.ts";
 
 /** The public part of a ledger's folder. Any static web server can serve it (C2SP tlog-tiles). */
 export const publicFolder = "public";

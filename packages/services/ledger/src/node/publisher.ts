@@ -1,12 +1,12 @@
 import type { Cancel, Clock } from "@coterie/node-kit";
-import { checkpointText, type SignedCheckpoint } from "../core/checkpoint.ts";
-import { signNote } from "../core/note.ts";
-import { completedFolders, partialPaths, tilePath, tileWidth } from "../core/tiles.ts";
+import { completedFolders, partialPaths, tilePath, tileWidth } from "../core/merkle/tiles.ts";
+import { checkpointText, type SignedCheckpoint } from "../core/signatures/checkpoint.ts";
+import { signNote } from "../core/signatures/note.ts";
 import type { LedgerSettings } from "../options.ts";
-import type { LogKeys } from "./log-keys.ts";
-import type { MerkleLog } from "./merkle-log.ts";
+import type { MerkleLog } from "./merkle/merkle-log.ts";
 import { type PublicFile, parentOf } from "./public-files.ts";
-import { WitnessClients } from "./witness-clients.ts";
+import type { LogKeys } from "./signatures/log-keys.ts";
+import { WitnessClients } from "./witnesses/witness-clients.ts";
 import type { Writer } from "./writer.ts";
 
 export interface PublisherParts extends LogKeys {

@@ -1,7 +1,7 @@
 import { chooseOptions, type Host } from "@coterie/node-kit";
 import { LedgerOptionError } from "../errors.ts";
 import { type Ledger, LedgerNode } from "../node/ledger.ts";
-import { readLogKeys } from "../node/log-keys.ts";
+import { readLogKeys } from "../node/signatures/log-keys.ts";
 import { type SharedLedgerOptions, sharedTable } from "../options.ts";
 import { folderDisk } from "./folder-disk.ts";
 import { LedgerMachine } from "./ledger-machine.ts";

@@ -7,15 +7,15 @@ import {
   type ReplicaRecords,
 } from "@coterie/state-machine";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
-import { readBundle, writeBundle } from "../core/bundle.ts";
-import { hashBytes, isSame, leafHash } from "../core/hashes.ts";
-import { tileWidth } from "../core/tiles.ts";
+import { readBundle, writeBundle } from "../core/entries/bundle.ts";
+import { hashBytes, isSame, leafHash } from "../core/merkle/hashes.ts";
+import { tileWidth } from "../core/merkle/tiles.ts";
 import { LedgerDamagedError, NoteFormatError } from "../errors.ts";
-import { adoptKey } from "../node/key-change.ts";
-import type { MerkleLog } from "../node/merkle-log.ts";
+import type { MerkleLog } from "../node/merkle/merkle-log.ts";
 import { openMerkleLog } from "../node/open-ledger.ts";
 import { PublicFiles } from "../node/public-files.ts";
 import { Publisher, type PublisherParts } from "../node/publisher.ts";
+import { adoptKey } from "../node/signatures/key-change.ts";
 import type { Writer } from "../node/writer.ts";
 import { type Applied, appliedPath, decodeApplied, encodeApplied } from "./applied.ts";
 

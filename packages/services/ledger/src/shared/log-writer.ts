@@ -1,5 +1,5 @@
 import type { Wait } from "@coterie/node-kit";
-import { bundleBytes, writeBundle } from "../core/bundle.ts";
+import { bundleBytes, writeBundle } from "../core/entries/bundle.ts";
 import { LedgerOptionError } from "../errors.ts";
 import type { Writer } from "../node/writer.ts";
 import type { LedgerLog } from "../options.ts";
