@@ -11,7 +11,7 @@ import {
   mayUse,
   rightsOf,
 } from "./access.ts";
-import { ActionLog, historyTitle } from "./actions/action-log.ts";
+import { ActionLog, type Decision, historyTitle } from "./actions/action-log.ts";
 import { carryOut } from "./actions/carry-out.ts";
 import { orderOf } from "./actions/forms.ts";
 import { linkTo, placeOf, withTimes } from "./address.ts";
@@ -22,7 +22,7 @@ import { type Answer, headers } from "./http/answer.ts";
 import type { ConsoleOptions } from "./options.ts";
 import { pagerFor } from "./paging.ts";
 import type { Figure, Page, Panel } from "./panel.ts";
-import { type Decision, historyPanel } from "./panels/history.ts";
+import { historyPanel } from "./panels/history.ts";
 import { renderDetail } from "./views/detail.ts";
 import type { ShownFilter } from "./views/filters.ts";
 import { type Notice, renderFrame, renderMessage, renderNotice, sectionOf } from "./views/frame.ts";

@@ -30,10 +30,8 @@ function isFile(url: string | undefined): boolean {
 /** Adds the commands that take and check backups, and that change the folder of a stopped node. */
 export function backupCommands(program: Command, others?: OtherNodes): void {
   const name = program.name();
-  const files = (): Promise<typeof import("../commands/backups/backup.ts")> =>
-    import("../commands/backups/backup.ts");
-  const folders = (): Promise<typeof import("../commands/backups/folders.ts")> =>
-    import("../commands/backups/folders.ts");
+  const files = () => import("../commands/backups/backup.ts");
+  const folders = () => import("../commands/backups/folders.ts");
 
   clusterCommand(
     program,
@@ -48,8 +46,7 @@ export function backupCommands(program: Command, others?: OtherNodes): void {
       (await files()).backup(clientOf(nodes, { token }), file, say, others),
     );
 
-  const continuous = (): Promise<typeof import("../commands/backups/continuous-backup.ts")> =>
-    import("../commands/backups/continuous-backup.ts");
+  const continuous = () => import("../commands/backups/continuous-backup.ts");
   const urlArgument = ["[url]", "s3://BUCKET/PREFIX or a folder; default: COTERIE_BACKUP_URL"] as const;
 
   program

@@ -2,8 +2,7 @@ import type { Command } from "commander";
 import { say } from "../terminal.ts";
 import { clusterCommand, jsonOption } from "./options.ts";
 
-const membersCommands = (): Promise<typeof import("../commands/nodes/members.ts")> =>
-  import("../commands/nodes/members.ts");
+const membersCommands = () => import("../commands/nodes/members.ts");
 const addressOption = [
   "--address <address>",
   "only for the demo: tcp://HOST:PORT where the other nodes reach it; default: as discovered by gossip",

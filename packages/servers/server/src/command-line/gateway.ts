@@ -13,8 +13,8 @@ const withWait = (command: Command): Command =>
     )
     .option("--timeout <duration>", "like --wait, but give up after this time, such as 30s", duration);
 
-const jobs = (): Promise<typeof import("../commands/jobs/jobs.ts")> => import("../commands/jobs/jobs.ts");
-const tokens = (): Promise<typeof import("../commands/tokens.ts")> => import("../commands/tokens.ts");
+const jobs = () => import("../commands/jobs/jobs.ts");
+const tokens = () => import("../commands/tokens.ts");
 
 /** Adds the commands for jobs, runs and tokens. */
 export function gatewayCommands(program: Command): void {

@@ -3,6 +3,14 @@ import { shortened } from "../format.ts";
 
 export const historyTitle = "Done here";
 
+/** Something that the cluster did by itself. */
+export interface Decision {
+  readonly at: number;
+  readonly leader: string;
+  readonly text: string;
+  readonly isProblem: boolean;
+}
+
 /** An action that a user has started. */
 export interface ActionRecord {
   /** When the action began, in milliseconds since 1970. */

@@ -1,15 +1,7 @@
-import { type ActionLog, historyTitle } from "../actions/action-log.ts";
+import { type ActionLog, type Decision, historyTitle } from "../actions/action-log.ts";
 import type { Panel, Row } from "../panel.ts";
 
 const tones = { running: "warn", done: undefined, failed: "bad" } as const;
-
-/** Something that the cluster did by itself. */
-export interface Decision {
-  readonly at: number;
-  readonly leader: string;
-  readonly text: string;
-  readonly isProblem: boolean;
-}
 
 /** What users did in this process, and what the cluster decided, the latest first. */
 export function historyPanel(log: ActionLog, decisions: () => readonly Decision[]): Panel {

@@ -1,10 +1,9 @@
 import { mayUse } from "../access.ts";
-import { historyTitle } from "../actions/action-log.ts";
+import { type Decision, historyTitle } from "../actions/action-log.ts";
 import { linkTo } from "../address.ts";
 import { counted, numberText, shortened } from "../format.ts";
 import { type Html, html } from "../html.ts";
 import type { Figure, Panel, Problem } from "../panel.ts";
-import type { Decision } from "../panels/history.ts";
 import { noAnswer } from "./cells.ts";
 import { renderButton } from "./list.ts";
 import { renderPicture } from "./picture.ts";
