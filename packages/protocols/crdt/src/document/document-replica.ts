@@ -43,9 +43,9 @@ export class DocumentReplica {
     this.root = viewOf(writing, contents.top);
   }
 
-  /** For `trackValue` and the entry `@coterie/crdt/history`. */
-  internals(): DocumentState {
-    return this.#state;
+  /** The internals of a document. `documentSource` also calls this method on documents of release 0.4.0, so it stays static. */
+  static stateOf(document: DocumentReplica): DocumentState {
+    return document.#state;
   }
 
   get pendingBytes(): number {

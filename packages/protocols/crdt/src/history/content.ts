@@ -19,7 +19,7 @@ export type VersionOf<C extends Content> = C extends Text ? Version : DocumentVe
 
 /** The internals of a document; undefined for a text. Throws InvalidArgumentError for anything else. */
 export function stateOf(content: object): DocumentState | undefined {
-  if (content instanceof DocumentReplica) return content.internals();
+  if (content instanceof DocumentReplica) return DocumentReplica.stateOf(content);
   if (content instanceof EngineText && !("runs" in content)) return undefined;
   throw new InvalidArgumentError(
     `History needs a plain text or a document, not ${describe(content)}. Put a rich text or list into a document.`,

@@ -1,5 +1,5 @@
 import { idsOf, isThere, keysOf } from "../contents/reading.ts";
-import type { DocumentReplica } from "../document-replica.ts";
+import { DocumentReplica } from "../document-replica.ts";
 import type { Entry } from "../entries/entry.ts";
 import type { AnyChange } from "../schema/schema.ts";
 
@@ -25,7 +25,7 @@ export function trackValue(
   document: object,
   reuse: (before: unknown, next: unknown) => unknown,
 ): () => unknown {
-  const { contents, events } = (document as DocumentReplica).internals();
+  const { contents, events } = DocumentReplica.stateOf(document as DocumentReplica);
   const top: Snapshot = {};
   let pending: Changed | undefined = true;
   let count = 0;

@@ -1,6 +1,7 @@
 // The bytes and the work of an exchange follow the change, not the document.
 import { createHash } from "node:crypto";
 import test from "ava";
+import { DocumentReplica } from "../../../src/document/document-replica.ts";
 import { isBefore, visit } from "../../../src/document/entries/entry.ts";
 import { createDocument, decodeDocument, documentSource, schema } from "../../../src/index.ts";
 import { limitsOf } from "../../../src/sequence/options.ts";
@@ -52,7 +53,7 @@ test("new texts reach a replica without an engine on either side", (t) => {
     cy.apply(documentSource(ann).take({ compact }));
     for (const one of [ann, bob, cy]) {
       t.deepEqual(one.value(), ann.value());
-      t.false([...one.internals().contents.sequences.values()].some(({ isOpen }) => isOpen));
+      t.false([...DocumentReplica.stateOf(one).contents.sequences.values()].some(({ isOpen }) => isOpen));
     }
   }
 });
@@ -83,7 +84,7 @@ test("after history is discarded, a stored text is read without a replay, and ca
   const { title } = ann.root.cards.at(uuid(7));
   for (const next of ["Card 7", "A Card 7", "A Card 7 ends", "A ends", "A", "", "Again"]) {
     title.update(next);
-    const part = ann.internals().contents.sequences.get(`["cards","${uuid(7)}","title"]`);
+    const part = DocumentReplica.stateOf(ann).contents.sequences.get(`["cards","${uuid(7)}","title"]`);
     t.is(loadUnopened(part.encode({}), limitsOf({ replica: "bob", elementsMax: 100 }))?.text, next);
     const bob = decodeDocument(board, ann.encode({ compact: true }), { replica: `bob ${next}` });
     t.deepEqual(bob.encode(), ann.encode());
@@ -99,7 +100,7 @@ test("entries are ordered like their keys, also after a key was added again", (t
   const entries = [];
   for (let round = 0; round < 2; round++) {
     for (const outer of names) for (const inner of names) ann.root.at(outer).at(inner).set(1);
-    visit(ann.internals().contents.top, (entry) => entries.push(entry));
+    visit(DocumentReplica.stateOf(ann).contents.top, (entry) => entries.push(entry));
     ann.assign({});
     ann.value();
   }

@@ -1,5 +1,6 @@
 // The short path for one writer's edits of one text must accept nothing that the full validation rejects or delays.
 import test from "ava";
+import { DocumentReplica } from "../../../src/document/document-replica.ts";
 import { applyKeystroke } from "../../../src/document/exchange/keystroke.ts";
 import { decodeUpdate } from "../../../src/document/formats/update.ts";
 import { createDocument, schema } from "../../../src/index.ts";
@@ -14,7 +15,7 @@ function typed() {
   }
   ann.root.body.remove(0, 1);
   ann.root.body.insert(0, "A");
-  return { reader, state: reader.internals(), update: decodeUpdate(ann.takeUpdate()) };
+  return { reader, state: DocumentReplica.stateOf(reader), update: decodeUpdate(ann.takeUpdate()) };
 }
 
 test("a writer's next edits take the short path, once", (t) => {
