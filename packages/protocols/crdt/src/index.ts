@@ -55,11 +55,7 @@ export type {
   ValueOf,
   ViewOf,
 } from "./document/schema/schema.ts";
-export {
-  type DocumentVersion,
-  decodeDocumentVersion,
-  encodeDocumentVersion,
-} from "./document/version.ts";
+export { type DocumentVersion, decodeDocumentVersion, encodeDocumentVersion } from "./document/version.ts";
 export type { EditorUndo, EditorUndoOptions } from "./document/views/text-in.ts";
 export { type EditableRichText, type EditableText, textIn } from "./document/views/text-in.ts";
 export { trackValue } from "./document/views/track-value.ts";

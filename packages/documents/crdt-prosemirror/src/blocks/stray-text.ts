@@ -1,7 +1,6 @@
 import type { Attributes, Cursor, EditableRichText } from "@coterie/crdt";
 import { isEqual } from "../equal.ts";
-import type { Block } from "./block.ts";
-import { type Removal, removalsOf } from "./block.ts";
+import { type Block, type Removal, removalsOf } from "./block.ts";
 import { type BlockFormat, hasRemovalMark, lengthOf, type Piece } from "./block-text.ts";
 
 /** The end of a removed block, at the offset `to` in the block that now contains its place. */

@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { bytes, schema } from "@coterie/crdt";
-import type { Clock, Wait } from "@coterie/node-kit";
-import { isBytes } from "@coterie/node-kit";
+import { type Clock, isBytes, type Wait } from "@coterie/node-kit";
 import { RequestError } from "../errors.ts";
 import { Companions } from "../server/companions.ts";
 import type { Handlers } from "../server/connections/requests.ts";

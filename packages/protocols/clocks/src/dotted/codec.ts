@@ -3,8 +3,7 @@ import { kind } from "../bytes/kind.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { InvalidArgumentError } from "../errors.ts";
-import type { DottedEntry, DottedVersionVectorSet } from "./set.ts";
-import { dottedVersionVectorSet, entriesOf } from "./set.ts";
+import { type DottedEntry, type DottedVersionVectorSet, dottedVersionVectorSet, entriesOf } from "./set.ts";
 
 /* kind | ids | for each id: counter, n, n values as chunks, newest first | checksum */
 
