@@ -2,7 +2,12 @@ import test from "ava";
 import { installedBytesMax, problemsOf } from "../client.ts";
 
 const fine = {
-  files: ["cluster/client/connect.ts", "log-engine/errors.ts", "state-machine/values.ts", "store/errors.ts"],
+  files: [
+    "cluster/client/connect.ts",
+    "log-engine/errors.ts",
+    "state-machine/values/values.ts",
+    "store/errors.ts",
+  ],
   imports: ["ws", "node:crypto"],
   typeImports: ["node:http"],
   dependencies: ["ws"],
@@ -15,7 +20,7 @@ test("the client's build refuses the code of a node", (t) => {
     "queue/core/machine.ts",
     "disk-state/sqlite-file.ts",
     "transport/zmtp/curve.ts",
-    "storage/journal/committer.ts",
+    "storage/journal/group-commit/committer.ts",
     "log-engine/node/log-node.ts",
     "host/create-host.ts",
     "cluster/node/start-cluster.ts",

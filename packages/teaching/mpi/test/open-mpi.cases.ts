@@ -24,7 +24,7 @@ run("small programs return the same as on Open MPI", async (t) => {
     here("../src/run/main.ts"),
     "-n",
     size,
-    here("small-programs.ts"),
+    here("programs/small-programs.ts"),
   ]);
   const options = ["--allow-run-as-root", "--oversubscribe", "-n", size];
   const theirs = await execute("unshare", [
@@ -32,7 +32,7 @@ run("small programs return the same as on Open MPI", async (t) => {
     "mpirun",
     ...options,
     "/usr/bin/python3",
-    here("small-programs.py"),
+    here("programs/small-programs.py"),
   ]);
   t.deepEqual(JSON.parse(ours.stdout), JSON.parse(theirs.stdout));
 });

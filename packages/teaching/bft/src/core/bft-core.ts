@@ -30,7 +30,7 @@ import { hasShortSignature, NextBlock, type NextBlockOptions } from "./blocks/ne
 import { CatchUp } from "./catch-up/catch-up.ts";
 import { StatusExchange } from "./catch-up/status-exchange.ts";
 import { AdaptiveTimeouts } from "./rounds/adaptive-timeouts.ts";
-import { Gathering } from "./rounds/proposal-delay.ts";
+import { ProposalDelay } from "./rounds/proposal-delay.ts";
 import { type Decided, type QuorumBlock, TendermintCore, type Timeouts } from "./rounds/tendermint-core.ts";
 import type { Signatures } from "./signatures.ts";
 import type { BftEffect, Evidence } from "./votes/evidence.ts";
@@ -84,7 +84,7 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
   readonly #voteLog: VoteLog;
   readonly #outbox: Outbox;
   readonly #pool: BatchPool = new BatchPool();
-  readonly #gathering: Gathering;
+  readonly #delay: ProposalDelay;
   readonly #requests: Requests;
   readonly #next: NextBlock;
   readonly #batches: Batches;
@@ -109,7 +109,7 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
     this.#voteLog = new VoteLog(signatures, chain);
     this.#outbox = new Outbox(this.#chain.log.lastIndex);
     this.#requests = new Requests({ ids: options.ids, after: incarnation * 2 ** 32 }, blockBytesMax / 8);
-    this.#gathering = new Gathering(this.#pool, options);
+    this.#delay = new ProposalDelay(this.#pool, options);
     this.#next = new NextBlock(options, signatures, this.#chain, this.#pool);
     const asked = { pool: this.#pool, requests: this.#requests, next: this.#next };
     this.#batches = new Batches({ id, name: chain, signatures, chain: this.#chain, ...asked });
@@ -138,7 +138,7 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
       validate: (block, isFresh) =>
         this.#next.validate(block, isFresh, this.#now, this.#applier.hasAppliedAll),
       create: () =>
-        this.#gathering.shouldWait(this.#now)
+        this.#delay.shouldWait(this.#now)
           ? undefined
           : this.#next.create(this.#now, this.#applier.hasAppliedAll),
       vote: (vote, proposed) => this.#vote(vote, proposed),
@@ -172,12 +172,12 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
 
   get deadline(): number {
     const { mayVote, deadline } = this.#statusExchange;
-    return mayVote ? Math.min(this.#height.deadline, this.#gathering.deadline, deadline) : deadline;
+    return mayVote ? Math.min(this.#height.deadline, this.#delay.deadline, deadline) : deadline;
   }
 
   advance(now: number): void {
     this.#now = now;
-    this.#gathering.advance(now);
+    this.#delay.advance(now);
     if (this.#statusExchange.mayVote) this.#height.advance(now);
     if (now >= this.#statusExchange.deadline) {
       this.#statusExchange.ask(this.#height, now);
@@ -333,7 +333,7 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
     if (vote === undefined) return undefined;
     this.#outbox.isDirty = true;
     this.#voteLog.add(vote);
-    this.#gathering.voted(this.#now);
+    this.#delay.voted(this.#now);
     if (vote.round === 0) this.#statusExchange.postpone(this.#now);
     if (proposed === undefined) this.#broadcast({ $case: "votes", value: { votes: [vote] } });
     else {
@@ -364,7 +364,7 @@ export class BftCore implements OrderingCore<Message, BftEffect> {
     const { lastIndex: index } = this.#chain.log;
     for (const ticket of this.#batches.decided(decided.block.batches))
       this.#outbox.push({ type: "read-ready", ticket, index });
-    this.#gathering.decided(this.#now);
+    this.#delay.decided(this.#now);
     this.#height = this.#begin();
     this.#statusExchange.askLater(this.#now);
     if (!this.#pool.isEmpty) this.#wake();

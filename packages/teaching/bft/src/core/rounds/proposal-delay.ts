@@ -7,7 +7,7 @@ const never = Number.POSITIVE_INFINITY;
  * for a block cost the same regardless of its size. Without the delay, these commands would just miss the block, and wait for
  * two. A single client is never delayed.
  */
-export class Gathering {
+export class ProposalDelay {
   readonly #pool: BatchPool;
   readonly #delayMsMax: number;
   readonly #enoughBytes: number;
