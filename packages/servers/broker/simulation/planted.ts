@@ -31,7 +31,7 @@ export const planted: readonly PlantedBug[] = [
   {
     name: "unacked-not-in-snapshots",
     what: "a member restored from a snapshot does not know unacknowledged messages",
-    file: file("core/snapshot-metadata.ts"),
+    file: file("core/snapshots/snapshot-metadata.ts"),
     find: "for (const channel of channelsOf(state)) metadata.push(unackedRecord(channel));",
     replace: "",
     withinSeeds: 20,
@@ -39,7 +39,7 @@ export const planted: readonly PlantedBug[] = [
   {
     name: "stream-read-twice",
     what: "a consumer of a stream gets the same offset again",
-    file: file("core/streams.ts"),
+    file: file("core/streams/streams.ts"),
     find: "cursor.position = Math.max(cursor.position, firstPosition(queue));",
     replace: "cursor.position = Math.max(cursor.position - 1, firstPosition(queue));",
     withinSeeds: 5,

@@ -95,7 +95,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "rights-checked-too-early",
     "A member checks a client's right before it proposes the command, and not when the command is applied.",
-    "node/client-requests.ts",
+    "node/clients/client-requests.ts",
     {
       find: "log.propose(signed(order, from), wait)",
       replace: `log

@@ -23,7 +23,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "acknowledged-too-soon",
     "Confirms an acknowledgement before the group has applied it.",
-    "node/ack-batcher.ts",
+    "node/delivery/ack-batcher.ts",
     {
       find: "    return settled;\n",
       replace: "    this.#callers.answer(number, undefined);\n    return settled;\n",
@@ -34,7 +34,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "lost-with-its-consumer",
     "The messages of a lost process are lost with it.",
-    "core/leases.ts",
+    "core/sessions/leases.ts",
     {
       find: 'if (isLost) lose(state, state.history.endAttempt(message, "lost"), session);',
       replace: "if (isLost) state.change(message, undefined);",
@@ -52,7 +52,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "put-again",
     "A put whose answer was lost makes a second message.",
-    "core/puts.ts",
+    "core/puts/puts.ts",
     { find: "if (id !== undefined) queue.remember(", replace: "if (false) queue.remember(" },
     20,
   ),
@@ -76,14 +76,14 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "acknowledgement-forgotten",
     "A lost acknowledgement is not repeated: the message is neither processed nor redelivered.",
-    "node/ack-batcher.ts",
+    "node/delivery/ack-batcher.ts",
     { find: "this.#waiting.push(...batch);", replace: "void 0;" },
     60,
   ),
   bug(
     "cursor-ignored",
     "After a failover, the next gateway repeats the deliveries that the client has got.",
-    "remote/feeds.ts",
+    "remote/gateway/feeds.ts",
     { find: "all.filter(({ turn }) => turn > after)", replace: "all.slice()" },
     10,
     "queue-clients",
@@ -91,7 +91,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "missed-between-gateways",
     "Messages that are delivered while a client has no gateway stay with its session for ever.",
-    "remote/feeds.ts",
+    "remote/gateway/feeds.ts",
     { find: "all.filter(({ turn }) => turn > after)", replace: "all.slice(0, 0)" },
     10,
     "queue-clients",
@@ -99,7 +99,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "gone-before-it-arrives",
     "A message leaves its cluster before the next one has it.",
-    "node/forwarder.ts",
+    "node/forwarding/forwarder.ts",
     {
       find: "    const upTo = await this.#clusters.forward(",
       replace:
@@ -111,7 +111,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "passed-on-again",
     "A repeated message from another cluster is taken for a new one.",
-    "core/forwarding.ts",
+    "core/puts/forwarding.ts",
     { find: "if (number <= upTo) continue;", replace: "" },
     20,
     "queue-clusters",

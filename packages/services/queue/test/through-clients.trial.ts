@@ -2,6 +2,14 @@
 import { throughClients } from "./support/roles.ts";
 
 throughClients.isOn = true;
-const simulated = ["batches", "delays", "ended", "failures", "interrupted", "operations-faults"];
-const files = ["calls", "consumers", ...simulated.map((name) => `${name}.simulation`)];
+const files = [
+  "calls",
+  "delivery/consumers",
+  "forwarding/batches.simulation",
+  "delivery/delays.simulation",
+  "ids/ended-flows.simulation",
+  "retries/failures.simulation",
+  "faults/interrupted.simulation",
+  "faults/operations-faults.simulation",
+];
 await Promise.all(files.map((name) => import(`./${name}.cases.ts`)));

@@ -23,14 +23,14 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "turns-never-used",
     "A worker does not report used turns, so the controller considers them open.",
-    "assigned-worker.ts",
+    "assignment/assigned-worker.ts",
     { find: "if (reign === this.#reign) this.#used++;", replace: "void reign;" },
     5,
   ),
   bug(
     "done-before-it-is",
     "A task is acknowledged when it starts.",
-    "assigned-worker.ts",
+    "assignment/assigned-worker.ts",
     {
       find: "await this.#handler(message);",
       replace: "void (async () => this.#handler(message))().catch(() => {});",
@@ -40,7 +40,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "failed-and-forgotten",
     "A task that throws is not retried.",
-    "assigned-worker.ts",
+    "assignment/assigned-worker.ts",
     {
       find: "message.reject(rejectionOf(error, message, this.#retryAfterMs)).catch(() => {});",
       replace: "message.acknowledge().catch(() => {});",

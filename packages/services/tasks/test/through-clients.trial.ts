@@ -3,9 +3,26 @@ import { throughClients } from "./support/through-clients.ts";
 
 throughClients.isOn = true;
 const files = [
-  ...["alone", "attempts", "batches", "every", "failures", "flows", "late-majority", "leftovers", "limits"],
-  ...["control", "custom-ids", "definitions", "history", "retries"],
-  ...["operations", "steps", "stored", "closing.simulation", "interrupted.simulation", "tasks.simulation"],
+  "alone",
+  "working/attempts",
+  "batches",
+  "schedules/every",
+  "retries/failures",
+  "adding/flows",
+  "adding/late-majority",
+  "faults/leftovers",
+  "working/limits",
+  "working/control",
+  "adding/custom-ids",
+  "definitions",
+  "outcomes/history",
+  "retries/retries",
+  "operations",
+  "faults/steps",
+  "stored",
+  "working/closing.simulation",
+  "faults/interrupted.simulation",
+  "tasks.simulation",
 ];
 await Promise.all(files.map((name) => import(`./${name}.cases.ts`)));
 await import("./faults/operations-faults.simulation.test.ts");
