@@ -206,7 +206,7 @@ const snapshots: readonly PlantedBug[] = [
   bug(
     "compacts-too-much",
     "compacts entries that are in no durable snapshot",
-    "core/snapshots/snapshot-transfer.ts",
+    "core/snapshots/compaction.ts",
     {
       find: "Math.min(index, s.lastApplied.index, s.persistence.stable)",
       replace: "Math.min(s.lastApplied.index, s.persistence.stable)",

@@ -73,7 +73,8 @@ import {
   takeDeferred,
 } from "./replication/replication.ts";
 import type { LeaderBody, LeaderEffect, LeaderMessage, ReplicationState } from "./replication-state.ts";
-import { compactLog, dropEntries, installSnapshot, snapshotSent } from "./snapshots/snapshot-transfer.ts";
+import { compactLog, dropEntries } from "./snapshots/compaction.ts";
+import { installSnapshot, snapshotSent } from "./snapshots/snapshot-transfer.ts";
 import { timeoutFor } from "./timeouts.ts";
 
 /**
