@@ -1,5 +1,5 @@
 // What must be true in the end, once the nodes are healthy.
-import { dataPrefix, keysOf } from "../src/core/storage/keys.ts";
+import { dataPrefix, keysOf } from "../src/core/keys.ts";
 import { hasState, parkedAt } from "../src/core/storage/record.ts";
 import { readRun } from "../src/workflows/search/run-index.ts";
 import { cells, endRun } from "./calls.ts";

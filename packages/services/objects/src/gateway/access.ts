@@ -1,7 +1,7 @@
 import { GatewayError } from "../client/error.ts";
 import type { Invocation } from "../client/wire.ts";
 import { isTextList } from "../core/audience.ts";
-import { demandName } from "../core/storage/keys.ts";
+import { demandName } from "../core/keys.ts";
 import { copy, encode } from "../core/values/json.ts";
 import type { BrowserMethods } from "../definition.ts";
 import { demandSafeArgument, demandStorableOutput } from "./client-values.ts";

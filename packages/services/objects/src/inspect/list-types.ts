@@ -1,5 +1,5 @@
 import { OptionError } from "@coterie/host";
-import { dataPrefix, dueKey, parseDue, runsPrefix, typePrefix } from "../core/storage/keys.ts";
+import { dataPrefix, dueKey, parseDue, runsPrefix, typePrefix } from "../core/keys.ts";
 import { parkedAt } from "../core/storage/record.ts";
 import { isTypeName } from "../core/types.ts";
 import { idAt, listOf } from "../workflows/search/run-index.ts";

@@ -1,5 +1,5 @@
+import { keysOf, numberOf, typePrefix } from "../core/keys.ts";
 import type { Placement } from "../core/placement.ts";
-import { keysOf, numberOf, typePrefix } from "../core/storage/keys.ts";
 import { decodeRecord, hasState, noRecord, type ObjectRecord, parkedAt } from "../core/storage/record.ts";
 import { decode } from "../core/values/json.ts";
 import { keysAt, type Reading } from "./reading.ts";

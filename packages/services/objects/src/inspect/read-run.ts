@@ -1,4 +1,4 @@
-import { numberOf } from "../core/storage/keys.ts";
+import { numberOf } from "../core/keys.ts";
 import { decode } from "../core/values/json.ts";
 import {
   type HistoryItem,

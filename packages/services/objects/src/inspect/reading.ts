@@ -1,7 +1,7 @@
 import { type Clock, type Deadline, sleep } from "@coterie/host";
 import type { Entry, Keys, Store } from "@coterie/store";
+import { nodesPrefix, ObjectKeys, reserveKey } from "../core/keys.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";
-import { nodesPrefix, ObjectKeys, reserveKey } from "../core/storage/keys.ts";
 import { decodeRecord, type ObjectRecord } from "../core/storage/record.ts";
 import { decode } from "../core/values/json.ts";
 import { ObjectVersionError } from "../errors.ts";

@@ -1,6 +1,6 @@
 // Release 0.1.0 kept the record of a deleted object for ever if the object had sent a broadcast. Every run sends one.
 import { isClient } from "../core/addresses.ts";
-import { dataPrefix, keysOf, sweptKey } from "../core/storage/keys.ts";
+import { dataPrefix, keysOf, sweptKey } from "../core/keys.ts";
 import { decodeRecord, dueAt, hasState } from "../core/storage/record.ts";
 import type { Parts } from "../node/parts.ts";
 import type { Registry } from "../node/placement/registry.ts";

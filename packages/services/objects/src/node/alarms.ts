@@ -1,7 +1,7 @@
 import type { Cancel } from "@coterie/host";
 import { ChangeWaiter, type ClockJumps } from "@coterie/service-blocks/internal";
 import { StoreLimitError } from "@coterie/store";
-import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/storage/keys.ts";
+import { type Due, dueKey, dueValue, type KeyRange, ObjectKeys } from "../core/keys.ts";
 import { shares } from "../core/storage/reserve-shares.ts";
 import type { Activations } from "./activations/activations.ts";
 import type { Parts } from "./parts.ts";

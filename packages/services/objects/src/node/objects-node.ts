@@ -16,8 +16,8 @@ import { isClient, sessionOf } from "../core/addresses.ts";
 import { isResponse, type Message } from "../core/calls/messages.ts";
 import { hasConnectionHooks } from "../core/connections.ts";
 import { Counters } from "../core/counters.ts";
+import { type Due, ObjectKeys, recordKeyOf, typePrefix } from "../core/keys.ts";
 import { limiterName } from "../core/runtime.ts";
-import { type Due, ObjectKeys, recordKeyOf, typePrefix } from "../core/storage/keys.ts";
 import { hasState } from "../core/storage/record.ts";
 import { type ObjectType, typesOf } from "../core/types.ts";
 import type {

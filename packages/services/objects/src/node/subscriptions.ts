@@ -3,7 +3,7 @@ import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Entry, Keys } from "@coterie/store";
 import { isClient } from "../core/addresses.ts";
 import { decodeBroadcast } from "../core/audience.ts";
-import { dataPrefix, type KeyRange, numberOf, type ObjectKeys, recordKeyOf } from "../core/storage/keys.ts";
+import { dataPrefix, type KeyRange, numberOf, type ObjectKeys, recordKeyOf } from "../core/keys.ts";
 import { decodeRecord, hasState, noRecord } from "../core/storage/record.ts";
 import type { Broadcast, SubscribeOptions, Subscription } from "../definition.ts";
 import { BroadcastsLostError } from "../errors.ts";

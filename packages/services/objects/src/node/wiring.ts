@@ -2,8 +2,8 @@
 import type { Cancel, Channel, Wait } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import type { Message } from "../core/calls/messages.ts";
+import { type Due, type KeyRange, parseDue } from "../core/keys.ts";
 import type { Member } from "../core/placement.ts";
-import { type Due, type KeyRange, parseDue } from "../core/storage/keys.ts";
 
 export interface Wiring {
   /** The address of this process. */

@@ -1,8 +1,8 @@
 import { type Clock, sleep } from "@coterie/host";
 import { Batcher } from "@coterie/service-blocks/internal";
 import type { Store } from "@coterie/store";
+import { type Due, type KeyRange, ObjectKeys } from "../core/keys.ts";
 import type { Placement } from "../core/placement.ts";
-import { type Due, type KeyRange, ObjectKeys } from "../core/storage/keys.ts";
 import { type DuePage, readDue } from "../node/wiring.ts";
 
 export interface DueReaderParts {

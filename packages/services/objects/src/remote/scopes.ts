@@ -1,12 +1,5 @@
 import type { Caller, Right } from "@coterie/client-protocol/internal/gateway";
-import {
-  dataPrefix,
-  indexPrefix,
-  limitsPrefix,
-  removedKey,
-  reserveKey,
-  runsPrefix,
-} from "../core/storage/keys.ts";
+import { dataPrefix, indexPrefix, limitsPrefix, removedKey, reserveKey, runsPrefix } from "../core/keys.ts";
 import { defaultPrefix as prefix } from "../options.ts";
 
 /** The prefixes of the store's keys that a client's scopes for objects include. Only gateways write the list of workers. */

@@ -16,9 +16,9 @@ import { validTraceContext } from "@coterie/service-blocks/internal";
 import { clientOf } from "../core/addresses.ts";
 import { isResponse, type Message } from "../core/calls/messages.ts";
 import { errorOf, isFailure } from "../core/calls/outcome.ts";
+import { demandName } from "../core/keys.ts";
 import { idLengthMax, listedMethodsMax, messageBytesMax, methodLengthMax } from "../core/limits.ts";
 import type { Member } from "../core/placement.ts";
-import { demandName } from "../core/storage/keys.ts";
 import { isTypeName } from "../core/types.ts";
 import { timeoutMsMax } from "../options.ts";
 

@@ -4,9 +4,9 @@ import test from "ava";
 import fc from "fast-check";
 import { RecentIds } from "../../src/core/calls/recent-ids.ts";
 import { noSessions, recall, remember } from "../../src/core/calls/sessions.ts";
+import { lists, ObjectKeys, parseDue } from "../../src/core/keys.ts";
 import { decodeMember, encodeMember, holdOf, Placement } from "../../src/core/placement.ts";
 import { Draft } from "../../src/core/storage/draft.ts";
-import { lists, ObjectKeys, parseDue } from "../../src/core/storage/keys.ts";
 import { decodeRecord, newRecord, postponed } from "../../src/core/storage/record.ts";
 import {
   covers,

@@ -1,6 +1,6 @@
 // How runs and objects end: failures, cancellations, cleanup steps, and what stays in the store.
 import test, { type ExecutionContext } from "ava";
-import { ObjectKeys } from "../../src/core/storage/keys.ts";
+import { ObjectKeys } from "../../src/core/keys.ts";
 import { defineObject, type Objects } from "../../src/index.ts";
 import { testObjects as onNode } from "../../src/testing.ts";
 import { defineWorkflow, type Run, resultOf, WorkflowFailedError } from "../../src/workflows/index.ts";

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from "ava";
+import { ObjectKeys } from "../../src/core/keys.ts";
 import { Draft } from "../../src/core/storage/draft.ts";
-import { ObjectKeys } from "../../src/core/storage/keys.ts";
 import { decodeRecord, encodeRecord, noRecord } from "../../src/core/storage/record.ts";
 import { defineWorkflow, eventStream, resultOf, streamOf } from "../../src/workflows/index.ts";
 import { testObjects } from "../support/test-objects.ts";

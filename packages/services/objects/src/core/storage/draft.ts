@@ -2,9 +2,9 @@ import type { Condition, Step } from "@coterie/store";
 import type { Outcome } from "../calls/outcome.ts";
 import { blocksKept, idEntry } from "../calls/recent-ids.ts";
 import { type CallId, remember } from "../calls/sessions.ts";
+import { dueValue, type List, lists, type ObjectKeys } from "../keys.ts";
 import { callEntriesMax, commitBytes } from "../limits.ts";
 import { byteLength } from "../values/json.ts";
-import { dueValue, type List, lists, type ObjectKeys } from "./keys.ts";
 import {
   dueAt,
   encodeRecord,

@@ -1,7 +1,7 @@
 import { ObjectVersionError } from "../../errors.ts";
 import { fitted, highestSince, noSessions, type Sessions } from "../calls/sessions.ts";
+import { lists } from "../keys.ts";
 import { timeMax, valueBytesMax } from "../limits.ts";
-import { lists } from "./keys.ts";
 import type { StreamPage } from "./stream-pages.ts";
 
 /** The numbers of a list's entries. Entries below `first` are deleted, and those below `swept` have also left the store. */

@@ -1,7 +1,7 @@
 // A deleted object's record leaves the store in the end. Before that, what must outlast the record is merged into one small
 // summary for the type.
 import { murmur3 } from "@coterie/hashing";
-import { padded } from "./keys.ts";
+import { padded } from "../keys.ts";
 
 export interface Removed {
   /** The highest `since` of the calls in all removed records. A call with a higher `since` cannot be one of them. */

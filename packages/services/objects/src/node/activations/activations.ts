@@ -1,7 +1,7 @@
 import { type Cancel, StoppedError, Waiting } from "@coterie/host";
 import type { Probe, Request, Response, Verdict } from "../../core/calls/messages.ts";
 import { failed } from "../../core/calls/outcome.ts";
-import { type Due, ObjectKeys } from "../../core/storage/keys.ts";
+import { type Due, ObjectKeys } from "../../core/keys.ts";
 import { busy } from "../calls/caller.ts";
 import { Handover } from "../placement/handover.ts";
 import { Activation, type ActivationParts, type Job } from "./activation.ts";

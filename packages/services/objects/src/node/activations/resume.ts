@@ -2,8 +2,8 @@
 
 import type { Request, Verdict } from "../../core/calls/messages.ts";
 import { isFailure } from "../../core/calls/outcome.ts";
+import type { ObjectKeys } from "../../core/keys.ts";
 import { resumeMethod } from "../../core/runtime.ts";
-import type { ObjectKeys } from "../../core/storage/keys.ts";
 import type { Parts } from "../parts.ts";
 
 interface AwakeRun {

@@ -12,10 +12,10 @@ import {
   type OuterKeys,
   outerKeysKey,
 } from "../../core/connections.ts";
+import { numberOf } from "../../core/keys.ts";
 import { callBytesMax, callEntriesMax, stateBytesMax, timeMax, valueBytesMax } from "../../core/limits.ts";
 import { type Runtime, runtimeKey, startAccepted, startWithOptions } from "../../core/runtime.ts";
 import { type Changes, type Draft, entryBytes } from "../../core/storage/draft.ts";
-import { numberOf } from "../../core/storage/keys.ts";
 import type { ObjectType } from "../../core/types.ts";
 import { decode, encode } from "../../core/values/json.ts";
 import type { Item, ItemPageOptions, Items, MethodContext, ObjectContext } from "../../definition.ts";

@@ -2,8 +2,8 @@
 // entry in the list of nodes is marked as doubted, and a live node then writes its entry again. An entry that stays marked is
 // removed, as if its lease had ended. A wrong removal costs repeated work but never safety, because commits are conditional.
 import { errorText, sleep } from "@coterie/host";
+import { nodesPrefix } from "../../core/keys.ts";
 import { decodeMember, encodeMember, type Member } from "../../core/placement.ts";
-import { nodesPrefix } from "../../core/storage/keys.ts";
 import type { Parts } from "../parts.ts";
 import { withReserve } from "../storage/reserve.ts";
 

@@ -1,7 +1,7 @@
 import type { Cancel } from "@coterie/host";
+import type { ObjectKeys } from "../../core/keys.ts";
 import { holdOf } from "../../core/placement.ts";
 import { InterruptedError, type Runtime } from "../../core/runtime.ts";
-import type { ObjectKeys } from "../../core/storage/keys.ts";
 import type { Parts } from "../parts.ts";
 import type { Ownership } from "./registry.ts";
 

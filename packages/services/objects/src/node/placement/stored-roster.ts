@@ -1,7 +1,7 @@
 import type { Wait } from "@coterie/host";
 import type { Page, Store } from "@coterie/store";
+import { nodesPrefix } from "../../core/keys.ts";
 import { encodeMember, type Member } from "../../core/placement.ts";
-import { nodesPrefix } from "../../core/storage/keys.ts";
 import { withReserve } from "../storage/reserve.ts";
 import type { Listed, Listing, Roster } from "../wiring.ts";
 

@@ -2,7 +2,7 @@ import { Batcher } from "@coterie/service-blocks/internal";
 import type { Condition } from "@coterie/store";
 import { isClient } from "../../core/addresses.ts";
 import { highestSince } from "../../core/calls/sessions.ts";
-import { type ObjectKeys, removedKey } from "../../core/storage/keys.ts";
+import { type ObjectKeys, removedKey } from "../../core/keys.ts";
 import type { ObjectRecord } from "../../core/storage/record.ts";
 import {
   covers,

@@ -2,7 +2,7 @@
 // A transaction that must succeed shortens that value, and is then no larger on balance.
 import { asRunningWork, type Wait } from "@coterie/host";
 import { type Step, type Store, StoreLimitError, type Txn, type TxnResult } from "@coterie/store";
-import { reserveKey } from "../../core/storage/keys.ts";
+import { reserveKey } from "../../core/keys.ts";
 import { shares } from "../../core/storage/reserve-shares.ts";
 
 interface Parts {

@@ -1,5 +1,5 @@
 // Decides which runs of a type get a slot. Its queues are keys in the store, and it reads only their first entries.
-import { limitsPrefix, padded } from "../../core/storage/keys.ts";
+import { limitsPrefix, padded } from "../../core/keys.ts";
 import type { RunObject } from "../state.ts";
 import type { Workflow } from "../workflow.ts";
 import { OuterView } from "./outer-view.ts";

@@ -1,7 +1,7 @@
 // Deletes a finished run without waking it. The commit is conditional like any other, so it is safe next to the run's node.
 import { StoreLimitError } from "@coterie/store";
+import { lists } from "../../core/keys.ts";
 import type { Draft } from "../../core/storage/draft.ts";
-import { lists } from "../../core/storage/keys.ts";
 import { dueAt, encodeRecord, purged } from "../../core/storage/record.ts";
 import { shares } from "../../core/storage/reserve-shares.ts";
 import type { Parts } from "../../node/parts.ts";

@@ -1,9 +1,9 @@
 import { endsWithin, sleep } from "@coterie/host";
 import { isFullError } from "@coterie/store/face";
 import type { Request } from "../../core/calls/messages.ts";
+import type { ObjectKeys } from "../../core/keys.ts";
 import { isReading } from "../../core/runtime.ts";
 import type { Commit } from "../../core/storage/draft.ts";
-import type { ObjectKeys } from "../../core/storage/keys.ts";
 import { shareOf, shares } from "../../core/storage/reserve-shares.ts";
 import type { Parts } from "../../node/parts.ts";
 import type { Committer } from "../../node/storage/committer.ts";

@@ -2,7 +2,7 @@
 import { asRunningWork, errorText } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { StoreLimitError } from "@coterie/store";
-import { runsPrefix } from "../../core/storage/keys.ts";
+import { runsPrefix } from "../../core/keys.ts";
 import type { Parts } from "../../node/parts.ts";
 import type { Registry } from "../../node/placement/registry.ts";
 import { entriesOf, idAt, markKey, readMark, readRun, scanRuns } from "./run-index.ts";

@@ -1,7 +1,7 @@
 // Walks through the index of runs, the newest run first. `searchRuns` and the console's searches use it.
 
+import type { KeyRange } from "../../core/keys.ts";
 import { timeMax } from "../../core/limits.ts";
-import type { KeyRange } from "../../core/storage/keys.ts";
 import type { RunStatus } from "../types.ts";
 import { listOf, placeOf, statuses } from "./run-index.ts";
 

@@ -1,8 +1,8 @@
 // The index of runs. A run has one entry, and one more for each tag. Its own commits write them.
 import type { Wait } from "@coterie/host";
+import { keysOf, ObjectKeys, padded, reserveKey, runsPrefix, typePrefix } from "../../core/keys.ts";
 import { timeMax } from "../../core/limits.ts";
 import { runtimeOf } from "../../core/runtime.ts";
-import { keysOf, ObjectKeys, padded, reserveKey, runsPrefix, typePrefix } from "../../core/storage/keys.ts";
 import { decodeRecord, type ObjectRecord } from "../../core/storage/record.ts";
 import { decode } from "../../core/values/json.ts";
 import type { Objects } from "../../definition.ts";

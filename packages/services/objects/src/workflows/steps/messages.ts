@@ -1,7 +1,7 @@
 import { messagesOf } from "@coterie/host";
 import { continuing } from "@coterie/service-blocks/internal";
+import { removedKey, typePrefix } from "../../core/keys.ts";
 import { accepts, hooksOf, isInvalidInput, limiterName, runtimeOf } from "../../core/runtime.ts";
-import { removedKey, typePrefix } from "../../core/storage/keys.ts";
 import type { Objects } from "../../definition.ts";
 import type { Job, Jobs } from "../background-work.ts";
 import { watchKeyOf } from "../jobs/job-retries.ts";

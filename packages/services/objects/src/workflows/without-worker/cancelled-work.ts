@@ -2,7 +2,7 @@
 // worker repeats that, and waits for their reports.
 
 import { errorText, type Host, type Wait } from "@coterie/host";
-import { ObjectKeys } from "../../core/storage/keys.ts";
+import { ObjectKeys } from "../../core/keys.ts";
 import { decodeRecord } from "../../core/storage/record.ts";
 import { decode } from "../../core/values/json.ts";
 import type { Objects } from "../../definition.ts";

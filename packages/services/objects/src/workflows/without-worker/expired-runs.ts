@@ -1,5 +1,5 @@
 // Deletes the ended runs of workflows that no process defines, when their time has passed. A stand-in handles their alarms.
-import { dueKey, ObjectKeys, parseDue } from "../../core/storage/keys.ts";
+import { dueKey, ObjectKeys, parseDue } from "../../core/keys.ts";
 import type { Objects } from "../../definition.ts";
 import type { Activations } from "../../node/activations/activations.ts";
 import { deliverOutbox } from "./cancelled-work.ts";

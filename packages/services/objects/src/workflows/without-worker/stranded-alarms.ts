@@ -1,4 +1,4 @@
-import { type Due, dueKey, indexPrefix, ObjectKeys, parseDue, runsPrefix } from "../../core/storage/keys.ts";
+import { type Due, dueKey, indexPrefix, ObjectKeys, parseDue, runsPrefix } from "../../core/keys.ts";
 import { parkedAt } from "../../core/storage/record.ts";
 import type { Parts } from "../../node/parts.ts";
 import type { Registry } from "../../node/placement/registry.ts";

@@ -1,7 +1,7 @@
 import type { Entry } from "@coterie/store";
-import { ObjectOptionError } from "../../errors.ts";
-import { nameBytesMax } from "../limits.ts";
-import { byteLength } from "../values/json.ts";
+import { ObjectOptionError } from "../errors.ts";
+import { nameBytesMax } from "./limits.ts";
+import { byteLength } from "./values/json.ts";
 
 /** The numbered lists of an object: items, broadcasts, the results of calls with an id, and blocks of earlier ids. */
 export type List = "i" | "b" | "r" | "h";
