@@ -1,3 +1,4 @@
+// For peers with version 1 of the wire format: commit c4da70b, before release 0.1.0.
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import type { Counters } from "../metrics.ts";

@@ -1,3 +1,4 @@
+// Routing ids keep this layout for peers with version 1 of the wire format: commit c4da70b, before release 0.1.0.
 import { randomBytes } from "node:crypto";
 import type { NodeId } from "@coterie/ports";
 

@@ -1,4 +1,4 @@
-// For protocols that still use the original names of these classes, methods and functions.
+// For protocols that still use the names of commit 9f053788, before release 0.1.0.
 import type { Entry } from "@coterie/log-engine";
 import * as leader from "@coterie/raft/leader";
 import { MemberState } from "@coterie/raft/leader";
