@@ -9,13 +9,8 @@ export * from "./core/merkle/proofs.ts";
 export { type Proven, type Trust, type VerifiedReceipt, verifyReceipt } from "./core/receipt.ts";
 export { type Checkpoint, checkpointText, readCheckpoint } from "./core/signatures/checkpoint.ts";
 export { type KeyPeriod, verifyKeys } from "./core/signatures/key-history.ts";
-export {
-  createKey,
-  type KeyKind,
-  type SecretKey,
-  type VerifierKey,
-  verifierOf,
-} from "./core/signatures/keys.ts";
+export type { KeyKind, SecretKey, VerifierKey } from "./core/signatures/keys.ts";
+export { createKey, verifierOf } from "./core/signatures/keys.ts";
 export type { Cosigned } from "./core/witnesses/cosignature.ts";
 export * from "./errors.ts";
 export { createLedger } from "./node/create-ledger.ts";

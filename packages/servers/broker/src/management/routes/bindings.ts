@@ -5,16 +5,8 @@ import { type Binding, Exchange } from "../../core/routing/exchange.ts";
 import { jsonOf, short } from "../fields.ts";
 import { badRequest, notFound } from "../http-error.ts";
 import { listed, shown } from "../listing.ts";
-import {
-  type Caller,
-  done,
-  type Reply,
-  type Request,
-  type Route,
-  send,
-  vhostOf,
-  vhostsOf,
-} from "../route.ts";
+import type { Caller, Reply, Request, Route } from "../route.ts";
+import { done, send, vhostOf, vhostsOf } from "../route.ts";
 import { exchangeName, exchangeOf } from "./exchanges.ts";
 import { queueOf } from "./queues.ts";
 

@@ -1,13 +1,8 @@
 import { emptyRoot, type Hash, isSame } from "../../core/merkle/hashes.ts";
 import { type FullTile, TreeEdge } from "../../core/merkle/merkle-tree.ts";
 import type { ConsistencyProof, InclusionProof } from "../../core/merkle/proofs.ts";
-import {
-  consistencyPath,
-  hashOf,
-  inclusionPath,
-  type Range,
-  subtreesOf,
-} from "../../core/merkle/subtrees.ts";
+import type { Range } from "../../core/merkle/subtrees.ts";
+import { consistencyPath, hashOf, inclusionPath, subtreesOf } from "../../core/merkle/subtrees.ts";
 import { hashesAt, placeOf, Tile, type TilePlace, tilePath, tileWidth } from "../../core/merkle/tiles.ts";
 import { LedgerDamagedError } from "../../errors.ts";
 import type { PublicFile, PublicFiles } from "../public-files.ts";

@@ -1,10 +1,5 @@
-import {
-  isSecretKey,
-  readSigner,
-  readVerifier,
-  type Signer,
-  type Verifier,
-} from "../../core/signatures/keys.ts";
+import type { Signer, Verifier } from "../../core/signatures/keys.ts";
+import { isSecretKey, readSigner, readVerifier } from "../../core/signatures/keys.ts";
 import { LedgerOptionError } from "../../errors.ts";
 
 /** The keys with which a ledger is opened. */
