@@ -89,12 +89,12 @@ export const orphanedText = "The parent no longer waits for this run.";
 const inspectedStepsMax = 50;
 
 /** A workflow without code. It stores each change, and sets the alarm, so that a worker continues the run. */
-function storingWorkflow(version: number, input: Driver["input"], keepMs?: number): AnyDefinition {
+export function standInType(type: string, known?: ObjectType): ObjectType {
   const hooks: WorkflowHooks = { starts, onAlarmLost() {} };
   const driver: Driver = {
-    version,
-    input,
-    keepMs,
+    version: known?.version ?? 1,
+    input: known?.workflow?.input ?? null,
+    keepMs: known?.workflow?.keepMs,
     advance: async (object, cancelNow) =>
       cancelNow === undefined ? object.setAlarm({ afterMs: 0 }) : endWithoutCode(object, cancelNow),
     needsReplay: () => false,
@@ -104,22 +104,15 @@ function storingWorkflow(version: number, input: Driver["input"], keepMs?: numbe
     if (object.state.run?.parent?.step === parent.step) await cancel(object, driver, orphanedText, false);
   };
   const methods = { ...sharedMethods(driver), ...asRunMethods({ _cancelChild }) };
-  return {
+  const definition: AnyDefinition = {
     ...{ [hooksKey]: hooks },
     initial: { run: null },
     methods: methods as never,
     onAlarm: asRunMethod(expireWithoutCode) as never,
   };
+  // Version 0 in a record lets any worker take the run, and store its own version.
+  return { ...typeOf(type, definition), version: 0 };
 }
-
-/** Version 0 in a record lets any worker take the run, and store its own version. */
-export const standInType = (type: string, known?: ObjectType): ObjectType => ({
-  ...typeOf(
-    type,
-    storingWorkflow(known?.version ?? 1, known?.workflow?.input ?? null, known?.workflow?.keepMs),
-  ),
-  version: 0,
-});
 
 /** `resultOf` and `listRuns` call `_summary`. */
 export function sharedMethods(driver: Driver): RunMethods {

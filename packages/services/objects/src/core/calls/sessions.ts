@@ -1,5 +1,4 @@
 // An object remembers the calls of each calling process until that process has the results, so a retry is never applied twice.
-
 import { valueBytesMax } from "../limits.ts";
 import { byteLength } from "../values/json.ts";
 import type { Outcome } from "./outcome.ts";

@@ -1,5 +1,4 @@
 // Tells a run that its work has ended. The work keeps the run awake on this node, so the first attempt goes straight into its queue.
-
 import type { Request, Verdict } from "../../core/calls/messages.ts";
 import { isFailure } from "../../core/calls/outcome.ts";
 import type { ObjectKeys } from "../../core/keys.ts";

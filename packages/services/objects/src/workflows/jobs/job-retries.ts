@@ -1,7 +1,6 @@
 // A run gives its slot back while its jobs wait for their retries. The queue reports only the end of a job, so the run asks. Before
 // a retry, the run wants a slot again, and delays the job until it has one. Each delay is short, so the job outlasts a lost worker.
 // A delay would cost a job its place in its key, or a part of its time limit. So such a job keeps the slot, and is never delayed.
-
 import { isInvalidInput } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";
 import { jobsOf } from "../background-work.ts";

@@ -1,5 +1,4 @@
 // Walks through the index of runs, the newest run first. `searchRuns` and the console's searches use it.
-
 import type { KeyRange } from "../../core/keys.ts";
 import { timeMax } from "../../core/limits.ts";
 import type { RunStatus } from "../types.ts";

@@ -1,5 +1,4 @@
 // What a process can do with a run although no worker has the workflow's code.
-
 import { limiterName } from "../../core/runtime.ts";
 import { alarmDue, decodeRecord } from "../../core/storage/record.ts";
 import { jobsOf } from "../background-work.ts";

@@ -1,5 +1,4 @@
-import type { SqliteFile } from "@coterie/disk-state/internal";
-import { type IndexPage, KeyIndex, RowCache } from "@coterie/disk-state/internal";
+import { type IndexPage, KeyIndex, RowCache, type SqliteFile } from "@coterie/disk-state/internal";
 import { type Bytes, isOneKey, type KeyRange } from "../../core/key-range.ts";
 import {
   detached,
