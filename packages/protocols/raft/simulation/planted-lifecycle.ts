@@ -25,7 +25,7 @@ export const lifecycle: readonly PlantedBug[] = [
   bug(
     "version-not-logged",
     "applies a newer command in the way of its own release",
-    `${engine}/node/commands.ts`,
+    `${engine}/node/proposals/commands.ts`,
     { find: "raisesTo: version,", replace: "" },
     40,
     suite,

@@ -46,11 +46,7 @@ export {
 } from "./node/consensus-groups.ts";
 export { type ConsensusOptions, consensusOptionNames } from "./node/consensus-options.ts";
 export { openConsensus } from "./node/member.ts";
-export {
-  type GroupsRecovery,
-  type GroupsRecoveryReport,
-  recoverGroups,
-} from "./node/recovery/recover-groups.ts";
+export * from "./node/recovery/recover-groups.ts";
 export {
   type QuorumRecovery,
   type QuorumRecoveryReport,

@@ -52,14 +52,8 @@ import {
   takeTurnedAway,
 } from "./proposals/proposals.ts";
 import { mayBeAlive, noteActivity, peerChanged, sendDueHeartbeats, wakeOnMessage } from "./quiescence.ts";
-import {
-  flushReads,
-  freshAt,
-  leaseIndex,
-  onQuorumRead,
-  onReadRequest,
-  onReadResponse,
-} from "./reads/reads.ts";
+import { leaseIndex } from "./reads/read-lease.ts";
+import { flushReads, freshAt, onQuorumRead, onReadRequest, onReadResponse } from "./reads/reads.ts";
 import { applyCommitted } from "./replication/applying.ts";
 import { type FollowerStatus, followerStatus } from "./replication/follower-status.ts";
 import {
@@ -81,7 +75,7 @@ import { timeoutFor } from "./timeouts.ts";
  * The pure core of a log with one leader at a time. Raft, Multi-Paxos and Zab add the leader election. Each input changes the
  * state at once. The effects are returned by the next `drain`, so inputs that arrive together share messages and writes.
  *
- * The main methods are described in `OrderingCore`. The other methods call functions in this folder, where they are described.
+ * The main methods are described in `OrderingCore`. The other methods call functions in other files, where they are described.
  */
 export abstract class LeaderCore<
   Body extends { $case: string; value: unknown },
