@@ -22,8 +22,7 @@ export class PerformingMysqlSession implements MysqlSession {
 
   constructor(perform: Perform) {
     this.perform = perform;
-    this.query = <Row>(text: string, values?: unknown) =>
-      perform({ text, values }) as Promise<MysqlResult<Row>>;
+    this.query = (text, values) => perform({ text, values }) as Promise<MysqlResult<never>>;
   }
 }
 
