@@ -1,4 +1,3 @@
-// For peers with version 1 of the wire format: commit c4da70b, before release 0.1.0.
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import type { Counters } from "../metrics.ts";
@@ -24,9 +23,9 @@ const unprovenMax = 10_000;
 const askedMax = 30;
 
 /**
- * How nodes with version 1 of the wire format prove their ids. CURVE assures a client of the server's key, but tells the server
- * only that some admitted key has connected. The server therefore sends a challenge to the node that the connection claims to
- * come from. It uses its own link to that node, because this link is bound to that node's key:
+ * How nodes with version 1 of the wire format (commit c4da70b, before release 0.1.0) prove their ids. CURVE assures a client of the
+ * server's key, but tells the server only that some admitted key has connected. The server therefore sends a challenge to the node
+ * that the connection claims to come from. It uses its own link to that node, because this link is bound to that node's key:
  *
  *     A -> B   over A's link, bound to B's key:  HELLO, from a routing id with a nonce that only B can see
  *     B -> A   over B's link, bound to A's key:  CHALLENGE, that nonce and a token that only A can see

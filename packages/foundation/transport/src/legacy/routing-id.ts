@@ -1,9 +1,8 @@
-// Routing ids keep this layout for peers with version 1 of the wire format: commit c4da70b, before release 0.1.0.
 import { randomBytes } from "node:crypto";
 import type { NodeId } from "@coterie/ports";
 
 /**
- * What version 1 of the wire format encodes in the routing id of a connection:
+ * Peers with version 1 of the wire format (commit c4da70b, before release 0.1.0) need this layout of a routing id:
  *
  *     lane from "#" epoch ">" to "@" address ["!" nonce]      for instance  ca#jxp3s4h>b@tcp://127.0.0.1:7101
  *
