@@ -17,14 +17,7 @@ export {
   reportRepair,
   type Scrub,
 } from "./monitoring/health.ts";
-export {
-  fieldsOfError,
-  type Log,
-  type LogFields,
-  type Logger,
-  type LogLevel,
-  openLog,
-} from "./monitoring/log.ts";
+export * from "./monitoring/log.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./monitoring/metrics.ts";
 export { allowingForLinks, LateAnswers } from "./network/late-answers.ts";
 export { checkNode } from "./node-version.ts";
