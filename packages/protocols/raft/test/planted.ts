@@ -27,7 +27,7 @@ export const planted = [
   {
     name: "lease-before-the-first-commit",
     what: "reads by its lease before it knows what is committed",
-    file: "src/core/reads/read-lease.ts",
+    file: "src/core/reads/local-reads.ts",
     find: 'leaseReads && s.role === "leader" && s.commit >= s.termStart',
     replace: 'leaseReads && s.role === "leader"',
     test: "test/quick.test.ts",

@@ -52,8 +52,8 @@ import {
   takeTurnedAway,
 } from "./proposals/proposals.ts";
 import { mayBeAlive, noteActivity, peerChanged, sendDueHeartbeats, wakeOnMessage } from "./quiescence.ts";
-import { leaseIndex } from "./reads/read-lease.ts";
-import { flushReads, freshAt, onQuorumRead, onReadRequest, onReadResponse } from "./reads/reads.ts";
+import { freshAt, leaseIndex } from "./reads/local-reads.ts";
+import { flushReads, onQuorumRead, onReadRequest, onReadResponse } from "./reads/reads.ts";
 import { applyCommitted } from "./replication/applying.ts";
 import { type FollowerStatus, followerStatus } from "./replication/follower-status.ts";
 import {

@@ -1,5 +1,3 @@
-import type { ReplicationState } from "../replication-state.ts";
-
 /** A sole voter gets no responses, so its rounds stay unconfirmed until the next read. */
 const roundsMax = 2_048;
 
@@ -66,16 +64,4 @@ export class Lease {
     if (this.#confirmed <= this.waivedRound!) return Number.NEGATIVE_INFINITY;
     return this.#revoked ? Number.NEGATIVE_INFINITY : this.#from + loyaltyMs;
   }
-}
-
-/** With `leasesOnDemand`, a leader keeps its lease for this many election timeouts after a lease read. */
-const leaseWantedTimeouts = 10;
-
-/** The index up to which this leader may read at once by its lease; undefined without a lease. */
-export function leaseIndex(s: ReplicationState): number | undefined {
-  const { electionTimeoutMs, clockDriftMax, leaseReads } = s.options;
-  if (leaseReads && s.options.leasesOnDemand)
-    s.reads.lease.wantedUntil = s.now + leaseWantedTimeouts * electionTimeoutMs;
-  const leads = leaseReads && s.role === "leader" && s.commit >= s.termStart;
-  return leads && s.now < s.reads.lease.until(electionTimeoutMs * (1 - clockDriftMax)) ? s.commit : undefined;
 }

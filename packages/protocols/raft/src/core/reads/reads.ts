@@ -109,12 +109,3 @@ function onLogEnd(s: ReplicationState, from: NodeId, { ticket, index }: ReadResp
     s.ask({ type: "read-ready", ticket: asked, index: s.commit });
   }
 }
-
-/**
- * Returns a time on this node's clock. The state at `applied` includes everything that was committed on any node before that
- * time. A leader learns the time from confirmed heartbeat rounds, a follower from the stamps that the leader returns.
- */
-export function freshAt(s: ReplicationState, applied: number): number {
-  const leads = s.role === "leader" && s.commit >= s.termStart && s.commit <= applied;
-  return Math.max(s.freshness.at(applied), leads ? s.reads.lease.confirmedAt : Number.NEGATIVE_INFINITY);
-}
