@@ -141,12 +141,9 @@ export class Scheduler implements Disposable {
     await this.#stored.put(this.#states.unsaved(), this.#timeOf()).catch(() => {});
   }
 
-  problems(): ScheduleProblem[] {
-    return this.#states.problems();
-  }
-
+  /** Static, because `@coterie/cluster` 0.4.0 calls it so. */
   static problems(scheduler: Scheduler): ScheduleProblem[] {
-    return scheduler.problems();
+    return scheduler.#states.problems();
   }
 
   /** Stops a schedule at once, so that it adds no run after it was changed or removed. */
