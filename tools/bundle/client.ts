@@ -22,14 +22,15 @@ const serverCode: readonly RegExp[] = [
   /^transport\/(?!link\/(window|pace)\.)/,
   /\/gen\//,
   /^host\/(?!errors)/,
-  /^log-engine\/(?!errors|consensus-errors|options|overload\/|node\/session\.|groups\/failure-detector)/,
+  /^log-engine\/(?!errors|consensus-errors|options|overload\/|node\/proposals\/session\.|groups\/failure-detector)/,
   /^state-machine\/(replica|sessions|simple|snapshot)/,
   /^server-shell\/node\//,
   /^service-blocks\/(marker|members\/|open-group)/,
   /^client-protocol\/gateway\/(connection|gateway|served-log)/,
   /^cluster\/(core|backup|gateway|legacy|local|node|peers|problems|recovery|settings|thread)/,
   /^cluster\/(http\/(api|routes)|tokens\/(?!tokens\.|client-token|token-source)|share-folder|verify-backup)/,
-  /^(store|queue|coordination)\/(core\/(machine|state|snapshot|version-store)|node\/(open\.|disk\/))/,
+  /^(store|queue|coordination)\/(core\/(machine|state|(encoding\/)?snapshot|keyspace\/version-store)|node\/(open\.|disk\/))/,
+  /^store\/legacy\//,
 ];
 
 /**
@@ -110,7 +111,7 @@ async function chunksOf(options: BuildOptions): Promise<OutputChunk[]> {
 /** The services that a script does not need to add a job. Their errors and definers are exported, so they load at once. */
 const lazyServices = {
   objects:
-    /\/hashing\/src\/|\/objects\/src\/(node|remote|core\/(draft|placement|record|rich-text)|workflows\/(advance|attempts|execution|jobs|messages|microtasks|run-spans|step))/,
+    /\/hashing\/src\/|\/objects\/src\/(node|remote|legacy|call-checks|core\/(storage\/(draft|record)|placement|values\/rich-text)|workflows\/(advance|run-spans|step-|steps\/(attempts|messages|step)|replay\/(?!history)|retention\/(?!retention)|search\/index-repair|without-worker\/(?!without-code)))/,
   coordination: /\/coordination\/src\/(core|node|remote)\//,
   store: /\/store\/src\/(node|remote)\//,
 };
