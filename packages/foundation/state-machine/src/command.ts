@@ -26,17 +26,44 @@ const kinds = { plain: 0, once: 1, open: 2, close: 3 } as const;
  */
 const onceHeaderBytes = 1 + 3 * 8;
 
+const slabBytes = 8_192;
+
+/**
+ * Lets short commands share a buffer, because allocating a buffer for each command would cost more than encoding it. Each log needs
+ * its own: otherwise, every entry of a quiet log would keep a buffer full of a busy log's commands in memory.
+ */
+export class Slabs {
+  #slab: ArrayBuffer = new ArrayBuffer(0);
+  #used = slabBytes;
+
+  allocate(length: number): Uint8Array {
+    if (length > slabBytes / 8) return new Uint8Array(length);
+    if (this.#used + length > slabBytes) {
+      this.#slab = new ArrayBuffer(slabBytes);
+      this.#used = 0;
+    }
+    this.#used += length;
+    return new Uint8Array(this.#slab, this.#used - length, length);
+  }
+}
+
+const sharedSlabs = new Slabs();
+
 /** Throws `CommandFormatError` for numbers that are not valid counters. */
 export function encodeCommand(logged: LoggedCommand): Uint8Array {
+  return encodeCommandIn(sharedSlabs, logged);
+}
+
+export function encodeCommandIn(slabs: Slabs, logged: LoggedCommand): Uint8Array {
   switch (logged.kind) {
     case "plain": {
-      const bytes = allocate(1 + logged.command.length);
+      const bytes = slabs.allocate(1 + logged.command.length);
       bytes[0] = kinds.plain;
       bytes.set(logged.command, 1);
       return bytes;
     }
     case "once": {
-      const bytes = allocate(onceHeaderBytes + logged.command.length);
+      const bytes = slabs.allocate(onceHeaderBytes + logged.command.length);
       const view = new DataView(bytes.buffer, bytes.byteOffset, onceHeaderBytes);
       bytes[0] = kinds.once;
       setCounter(view, 1, logged.session);
@@ -54,21 +81,6 @@ export function encodeCommand(logged: LoggedCommand): Uint8Array {
       return bytes;
     }
   }
-}
-
-const slabBytes = 8_192;
-let slab = new ArrayBuffer(slabBytes);
-let slabUsed = 0;
-
-/** Short commands share a buffer, because allocating a buffer for each command would cost more than encoding it. */
-function allocate(length: number): Uint8Array {
-  if (length > slabBytes / 8) return new Uint8Array(length);
-  if (slabUsed + length > slabBytes) {
-    slab = new ArrayBuffer(slabBytes);
-    slabUsed = 0;
-  }
-  slabUsed += length;
-  return new Uint8Array(slab, slabUsed - length, length);
 }
 
 /** Throws `CommandFormatError`. */

@@ -31,3 +31,26 @@ test("a closed log rejects all calls without effect", async (t) => {
   const { mayCommit } = (await t.throwsAsync(log.propose({ add: 1 }), { code: "LOG_STOPPED" })) as never;
   t.false(mayCommit);
 });
+
+test("the entries of a quiet log do not keep a busy log's commands in memory", async (t) => {
+  const same = { encode: (bytes: Uint8Array) => bytes, decode: (bytes: Uint8Array) => bytes };
+  const open = (buffers: Set<ArrayBufferLike>) =>
+    createTestLog({
+      commands: same,
+      results: same,
+      apply(command: Uint8Array) {
+        buffers.add(command.buffer);
+        return new Uint8Array();
+      },
+      snapshot: () => [],
+      restore() {},
+    });
+  const held = new Set<ArrayBufferLike>();
+  await using quiet = await open(held);
+  await using busy = await open(new Set());
+  for (let i = 0; i < 20; i++) {
+    await quiet.propose(new Uint8Array(100));
+    await Promise.all(Array.from({ length: 10 }, () => busy.propose(new Uint8Array(1_000))));
+  }
+  t.true([...held].reduce((sum, { byteLength }) => sum + byteLength, 0) <= 8_192);
+});

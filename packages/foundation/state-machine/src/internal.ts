@@ -1,0 +1,1 @@
+export { encodeCommandIn, Slabs } from "./command.ts";
