@@ -17,6 +17,9 @@ const deflatedBytesMax = 131_072;
 /** Larger parts are mostly the application's own data, which repeats less. */
 const partBytesMax = 512;
 
+/** zlib's default is an output buffer of 16 KiB for each call, and a busy node would hold thousands between garbage collections. */
+const chunkSizeFor = (expectedBytes: number): number => Math.max(1_024, expectedBytes);
+
 /** Texts that most of these transactions contain. Stored logs refer to these bytes, so they must never change. */
 const dictionary: Buffer = Buffer.from(
   [
@@ -56,7 +59,8 @@ export function encodePacked(command: Command): Uint8Array | undefined {
   const body = Buffer.from(`${JSON.stringify([fields, numbers])}\n${texts}`, "latin1");
   const bytesMax = Math.min(deflatedBytesMax, partBytesMax * (conditions.length + steps.length));
   if (body.length < deflatedBytesMin || body.length > bytesMax) return withForm(forms.plain, body);
-  return withForm(forms.deflated, deflateRawSync(body, { dictionary, level: 1, windowBits: 13 }));
+  const chunkSize = chunkSizeFor(body.length >> 1);
+  return withForm(forms.deflated, deflateRawSync(body, { dictionary, level: 1, windowBits: 13, chunkSize }));
 }
 
 /** Copies the body, because the log keeps the result, and a `Buffer` may be a small part of a large block. */
@@ -72,8 +76,11 @@ export function decodePacked(bytes: Uint8Array): Command | undefined {
   const form = bytes[0];
   if (form !== forms.plain && form !== forms.deflated) return undefined;
   const rest = Buffer.from(bytes.buffer, bytes.byteOffset + 1, bytes.length - 1);
+  const chunkSize = chunkSizeFor(5 * rest.length);
   const body =
-    form === forms.plain ? rest : inflateRawSync(rest, { dictionary, maxOutputLength: deflatedBytesMax });
+    form === forms.plain
+      ? rest
+      : inflateRawSync(rest, { dictionary, maxOutputLength: deflatedBytesMax, chunkSize });
   let at = 0;
   // A slice of one long text would keep all of it in memory.
   const next = (length: number): Bytes => {
