@@ -398,6 +398,20 @@ test("a follower that is far behind receives entries that are only on the leader
   t.true(leader.is.log.residentFrom > 90, "what was read for a follower does not stay");
 });
 
+test("a leader keeps applied entries in memory for its followers, and few if it has none", (t) => {
+  const [alone, withFollower] = [["a"], ["a", "b"]].map((ids) => {
+    const cores = new Cores(ids);
+    const leader = cores.elect("a");
+    for (let i = 0; i < 30; i++) cores.propose("a", "x".repeat(100_000));
+    cores.settle();
+    t.is(commands(leader).length, 30);
+    t.is(leader.fetched, 0);
+    return leader.is.log.residentBytes;
+  });
+  t.true(alone! <= 2 ** 20, `${alone}`);
+  t.true(withFollower! > 3_000_000, `${withFollower}`);
+});
+
 test("entries that were read from the disk are not sent if the log has changed there", (t) => {
   const cores = new Cores(["a", "b", "c"], { logCacheBytes: 300 });
   const leader = cores.elect("a");

@@ -3,6 +3,8 @@ import type { ReplicationState } from "../replication-state.ts";
 
 /** The size of a slice in bytes. Entries are applied in slices, so that other work can run in between. */
 const sliceBytesMax = 65_536;
+/** The log's cache serves followers. A leader without any keeps only this much of what it has applied, for a member that joins. */
+const loneCacheBytes = 2 ** 20;
 
 /**
  * Passes committed entries to the state machine once they are durable here, so that the applied state never runs ahead of this
@@ -28,4 +30,5 @@ export function applyCommitted(s: ReplicationState): void {
   s.proposals.arrived(entries, s.id);
   s.proposals.releaseBefore(term);
   s.ask({ type: "apply", entries });
+  if (s.role === "leader" && s.progress.size === 0) s.log.evict(from - 1, loneCacheBytes);
 }
