@@ -1,6 +1,7 @@
 export { BareGroup } from "./bare.ts";
 export type { Bench, Better, Comparison, Contender, Figure, Row, Suite } from "./bench.ts";
 export { type BullMq, startBullMq } from "./bullmq.ts";
+export { type Dbos, startDbos } from "./dbos.ts";
 export { EtcdGroup, etcdVersion } from "./etcd.ts";
 export { buildGoPeer } from "./go.ts";
 export { Group, type GroupOptions } from "./group/group.ts";
@@ -9,6 +10,7 @@ export { type Answer, type Order, serve, type Usage } from "./group/orders.ts";
 export { LineProcess, serveLines } from "./line-process.ts";
 export { opsPerSecond } from "./micro.ts";
 export { type PgBoss, startPgBoss } from "./pg-boss.ts";
+export type { Standbys } from "./postgres.ts";
 export { processorMs } from "./processor-time.ts";
 export { LinkProxy } from "./proxy/link-proxy.ts";
 export { untilQuiet } from "./quiet.ts";

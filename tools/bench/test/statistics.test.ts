@@ -1,5 +1,5 @@
 import test from "ava";
-import { openLoop } from "../src/group/load.ts";
+import { openLoop, turn } from "../src/group/load.ts";
 import { opsPerSecond } from "../src/index.ts";
 import { isLevel, median, quantile, ratioToBest, shuffled } from "../src/statistics.ts";
 
@@ -26,6 +26,12 @@ test("in an open loop, a stall counts for every call that was due during it", as
     openLoop(100, 50, () => Promise.reject(new Error("refused")), clock),
     { message: "refused" },
   );
+});
+
+test("callers with a number of calls make exactly that many together", async (t) => {
+  let made = 0;
+  const { calls } = await turn({ callers: 4, calls: 10 }, async () => made++);
+  t.deepEqual([made, calls], [10, 10]);
 });
 
 test("the median is the middle figure, not the mean", (t) => {

@@ -1,123 +1,107 @@
 // Coterie as it is deployed, next to its peers: processes of the built `openCluster`, with a secret and the default storage.
-// npm run bench -- deployed [--only PART,PART] [--against FOLDER] [--rounds N] [--quick]
+// npm run bench -- deployed [--only PART,PART] [--against FOLDER] [--rounds N] [--short] [--quick]
 // `--against` adds another installed checkout of Coterie to the same rounds. `--quick` only shows that everything runs.
+// `--short` has fewer rounds and half the time for latencies. It measures the other checkout only in embedded puts, a client's
+// jobs and embedded workflows.
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { BareGroup, type Bench, type Contender } from "@coterie/bench";
+import type { Bench } from "@coterie/bench";
 import { root } from "../../../../tools/launch/projects.mjs";
-import { type FilledNode, fillNode } from "./deployed/catch-up.ts";
-import { build, type Checkout } from "./deployed/checkout.ts";
-import { bullMq, coterieEtcd, etcd, pgBoss } from "./deployed/contenders.ts";
-import { Deployment, firstWriteMs, ids, type Setup } from "./deployed/coterie.ts";
+import { build } from "./deployed/checkout.ts";
+import { ids } from "./deployed/coterie.ts";
+import {
+  bullMqPeers,
+  dbosPeer,
+  type Entrant,
+  etcdPeer,
+  etcdServers,
+  layers,
+  ours,
+  pgBossPeer,
+  threeNodes,
+} from "./deployed/entrants.ts";
+import { catchUp, failover, firstCalls, firstWrite } from "./deployed/fresh.ts";
 import type { Kind } from "./deployed/process.ts";
-import { Run } from "./deployed/run.ts";
-import { compareLatencies, compareSteadily, type Entrant, sample } from "./deployed/steady-state.ts";
+import { Run, type Step } from "./deployed/run.ts";
+import { type Field, latencies, rates } from "./deployed/steady-state.ts";
 
 export const peers: Readonly<Record<string, string>> = {
+  "@dbos-inc/dbos-sdk": "5.3.0",
   bullmq: "6.7.12",
   etcd3: "1.1.2",
   ioredis: "6.2.0",
   "pg-boss": "12.40.0",
 };
 
-const parts: Readonly<Record<string, (run: Run) => Promise<void>>> = {
-  put: (run) => compareSteadily(run, "put", [64, 1], [...threeNodes(run, "put"), etcdPeer(run, "put")]),
-  tasks: (run) =>
-    compareSteadily(
-      run,
-      "job with a result",
-      [64, 1],
-      [...threeNodes(run, "job"), ...bullMqs(run, "job"), pgBossPeer(run)],
+const titles: Readonly<Record<Kind, string>> = {
+  put: "put",
+  job: "job with a result",
+  lock: "lock and release",
+  object: "call to an object",
+  workflow: "workflow of three steps",
+};
+
+function onThree(kind: Kind, entrants: readonly Entrant[], title: string = titles[kind]): Field {
+  return { title: `${title}, three nodes`, kind, entrants };
+}
+
+function onOne(run: Run, kind: Kind, ...more: Entrant[]): Field {
+  return {
+    title: `${titles[kind]}, one node`,
+    kind,
+    entrants: [...ours(run, 1), ...bullMqPeers(run), ...more],
+  };
+}
+
+const lone = (run: Run, field: Field): Step => rates(run, field, { lone: run.rounds });
+const both = (run: Run, field: Field): Step => rates(run, field, { lone: run.rounds, busy: run.rounds });
+/** The main rows are close to their peers with a lone caller, so they get more rounds. */
+const close = (run: Run, field: Field): Step =>
+  rates(run, field, { lone: (run.isShort ? 5 : 3) * run.rounds, busy: (run.isShort ? 2 : 1) * run.rounds });
+
+/** The parts always run in this order, in which few systems wait for a later part. */
+const parts: Readonly<Record<string, (run: Run) => Step[]>> = {
+  etcd: (run) => [both(run, onThree("put", [...etcdServers(run), etcdPeer(run)], "put of etcd's client"))],
+  put: (run) => [close(run, onThree("put", [...threeNodes(run, "embedded"), etcdPeer(run)]))],
+  overhead: (run) => [both(run, onThree("put", layers(run), "overhead of a put"))],
+  tasks: (run) => [close(run, onThree("job", [...threeNodes(run, "client"), pgBossPeer(run, 2)]))],
+  workflows: (run) => [close(run, onThree("workflow", [...threeNodes(run, "embedded"), dbosPeer(run, 2)]))],
+  objects: (run) => [lone(run, onThree("object", threeNodes(run)))],
+  locks: (run) => [lone(run, onThree("lock", [...threeNodes(run), etcdPeer(run)]))],
+  // These systems run at the same time, so there is no room for another checkout.
+  latency: (run) => [
+    latencies(run, onThree("put", [...ours(run, 3), etcdPeer(run)])),
+    latencies(run, onThree("job", [...ours(run, 3), pgBossPeer(run, 2)])),
+  ],
+  "one-node": (run) => [
+    both(run, onOne(run, "job", pgBossPeer(run, 0))),
+    both(run, onOne(run, "workflow", dbosPeer(run, 0))),
+    lone(run, onOne(run, "object")),
+  ],
+  cold: (run) =>
+    (["put", "job", "workflow"] as const).map((kind) =>
+      firstCalls(run, `${titles[kind]}, three nodes`, kind),
     ),
-  workflows: (run) =>
-    compareSteadily(
-      run,
-      "workflow of three steps",
-      [64],
-      [...threeNodes(run, "workflow"), ...bullMqs(run, "workflow")],
-    ),
-  objects: (run) =>
-    compareSteadily(run, "call to an object", [1], [...threeNodes(run, "object"), ...bullMqs(run, "object")]),
-  locks: (run) =>
-    compareSteadily(run, "lock and release", [1], [...threeNodes(run, "lock"), etcdPeer(run, "lock")]),
-  async latency(run) {
-    // These systems run at the same time, so there is no room for another checkout.
-    await compareLatencies(run, "put", [...ourSetups(run, 3, "put"), etcdPeer(run, "put")]);
-    const [synced] = bullMqs(run, "job");
-    await compareLatencies(run, "job with a result", [...ourSetups(run, 3, "job"), synced, pgBossPeer(run)]);
-  },
-  async "one-node"(run) {
-    const entrants = (kind: "job" | "workflow"): Entrant[] => [
-      ...ourSetups(run, 1, kind),
-      ...bullMqs(run, kind),
-    ];
-    await compareSteadily(run, "job with a result", [64, 1], [...entrants("job"), pgBossPeer(run)]);
-    await compareSteadily(run, "workflow of three steps", [64], entrants("workflow"));
-  },
-  async "catch-up"(run) {
-    await run.stopUnused();
-    await using stack = new AsyncDisposableStack();
-    const [keys, rounds] = [run.isQuick ? 20_000 : 500_000, Math.ceil(run.rounds / 2)];
-    const nodes = new Map<Checkout, FilledNode>();
-    const fill = (checkout: Checkout): Promise<boolean> =>
-      run.attempt(`filling a node of ${checkout.cluster}`, async () => {
-        nodes.set(checkout, stack.use(await fillNode(checkout, keys, rounds)));
-      });
-    await Promise.all([fill(run.ours), run.against && fill(run.against)]);
-    const name = `catch-up with ${keys.toLocaleString("en")} keys of 1 KB`;
-    await compareTimes(run, name, async (checkout) => nodes.get(checkout)?.catchUpMs() ?? Number.NaN, rounds);
-  },
-  overhead: (run) =>
-    compareSteadily(
-      run,
-      "overhead of a put",
-      [64, 1],
-      [
-        coterie(run, "ours", run.ours, "embedded", 3, "put"),
-        coterie(run, "unencrypted", run.ours, "unencrypted", 3, "put"),
-        { name: "bare", role: "three nodes", start: () => BareGroup.start() },
-      ],
-    ),
-  etcd(run) {
-    const servers = (name: string, checkout: Checkout | undefined): Entrant[] =>
-      checkout ? [{ name, role: "three nodes", start: () => coterieEtcd(run.bench, checkout) }] : [];
-    const entrants = [...servers("ours", run.ours), ...servers("against", run.against), etcdPeer(run, "put")];
-    return compareSteadily(run, "put of etcd's client", [64, 1], entrants);
-  },
-  async failover(run) {
-    // Sixteen callers soon reach an object of the killed node.
-    for (const [name, kind, callers] of [
-      ["store", "put", 1],
-      ["objects", "object", 16],
-    ] as const)
-      await compareTimes(run, `longest call after kill -9 of the leader, ${name}`, async (checkout) => {
-        await using deployment = await Deployment.start(checkout, "embedded", 3);
-        await deployment.open(kind);
-        await sample(deployment, { callers, durationMs: run.turnMs / 2 });
-        return await deployment.longestCallAfterKill(callers);
-      });
-  },
-  async start(run) {
-    await compareTimes(run, "one new node, until its first write", (checkout) =>
-      firstWriteMs(checkout, ["a"]),
-    );
-    await compareTimes(run, "three new nodes, until each has written", (checkout) =>
-      firstWriteMs(checkout, ids),
-    );
-  },
+  "catch-up": (run) => [catchUp(run)],
+  // Sixteen callers soon reach an object of the killed node.
+  failover: (run) => [failover(run, "store", "put", 1), failover(run, "objects", "object", 16)],
+  start: (run) => [
+    firstWrite(run, "one new node, until its first write", ["a"]),
+    firstWrite(run, "three new nodes, until each has written", ids),
+  ],
 };
 
 export async function run(bench: Bench): Promise<void> {
-  const text = { type: "string" } as const;
+  const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const;
   const { values } = parseArgs({
     args: [...bench.args],
-    options: { only: text, against: text, rounds: text, quick: { type: "boolean" } },
+    options: { only: text, against: text, rounds: text, short: flag, quick: flag },
   });
   const names = values.only?.split(",") ?? Object.keys(parts);
   for (const name of names)
     if (!Object.hasOwn(parts, name))
       throw new Error(`there is no part "${name}"; there are: ${Object.keys(parts).join(", ")}`);
-  const rounds = Number(values.rounds ?? (values.quick ? 1 : 7));
+  const rounds = Number(values.rounds ?? (values.quick ? 1 : values.short ? 3 : 7));
   if (!Number.isInteger(rounds) || rounds < 1) throw new Error("--rounds must be a whole number above 0");
   await using run = new Run(bench, {
     // npm runs its scripts in the repository's root, and names the user's folder in INIT_CWD.
@@ -126,78 +110,20 @@ export async function run(bench: Bench): Promise<void> {
     ours: build(root),
     rounds,
     isQuick: values.quick === true,
+    isShort: values.short === true,
   });
   bench.note(
     "ours: embedded, with a secret. client: the same program in clients. The ratio compares ours with the best peer.",
   );
-  for (const name of names) {
+  const waiting = Object.entries(parts)
+    .filter(([name]) => names.includes(name))
+    .map(([name, stepsOf]) => ({ name, steps: stepsOf(run) }));
+  for (const { name, steps } of waiting) {
     const began = performance.now();
-    await run.attempt(name, () => parts[name]!(run));
+    for (let step = steps.shift(); step; step = steps.shift()) {
+      await run.attempt(name, step.measure);
+      await run.keepFor(waiting.flatMap((part) => part.steps));
+    }
     bench.note(`The part ${name} took ${Math.round((performance.now() - began) / 1_000)} s.`);
   }
-}
-
-function coterie(run: Run, name: string, checkout: Checkout, setup: Setup, size: 1 | 3, kind: Kind): Entrant {
-  return {
-    name,
-    role: size === 1 ? "one node" : "three nodes",
-    start: () => run.coterie(checkout, setup, size, kind),
-  };
-}
-
-function threeNodes(run: Run, kind: Kind): Entrant[] {
-  const ours = ourSetups(run, 3, kind);
-  if (!run.against) return ours;
-  return [
-    ...ours,
-    coterie(run, "against", run.against, "embedded", 3, kind),
-    coterie(run, "against, client", run.against, "client", 3, kind),
-  ];
-}
-
-function ourSetups(run: Run, size: 1 | 3, kind: Kind): Entrant[] {
-  return [
-    coterie(run, "ours", run.ours, "embedded", size, kind),
-    coterie(run, "client", run.ours, "client", size, kind),
-  ];
-}
-
-function pgBossPeer({ bench }: Run): Entrant {
-  return { name: "pg-boss", role: "peer", start: () => pgBoss(bench) };
-}
-
-function etcdPeer({ bench }: Run, kind: "put" | "lock"): Entrant {
-  return { name: "etcd", role: "peer", start: () => etcd(bench, kind) };
-}
-
-function bullMqs({ bench }: Run, kind: "job" | "object" | "workflow"): [synced: Entrant, unsynced: Entrant] {
-  return [
-    { name: "BullMQ, synced", role: "peer", start: () => bullMq(bench, "always", kind) },
-    { name: "BullMQ, default", role: "peer", start: () => bullMq(bench, "default", kind) },
-  ];
-}
-
-async function compareTimes(
-  run: Run,
-  name: string,
-  timeMs: (checkout: Checkout) => Promise<number>,
-  rounds: number = run.rounds,
-): Promise<void> {
-  const { bench, ours, against } = run;
-  await run.stopUnused();
-  const measure =
-    (checkout: Checkout): Contender =>
-    () =>
-      run.settle(1_500).then(() => timeMs(checkout));
-  await run.attempt(name, async () => {
-    await bench.compare({
-      case: name,
-      unit: "ms",
-      better: "lower",
-      rounds,
-      ours: measure(ours),
-      others: against ? { against: measure(against) } : {},
-      peers: {},
-    });
-  });
 }

@@ -52,10 +52,14 @@ export async function rate(
   return (calls * 1_000) / tookMs;
 }
 
-/** Either callers that each make one call after another (a closed loop), or calls at a fixed rate (an open loop). */
-export type Load = ({ readonly callers: number } | { readonly perSecond: number }) & {
-  readonly durationMs: number;
-};
+/**
+ * Either callers that each make one call after another (a closed loop), for a time or until they have made so many calls
+ * together, or calls at a fixed rate (an open loop).
+ */
+export type Load =
+  | { readonly callers: number; readonly durationMs: number }
+  | { readonly callers: number; readonly calls: number }
+  | { readonly perSecond: number; readonly durationMs: number };
 
 export interface Turn {
   readonly calls: number;
@@ -70,8 +74,13 @@ export async function turn(load: Load, call: () => Promise<unknown>): Promise<Tu
   if ("perSecond" in load) return openLoop(load.perSecond, load.durationMs, call);
   const began = performance.now();
   let calls = 0;
+  const hasEnded = (): boolean =>
+    "calls" in load ? calls >= load.calls : performance.now() - began >= load.durationMs;
   const caller = async (): Promise<void> => {
-    for (; performance.now() - began < load.durationMs; calls++) await call();
+    while (!hasEnded()) {
+      calls++;
+      await call();
+    }
   };
   await Promise.all(Array.from({ length: load.callers }, caller));
   return { calls, tookMs: performance.now() - began, latenciesMs: [] };

@@ -10,6 +10,10 @@ import { kill, newSecret, Processes, reply } from "./processes.ts";
 
 export const ids: readonly string[] = ["a", "b", "c"];
 
+const filling = { callers: 512, calls: 10_000 };
+/** By default, the store keeps 100,000 revisions. */
+const fillingPutsMax = 200_000;
+
 /** `embedded` and `unencrypted`: the program runs in the nodes. `client`: it runs in one client for each node. */
 export type Setup = "embedded" | "unencrypted" | "client";
 
@@ -72,21 +76,23 @@ export class Deployment implements AsyncDisposable {
     return this.#processes.pids;
   }
 
-  get isRunning(): boolean {
-    return this.#processes.areRunning;
-  }
-
   /** Chooses the work of the next turns. */
   async open(kind: Kind): Promise<void> {
     await Promise.all(this.#callers.map((caller) => ask(caller, { do: "open", kind })));
   }
 
-  /** Writes until the store discards its oldest revisions, as it does from then on. */
+  /**
+   * Puts keys until the store discards a revision for each new one, and throws if it never does. The keys and values are those
+   * of the measured puts. They cost least with many callers inside the leader. Call `open` afterwards.
+   */
   async fillHistory(): Promise<void> {
-    await this.open("put");
-    for (let turns = 0; !(await ask(this.#nodes[0]!, { do: "is history full" })); turns++) {
-      if (turns === 300) throw new Error("the store's history did not fill up");
-      await this.turn(turns, { callers: 64, durationMs: 400 });
+    const isFull = (node: ChildProcess): Promise<boolean> => ask(node, { do: "is history full" });
+    const first = this.#nodes[0]!;
+    for (let puts = 0; !(await isFull(first)); puts += filling.calls) {
+      if (puts >= fillingPutsMax) throw new Error(`the store's history is not full after ${puts} puts`);
+      const leader = this.#nodes[ids.indexOf(await ask(first, { do: "leader" }))] ?? first;
+      await ask(leader, { do: "open", kind: "put" });
+      await ask(leader, { do: "turn", load: filling });
     }
   }
 

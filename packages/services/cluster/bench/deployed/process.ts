@@ -131,6 +131,14 @@ async function fill(keys: number): Promise<null> {
   return null;
 }
 
+/** A full history discards a revision for each new one. */
+async function isHistoryFull(): Promise<boolean> {
+  const store = await cluster.store();
+  const before = cluster.metrics().store_compacted_revision!;
+  await store.put("probe", text);
+  return cluster.metrics().store_compacted_revision! > before;
+}
+
 async function catchUp(keys: number): Promise<null> {
   const store = await cluster.store(patient);
   await store.put("started", "yes", patient);
@@ -163,7 +171,7 @@ serve<Order>(async (order) => {
     case "leader":
       return cluster.status().groups.store?.leader ?? null;
     case "is history full":
-      return cluster.metrics().store_compacted_revision! > 0;
+      return isHistoryFull();
     case "fill":
       return fill(order.keys);
     case "catch up":

@@ -32,10 +32,6 @@ export class Processes implements AsyncDisposable {
     return this.#all.map(({ pid }) => pid!);
   }
 
-  get areRunning(): boolean {
-    return this.#all.every(({ connected }) => connected);
-  }
-
   start(program: URL, args: readonly string[], variables: NodeJS.ProcessEnv): ChildProcess {
     // The shell's variables could change the defaults, or lead to a real cluster.
     const inherited = Object.entries(process.env).filter(

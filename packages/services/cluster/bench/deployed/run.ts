@@ -1,14 +1,28 @@
 import { type Bench, untilQuiet } from "@coterie/bench";
 import type { Checkout } from "./checkout.ts";
 import type { System } from "./contenders.ts";
-import { Deployment, type Setup } from "./coterie.ts";
-import type { Kind } from "./process.ts";
+import type { Entrant } from "./entrants.ts";
 
 export interface RunOptions {
   readonly ours: Checkout;
   readonly against: Checkout | undefined;
   readonly rounds: number;
   readonly isQuick: boolean;
+  readonly isShort: boolean;
+}
+
+/** One measurement of a part. */
+export interface Step {
+  /** The systems that it shares with other steps. */
+  readonly entrants: readonly Entrant[];
+  measure(): Promise<void>;
+}
+
+/** A system that stays for later steps, which then need not warm it up again. */
+export interface Started {
+  readonly system: System;
+  /** The loads for which it has warmed up. */
+  readonly warmFor: Set<string>;
 }
 
 /** What the parts of one run share. */
@@ -18,23 +32,24 @@ export class Run implements RunOptions, AsyncDisposable {
   readonly against: Checkout | undefined;
   readonly rounds: number;
   readonly isQuick: boolean;
+  readonly isShort: boolean;
   /** How long the callers stay at one node. */
   readonly turnMs: number;
-  readonly #deployments: Map<string, Deployment> = new Map();
-  readonly #used: Set<Deployment> = new Set();
+  readonly #started: Map<string, Started> = new Map();
   readonly #waits = { all: 0, inVain: 0 };
 
-  constructor(bench: Bench, { ours, against, rounds, isQuick }: RunOptions) {
+  constructor(bench: Bench, { ours, against, rounds, isQuick, isShort }: RunOptions) {
     this.bench = bench;
     this.ours = ours;
     this.against = against;
     this.rounds = rounds;
     this.isQuick = isQuick;
+    this.isShort = isShort;
     this.turnMs = isQuick ? 50 : 400;
   }
 
   /** Notes a failure, so that the run can continue. Resolves with whether `act` has succeeded. */
-  async attempt(what: string, act: () => Promise<void>): Promise<boolean> {
+  async attempt(what: string, act: () => Promise<unknown>): Promise<boolean> {
     try {
       await act();
       return true;
@@ -51,34 +66,27 @@ export class Run implements RunOptions, AsyncDisposable {
     if (!(await untilQuiet(this.isQuick ? 100 : timeoutMs))) this.#waits.inVain++;
   }
 
-  /** Reuses the cluster of the previous part, whose code is compiled and whose history is full. */
-  async coterie(checkout: Checkout, setup: Setup, size: 1 | 3, kind: Kind): Promise<System> {
-    const key = `${checkout === this.ours} ${setup} ${size}`;
-    const kept = this.#deployments.get(key);
-    const deployment = kept?.isRunning ? kept : await Deployment.start(checkout, setup, size);
-    this.#deployments.set(key, deployment);
-    if (kept !== deployment) await kept?.[Symbol.asyncDispose]();
-    if (!this.isQuick && ["put", "object", "workflow"].includes(kind)) await deployment.fillHistory();
-    await deployment.open(kind);
-    this.#used.add(deployment);
-    return {
-      pids: deployment.pids,
-      turn: (node, load) => deployment.turn(node, load),
-      [Symbol.asyncDispose]: async () => void this.#used.delete(deployment),
-    };
+  /** Reuses the system of an earlier step. Resolves with undefined if the system is not installed. */
+  async start({ key, start }: Entrant): Promise<Started | undefined> {
+    const system = this.#started.has(key) ? undefined : await start();
+    if (system) this.#started.set(key, { system, warmFor: new Set() });
+    return this.#started.get(key);
   }
 
-  /** Stops the clusters that the current part does not need. */
-  async stopUnused(): Promise<void> {
-    for (const [key, deployment] of this.#deployments) {
-      if (this.#used.has(deployment)) continue;
-      this.#deployments.delete(key);
-      await deployment[Symbol.asyncDispose]();
-    }
+  async stop(key: string): Promise<void> {
+    const started = this.#started.get(key);
+    this.#started.delete(key);
+    await this.attempt(`stopping ${key}`, async () => await started?.system[Symbol.asyncDispose]());
+  }
+
+  /** Stops the systems that none of these steps needs. */
+  async keepFor(steps: readonly Step[]): Promise<void> {
+    const needed = new Set(steps.flatMap(({ entrants }) => entrants.map(({ key }) => key)));
+    for (const key of this.#started.keys()) if (!needed.has(key)) await this.stop(key);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.stopUnused();
+    await this.keepFor([]);
     this.bench.note(
       `The machine was still busy before ${this.#waits.inVain} of ${this.#waits.all} measurements.`,
     );

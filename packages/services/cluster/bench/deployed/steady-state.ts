@@ -2,20 +2,34 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isLevel, type Load, processorMs, quantile, shuffled, type Turn } from "@coterie/bench";
 import type { System } from "./contenders.ts";
-import type { Run } from "./run.ts";
+import type { Entrant } from "./entrants.ts";
+import type { Kind } from "./process.ts";
+import type { Run, Started, Step } from "./run.ts";
 
-const warmUpSamplesMax = 25;
-/** The rate at which latencies are measured. It leaves each of four systems 10 ms before the next one is called. */
+const busySamplesMax = 25;
+/**
+ * The least number of calls with which a lone caller warms up. Node.js optimizes the code that runs once for each commit only
+ * after thousands of commits. Until then, the cost falls so slowly that a few short samples look level.
+ */
+const loneCalls: Readonly<Record<Kind, number>> = {
+  put: 7_000,
+  job: 7_000,
+  lock: 3_500,
+  object: 3_500,
+  workflow: 1_800,
+};
+/** These calls make the first `min` samples. */
+const loneSamples = { min: 14, max: 21 };
+/** The rate at which latencies are measured. It leaves each of three systems 13 ms before the next one is called. */
 const modestPerSecond = 25;
 const latencyQuantiles = { "median ms": 0.5, "p99 ms": 0.99, "longest ms": 1 };
 
-export interface Entrant {
-  /** The name of its column. The entrant `ours` is compared with the peers. */
-  readonly name: string;
-  /** The peers appear in the rows of both sizes of the cluster. */
-  readonly role: "three nodes" | "one node" | "peer";
-  /** Resolves with undefined if the system is not installed. */
-  start(): Promise<System | undefined>;
+/** One kind of work, and the systems that do it. */
+export interface Field {
+  /** The start of the rows' names. */
+  readonly title: string;
+  readonly kind: Kind;
+  readonly entrants: readonly Entrant[];
 }
 
 interface Sample {
@@ -37,142 +51,179 @@ export async function sample(system: System, load: Load, settle?: () => Promise<
   };
 }
 
+export const sampleUnits = { "calls/s": "perSecond", "CPU µs/call": "microsPerCall" } as const;
+
 const callersText = (callers: number): string => `${callers} ${callers === 1 ? "caller" : "callers"}`;
 
-/** The systems that do one kind of work. A system that fails drops out, and the others continue. */
+/** Measures the systems of a field. A system that fails drops out, and the others continue. */
 class Contest {
   readonly #run: Run;
-  readonly #title: string;
-  readonly #entrants: readonly Entrant[];
-  readonly #systems: Map<Entrant, System> = new Map();
+  readonly #field: Field;
+  readonly #started: Map<Entrant, Started> = new Map();
 
-  constructor(run: Run, title: string, entrants: readonly Entrant[]) {
+  constructor(run: Run, field: Field) {
     this.#run = run;
-    this.#title = title;
-    this.#entrants = entrants;
+    this.#field = field;
   }
 
-  async start(stack: AsyncDisposableStack): Promise<void> {
-    for (const entrant of this.#entrants)
-      await this.#run.attempt(this.#label(entrant), async () => {
-        const system = stack.use(await entrant.start());
-        if (!system) return;
-        // A lone caller would need minutes to get the code compiled.
-        await sample(system, { callers: 64, durationMs: this.#run.turnMs });
-        this.#systems.set(entrant, system);
+  async start(): Promise<void> {
+    for (const entrant of this.#field.entrants)
+      await this.#attempt(entrant, async () => {
+        const started = await this.#run.start(entrant);
+        await started?.system.open?.(this.#field.kind);
+        if (started) this.#started.set(entrant, started);
       });
-    await this.#run.stopUnused();
   }
 
-  async warmUp(callers: number): Promise<void> {
-    const { bench, turnMs, isQuick } = this.#run;
-    const durationMs = turnMs * (callers === 1 ? 0.4 : 0.5);
-    await this.#each(async (system, entrant) => {
-      const began = performance.now();
+  /** Many callers keep all cores busy, so the systems warm up one after another. */
+  async warmUpBusy(): Promise<void> {
+    const { turnMs, isQuick } = this.#run;
+    await this.#each(this.#coldFor(64), async (system, entrant) => {
       const costs: number[] = [];
-      while (!isLevel(costs) && costs.length < (isQuick ? 1 : warmUpSamplesMax))
-        costs.push((await sample(system, { callers, durationMs })).microsPerCall);
-      const seconds = Math.round((performance.now() - began) / 1_000);
-      const state = `${isLevel(costs) ? "level" : "NOT LEVEL"} after ${seconds} s`;
-      bench.note(
-        `${this.#label(entrant)}, ${callersText(callers)}: ${state} (µs per call: ${costs.map(Math.round).join(" ")})`,
-      );
+      while (!isLevel(costs) && costs.length < (isQuick ? 1 : busySamplesMax))
+        costs.push((await sample(system, { callers: 64, durationMs: turnMs / 2 })).microsPerCall);
+      this.#noteWarm(entrant, 64, costs, `${costs.length} samples`);
     });
   }
 
-  async measure(callers: number): Promise<void> {
-    // Many callers need a longer turn, because its start and its end have less load.
-    const peaks = await this.#rounds({ callers, durationMs: this.#run.turnMs / (callers === 1 ? 4 : 2) });
-    const rates = (entrant: Entrant): number[] => peaks(entrant).map(({ perSecond }) => perSecond);
-    this.#report(callersText(callers), "calls/s", rates);
-    this.#report(callersText(callers), "CPU µs/call", (entrant) =>
-      peaks(entrant).map((one) => one.microsPerCall),
+  /** A lone caller takes other paths than many. It leaves cores idle, so the systems warm up at the same time. */
+  async warmUpLone(): Promise<void> {
+    const { turnMs, isQuick } = this.#run;
+    const lone = this.#coldFor(1);
+    // Many callers get the code for each call compiled much sooner.
+    await this.#each(
+      this.#coldFor(64).filter((entrant) => lone.includes(entrant)),
+      (system) => sample(system, { callers: 64, durationMs: turnMs }),
     );
+    const costs = new Map(lone.map((entrant) => [entrant, [] as number[]]));
+    const warm = async (system: System, entrant: Entrant): Promise<void> => {
+      // A peer's calls all come from one process, and its servers need no compiling.
+      const least = loneCalls[this.#field.kind] / (entrant.isPeer ? 2 : 1);
+      const calls = isQuick ? 1 : Math.ceil(least / loneSamples.min / 3);
+      const own = costs.get(entrant)!;
+      const samples = own.push((await sample(system, { callers: 1, calls })).microsPerCall);
+      if (isQuick || samples === loneSamples.max || (samples >= loneSamples.min && isLevel(own)))
+        this.#noteWarm(entrant, 1, own, `${3 * calls * samples} calls`);
+    };
+    for (let cold = this.#coldFor(1); cold.length > 0; cold = this.#coldFor(1)) {
+      // The systems that this process calls share its CPU time, so they take turns.
+      const byProcess = Map.groupBy(
+        cold,
+        (entrant) => this.#started.get(entrant)!.system.pids.includes(process.pid) || entrant,
+      );
+      await Promise.all([...byProcess.values()].map((entrants) => this.#each(entrants, warm)));
+    }
   }
 
-  /** All systems run during the same minute, so none can do its background work while it is not measured. */
+  async measure(callers: number, rounds: number): Promise<void> {
+    // Many callers need a longer turn, because its start and its end have less load.
+    const durationMs = this.#run.turnMs / (callers === 1 ? 4 : 2);
+    const samples = new Map(this.#field.entrants.map((entrant) => [entrant, [] as Sample[]]));
+    await this.#run.settle();
+    for (let round = 0; round < rounds; round++)
+      await this.#each([...this.#started.keys()], async (system, entrant) => {
+        // The system has been idle while the others ran, so its heap may have shrunk and its caches are cold.
+        await sample(system, { callers, durationMs: durationMs / 4 });
+        samples.get(entrant)!.push(await sample(system, { callers, durationMs }, () => this.#run.settle()));
+      });
+    for (const [unit, figure] of Object.entries(sampleUnits))
+      this.#report(callersText(callers), unit, (entrant) => samples.get(entrant)!.map((one) => one[figure]));
+  }
+
+  /** All systems run at the same time, so none can do its background work while it is not measured. */
   async measureLatency(): Promise<void> {
-    const load = { perSecond: modestPerSecond, durationMs: this.#run.isQuick ? 200 : 10_000 };
-    const latencies = new Map(this.#entrants.map((entrant) => [entrant, [] as number[]]));
+    const { isQuick, isShort } = this.#run;
+    const load = { perSecond: modestPerSecond, durationMs: isQuick ? 200 : isShort ? 5_000 : 10_000 };
+    const all = new Map(this.#field.entrants.map((entrant) => [entrant, [] as number[]]));
+    // The systems may have done other work since they warmed up.
+    await this.#each([...this.#started.keys()], (system) =>
+      sample(system, { callers: 1, durationMs: this.#run.turnMs }),
+    );
     await this.#run.settle(3_000);
     for (const node of [0, 1, 2, 0, 1, 2])
       await Promise.all(
-        shuffled([...this.#systems]).map(([entrant, system], place, { length }) =>
+        shuffled([...this.#started]).map(([entrant, { system }], place, { length }) =>
           this.#attempt(entrant, async () => {
             // Calls that were due at the same instant would compete for the cores and the disk.
             await sleep((place * 1_000) / modestPerSecond / length);
-            latencies.get(entrant)!.push(...(await system.turn(node, load)).latenciesMs);
+            all.get(entrant)!.push(...(await system.turn(node, load)).latenciesMs);
           }),
         ),
       );
     for (const [unit, share] of Object.entries(latencyQuantiles))
-      this.#report(`${modestPerSecond} calls/s`, unit, (entrant) =>
-        this.#systems.has(entrant) ? [quantile(latencies.get(entrant)!, share)] : [],
-      );
+      this.#report(`${modestPerSecond} calls/s`, unit, (entrant) => [quantile(all.get(entrant)!, share)]);
   }
 
-  async #rounds(load: Load): Promise<(entrant: Entrant) => readonly Sample[]> {
-    const samples = new Map(this.#entrants.map((entrant) => [entrant, [] as Sample[]]));
-    await this.#run.settle();
-    for (let round = 0; round < this.#run.rounds; round++)
-      await this.#each(async (system, entrant) => {
-        // The system has been idle while the others ran, so its heap may have shrunk and its caches are cold.
-        await sample(system, { ...load, durationMs: load.durationMs / 4 });
-        samples.get(entrant)!.push(await sample(system, load, () => this.#run.settle()));
-      });
-    return (entrant) => (this.#systems.has(entrant) ? samples.get(entrant)! : []);
+  #coldFor(callers: number): Entrant[] {
+    const load = `${this.#field.kind} ${callers}`;
+    return [...this.#started].filter(([, { warmFor }]) => !warmFor.has(load)).map(([entrant]) => entrant);
   }
 
-  async #each(act: (system: System, entrant: Entrant) => Promise<void>): Promise<void> {
-    for (const [entrant, system] of shuffled([...this.#systems]))
-      await this.#attempt(entrant, () => act(system, entrant));
+  #noteWarm(entrant: Entrant, callers: number, costs: readonly number[], effort: string): void {
+    this.#started.get(entrant)!.warmFor.add(`${this.#field.kind} ${callers}`);
+    const state = `${isLevel(costs) ? "level" : "NOT LEVEL"} after ${effort}`;
+    this.#run.bench.note(
+      `${this.#label(entrant)}, ${callersText(callers)}: ${state} (µs per call: ${costs.map(Math.round).join(" ")})`,
+    );
   }
 
-  async #attempt(entrant: Entrant, act: () => Promise<void>): Promise<void> {
-    if (!(await this.#run.attempt(this.#label(entrant), act))) this.#systems.delete(entrant);
+  async #each(
+    entrants: readonly Entrant[],
+    act: (system: System, entrant: Entrant) => Promise<unknown>,
+  ): Promise<void> {
+    for (const entrant of shuffled(entrants))
+      await this.#attempt(entrant, () => act(this.#started.get(entrant)!.system, entrant));
+  }
+
+  async #attempt(entrant: Entrant, act: () => Promise<unknown>): Promise<void> {
+    if (await this.#run.attempt(this.#label(entrant), act)) return;
+    this.#started.delete(entrant);
+    await this.#run.stop(entrant.key);
   }
 
   #report(load: string, unit: string, figuresOf: (entrant: Entrant) => readonly number[]): void {
-    const columns = (role: Entrant["role"]): Record<string, readonly number[]> =>
-      Object.fromEntries(
-        this.#entrants.filter((one) => one.role === role).map((one) => [one.name, figuresOf(one)]),
-      );
+    const { title, entrants } = this.#field;
+    const columns = (some: readonly Entrant[]): Record<string, readonly number[]> =>
+      Object.fromEntries(some.map((one) => [one.name, this.#started.has(one) ? figuresOf(one) : []]));
+    const { ours = [], ...others } = columns(entrants.filter(({ isPeer }) => !isPeer));
+    const peers = columns(entrants.filter(({ isPeer }) => isPeer));
     const better = unit === "calls/s" ? "higher" : "lower";
-    for (const size of ["three nodes", "one node"] as const) {
-      const { ours, ...others } = columns(size);
-      const name = `${this.#title}, ${size}, ${load}`;
-      if (ours)
-        this.#run.bench.reportRounds({ case: name, unit, better, ours, others, peers: columns("peer") });
-    }
+    this.#run.bench.reportRounds({ case: `${title}, ${load}`, unit, better, ours, others, peers });
   }
 
-  #label({ name, role }: Entrant): string {
-    return `${this.#title}, ${role}, ${name}`;
+  #label({ name }: Entrant): string {
+    return `${this.#field.title}, ${name}`;
   }
 }
 
-/** Starts each system once, and reports the rows for each number of callers. */
-export async function compareSteadily(
+/** Reports the rates of a lone caller and of 64 callers. Each has its number of rounds, and no row without one. */
+export function rates(
   run: Run,
-  title: string,
-  counts: readonly number[],
-  entrants: readonly Entrant[],
-): Promise<void> {
-  await using stack = new AsyncDisposableStack();
-  const contest = new Contest(run, title, entrants);
-  await contest.start(stack);
-  for (const callers of counts) {
-    // A lone caller takes other paths than many.
-    await contest.warmUp(callers);
-    await contest.measure(callers);
-  }
+  field: Field,
+  rounds: { readonly lone: number; readonly busy?: number },
+): Step {
+  return {
+    entrants: field.entrants,
+    async measure() {
+      const contest = new Contest(run, field);
+      await contest.start();
+      if (rounds.busy) await contest.warmUpBusy();
+      await contest.warmUpLone();
+      await contest.measure(1, rounds.lone);
+      if (rounds.busy) await contest.measure(64, rounds.busy);
+    },
+  };
 }
 
-/** Starts each system once, and reports its latencies in an open loop. */
-export async function compareLatencies(run: Run, title: string, entrants: readonly Entrant[]): Promise<void> {
-  await using stack = new AsyncDisposableStack();
-  const contest = new Contest(run, title, entrants);
-  await contest.start(stack);
-  await contest.warmUp(1);
-  await contest.measureLatency();
+/** Reports the latencies in an open loop. */
+export function latencies(run: Run, field: Field): Step {
+  return {
+    entrants: field.entrants,
+    async measure() {
+      const contest = new Contest(run, field);
+      await contest.start();
+      await contest.warmUpLone();
+      await contest.measureLatency();
+    },
+  };
 }
