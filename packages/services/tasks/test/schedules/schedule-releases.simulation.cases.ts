@@ -1,4 +1,5 @@
 import test from "ava";
+import { Scheduler } from "../../src/remote.ts";
 import { start as startWorld } from "../support/client-world.ts";
 
 const [minute, hour] = [60_000, 3_600_000];
@@ -28,7 +29,7 @@ async function start(options) {
     for (const id of world.ids) world.resume(id);
     await world.runFor(12_000);
   };
-  const problems = () => world.node("n1").scheduler.problems();
+  const problems = () => Scheduler.problems(world.node("n1").scheduler);
   return { ...all, every, runs, downFor, skip, problems };
 }
 
