@@ -2,7 +2,6 @@ import { messagesOf } from "@coterie/host";
 import { validateInput } from "@coterie/service-blocks/internal";
 import { isInvalidInput, runtimeOf } from "../core/runtime.ts";
 import { encode } from "../core/values/json.ts";
-import { jobsOf } from "./background-work.ts";
 import { dropOldItems, renew } from "./continue-as-new.ts";
 import {
   WorkflowCancelledError,
@@ -17,6 +16,7 @@ import { type Command, Execution, labelOf, openStepOf, spoken } from "./replay/e
 import { executionOf, outcomeAt, turnsOf } from "./replay/history.ts";
 import { expire, expiryOf, mayBeRetried } from "./retention/retention.ts";
 import { beginTrace, recordRun, recordWait } from "./run-spans.ts";
+import { jobsOf } from "./running-work.ts";
 import {
   type Cause,
   type Ending,

@@ -1,9 +1,9 @@
 import { messagesOf } from "@coterie/host";
 import { runtimeOf } from "../core/runtime.ts";
-import { jobsOf } from "./background-work.ts";
 import { infoOf, stopMs } from "./limits.ts";
 import { outcomeAt } from "./replay/history.ts";
 import { inStepSpan } from "./run-spans.ts";
+import { jobsOf } from "./running-work.ts";
 import { inputItemOf, type RunObject } from "./state.ts";
 import { runStep } from "./steps/step-middleware.ts";
 import type { Workflow } from "./workflow.ts";

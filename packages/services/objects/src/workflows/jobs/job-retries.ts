@@ -3,7 +3,7 @@
 // A delay would cost a job its place in its key, or a part of its time limit. So such a job keeps the slot, and is never delayed.
 import { isInvalidInput } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";
-import { jobsOf } from "../background-work.ts";
+import { jobsOf } from "../running-work.ts";
 import { type JobWatch, jobKeyOf, type OpenStep, type RunObject } from "../state.ts";
 import { tasksOf } from "./tasks.ts";
 

@@ -1,12 +1,12 @@
 // A retry cuts the history before a turn, and opens the steps again that were open there. The items after the cut stay, and
 // replays skip them. Step numbers are never used twice, so late messages for the dropped steps find nothing.
 
-import { jobsOf } from "../background-work.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "../errors.ts";
 import type { FailedWork } from "../jobs/job-reports.ts";
 import { openStepsMax, shortened } from "../limits.ts";
 import { type Command, Execution, openStepOf } from "../replay/execution.ts";
 import { executionOf, turnsOf } from "../replay/history.ts";
+import { jobsOf } from "../running-work.ts";
 import {
   addToStream,
   type Cause,

@@ -3,11 +3,11 @@ import { backoffOf } from "@coterie/host/internal";
 import { retryDelayOf } from "@coterie/service-blocks/internal";
 import { InterruptedError, type Runtime, runtimeOf, suspectFrom } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";
-import type { Job, JobOptions, Jobs } from "../background-work.ts";
 import { WorkflowUsageError } from "../errors.ts";
 import { after, durationMsMax, infoOf, shortened, stopMs, storable } from "../limits.ts";
 import type { Command } from "../replay/execution.ts";
 import { inStepSpan } from "../run-spans.ts";
+import type { Job, JobOptions, Jobs } from "../running-work.ts";
 import {
   addressOf,
   aliasOf,

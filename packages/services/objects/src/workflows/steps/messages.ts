@@ -3,11 +3,11 @@ import { continuing } from "@coterie/service-blocks/internal";
 import { removedKey, typePrefix } from "../../core/keys.ts";
 import { accepts, hooksOf, isInvalidInput, limiterName, runtimeOf } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";
-import type { Job, Jobs } from "../background-work.ts";
 import { watchKeyOf } from "../jobs/job-retries.ts";
 import { addTask, cancelTask } from "../jobs/tasks.ts";
 import { infoOf } from "../limits.ts";
 import { type Command, spoken } from "../replay/execution.ts";
+import type { Job, Jobs } from "../running-work.ts";
 import {
   addressOf,
   aliasOf,

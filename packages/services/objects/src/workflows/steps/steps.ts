@@ -1,10 +1,10 @@
 import { TimeoutError } from "@coterie/host";
 import { runtimeOf } from "../../core/runtime.ts";
-import type { Jobs } from "../background-work.ts";
 import { EventTimeoutError, WorkflowCancelledError } from "../errors.ts";
 import { infoOf, stopMs } from "../limits.ts";
 import { type Command, spoken } from "../replay/execution.ts";
 import { outcomeAt } from "../replay/history.ts";
+import type { Jobs } from "../running-work.ts";
 import {
   addToStream,
   aliasOf,

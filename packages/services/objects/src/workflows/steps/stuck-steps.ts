@@ -1,8 +1,8 @@
 // Finds the steps that neither end nor fail their run. The index has such runs in a list of their own.
 import { messagesOf } from "@coterie/host";
-import type { Job } from "../background-work.ts";
 import { shortened } from "../limits.ts";
 import { type Command, spoken } from "../replay/execution.ts";
+import type { Job } from "../running-work.ts";
 import type { OpenStep } from "../state.ts";
 
 const unsentMs = 60_000;

@@ -1,10 +1,10 @@
 // What a process can do with a run although no worker has the workflow's code.
 import { limiterName } from "../../core/runtime.ts";
 import { alarmDue, decodeRecord } from "../../core/storage/record.ts";
-import { jobsOf } from "../background-work.ts";
 import { WorkflowCancelledError } from "../errors.ts";
 import { infoOf } from "../limits.ts";
 import { expire, expiryOf } from "../retention/retention.ts";
+import { jobsOf } from "../running-work.ts";
 import { runIn } from "../search/run-index.ts";
 import { hasEnded, leftOf, type RunObject, type RunState, tellParent } from "../state.ts";
 import { Steps } from "../steps/steps.ts";
