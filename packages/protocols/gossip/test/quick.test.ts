@@ -27,7 +27,7 @@ import "./membership/membership-node.cases.ts";
 import "./membership/node-parts.cases.ts";
 import "./membership/one-member.cases.ts";
 import "./membership/past-members.cases.ts";
-import "./membership/pieces.cases.ts";
+import "./membership/suspicion-and-broadcasts.cases.ts";
 import "./membership/precedence.cases.ts";
 import "./membership/record-sync.cases.ts";
 import "./membership/scenarios.cases.ts";

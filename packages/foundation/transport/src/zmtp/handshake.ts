@@ -1,5 +1,5 @@
+import { handshakeRecord } from "../security/first-bytes.ts";
 import { handshakeFailures } from "../sockets.ts";
-import { handshakeRecord } from "../tls/first-bytes.ts";
 import type { ForeignSign } from "../zmq/foreign-sockets.ts";
 import { commandBody, commandData, ProtocolError } from "./frames.ts";
 

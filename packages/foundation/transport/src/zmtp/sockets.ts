@@ -16,7 +16,7 @@ export async function openNetSockets(
   const clock = systemClock({ keepAlive: settings.keepAlive });
   const { clients, server } = await mechanisms(settings, reports);
   const tls = usesTls
-    ? await (await import("../tls/tls-links.ts")).TlsLinks.open(settings, reports.refused, clock)
+    ? await (await import("../security/tls-links.ts")).TlsLinks.open(settings, reports.refused, clock)
     : undefined;
   const router = new NetRouter({ settings, clock, ...reports, mechanism: server, tls });
   const address = await router.listen().catch((error: unknown) => {

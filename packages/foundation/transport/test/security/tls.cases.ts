@@ -8,7 +8,7 @@ import { needs } from "@coterie/test-support";
 import { generateKeys, keysFromSecret, keysFromSecrets } from "@coterie/transport";
 import test from "ava";
 import { fromZ85 } from "../../src/security/keys.ts";
-import { PreSharedKey } from "../../src/tls/pre-shared-key.ts";
+import { PreSharedKey } from "../../src/security/pre-shared-key.ts";
 import { endpointOf } from "../../src/zmtp/endpoint.ts";
 import { handshakesMax } from "../../src/zmtp/pending-handshakes.ts";
 import { authority, hasOpenssl } from "../support/certificates.ts";

@@ -14,8 +14,8 @@ import type { CertificateWatch, Pems } from "@coterie/node-kit/certificates";
 import type { Clock } from "@coterie/ports";
 import type { ZmqSettings } from "../options.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
-import { fromZ85, sharedKeysOf } from "../security/keys.ts";
 import { certificateProblem, watchCertificates } from "./certificates.ts";
+import { fromZ85, sharedKeysOf } from "./keys.ts";
 import { PreSharedKey } from "./pre-shared-key.ts";
 
 /** Connects, and calls `proven` when the peer has proven that it is a member. Otherwise the socket closes. */
