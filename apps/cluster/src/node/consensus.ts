@@ -2,7 +2,6 @@ import type { Host } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
 import * as paxos from "@coterie/paxos";
 import * as raft from "@coterie/raft";
-import type { Group } from "@coterie/server-shell/internal";
 import type { Disk } from "@coterie/storage";
 import type { Query, Result } from "@coterie/store/face";
 import { type ConsensusName, consensusNames } from "../consensus.ts";
@@ -27,9 +26,6 @@ export const heartbeatIntervalMs = 200;
 
 /** The log of the first group, with the commands that only this app has. */
 export type StoreLog = Consensus<Command, Outcome, Query, Result>;
-
-/** A replicated group with any state machine. */
-export type GroupLog = Group;
 
 /** The functions of each consensus protocol. */
 export const protocols = {

@@ -1,6 +1,6 @@
 import type { Host } from "@coterie/host";
 import { type Consensus, type ConsensusStatus, hastenFirstElection } from "@coterie/log-engine";
-import { type RunningNode, whyNotReady } from "@coterie/server-shell/internal";
+import { type Group, type RunningNode, whyNotReady } from "@coterie/server-shell/internal";
 import { VoteKeeper } from "@coterie/service-blocks/internal";
 import type { StateMachine } from "@coterie/state-machine";
 import type { OpenLog } from "@coterie/store";
@@ -9,7 +9,6 @@ import type { Logger } from "pino";
 import { keyBytesMax, valueBytesMax } from "../store/limits.ts";
 import { StoreMigration, storeLimits } from "../store/migration.ts";
 import {
-  type GroupLog,
   groupName,
   heartbeatIntervalMs,
   keyGroup,
@@ -49,7 +48,7 @@ export interface Keys extends AsyncDisposable {
 
 export interface KeyGroup {
   readonly name: string;
-  readonly log: GroupLog;
+  readonly log: Group;
   /** The group's state on this node. */
   readonly machine: Machine;
 }
@@ -137,7 +136,7 @@ async function migrate(log: StoreLog, migration: StoreMigration, logger: Logger)
   await log.propose({ kind: { $case: "move", value: {} } }, { timeoutMs: checkMs }).catch(waits);
 }
 
-function logEvents(group: string, log: GroupLog, logger: Logger): void {
+function logEvents(group: string, log: Group, logger: Logger): void {
   log.on("role", (event) => logger.info({ group, ...event }, "role"));
   log.on("disagreement", (event) =>
     logger.error({ group, ...event }, "another node was started with different initial peers"),

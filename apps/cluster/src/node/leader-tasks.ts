@@ -1,7 +1,7 @@
 import type { Clock, Host } from "@coterie/host";
+import type { Group } from "@coterie/server-shell/internal";
 import { Reconciler, uncountedVoter } from "@coterie/service-blocks/internal";
 import type { Logger } from "pino";
-import type { GroupLog } from "./consensus.ts";
 
 const checkEveryMs = 1_000;
 /** The time limit of a leader's work. */
@@ -13,7 +13,7 @@ export const checkMs = 5_000;
  */
 export function whileLeading(
   clock: Clock,
-  group: Pick<GroupLog, "status">,
+  group: Pick<Group, "status">,
   subscribe: (listener: () => void) => () => void,
   act: () => Promise<void>,
 ): () => void {
@@ -42,8 +42,8 @@ export function whileLeading(
 export function followMembers(
   { clock }: Host,
   name: string,
-  group: GroupLog,
-  followed: GroupLog,
+  group: Group,
+  followed: Group,
   logger: Logger,
 ): () => void {
   const reconciler = new Reconciler(group, {

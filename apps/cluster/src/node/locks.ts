@@ -1,9 +1,9 @@
 import { type Coordination, createCoordination } from "@coterie/coordination";
 import type { Host } from "@coterie/host";
 import { hastenFirstElection } from "@coterie/log-engine";
-import type { RunningNode } from "@coterie/server-shell/internal";
+import type { Group, RunningNode } from "@coterie/server-shell/internal";
 import type { Logger } from "pino";
-import { type GroupLog, heartbeatIntervalMs, locksGroupName, protocols } from "./consensus.ts";
+import { heartbeatIntervalMs, locksGroupName, protocols } from "./consensus.ts";
 import { followMembers } from "./leader-tasks.ts";
 import type { NodeSettings } from "./settings.ts";
 
@@ -14,11 +14,11 @@ export async function openLocks(
   node: RunningNode,
   host: Host,
   { consensus, voters }: NodeSettings,
-  keys: GroupLog,
+  keys: Group,
   logger: Logger,
 ): Promise<NodeLocks> {
   const open = node.logs(protocols[consensus].open);
-  let group: GroupLog | undefined;
+  let group: Group | undefined;
   const coordination = await createCoordination(host, {
     group: locksGroupName,
     voters,

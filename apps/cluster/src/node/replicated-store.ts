@@ -19,8 +19,8 @@ import {
 } from "@coterie/store/face";
 import type { ConsensusName } from "../consensus.ts";
 import { restoringMessage, StoreLimitError, StoreUnavailableError } from "../errors.ts";
-import type { Command, Entry, Outcome } from "../gen/store.ts";
-import { type BackupOrigin, writeBackup } from "../store/backup.ts";
+import type { BackupHeader, Command, Entry, Outcome } from "../gen/store.ts";
+import { writeBackup } from "../store/backup.ts";
 import { writeSnapshot } from "../store/snapshot.ts";
 import { entriesOf, entryOut, keyIn, keyOut, outcomeOf, transactionOf } from "../store/store-codec.ts";
 import { groupName, type StoreLog } from "./consensus.ts";
@@ -118,7 +118,7 @@ export class ReplicatedStore {
   }
 
   /** Returns a backup of all keys, as chunks of a file. */
-  async backup(origin: BackupOrigin, wait: Wait): Promise<Iterable<Uint8Array>> {
+  async backup(origin: BackupHeader, wait: Wait): Promise<Iterable<Uint8Array>> {
     const { revision, found } = await this.#all("", wait);
     const state = { revision, restore: "", part: 0, restored: false, moved: false };
     return writeBackup(origin, writeSnapshot(state, found.length, entriesOf(found)));

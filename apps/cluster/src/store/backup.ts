@@ -16,11 +16,8 @@ const digestBytes = 32;
 /** Maximum size of a message in a backup. If a file contains a greater length, the file is damaged. */
 const messageBytesMax = keyBytesMax + valueBytesMax + 4_096;
 
-/** The cluster from which a backup was taken, and when. */
-export type BackupOrigin = BackupHeader;
-
 /** Writes a snapshot as a backup. */
-export function* writeBackup(origin: BackupOrigin, snapshot: Iterable<Uint8Array>): Generator<Uint8Array> {
+export function* writeBackup(origin: BackupHeader, snapshot: Iterable<Uint8Array>): Generator<Uint8Array> {
   const hash = createHash("sha256");
   const hashed = (bytes: Uint8Array): Uint8Array => {
     hash.update(bytes);
@@ -34,7 +31,7 @@ export function* writeBackup(origin: BackupOrigin, snapshot: Iterable<Uint8Array
 
 /** An open backup, whose entries have not been read yet. */
 export interface Backup {
-  readonly origin: BackupOrigin;
+  readonly origin: BackupHeader;
   /** The latest revision of the store. */
   readonly revision: number;
   readonly count: number;

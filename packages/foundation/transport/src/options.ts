@@ -1,6 +1,5 @@
 import { parseSwitch, plainValue, warnOfUnknown } from "@coterie/options";
-import type { NodeId } from "@coterie/ports";
-import { isNodeId } from "@coterie/ports";
+import { isNodeId, type NodeId } from "@coterie/ports";
 import type { ReceiverErrorListener } from "./channels.ts";
 import {
   InsecureAddressError,

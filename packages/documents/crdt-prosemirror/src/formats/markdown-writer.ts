@@ -6,10 +6,8 @@ import { backticksFor, escapeLine, escapeText, InlineWriter, type MarkRule } fro
 import { type Kind, kindOf } from "./names.ts";
 import type { Conversion } from "./options.ts";
 
-type State = MarkdownSerializerState;
-
 /** A rule of prosemirror-markdown's `MarkdownSerializer`. */
-export type NodeRule = (state: State, node: Node, parent: Node, index: number) => void;
+export type NodeRule = (state: MarkdownSerializerState, node: Node, parent: Node, index: number) => void;
 
 /** Rules by the name of a node or mark. They replace the built-in rules. */
 export interface MarkdownRules {
@@ -97,7 +95,7 @@ export class MarkdownWriter {
         this.#conversion.lose("attribute", `${type.name}.${name}`, "cannot be expressed in Markdown");
   }
 
-  #block(state: State, node: Node, parent: Node, index: number): void {
+  #block(state: MarkdownSerializerState, node: Node, parent: Node, index: number): void {
     const lines = (text: string): void => {
       state.text(text, false);
       state.closeBlock(node);
@@ -143,7 +141,7 @@ export class MarkdownWriter {
     }
   }
 
-  #list(state: State, list: Node, parent: Node, index: number): void {
+  #list(state: MarkdownSerializerState, list: Node, parent: Node, index: number): void {
     const isList = (node: Node | null): boolean => node !== null && /List$/.test(kindOf(node.type) ?? "");
     // Adjacent lists stay apart only if their markers differ.
     let isOdd = false;

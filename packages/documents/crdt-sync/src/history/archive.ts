@@ -1,6 +1,5 @@
 import type { LeafSchema, MapSchema, RecordSchema, RegisterView } from "@coterie/crdt";
 import { bytes, type Document, schema } from "@coterie/crdt";
-import type { SavedVersion } from "./interface.ts";
 
 /** What the archive knows about a version besides its state. */
 export interface Description {
@@ -76,10 +75,6 @@ export class Archive {
   remove(id: string): void {
     this.#document.root.delete(id);
   }
-}
-
-export function savedVersionOf({ id, name, timeMs, users, savedBy }: Omit<Entry, "number">): SavedVersion {
-  return { id, name, timeMs, users, savedBy };
 }
 
 const byTime = (a: Entry, b: Entry): number =>

@@ -27,9 +27,10 @@ export function historyFrom<Value>({ model, request }: HistorySource): DocumentH
   const momentAt = async (version: VersionRef, wait: HistoryWait): Promise<Moment> =>
     (await fetch(referenceTo(version), false, wait)).moment;
   return {
-    list: async (wait = {}) => (decodeJson(await request("list", {}, wait)) as SavedVersion[]).map(complete),
+    list: async (wait = {}) =>
+      (decodeJson(await request("list", {}, wait)) as SavedVersion[]).map(savedVersionOf),
     save: async (name, wait = {}) =>
-      complete(decodeJson(await request("save", { name }, wait)) as SavedVersion),
+      savedVersionOf(decodeJson(await request("save", { name }, wait)) as SavedVersion),
     read: async (version, wait = {}) => valueAt(await momentAt(version, wait)) as Value,
     async load(version, wait = {}) {
       const moment = await momentAt(version, wait);
@@ -52,8 +53,10 @@ export function historyFrom<Value>({ model, request }: HistorySource): DocumentH
   };
 }
 
-/** JSON omits undefined properties. */
-function complete({ id, name, timeMs, users, savedBy }: SavedVersion): SavedVersion {
+type VersionFields = Pick<SavedVersion, "id" | "timeMs" | "users"> & Partial<SavedVersion>;
+
+/** Drops other properties, and restores the undefined ones that JSON omits. */
+export function savedVersionOf({ id, name, timeMs, users, savedBy }: VersionFields): SavedVersion {
   return { id, name, timeMs, users, savedBy };
 }
 

@@ -17,10 +17,9 @@ import type { Documents } from "../server/documents/documents.ts";
 import type { SharedDocument } from "../server/documents/shared-document.ts";
 import { checkedName } from "../server/names.ts";
 import { timedCall } from "../server/timed-call.ts";
-import { savedVersionOf } from "./archive.ts";
 import type { DocumentHistory } from "./interface.ts";
 import { Keeper } from "./keeper.ts";
-import { historyFrom } from "./reader.ts";
+import { historyFrom, savedVersionOf } from "./reader.ts";
 import type { Recorder } from "./recorder.ts";
 import {
   decodeJson,

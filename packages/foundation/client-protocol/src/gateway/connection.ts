@@ -27,9 +27,6 @@ import type { Spreader } from "./spreader.ts";
 import { defaultLimits, type GatewayLimits, Throttle } from "./throttle.ts";
 import type { Turns } from "./turns.ts";
 
-export type { Call, Caller, Method, Methods } from "./call.ts";
-export type { GatewayLimits };
-
 /** What a connection needs from its gateway. */
 export interface Served extends PassSigner {
   readonly limits: GatewayLimits;

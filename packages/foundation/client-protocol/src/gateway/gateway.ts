@@ -4,10 +4,11 @@ import type { Carrier } from "../carrier.ts";
 import { remoteLimits } from "../frames.ts";
 import { publicMarkOf } from "../public-mark.ts";
 import type { Access } from "./access.ts";
-import { type Caller, Connection, type GatewayLimits, type Method, type Methods } from "./connection.ts";
+import type { Caller, Method, Methods } from "./call.ts";
+import { Connection } from "./connection.ts";
 import { RequestMemory } from "./request-memory.ts";
 import { Spreader } from "./spreader.ts";
-import { defaultLimits } from "./throttle.ts";
+import { defaultLimits, type GatewayLimits } from "./throttle.ts";
 import { Turns } from "./turns.ts";
 
 export interface GatewayOptions {

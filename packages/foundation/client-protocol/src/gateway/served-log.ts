@@ -1,7 +1,7 @@
 import type { LogStatus, OnceOptions, ReadOptions, ReplicatedLog } from "@coterie/log-engine";
 import { encodePooled, SessionExpiredError } from "@coterie/state-machine";
 import type { LogReply, OpenedSession, Proposal, Reading } from "../client/remote-log.ts";
-import type { Call, Caller, Methods } from "./connection.ts";
+import type { Call, Caller, Methods } from "./call.ts";
 import { type Check, decoded, fieldsOf, listOf, oneOf, optional, text, whole } from "./fields.ts";
 import type { Gateway } from "./gateway.ts";
 

@@ -1,5 +1,4 @@
-import type { Host } from "@coterie/host";
-import { concatBytes } from "@coterie/host";
+import { concatBytes, type Host } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
 import { firstEntryHeadBytes } from "../core/bootstrap.ts";
 import { logStart, type Position, positionOf } from "../core/log.ts";

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { systemClock, within } from "@coterie/node-kit";
-import type { Cancel, NodeId, Wait } from "@coterie/ports";
-import { isNodeId } from "@coterie/ports";
+import { type Cancel, isNodeId, type NodeId, type Wait } from "@coterie/ports";
 import { NobodyAnsweredError, PeerRefusedError } from "../errors.ts";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";

@@ -1,5 +1,4 @@
-import type { Cancel } from "@coterie/host";
-import { FastWriter, type Host, journalExtent } from "@coterie/host";
+import { type Cancel, FastWriter, type Host, journalExtent } from "@coterie/host";
 import { diskRoomOf, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { setLimited } from "../core/maps.ts";
 import { startOf, type TransactionId } from "../core/transaction-id.ts";

@@ -1,4 +1,4 @@
-import { hunksBetween } from "../diff/hunks.ts";
+import { type Hunk, hunksBetween } from "../diff/hunks.ts";
 import { canonicalJson } from "../kernel/codec.ts";
 import type { Attributes } from "../rich/mark.ts";
 import type { FormattedText } from "../rich/rich-text.ts";
@@ -75,8 +75,6 @@ export function textPieces(before: TextSide, after: TextSide): TextPiece[] {
   addKept(pieces, before, after, left, right, before.text.length - left);
   return pieces;
 }
-
-type Hunk = [from: number, to: number, start: number, end: number];
 
 function changedRanges(was: TextSide, is: TextSide): Hunk[] {
   const before = was.text;

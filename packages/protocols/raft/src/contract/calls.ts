@@ -1,7 +1,7 @@
-import type { Random, Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
 import type { Consensus, ConsensusHandle } from "@coterie/log-engine";
 import type { Command } from "@coterie/log-engine/contract";
-import type { Operation, RegisterCall, Workload } from "@coterie/simulation";
+import { type Operation, pick, type RegisterCall, type Workload } from "@coterie/simulation";
 
 /** A member of a group that elects a leader and keeps registers. */
 export type RegistersMember = Consensus<Command, boolean, string, number | null>;
@@ -75,8 +75,4 @@ function asOfThen(history: readonly Operation<Call>[]): readonly Operation<Call>
       const since = Math.max(0, invokedAt - maxStalenessMs / slowestClock);
       return { ...operation, process: `${operation.process}, stale ${i}`, invokedAt: since };
     });
-}
-
-function pick<Value>(random: Random, values: readonly Value[]): Value {
-  return values[random.between(0, values.length - 1)]!;
 }

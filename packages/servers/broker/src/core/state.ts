@@ -143,6 +143,10 @@ export function named(kind: "queue" | "exchange", name: string, vhost: Vhost): s
   return `${kind} '${name}' in vhost '${vhost.name}'`;
 }
 
+export function refuseDefault(exchange: string): void {
+  if (exchange === "") throw new AmqpError(403, "operation not permitted on the default exchange");
+}
+
 /** Throws `AmqpError`. */
 export function exchangeOf(vhost: Vhost, name: string): Exchange {
   const exchange = vhost.exchanges.get(name);

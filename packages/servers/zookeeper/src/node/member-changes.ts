@@ -16,7 +16,7 @@ import { JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 
-type Log = FollowedLog<Command, Result, null, null>;
+export type Log = FollowedLog<Command, Result, null, null>;
 
 /** How long a reconfiguration may take. New servers get half of this time to respond. */
 const changeMs = 20_000;

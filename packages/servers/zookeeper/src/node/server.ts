@@ -7,13 +7,7 @@ import {
   nextOpening,
   processIdOf,
 } from "@coterie/host";
-import {
-  type Consensus,
-  type ConsensusStatus,
-  type FollowedLog,
-  type LogStatus,
-  readmitVoters,
-} from "@coterie/log-engine";
+import { type Consensus, type ConsensusStatus, type LogStatus, readmitVoters } from "@coterie/log-engine";
 import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/server-shell/internal";
 import { LogClock, VoteKeeper } from "@coterie/service-blocks/internal";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
@@ -25,7 +19,7 @@ import type { Change, Tree } from "../core/tree.ts";
 import { type Imported, type ImportOptions, importTree } from "../import/import-tree.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { handshakeMs, Listeners } from "./listeners.ts";
-import { MemberChanges } from "./member-changes.ts";
+import { type Log, MemberChanges } from "./member-changes.ts";
 import { Latency } from "./monitoring/latency.ts";
 import { type Watcher, Watches } from "./watches.ts";
 import { batchBytesMax, batchWrites } from "./write-batcher.ts";
@@ -68,8 +62,6 @@ export interface ClientConnection extends Watcher {
   readonly lastOperation: number | undefined;
   close(): void;
 }
-
-type Log = FollowedLog<Command, Result, null, null>;
 
 /** The space that a log entry needs in addition to the largest request. */
 const overheadBytes = 65_536;

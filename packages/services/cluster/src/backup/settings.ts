@@ -79,7 +79,7 @@ export interface RestoreSettings extends ArchiveSettings {
   readonly onShort?: (warning: string) => void;
 }
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 const limitsTable: OptionTable<BackupLimits> = {
   retentionMs: { default: 7 * 86_400_000, min: 3_600_000, max: Number.POSITIVE_INFINITY },

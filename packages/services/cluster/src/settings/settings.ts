@@ -13,7 +13,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import type { CertificateOptions } from "@coterie/transport";
-import type { BackupOptions, RestoreOptions } from "../backup/settings.ts";
+import type { BackupOptions, Environment, RestoreOptions } from "../backup/settings.ts";
 import { ClusterOptionError } from "../errors.ts";
 import { checkHistory, checkIds, checkPreferredZone, checkQuota, checkZone } from "../options.ts";
 import type { GatewayOptions } from "../tokens/token-options.ts";
@@ -94,8 +94,6 @@ export interface NodeSettings {
   readonly certificates: CertificateOptions | undefined;
   readonly restore: string | RestoreOptions | undefined;
 }
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 const variables = [
   "ID",

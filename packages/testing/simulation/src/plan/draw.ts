@@ -1,5 +1,4 @@
-import type { NodeId, Random } from "@coterie/host";
-import { seededRandom } from "@coterie/host";
+import { type NodeId, type Random, seededRandom } from "@coterie/host";
 import { calmDisk, type DiskModel } from "../disk/platter.ts";
 import { WorldOptionsError } from "../errors.ts";
 import { calmNetwork, type NetworkModel } from "../network/network.ts";

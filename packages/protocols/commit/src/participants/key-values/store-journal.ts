@@ -1,5 +1,4 @@
-import type { Cancel } from "@coterie/host";
-import { FastWriter, type Host, journalExtent } from "@coterie/host";
+import { type Cancel, FastWriter, type Host, journalExtent } from "@coterie/host";
 import { JournalFailedError, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { type Site, siteKey, siteOf, type TransactionId } from "../../core/transaction-id.ts";
 import { type Change, type Prepared, StoreRecord } from "../../gen/key-values.ts";

@@ -3,7 +3,7 @@ import type { Arguments, Method } from "../../amqp/methods.ts";
 import { readProperties } from "../../amqp/properties.ts";
 import type { Channel } from "../model.ts";
 import { keysOf, replyTo } from "../publishing/publishing.ts";
-import type { State } from "../state.ts";
+import { refuseDefault, type State } from "../state.ts";
 import { allows, keyOf } from "./access.ts";
 import type { ClientDetails } from "./details.ts";
 import { quoted } from "./pattern-syntax.ts";
@@ -106,10 +106,6 @@ export function checkRequest(state: State, channel: Channel, method: Method, pro
     default:
       return;
   }
-}
-
-function refuseDefault(exchange: string): void {
-  if (exchange === "") throw new AmqpError(403, "operation not permitted on the default exchange");
 }
 
 function isTopic({ connection }: Channel, exchange: string): boolean {

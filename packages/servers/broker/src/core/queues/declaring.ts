@@ -13,15 +13,11 @@ import {
 } from "../routing/exchange.ts";
 import { checkHashArguments, checkWeight } from "../routing/hash-ring.ts";
 import { isSameTable } from "../routing/headers.ts";
-import { exchangeOf, named, type State } from "../state.ts";
+import { exchangeOf, named, refuseDefault, type State } from "../state.ts";
 import { applyExchangePolicy, applyQueuePolicy } from "./queue-policies.ts";
 import { queueSettings } from "./queue-settings.ts";
 
 const reserved = "amq.";
-
-function refuseDefault(exchange: string): void {
-  if (exchange === "") throw new AmqpError(403, "operation not permitted on the default exchange");
-}
 
 function checkEquivalent(what: string, properties: readonly (readonly [string, unknown, unknown])[]): void {
   for (const [name, received, current] of properties)

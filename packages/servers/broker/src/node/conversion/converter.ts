@@ -1,5 +1,4 @@
-import type { Chosen } from "@coterie/host";
-import { isBytes, isError } from "@coterie/host";
+import { type Chosen, isBytes, isError } from "@coterie/host";
 import { AmqpError } from "../../amqp/codes.ts";
 import { readMethod } from "../../amqp/methods.ts";
 import { type Properties, readProperties } from "../../amqp/properties.ts";

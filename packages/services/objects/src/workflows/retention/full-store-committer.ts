@@ -5,13 +5,11 @@ import type { ObjectKeys } from "../../core/keys.ts";
 import { isReading } from "../../core/runtime.ts";
 import type { Commit } from "../../core/storage/draft.ts";
 import { shareOf, shares } from "../../core/storage/reserve-shares.ts";
-import type { Parts } from "../../node/parts.ts";
-import type { Committer } from "../../node/storage/committer.ts";
 import { runIn } from "../search/run-index.ts";
 import { hasEnded } from "../state.ts";
+import type { DeletionParts } from "./delete-run.ts";
 import type { FinishedRuns } from "./finished-runs.ts";
 
-type OwnParts = Parts & { readonly committer: Committer };
 type Calls = readonly {
   readonly job: { readonly request: Request | undefined; readonly deadline: number };
 }[];
@@ -25,12 +23,12 @@ const favouredMs = 30_000;
 
 /** Finds room for the commits of calls in a full store: in its reserve, or in place of finished runs. */
 export class FullStoreCommitter {
-  readonly #parts: OwnParts;
+  readonly #parts: DeletionParts;
   readonly #finishedRuns: FinishedRuns;
   /** The runs that have found their share full, in that order, by the keys of their records. */
   readonly #favoured: Map<string, { readonly line: string; readonly until: number }> = new Map();
 
-  constructor(parts: OwnParts, finishedRuns: FinishedRuns) {
+  constructor(parts: DeletionParts, finishedRuns: FinishedRuns) {
     this.#parts = parts;
     this.#finishedRuns = finishedRuns;
   }

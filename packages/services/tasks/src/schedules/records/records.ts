@@ -1,5 +1,4 @@
-import type { Clock, Deadline } from "@coterie/host";
-import { asRunningWork } from "@coterie/host";
+import { asRunningWork, type Clock, type Deadline } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
 import { dayMs } from "../cron/plain-pattern.ts";
 import { RecordQueue } from "./record-queue.ts";
