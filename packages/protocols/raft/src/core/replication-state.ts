@@ -362,7 +362,7 @@ export abstract class ReplicationState {
   }
 
   proposalsUnknown(term: number): void {
-    const repeated = this.proposals.repeatUnknown(term);
+    const repeated = Proposals.repeatUnknown(this.proposals, term);
     if (repeated.length > 0) this.ask({ type: "outcome-unknown", ids: repeated, areRepeated: true });
     const ids = this.proposals.takeUnknown(term);
     if (ids.length > 0) this.ask({ type: "outcome-unknown", ids });

@@ -1,4 +1,4 @@
-// The messages between a client and the gateway. Each is one WebSocket text message, in the format of `core/json.ts`.
+// The messages between a client and the gateway. Each is one WebSocket text message, in the format of `core/values/json.ts`.
 
 export const PROTOCOL = "coterie.objects.1";
 /** Like `PROTOCOL`, but the page first proves its origin. */

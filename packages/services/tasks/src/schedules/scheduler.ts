@@ -75,8 +75,7 @@ export class Scheduler implements Disposable {
   #cancelAsk: Cancel | undefined;
   #isLooking = false;
   #isClosed = false;
-  /** Resolves after an attempt to write the held schedules so far. */
-  readonly send: () => Promise<void> = shared(() => this.#held.send(() => this.#timeOf()));
+  readonly #send: () => Promise<void> = shared(() => this.#held.send(() => this.#timeOf()));
 
   /** No run is added before `whenReady` has resolved. With `heldOnly`, stored schedules are left to the nodes. */
   constructor(
@@ -115,33 +114,40 @@ export class Scheduler implements Disposable {
     return new Deadline(this.#host.clock, wait, timeoutMs);
   }
 
+  // The next methods are static, so that the exported type of an instance stays the same.
+
   /** Fires a schedule until `release`. */
-  hold(held: Held): void {
-    this.#held.add(held);
-    this.#lookIn(0);
+  static hold(scheduler: Scheduler, held: Held): void {
+    scheduler.#held.add(held);
+    scheduler.#lookIn(0);
   }
 
-  release(held: Held, isDisposed: boolean): void {
+  static release(scheduler: Scheduler, held: Held, isDisposed: boolean): void {
     // A run may be due before the schedule has had its turn to start.
-    if (!isDisposed) this.#restart(held.identity);
-    const runs = this.#firing.get(held.identity)?.runs;
+    if (!isDisposed) scheduler.#restart(held.identity);
+    const runs = scheduler.#firing.get(held.identity)?.runs;
     if (runs?.declaration === held.declaration) runs.stop(false);
-    this.#held.delete(held, isDisposed);
-    this.#restart(held.identity);
-    this.#changed.delete(held.identity);
+    scheduler.#held.delete(held, isDisposed);
+    scheduler.#restart(held.identity);
+    scheduler.#changed.delete(held.identity);
+  }
+
+  /** Resolves after an attempt to write the held schedules so far. */
+  static sent(scheduler: Scheduler): Promise<void> {
+    return scheduler.#send();
   }
 
   /** Also waits for the runs that are due, and writes how far the schedules have come. Never rejects. */
-  async flush(): Promise<void> {
+  static async flush(scheduler: Scheduler): Promise<void> {
     // The clock of a test cluster skips idle polls, but must not skip the next question.
-    const { clock } = this.#host;
-    this.#cancelAsk?.();
-    if (!this.#isClosed) this.#cancelAsk = clock.wake(clock.now() + askMs + 1, () => void this.#tidy());
-    await Promise.all([this.send(), this.#parts.due.idle]);
-    await this.#stored.put(this.#states.unsaved(), this.#timeOf()).catch(() => {});
+    const { clock } = scheduler.#host;
+    scheduler.#cancelAsk?.();
+    if (!scheduler.#isClosed)
+      scheduler.#cancelAsk = clock.wake(clock.now() + askMs + 1, () => void scheduler.#tidy());
+    await Promise.all([scheduler.#send(), scheduler.#parts.due.idle]);
+    await scheduler.#stored.put(scheduler.#states.unsaved(), scheduler.#timeOf()).catch(() => {});
   }
 
-  /** Static, because `@coterie/cluster` 0.4.0 calls it so. */
   static problems(scheduler: Scheduler): ScheduleProblem[] {
     return scheduler.#states.problems();
   }
@@ -186,7 +192,7 @@ export class Scheduler implements Disposable {
     this.#nextLook = undefined;
     if (this.#isLooking) return this.#lookIn(afterChangeMs);
     this.#isLooking = true;
-    void this.send();
+    void this.#send();
     try {
       await this.#stored.records.update();
       if (this.#followLeader()) for (const identity of this.#stored.all.keys()) this.#changed.add(identity);
@@ -273,7 +279,7 @@ export class Scheduler implements Disposable {
       const calls = await this.#states.rollCall(isDeclared, this.#isInCharge);
       const progress = this.#states.unsaved();
       const questions = this.#held.review(this.#parts.warn);
-      void this.send();
+      void this.#send();
       await this.#stored.put(
         [...questions, ...calls, ...progress, ...this.#checkpoint(progress.length > 0)],
         time,

@@ -154,7 +154,7 @@ export class Schedules {
       if (this.#heldCount++ === 0) this.#endKeepAlive = this.#storing?.store.keepAlive?.();
       this.#scheduler ??=
         this.#storing?.scheduler ?? new Scheduler(this.#host, this.#queues, undefined, this.#holder);
-      this.#scheduler.hold(declared);
+      Scheduler.hold(this.#scheduler, declared);
     }
     // Only the latest version counts, so an earlier one must not return when that ends.
     for (const other of earlier && earlier.version !== version ? [...this.#byIdentity.get(identity)] : [])
@@ -171,7 +171,7 @@ export class Schedules {
     this.#byIdentity.delete(identity, declared);
     this.#changes?.setDeclared(identity, this.#byIdentity.has(identity));
     if (isStored) return;
-    this.#scheduler!.release(declared, true);
+    Scheduler.release(this.#scheduler!, declared, true);
     if (--this.#heldCount === 0) this.#endKeepAlive?.();
   }
 
@@ -199,7 +199,9 @@ export class Schedules {
     const time = new Deadline(this.#host.clock, wait, timeoutMs);
     const release = this.#store.keepAlive?.();
     const late = "The cluster has not answered the earlier calls of every in time.";
-    await time.race(Promise.all([this.#changes!.sent(), this.#scheduler?.send()]), late).finally(release);
+    await time
+      .race(Promise.all([this.#changes!.sent(), this.#scheduler && Scheduler.sent(this.#scheduler)]), late)
+      .finally(release);
     return time;
   }
 
@@ -270,12 +272,12 @@ export class Schedules {
     this.#all.clear();
     const scheduler = this.#scheduler;
     this.#scheduler = undefined;
-    if (scheduler) await within(scheduler.send(), addingMsMax);
-    for (const declared of held) scheduler!.release(declared, false);
+    if (scheduler) await within(Scheduler.sent(scheduler), addingMsMax);
+    for (const declared of held) Scheduler.release(scheduler!, declared, false);
     if (this.#heldCount > 0) this.#endKeepAlive?.();
     this.#heldCount = 0;
     await Promise.all([
-      scheduler && within(scheduler.flush(), addingMsMax),
+      scheduler && within(Scheduler.flush(scheduler), addingMsMax),
       this.#changes && within(this.#changes.settled(), timeoutMs),
     ]);
     this.#byIdentity.clear();

@@ -63,9 +63,9 @@ export class Proposals {
    * Whether a command may have been lost with a leader before `term`. Later commands must wait until that is known, or they
    * would overtake it.
    */
-  awaitsEarlierTerm(term: number): boolean {
-    if (this.#released >= term) return false;
-    const [oldest] = this.#pending.values();
+  static awaitsEarlierTerm(proposals: Proposals, term: number): boolean {
+    if (proposals.#released >= term) return false;
+    const [oldest] = proposals.#pending.values();
     return oldest !== undefined && oldest.boundTerm > 0 && oldest.boundTerm < term;
   }
 
@@ -73,13 +73,13 @@ export class Proposals {
    * A snapshot of `term` has replaced entries that this node never saw. Sends the repeatable commands that may be among them
    * again, ahead of all later commands. Returns their ids.
    */
-  repeatUnknown(term: number): number[] {
+  static repeatUnknown(proposals: Proposals, term: number): number[] {
     // These are copies, because the first attempts may still be forwarded.
-    const repeated = [...this.#pending.values()]
+    const repeated = [...proposals.#pending.values()]
       .filter(({ isRepeatable, boundTerm }) => isRepeatable && boundTerm > 0 && boundTerm <= term)
       .map((proposal) => ({ ...proposal, boundTerm: 0 }));
-    for (const proposal of repeated) this.#pending.set(proposal.id, proposal);
-    this.#waiting = [...repeated, ...this.#waiting];
+    for (const proposal of repeated) proposals.#pending.set(proposal.id, proposal);
+    proposals.#waiting = [...repeated, ...proposals.#waiting];
     return repeated.map(({ id }) => id);
   }
 

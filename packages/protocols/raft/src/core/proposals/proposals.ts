@@ -3,10 +3,11 @@ import { EntryKind } from "@coterie/log-engine";
 import type { ProposeRequest } from "../../gen/leader.ts";
 import { appendOwn } from "../leadership.ts";
 import type { ReplicationState } from "../replication-state.ts";
+import { Proposals } from "./pending-proposals.ts";
 
 /** On a leader, appends the waiting commands to the log. On a follower, forwards them to the leader. */
 export function flushProposals(s: ReplicationState): void {
-  if (!s.mayPropose || s.proposals.awaitsEarlierTerm(s.term)) return;
+  if (!s.mayPropose || Proposals.awaitsEarlierTerm(s.proposals, s.term)) return;
   if (s.role === "leader")
     s.proposals.appendEach(s.term, ({ id, data, version }) => {
       if (!s.mayAppend || s.held) return false;

@@ -1,4 +1,4 @@
-// A small part of the checks in ../../../protocols/raft/spec/README.md.
+// A small part of the checks in ../../../../../protocols/raft/spec/README.md.
 
 import { needs } from "@coterie/test-support";
 import { replay } from "@coterie/test-support/specification";
