@@ -51,6 +51,43 @@ async function open(name) {
   else await (await cluster.tasks(patient)).add("started", null, patient);
 }
 
+/** The mixed calls, which take turns. */
+let calls;
+
+async function openAll() {
+  const { defineObject } = await import("@coterie/objects");
+  const { defineWorkflow, runsOf } = await import("@coterie/objects/workflows");
+  cluster = await openCluster({ log() {} });
+  const { store, tasks, coordination } = await cluster.services(["store", "tasks", "coordination"]);
+  const objects = await cluster.objects({
+    counter: defineObject({ initial: { count: 0 }, methods: { add: (object) => ++object.state.count } }),
+    order: defineWorkflow({
+      async run(run, { customer }) {
+        await run.step("charge", () => "paid");
+        return run.step("send", () => customer);
+      },
+    }),
+  });
+  await tasks.work("mail", () => "sent", { concurrency: 64 });
+  const text = "x".repeat(200);
+  const twice = [
+    (i) => store.put(`keys/${i % 10_007}`, `${i}${text}`),
+    (i) => store.get(`keys/${(7 * i) % 10_007}`),
+    (i) => tasks.run("mail", { customer: i, text }),
+  ];
+  calls = [
+    ...twice,
+    ...twice,
+    (i) => tasks.add("mail", { customer: i, text }),
+    (i) => coordination.withLock(`locks/${i % 1_009}`, () => {}),
+    (i) => objects.get("counter", `${i % 1_009}`).add(),
+    async (i) => {
+      await objects.get("order", `${i}`).start({ customer: i });
+      await runsOf(objects).result("order", `${i}`);
+    },
+  ];
+}
+
 function demandCount(count, size) {
   if (count !== size) throw new Error(`There are ${count} items, not ${size}.`);
 }
@@ -64,6 +101,8 @@ const orders = {
   load,
   "last tenth": load,
   "catch-up": open,
+  "open all": openAll,
+  mix: (from, to) => inParallel(from, to, 64, (i) => calls[i % calls.length](i)),
   usage() {},
   /** Waits until neither replicas nor keys have moved for a while. */
   async settle() {

@@ -1,6 +1,7 @@
 // How the costs of one node of `openCluster` grow with its data: each case runs at a tenth of its size, and at its full size.
 // The case `shards` compares nine nodes that each hold a third of the store with nine that each hold all of it.
-// npm run bench -- scale [--only store,jobs,delayed,schedules,shards] [--share 0.1]
+// The case `mixed` shows whether the memory levels off under calls to all services. Flags for V8 go in NODE_OPTIONS.
+// npm run bench -- scale [--only store,jobs,delayed,schedules,shards,mixed] [--share 0.1]
 // At the full size, it takes about an hour and 25 GB of disk space in the temporary folder.
 import { type ChildProcess, execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
@@ -19,6 +20,7 @@ const sizes = {
   delayed: 1_000_000,
   schedules: 100_000,
   shards: 300_000,
+  mixed: 300_000,
 } as const;
 type Case = keyof typeof sizes;
 
@@ -80,8 +82,8 @@ export async function run(bench: Bench): Promise<void> {
   );
   for (const name of cases) {
     const size = Math.round(sizes[name] * Number(values.share));
-    if (name === "shards") {
-      await compareShards(bench, size);
+    if (name === "shards" || name === "mixed") {
+      await (name === "shards" ? compareShards : measureMixed)(bench, size);
       continue;
     }
     const [small, large] = [
@@ -146,6 +148,23 @@ async function measure(bench: Bench, name: Case, size: number): Promise<number> 
     return perWrite;
   } finally {
     await rm(root, { recursive: true });
+  }
+}
+
+async function measureMixed(bench: Bench, size: number): Promise<void> {
+  const report = (what: string, unit: string, ours: number): void =>
+    bench.report({ case: `mixed calls: ${what}`, unit, better: "lower", ours });
+  await using stack = new AsyncDisposableStack();
+  const root = stack.adopt(await mkdtemp(join(tmpdir(), "coterie-scale-")), (path) =>
+    rm(path, { recursive: true }),
+  );
+  const node = stack.use(new NodeProcess({ COTERIE_DATA: root }));
+  report("resident memory before the first", "MB", (await node.ask("open all")).residentBytes / 1e6);
+  const third = Math.ceil(size / 3);
+  for (const end of [third, 2 * third, 3 * third]) {
+    const { residentBytes, processorMs } = await node.ask("mix", end - third, end);
+    report(`highest resident memory in ${end.toLocaleString("en")}`, "MB", residentBytes / 1e6);
+    if (end === 3 * third) report("CPU time per call", "µs", (1_000 * processorMs) / third);
   }
 }
 
