@@ -1322,7 +1322,7 @@ importers:
         specifier: workspace:^
         version: link:../node-kit
       '@coterie/state-machine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../state-machine
       '@coterie/storage':
         specifier: workspace:^
