@@ -12,7 +12,6 @@ import { ids } from "./deployed/coterie.ts";
 import {
   bullMqPeers,
   dbosPeer,
-  type Entrant,
   etcdPeer,
   etcdServers,
   layers,
@@ -22,7 +21,7 @@ import {
 } from "./deployed/entrants.ts";
 import { catchUp, failover, firstCalls, firstWrite } from "./deployed/fresh.ts";
 import type { Kind } from "./deployed/process.ts";
-import { Run, type Step } from "./deployed/run.ts";
+import { type Entrant, Run, type Step } from "./deployed/run.ts";
 import { type Field, latencies, rates } from "./deployed/steady-state.ts";
 
 export const peers: Readonly<Record<string, string>> = {

@@ -1,18 +1,8 @@
 // The systems of each row. Three nodes meet replicated peers, and one node meets single servers.
 import { BareGroup, type Standbys } from "@coterie/bench";
-import { bullMq, coterie, coterieEtcd, dbos, etcd, pgBoss, type System } from "./contenders.ts";
+import { bullMq, coterie, coterieEtcd, dbos, etcd, pgBoss } from "./contenders.ts";
 import type { Setup } from "./coterie.ts";
-import type { Run } from "./run.ts";
-
-export interface Entrant {
-  /** The name of its column. The entrant `ours` is compared with the peers. */
-  readonly name: string;
-  /** Entrants with the same key are the same running system. */
-  readonly key: string;
-  readonly isPeer?: boolean;
-  /** Resolves with undefined if the system is not installed. */
-  start(): Promise<System | undefined>;
-}
+import type { Entrant, Run } from "./run.ts";
 
 function nodes(run: Run, name: string, checkout: "ours" | "against", setup: Setup, size: 1 | 3): Entrant {
   return {

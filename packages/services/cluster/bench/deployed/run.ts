@@ -1,7 +1,6 @@
 import { type Bench, untilQuiet } from "@coterie/bench";
 import type { Checkout } from "./checkout.ts";
 import type { System } from "./contenders.ts";
-import type { Entrant } from "./entrants.ts";
 
 export interface RunOptions {
   readonly ours: Checkout;
@@ -9,6 +8,16 @@ export interface RunOptions {
   readonly rounds: number;
   readonly isQuick: boolean;
   readonly isShort: boolean;
+}
+
+export interface Entrant {
+  /** The name of its column. The entrant `ours` is compared with the peers. */
+  readonly name: string;
+  /** Entrants with the same key are the same running system. */
+  readonly key: string;
+  readonly isPeer?: boolean;
+  /** Resolves with undefined if the system is not installed. */
+  start(): Promise<System | undefined>;
 }
 
 /** One measurement of a part. */

@@ -2,9 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isLevel, type Load, processorMs, quantile, shuffled, type Turn } from "@coterie/bench";
 import type { System } from "./contenders.ts";
-import type { Entrant } from "./entrants.ts";
 import type { Kind } from "./process.ts";
-import type { Run, Started, Step } from "./run.ts";
+import type { Entrant, Run, Started, Step } from "./run.ts";
 
 const busySamplesMax = 25;
 /**
