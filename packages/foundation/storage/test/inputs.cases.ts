@@ -77,3 +77,19 @@ test("a compacting journal stores the changes of an iterator", async (t) => {
   await using _ = journal;
   t.deepEqual(found, [1, 2]);
 });
+
+test("a compacting journal goes on compacting after a part of its state was an iterator", async (t) => {
+  const codec = {
+    encode: (number) => ({ finish: () => Uint8Array.of(number) }),
+    decode: ([number]) => number,
+  };
+  const options = { folder: "j", codec, recordBytesMax: 100, segmentBytes: 65_536, onFailure: t.fail };
+  await using journal = (await openCompactingJournal(memoryDisk(), options)).journal;
+  let compactions = 0;
+  function parts() {
+    compactions++;
+    return [[1].values()];
+  }
+  for (let i = 0; i < 40; i++) await journal.append(Array(100).fill(1), { size: 1, parts });
+  t.true(compactions >= 2, `${compactions}`);
+});

@@ -9,6 +9,10 @@ const garbageMin = 1_024;
 /** The same rule holds for bytes, because a few records may be much larger than the others. */
 const garbageBytesMin = 32 * 2 ** 20;
 
+/** An iterator has no length, and would count as empty. */
+const asArray = <Item>(items: readonly Item[]): readonly Item[] =>
+  Array.isArray(items) ? items : [...items];
+
 /** The current state, which contains all changes appended so far. */
 export interface JournaledState<Record> {
   /** Approximate number of records in the state. */
@@ -88,8 +92,7 @@ class StateJournal<Record> implements CompactingJournal<Record> {
   }
 
   async append(given: readonly Record[], state: JournaledState<Record>): Promise<void> {
-    // An iterator has no length, and would count as empty.
-    const changes: readonly Record[] = Array.isArray(given) ? given : [...given];
+    const changes = asArray(given);
     this.#latest.state = state;
     if (changes.length > 0) this.#lastAppend = this.#journal.append(changes);
     const written = this.#lastAppend;
@@ -113,7 +116,8 @@ class StateJournal<Record> implements CompactingJournal<Record> {
   async #compact(state: JournaledState<Record>): Promise<void> {
     const outdated = this.#records;
     let first: number | undefined;
-    for (const part of state.parts()) {
+    for (const given of state.parts()) {
+      const part = asArray(given);
       const position = await this.#journal.append(part);
       if (this.#isClosing) return;
       first ??= position;
