@@ -32,6 +32,8 @@ const stallMs = 4_000;
 
 /** These calls need only a majority. The others may wait for the lease of another process. */
 export const promptKinds = /^(get|put|set|pair|erase|lease|watch|message|job|parent|flow)$/;
+/** These calls go only to the queues, which have no shards. */
+const queueKinds = /^(message|job|parent|flow)$/;
 const waitErrors = /^(Timeout|LockTimeout|OutcomeUnknown|LeaseLost|LockLost|MembersBehind)Error$/;
 
 export const isRefusal = (error: unknown): boolean =>
@@ -88,12 +90,23 @@ export class Causes {
     if (this.#hasShards && error.name === "OutcomeUnknownError" && (this.cutAt.get(caller) ?? -1) >= from)
       return "failure-by-cut-connection";
     const afterMs = recoveryMs + (promptKinds.test(what) ? 0 : leaseMs);
+    if (isShed(error)) {
+      // The earlier calls must have had a cause to time out.
+      const earlier = this.hindering(caller, partners, from - leaseMs - afterMs);
+      return coveredMs(earlier, afterMs, from - leaseMs, to) >= stallMs ? "failure-by-shedding" : undefined;
+    }
     const outages = this.hindering(caller, partners, from - afterMs);
-    if (!error.name.endsWith("TimeoutError") || coveredMs(outages, afterMs, from, to) >= stallMs)
+    const neededMs = Math.max(stallMs, promptKinds.test(what) ? (to - from) / 2 : 0);
+    if (!error.name.endsWith("TimeoutError") || coveredMs(outages, afterMs, from, to) >= neededMs)
       return nameOf(outages.at(-1));
     // The write ends as soon as the transport reports a restart or a lost message. A pause loses none, so it must wait.
-    const isLost = outages.some(({ kind, cause }) => /down|cut|link/.test(kind) && /own|gateway/.test(cause));
-    const isForwarded = this.#hasShards && error.message.includes("may still be committed");
+    const isLost = outages.some(
+      (one) =>
+        (/down|cut/.test(one.kind) || (one.kind === "lossy link" && one.to >= from)) &&
+        /own|gateway/.test(one.cause),
+    );
+    const isForwarded =
+      this.#hasShards && !queueKinds.test(what) && error.message.includes("may still be committed");
     return isForwarded && isLost ? "failure-by-lost-forward" : undefined;
   }
 
@@ -101,7 +114,8 @@ export class Causes {
   hindering(id: NodeId, partners: readonly NodeId[], time: number): Hindrance[] {
     const { nodes = [], since = 0 } = this.#minority ?? {};
     return this.#concerning(id, partners, time).filter(({ kind, machines, from, to }) => {
-      if (kind === "paused" && to - from < hiccupMs) return false;
+      // A node whose disk is almost full refuses new work, but can still write.
+      if (kind === "almost full disk" || (kind === "paused" && to - from < hiccupMs)) return false;
       // A slow node may stay the leader, but an absent one must be replaced.
       const isAbsent = /down|paused|cut/.test(kind) && machines.some((one) => nodes.includes(one));
       const goneAt = Math.max(from, since) + (kind === "cut" ? stepDownMs : 0);

@@ -124,7 +124,7 @@ export class Deployment implements Environment {
   excusesWatch(id: NodeId): boolean {
     const wasAbsent = (): boolean =>
       this.causes
-        .hindering(id, [], this.#historyCutAt - recoveryMs)
+        .hindering(id, [], Math.max(this.#historyCutAt - recoveryMs, this.world.now - leaseMs))
         .some(({ cause, from }) => /own|gateway/.test(cause) && from <= this.#historyCutAt);
     if (this.mayLackHistory) this.stage.except("watch-behind-history");
     else if (wasAbsent()) this.stage.except("watch-behind-by-own-outage");
@@ -163,7 +163,7 @@ export class Deployment implements Environment {
     const hasEnded =
       this.world.host(failure.caller) !== process.host ||
       (process.isClosing && /^(Stopped|DocumentsFull)Error$/.test(error.name)) ||
-      (process.isLeaving && error.name === "StoppedError");
+      (process.leavingAt !== undefined && error.name === "StoppedError");
     const excuse = hasEnded ? "failure-by-own-end" : this.causes.excuse(failure);
     if (excuse) return this.stage.except(excuse);
     const text = `${what} at ${failure.caller}, begun at ${from} ms: ${error}`;

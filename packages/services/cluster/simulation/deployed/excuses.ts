@@ -24,6 +24,7 @@ export const excuses: Readonly<Record<string, string>> = {
     "A client lost its connection during a write to a shard, which has no session.",
   "failure-by-lost-forward":
     "An outage lost a write that was forwarded to a shard. Without a session, it cannot be sent again.",
+  "failure-by-shedding": "A call was refused, because an outage had made earlier calls time out.",
   "repeat-by-failed-attempt": "An attempt threw, and the next one had the same key.",
   "repeat-by-restore": "A restore went back to before an outcome was stored. The key was the same.",
   "repeat-by-removal": "A node left the cluster during an attempt, and lost its lease. The key was the same.",

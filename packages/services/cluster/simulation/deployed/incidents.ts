@@ -109,7 +109,7 @@ export const incidents = {
     const { world, outages } = deployment;
     const [before, from] = [new Map(world.ids.map((one) => [one, world.host(one)])), world.now];
     const wasFull = (one: NodeId): boolean =>
-      outages.since(from).some(({ kind, machines }) => kind === "full disk" && machines.includes(one));
+      outages.since(from).some(({ kind, machines }) => kind.endsWith("full disk") && machines.includes(one));
     await takeFile(deployment, pick(random, [id, "admin"])).catch((error: Error) => {
       // A copy ends with the process that holds it, or when its disk is full. The error says to take the backup again.
       const sender = /^(\w+) has not sent its copy/.exec(error.message)?.[1];
@@ -132,7 +132,7 @@ export const incidents = {
     // A node that starts again joins again.
     await deployment
       .on(id, (process) => {
-        process.isLeaving = true;
+        process.leavingAt ??= deployment.world.now;
         return process.cluster.leave({ timeoutMs: 8_000 });
       })
       .finally(() => deployment.restart(id, "close", 500));

@@ -44,8 +44,10 @@ export class Ledger {
     const last = earlier.at(-1);
     if (last === undefined) return undefined;
     if (last.key !== key) return `${name} had the key ${last.key}, and now has ${key}`;
-    // A worker that has lost its lease may begin its attempt after its successor.
-    const cause = this.#causeOfLoss(last) ?? (last.process !== process && this.#causeOfLoss(attempt));
+    // A worker that has lost its lease may begin its attempt after its successor. Its outage then began before both.
+    const cause =
+      this.#causeOfLoss(last, (last.to ?? attempt.from) + storeMs) ??
+      (last.process !== process && this.#causeOfLoss(attempt, last.from));
     if (cause) return void this.#except(`repeat-by-${cause}`);
     const isMovedStep = !name.startsWith("app-") && last.process !== process && last.to === undefined;
     const objectsLate =
@@ -62,18 +64,17 @@ export class Ledger {
       if ((attempt.to ?? time) + storeMs >= time) attempt.lostBy ??= "restore";
   }
 
-  /** What can have kept the cluster from storing the outcome. */
-  #causeOfLoss({ process, from, to = this.#world.now, lostBy }: Attempt): string | undefined {
+  /** What can have kept the cluster from storing the outcome, if it began by the given time. */
+  #causeOfLoss({ process, from, lostBy }: Attempt, beganBy: number): string | undefined {
     const { id } = process.host;
     const hasEnded = process.isClosing || this.#world.node(id) !== process;
-    return (
-      lostBy ??
-      this.#causes
-        .hindering(id, [], from - recoveryMs)
-        .findLast(
-          (outage) => outage.from <= to + storeMs && (hasEnded || this.#world.now - outage.from >= lapseMs),
-        )?.cause ??
-      (process.isLeaving ? "removal" : undefined)
-    );
+    const outage = this.#causes.hindering(id, [], from - recoveryMs).findLast((one) => {
+      // Other outages cost time after their end too.
+      const isOverAtOnce = one.kind === "paused" && one.leaders.size === 0 && one.noMajorityAt < one.from;
+      const lastedMs = (isOverAtOnce ? one.to : this.#world.now) - one.from;
+      return one.from <= beganBy && (hasEnded || lastedMs >= lapseMs);
+    });
+    const isRemoved = process.leavingAt !== undefined && process.leavingAt <= beganBy;
+    return lostBy ?? outage?.cause ?? (isRemoved ? "removal" : undefined);
   }
 }

@@ -11,10 +11,12 @@ export interface Outage {
     | "down"
     | "paused"
     | "cut"
-    | "bad link"
+    | "slow link"
+    | "lossy link"
     | "slow disk"
     | "failing disk"
     | "full disk"
+    | "almost full disk"
     | "overload";
   /** One machine, or both ends of a link. */
   readonly machines: readonly NodeId[];
@@ -124,7 +126,8 @@ export class Outages {
       else if (!this.planned.has(id)) yield ["down", id];
       if (world.isPaused(id)) yield ["paused", id];
       if (this.overloaded.has(id)) yield ["overload", id];
-      if (full || freeBytes < Math.max(2 ** 20, floorOf(sizeBytes))) yield ["full disk", id];
+      if (full || freeBytes < 2 ** 20) yield ["full disk", id];
+      else if (freeBytes < floorOf(sizeBytes)) yield ["almost full disk", id];
       if (failingSyncs > 0) yield ["failing disk", id];
       if (process?.node && Math.max(model.sync.meanMs, model.read.meanMs) >= slowMs) yield ["slow disk", id];
       for (const other of machines) {
@@ -137,12 +140,13 @@ export class Outages {
   #faultOfLink(from: NodeId, to: NodeId): Outage["kind"] | undefined {
     const { factor, model, isOpening } = this.#world.network.conditionOf([from, to])!;
     if (factor === Number.POSITIVE_INFINITY) return "cut";
-    // A handshake that has begun on a slow link keeps its pace.
-    if (isOpening && this.#world.isUp(to) && this.#open.has(`bad link ${[from, to].sort()}`))
-      return "bad link";
+    if (model.loss > 0) return "lossy link";
+    // A handshake that has begun on a bad link keeps its pace.
+    const wasBad = ["slow", "lossy"].some((how) => this.#open.has(`${how} link ${[from, to].sort()}`));
+    if (isOpening && this.#world.isUp(to) && wasBad) return "slow link";
     const isNarrow = [model.bytesPerMs, model.uplinkBytesPerMs].some(
       (rate) => rate && rate < thinLink.bytesPerMs,
     );
-    return isNarrow || model.loss > 0 || factor * model.delay.meanMs >= slowMs ? "bad link" : undefined;
+    return isNarrow || factor * model.delay.meanMs >= slowMs ? "slow link" : undefined;
   }
 }

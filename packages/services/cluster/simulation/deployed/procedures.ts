@@ -30,7 +30,7 @@ async function replaceNode(deployment: Deployment): Promise<void> {
     deployment.loseEditsOf(old);
   }
   const process = deployment.world.node(old);
-  if (process) process.isLeaving = true;
+  if (process) process.leavingAt ??= deployment.world.now;
   const removal = deployment.on(how === "leave" ? old : "admin", ({ cluster }) => cluster.remove(old));
   await Promise.all([callsSucceed(deployment), removal.then(() => deployment.stop(old, "close"))]);
 }

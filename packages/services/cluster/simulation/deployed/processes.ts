@@ -35,7 +35,8 @@ export interface Process {
   connect?(token: string): Promise<{ client: library.ClusterHandle; link: Link }>;
   cutConnections?(): void;
   isClosing?: boolean;
-  isLeaving?: boolean;
+  /** When it began to leave the cluster, or its removal began. */
+  leavingAt?: number;
 }
 
 /** What a process learns from its deployment. */

@@ -22,6 +22,9 @@ const victims: Record<Cause, string> = {
   majority: "the leader's majority",
 };
 
+/** The time in which a healthy cluster stores an outcome. */
+const storeMs = 1_000;
+
 /** One exception for each mishap and cause. */
 export const excuses: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries(mishaps).flatMap(([mishap, what]) =>
@@ -45,8 +48,9 @@ export function checkRepeats(effects: readonly Effect[], { expect, excuse }: Ver
   for (const [i, again] of effects.slice(1).entries()) {
     const first = effects[i]!;
     expect(first.idempotencyKey === again.idempotencyKey, "work keeps its idempotency key", first, again);
-    // After a pause, the later effect may be that of the earlier attempt.
-    excuse("repeat", [first.machine, again.machine], [first.at - leaseMs, again.at], first, again);
+    // After a pause, the later effect may be that of the earlier attempt. In both cases, the fault began before the first was stored.
+    const until = Math.min(again.at, first.at + storeMs);
+    excuse("repeat", [first.machine, again.machine], [first.at - leaseMs, until], first, again);
   }
 }
 
