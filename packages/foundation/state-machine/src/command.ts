@@ -34,12 +34,13 @@ const slabBytes = 8_192;
  */
 export class Slabs {
   #slab: ArrayBuffer = new ArrayBuffer(0);
-  #used = slabBytes;
+  #used = 0;
 
   allocate(length: number): Uint8Array {
     if (length > slabBytes / 8) return new Uint8Array(length);
-    if (this.#used + length > slabBytes) {
-      this.#slab = new ArrayBuffer(slabBytes);
+    if (this.#used + length > this.#slab.byteLength) {
+      // A slab starts small, because a host may have thousands of quiet logs.
+      this.#slab = new ArrayBuffer(Math.min(slabBytes, Math.max(length, 2 * this.#slab.byteLength)));
       this.#used = 0;
     }
     this.#used += length;

@@ -52,5 +52,5 @@ test("the entries of a quiet log do not keep a busy log's commands in memory", a
     await quiet.propose(new Uint8Array(100));
     await Promise.all(Array.from({ length: 10 }, () => busy.propose(new Uint8Array(1_000))));
   }
-  t.true([...held].reduce((sum, { byteLength }) => sum + byteLength, 0) <= 8_192);
+  t.true([...held].reduce((sum, { byteLength }) => sum + byteLength, 0) <= 2 * 20 * 101);
 });

@@ -18,7 +18,7 @@ const deflatedBytesMax = 131_072;
 const partBytesMax = 512;
 
 /** zlib's default is an output buffer of 16 KiB for each call, and a busy node would hold thousands between garbage collections. */
-const chunkSizeFor = (expectedBytes: number): number => Math.max(1_024, expectedBytes);
+const chunkSizeFor = (expectedBytes: number): number => Math.min(16_384, Math.max(1_024, expectedBytes));
 
 /** Texts that most of these transactions contain. Stored logs refer to these bytes, so they must never change. */
 const dictionary: Buffer = Buffer.from(
