@@ -107,6 +107,6 @@ testOnNodes("the record of an error is bounded, and keeps the frames of its stac
   const cycle = new Error("\0".repeat(1_000_000));
   cycle.cause = new AggregateError(Array(1_000).fill(cycle));
   t.true(encodeError(cycle).length <= limits.errorLengthMax);
-  t.regex(JSON.parse(encodeError(new Error("x".repeat(100_000)))).stack, /ended\.simulation/);
+  t.regex(JSON.parse(encodeError(new Error("x".repeat(100_000)))).stack, /ended-flows/);
   t.is(JSON.parse(encodeError(new Proxy({}, { get: () => BigInt("invalid") }))).name, "Error");
 });
