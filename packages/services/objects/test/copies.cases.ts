@@ -29,7 +29,7 @@ test("copies: definitions, errors and functions of another copy work", async (t)
   t.not(copy.StepFailedError, StepFailedError);
   // The bundle leaves out the package of this class.
   const other = await import(
-    new URL("non-retryable.ts?copy", import.meta.resolve("@coterie/service-blocks/internal")).href
+    new URL("jobs/non-retryable.ts?copy", import.meta.resolve("@coterie/service-blocks/internal")).href
   );
   t.not(other.NonRetryableError, NonRetryableError);
   let attempts = 0;
