@@ -105,8 +105,9 @@ export class Causes {
         (/down|cut/.test(one.kind) || (one.kind === "lossy link" && one.to >= from)) &&
         /own|gateway/.test(one.cause),
     );
+    // A client's own timer may end the call before its gateway does, with another message.
     const isForwarded =
-      this.#hasShards && !queueKinds.test(what) && error.message.includes("may still be committed");
+      this.#hasShards && !queueKinds.test(what) && /may still (be committed|take effect)/.test(error.message);
     return isForwarded && isLost ? "failure-by-lost-forward" : undefined;
   }
 

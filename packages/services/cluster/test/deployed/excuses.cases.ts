@@ -35,6 +35,8 @@ test("excuses: only a link that loses messages lets a write to a shard end early
   t.is(excuseOf(link("lossy link"), timeout, 700), "failure-by-lost-forward");
   t.is(excuseOf(link("slow link"), timeout, 700), undefined);
   t.is(excuseOf(link("lossy link"), timeout, 700, "job"), undefined);
+  const ofClient = Object.assign(new Error("It may still take effect."), { name: "TimeoutError" });
+  t.is(excuseOf([outage("down", ["n2"], 9_500, 9_600)], ofClient, 5_000), "failure-by-lost-forward");
 });
 
 test("excuses: a short outage does not explain a call that hangs", (t) => {
