@@ -55,7 +55,7 @@ export class Ledger {
       this.#causes.hindering(last.process.host.id, [], attempt.from - lapseMs).length > 0;
     if (isMovedStep && objectsLate && attempt.from < this.falseHintsUntil)
       return void this.#except("false-hint-moves-step");
-    return `${name} ran on ${last.process.host.id} from ${last.from} to ${last.to} ms, and runs again on ${process.host.id}`;
+    return `${name} ran on ${last.process.host.id} from ${last.from} to ${last.to} ms, and runs again on ${process.host.id}\n${this.#causes.describe()}`;
   }
 
   /** The cluster goes back to its state of this time, or of a later one. */
