@@ -132,7 +132,7 @@ export class Causes {
     const causeOf = ({ kind, machines, leaders, noMajorityAt }: Outage): Cause | undefined => {
       const isAmong = (ids: readonly NodeId[]): boolean =>
         machines.every((one) => ids.includes(one) || (leaders.get(one) ?? Number.NEGATIVE_INFINITY) >= time);
-      if (kind === "overload") return kind;
+      if (kind === "overload" || kind === "stalled-transfer") return kind;
       if (isAmong(own)) {
         if (machines.includes(id)) return "own-outage";
         return machines.some((one) => own.includes(one)) ? "gateway-outage" : "leader-outage";

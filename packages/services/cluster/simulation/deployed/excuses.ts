@@ -8,6 +8,8 @@ const outages = {
   "partner-outage":
     "a process for which such a call waits, such as a lock's holder or a worker, had an outage",
   overload: "a process made more calls than the links can carry",
+  "stalled-transfer":
+    "a leader paused its writes for a transfer, whose successor may have left. This is a known fault",
 } as const;
 
 export type Cause = keyof typeof outages;

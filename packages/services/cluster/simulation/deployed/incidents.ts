@@ -103,8 +103,13 @@ export const incidents = {
     await deployment.sleep(random.between(500, 8_000));
     deployment.bucket.fault = undefined;
   },
-  "move the leaders": (deployment, id, random) =>
-    deployment.on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership()),
+  async "move the leaders"(deployment, id, random) {
+    const transfer = { mayStall: false };
+    deployment.outages.transfers.add(transfer);
+    await deployment
+      .on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership())
+      .finally(() => deployment.outages.transfers.delete(transfer));
+  },
   async "take a backup file"(deployment, id, random) {
     const { world, outages } = deployment;
     const [before, from] = [new Map(world.ids.map((one) => [one, world.host(one)])), world.now];

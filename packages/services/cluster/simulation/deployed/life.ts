@@ -257,6 +257,7 @@ export class Life {
     const majority = deployment.nodes.filter((id) => !minority.includes(id));
     deployment.note("operator", `[${minority}] are ${settings.minority}`);
     this.#heal(world.ids.filter((id) => !minority.includes(id)));
+    for (const transfer of deployment.outages.transfers) transfer.mayStall = minority.length > 0;
     for (const id of minority) {
       const how = settings.minority;
       if (how === "down") {

@@ -17,8 +17,9 @@ export interface Outage {
     | "failing disk"
     | "full disk"
     | "almost full disk"
-    | "overload";
-  /** One machine, or both ends of a link. */
+    | "overload"
+    | "stalled-transfer";
+  /** One machine, both ends of a link, or none. */
   readonly machines: readonly NodeId[];
   readonly from: number;
   to: number;
@@ -42,6 +43,8 @@ export class Outages {
   readonly planned: Set<NodeId> = new Set();
   /** Machines that make more calls than their links can carry. */
   readonly overloaded: Set<NodeId> = new Set();
+  /** The operator's running calls that move the leaders, and whether a minority has left during each. */
+  readonly transfers: Set<{ mayStall: boolean }> = new Set();
   readonly roles: Roles;
   /** The node that has lost data, until it is ready again. Its vote may not count. */
   rebuilding: NodeId | undefined;
@@ -99,7 +102,8 @@ export class Outages {
     this.#rolesAt = now;
     roles.observe(this.#machines());
     const recent = this.all.filter(
-      ({ to, machines }) => to + recoveryMs >= now && !machines.some((id) => id in clients),
+      ({ to, machines }) =>
+        to + recoveryMs >= now && machines.length > 0 && !machines.some((id) => id in clients),
     );
     const absent = [...this.planned, ...(this.rebuilding ? [this.rebuilding] : [])].map((id) => [id]);
     const hasMajorities = roles.hasMajorities([...absent, ...recent.map(({ machines }) => machines)]);
@@ -113,6 +117,7 @@ export class Outages {
 
   *#current(): Generator<[Outage["kind"], ...NodeId[]]> {
     const [world, machines] = [this.#world, this.#machines()];
+    for (const { mayStall } of this.transfers) if (mayStall) yield ["stalled-transfer"];
     for (const [id, process] of this.#processes)
       if (process?.cluster && !process.isClosing && world.node(id) !== process) {
         // A coup ends a leader before any other node knows it.
