@@ -103,7 +103,8 @@ function change(name: string, what: string, file: string, find: string, replace:
 const bugs: readonly PlantedBug[] = [
   ...newDisk,
   ...restoredFolder,
-  ...firstMembers,
+  // In these runs, a node with other first members stops before a leader adds it. The suite raft-first-members finds that bug.
+  ...firstMembers.filter(({ name }) => name !== "follows-strangers"),
   change(
     "takes-silence-for-welcome",
     "counts after eight lost greetings",
