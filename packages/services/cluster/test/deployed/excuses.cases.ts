@@ -11,7 +11,10 @@ const outage = (kind, machines, from, to) => ({
 });
 
 const causesOf = (all) =>
-  new Causes({ since: (time) => all.filter(({ to }) => to >= time), roles: { relaysOf: () => [] } }, true);
+  new Causes(
+    { all, since: (time) => all.filter(({ to }) => to >= time), roles: { relaysOf: () => [] } },
+    true,
+  );
 
 /** Judges a call of n2 that has begun at 10 s. */
 const excuseOf = (outages, error, tookMs, what = "put") =>
