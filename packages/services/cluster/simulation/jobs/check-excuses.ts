@@ -68,10 +68,9 @@ function checkAttempts(history: History, verdict: Verdict): void {
     const effects = attempts
       .filter(({ ending }) => ending === "effect")
       .map((one) => ({ ...one, at: one.endedAt }));
-    checkRepeats(
-      effects.sort((a, b) => a.at - b.at),
-      verdict,
-    );
+    effects.sort((a, b) => a.at - b.at);
+    // A job that replaces a waiting one keeps the id, but is new work with a new key.
+    for (const own of Map.groupBy(effects, ({ input }) => input.label).values()) checkRepeats(own, verdict);
     for (const one of attempts)
       if (outcomeOf(history, one) === "lost")
         verdict.excuse(
