@@ -127,7 +127,7 @@ test("crowds: alarms run once and without a poll, also beyond a page, or if they
 
 test("crowds: transactions that share a commit get their own outcome, and take effect at most once", async (t) => {
   const situations = new Situations("shared", "alone after a failure", "unknown", "oversized");
-  await onStore("commits", async ({ below, pick, pause }) => {
+  await onStore("commits", async ({ host, below, pick, pause }) => {
     const [applied, tried] = [new Map(), new Set()];
     const txn = async ({ if: conditions, do: steps }) => {
       const all = conditions.map(([own]) => own);
@@ -152,7 +152,7 @@ test("crowds: transactions that share a commit get their own outcome, and take e
       throw pick(new Error("unknown"), Object.assign(new Error("unknown"), { mayCommit: true }));
     };
     const committer = new Committer({
-      host: {},
+      host,
       store: { txn },
       counters: {},
       stopped: new AbortController().signal,
