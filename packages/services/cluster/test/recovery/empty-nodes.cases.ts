@@ -1,23 +1,13 @@
-import { once } from "node:events";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { temporaryFolder } from "@coterie/test-support";
+import { freePort, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { openCluster, recoverCluster } from "../../src/index.ts";
 import { founders, greeting } from "../support/nodes.ts";
 
-async function freeAddress() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  await once(server.close(), "close");
-  return `tcp://127.0.0.1:${port}`;
-}
-
 /** Starts nodes that all have the address of `b` as their seed. If one node refuses another, all starts fail. */
 async function starter(t) {
-  const seed = await freeAddress();
+  const seed = `tcp://127.0.0.1:${await freePort()}`;
   const refusal = new AbortController();
   const log = (line) => line.includes(" refuses ") && refusal.abort(new Error(line));
   return async (id, options) => {
