@@ -40,16 +40,18 @@ const titles: Readonly<Record<Kind, string>> = {
   workflow: "workflow of three steps",
 };
 
+/** Each kind of work has its own clusters. So two checkouts hold equal data, even if only one was in an earlier part. */
+function fieldOf(title: string, kind: Kind, entrants: readonly Entrant[]): Field {
+  const own = (one: Entrant): Entrant => (one.isPeer ? one : { ...one, key: `${one.key}, ${kind}` });
+  return { title, kind, entrants: entrants.map(own) };
+}
+
 function onThree(kind: Kind, entrants: readonly Entrant[], title: string = titles[kind]): Field {
-  return { title: `${title}, three nodes`, kind, entrants };
+  return fieldOf(`${title}, three nodes`, kind, entrants);
 }
 
 function onOne(run: Run, kind: Kind, ...more: Entrant[]): Field {
-  return {
-    title: `${titles[kind]}, one node`,
-    kind,
-    entrants: [...ours(run, 1), ...bullMqPeers(run), ...more],
-  };
+  return fieldOf(`${titles[kind]}, one node`, kind, [...ours(run, 1), ...bullMqPeers(run), ...more]);
 }
 
 const lone = (run: Run, field: Field): Step => rates(run, field, { lone: run.rounds });
