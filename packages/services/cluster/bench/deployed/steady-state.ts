@@ -5,7 +5,7 @@ import type { System } from "./contenders.ts";
 import type { Kind } from "./process.ts";
 import type { Entrant, Run, Started, Step } from "./run.ts";
 
-const busySamplesMax = 25;
+const busySamples = { min: 1, max: 25 };
 /**
  * The least number of calls with which a lone caller warms up. Node.js optimizes the code that runs once for each commit only
  * after thousands of commits. Until then, the cost falls so slowly that a few short samples look level.
@@ -30,6 +30,8 @@ export interface Field {
   readonly kind: Kind;
   readonly entrants: readonly Entrant[];
 }
+
+type Warm = (system: System, entrant: Entrant, load: Load) => Promise<void>;
 
 interface Sample {
   readonly perSecond: number;
@@ -74,15 +76,12 @@ class Contest {
       });
   }
 
-  /** Many callers keep all cores busy, so the systems warm up one after another. */
+  /** Many callers keep all cores busy, so the systems take turns. */
   async warmUpBusy(): Promise<void> {
-    const { turnMs, isQuick } = this.#run;
-    await this.#each(this.#coldFor(64), async (system, entrant) => {
-      const costs: number[] = [];
-      while (!isLevel(costs) && costs.length < (isQuick ? 1 : busySamplesMax))
-        costs.push((await sample(system, { callers: 64, durationMs: turnMs / 2 })).microsPerCall);
-      this.#noteWarm(entrant, 64, costs, `${costs.length} samples`);
-    });
+    const load = { callers: 64, durationMs: this.#run.turnMs / 2 };
+    await this.#warmUp(64, busySamples, (cold, warm) =>
+      this.#each(cold, (system, entrant) => warm(system, entrant, load)),
+    );
   }
 
   /** A lone caller takes other paths than many. It leaves cores idle, so the systems warm up at the same time. */
@@ -94,23 +93,41 @@ class Contest {
       this.#coldFor(64).filter((entrant) => lone.includes(entrant)),
       (system) => sample(system, { callers: 64, durationMs: turnMs }),
     );
-    const costs = new Map(lone.map((entrant) => [entrant, [] as number[]]));
-    const warm = async (system: System, entrant: Entrant): Promise<void> => {
+    const loadOf = ({ isPeer }: Entrant): Load => {
       // A peer's calls all come from one process, and its servers need no compiling.
-      const least = loneCalls[this.#field.kind] / (entrant.isPeer ? 2 : 1);
-      const calls = isQuick ? 1 : Math.ceil(least / loneSamples.min / 3);
-      const own = costs.get(entrant)!;
-      const samples = own.push((await sample(system, { callers: 1, calls })).microsPerCall);
-      if (isQuick || samples === loneSamples.max || (samples >= loneSamples.min && isLevel(own)))
-        this.#noteWarm(entrant, 1, own, `${3 * calls * samples} calls`);
+      const least = loneCalls[this.#field.kind] / (isPeer ? 2 : 1);
+      return { callers: 1, calls: isQuick ? 1 : Math.ceil(least / loneSamples.min / 3) };
     };
-    for (let cold = this.#coldFor(1); cold.length > 0; cold = this.#coldFor(1)) {
+    await this.#warmUp(1, loneSamples, (cold, warm) => {
       // The systems that this process calls share its CPU time, so they take turns.
       const byProcess = Map.groupBy(
         cold,
         (entrant) => this.#started.get(entrant)!.system.pids.includes(process.pid) || entrant,
       );
-      await Promise.all([...byProcess.values()].map((entrants) => this.#each(entrants, warm)));
+      const inTurn = (entrants: readonly Entrant[]): Promise<void> =>
+        this.#each(entrants, (system, entrant) => warm(system, entrant, loadOf(entrant)));
+      return Promise.all([...byProcess.values()].map(inTurn));
+    });
+  }
+
+  /** A cost can still fall after it has looked level. So Coterie's systems all get the same number of samples. */
+  async #warmUp(
+    callers: number,
+    { min, max }: typeof loneSamples,
+    round: (cold: readonly Entrant[], warm: Warm) => Promise<unknown>,
+  ): Promise<void> {
+    const costs = new Map(this.#coldFor(callers).map((entrant) => [entrant, [] as number[]]));
+    const warm: Warm = async (system, entrant, load) =>
+      void costs.get(entrant)!.push((await sample(system, load)).microsPerCall);
+    for (let samples = 1; this.#coldFor(callers).length > 0; samples++) {
+      await round(this.#coldFor(callers), warm);
+      const cold = this.#coldFor(callers);
+      const mayEnd = (entrant: Entrant): boolean =>
+        this.#run.isQuick || samples === max || (samples >= min && isLevel(costs.get(entrant)!));
+      const mayOursEnd = cold.every((entrant) => entrant.isPeer || mayEnd(entrant));
+      for (const entrant of cold)
+        if (entrant.isPeer ? mayEnd(entrant) : mayOursEnd)
+          this.#noteWarm(entrant, callers, costs.get(entrant)!);
     }
   }
 
@@ -158,9 +175,9 @@ class Contest {
     return [...this.#started].filter(([, { warmFor }]) => !warmFor.has(load)).map(([entrant]) => entrant);
   }
 
-  #noteWarm(entrant: Entrant, callers: number, costs: readonly number[], effort: string): void {
+  #noteWarm(entrant: Entrant, callers: number, costs: readonly number[]): void {
     this.#started.get(entrant)!.warmFor.add(`${this.#field.kind} ${callers}`);
-    const state = `${isLevel(costs) ? "level" : "NOT LEVEL"} after ${effort}`;
+    const state = `${isLevel(costs) ? "level" : "NOT LEVEL"} after ${costs.length} samples`;
     this.#run.bench.note(
       `${this.#label(entrant)}, ${callersText(callers)}: ${state} (µs per call: ${costs.map(Math.round).join(" ")})`,
     );
