@@ -21,6 +21,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # The check of the changesets reads the history.
+          fetch-depth: 0
       - uses: ./.github/actions/prepare-checks
       - run: .ci/run --listed-skips
 

@@ -20,6 +20,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # The check of the changesets reads the history.
+          fetch-depth: 0
       - uses: ./.github/actions/prepare-checks
       # FC_SEED is an input of nx's cache (tools/ci/nx/machine.ts), so no result of another seed is reused.
       - name: Draw a seed for the property tests

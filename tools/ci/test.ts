@@ -64,6 +64,7 @@ async function runEverything(): Promise<void> {
   await Promise.all([
     runTasks(results, ["run-many", "--targets=generate,fill-compile-cache,lint,compile,manual"]),
     results.check("workflows", [".ci/check-workflows"]),
+    results.check("changesets", ["node", "tools/ci/changesets.ts"]),
   ]);
   // This rule scans the whole workspace even for one file, so biome.json leaves it out.
   const rule = ["--config-path=tools/lint/workspace.json", "--only=nursery/noFloatingPromises"];

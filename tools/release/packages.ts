@@ -55,10 +55,14 @@ export async function waitingChangesets(root: string): Promise<string[]> {
   return names.filter((name) => name.endsWith(".md") && name !== "README.md");
 }
 
+/** Whether the front matter of a changeset lists this package. */
+export const namesPackage = (changeset: string, name: string): boolean =>
+  new RegExp(`^\\s*["']?${name}["']?\\s*:`, "m").test(changeset.split("---")[1] ?? "");
+
 /** Whether one of these changesets names a package whose code the build of `@coterie/client` may copy. */
 export function changesClient(changesets: readonly string[], packages: readonly Package[]): boolean {
   const copied = ["@coterie/cluster", ...closure("@coterie/cluster", packages)];
-  return changesets.some((text) => copied.some((name) => new RegExp(`^["']${name}["']:`, "m").test(text)));
+  return changesets.some((text) => copied.some((name) => namesPackage(text, name)));
 }
 
 /** The direct and indirect runtime dependencies of `name` among `packages`. */
