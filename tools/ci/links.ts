@@ -43,7 +43,7 @@ export function brokenLinks(file: string): string[] {
 /** Scripts that a guide runs in the reader's own project. */
 const readersScripts = ["dev", "build"];
 
-function unknownNames(file: string): string[] {
+export function unknownNames(file: string): string[] {
   const text = readFileSync(file, "utf8");
   const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const named = (pattern: RegExp, from: string): string[] => Array.from(from.matchAll(pattern), (m) => m[1]!);
@@ -55,6 +55,9 @@ function unknownNames(file: string): string[] {
       .flatMap((line) => named(/@coterie\/([a-z-]+)/g, line))
       .filter((name) => !packageFolders().has(name))
       .map((name) => `there is no package @coterie/${name}`),
+    ...named(/\b(?:npx|pnpx|bunx|dlx|npm (?:exec|x))(?: -\S+)* (coterie-[\w-]+)/g, text).map(
+      (name) => `${name} is a program, so this command would fetch a stranger's package: write @coterie/NAME`,
+    ),
   ];
 }
 

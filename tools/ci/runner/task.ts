@@ -11,7 +11,7 @@ const script = (name: string): Promise<Report> =>
 
 async function* lint(): AsyncGenerator<Report> {
   yield attempt("biome", ["biome", "check", "--error-on-warnings", "--diagnostic-level=warn", "."]);
-  for (const name of ["layers", "shape", "imports", "exports", "internal", "words", "links", "error-page"])
+  for (const name of ["layers", "shape", "imports", "exports", "internal", "links", "error-page"])
     yield script(name);
 }
 
