@@ -70,6 +70,8 @@ async function runPackage(
   clearInterval(clock);
   if (failed === undefined) return out.trim();
   process.stderr.write(`${out.slice(-4_000)}${err}`);
+  if (/ERR_PNPM_(OUTDATED_LOCKFILE|LOCKFILE_CONFIG_MISMATCH)/.test(out + err))
+    return end("pnpm-lock.yaml does not match the projects' dependencies. To update it, run: npm run lock");
   return end(`${failed}. If the network was down, start again once it is back`);
 }
 
