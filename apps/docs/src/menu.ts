@@ -67,7 +67,16 @@ const contents: readonly Item[] = [
   group("Teaching and experiments", "teaching", "#teaching"),
   group(
     "Contributing",
-    ["contributing", "releasing", "architecture", "internals", "security", "mutants", "readme"],
+    [
+      "contributing",
+      "writing-tests",
+      "releasing",
+      "architecture",
+      "internals",
+      "security",
+      "mutants",
+      "readme",
+    ],
     group("Tools", "apps/docs", "tools/*"),
   ),
   "changelogs",
