@@ -1,12 +1,10 @@
 // Starts a real nginx on loopback.
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { temporaryFolder } from "@coterie/test-support";
+import { freePort, temporaryFolder } from "@coterie/test-support";
 import type { ExecutionContext } from "ava";
 
 /** The path of nginx; undefined if it is not installed. */
@@ -17,10 +15,7 @@ export const nginx: string | undefined = [...(process.env.PATH ?? "").split(deli
 /** `/sync/` has the WebSocket settings of nginx's documentation, `/plain/` has none, and `/` has the pages. Returns the port. */
 export async function startNginx(t: ExecutionContext, documents: number, pages: number): Promise<number> {
   const folder = temporaryFolder(t);
-  const free = createServer();
-  await once(free.listen(0, "127.0.0.1"), "listening");
-  const { port } = free.address() as AddressInfo;
-  await once(free.close(), "close");
+  const port = await freePort();
   const folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
     (name) => `${name}_temp_path ${name};`,
   );
