@@ -45,12 +45,13 @@ test("a quotation consists of whole sentences, with or without markup", (t) => {
     t.false(hasSentence(manual, text), text);
 });
 
-test("the manual has no page on upgrades, changelog or internals", async (t) => {
+test("the manual has no page on upgrades or releases, changelog or internals", async (t) => {
   const checkout = await temporaryFolder(t);
   const pages = ["README.md", "docs/guides/a.md", "packages/a/b/README.md", "packages/a/b/docs/c.md"];
   for (const path of [
     ...pages,
     "docs/operations/upgrades.md",
+    "docs/releases/0.5.0.md",
     "packages/a/b/CHANGELOG.md",
     "packages/a/b/INTERNALS.md",
   ]) {

@@ -1,12 +1,15 @@
 import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 const pages = ["README.md", "docs/**/*.md", "packages/*/*/README.md", "packages/*/*/docs/**/*.md"];
 
-/** Reads the pages for users. The page on upgrades is left out, because it also describes other releases. */
+/** Reads the pages for users. The pages on upgrades and releases are left out, because they describe other releases. */
 export function readManual(checkout: string): string[] {
   return globSync(pages, { cwd: checkout })
-    .filter((path) => path !== join("docs", "operations", "upgrades.md"))
+    .filter(
+      (path) =>
+        path !== join("docs", "operations", "upgrades.md") && dirname(path) !== join("docs", "releases"),
+    )
     .map((path) => readFileSync(join(checkout, path), "utf8"));
 }
 
