@@ -103,7 +103,7 @@ export class Archive extends Objects {
 
   /** Resolves with false if another writer has reserved this branch. */
   claim(id: number, author: Author): Promise<boolean> {
-    return this.create(claimName(id), [Buffer.from(JSON.stringify(author))], false);
+    return this.create(claimName(id), [Buffer.from(JSON.stringify(author))]);
   }
 
   isClaimed(id: number): Promise<boolean> {

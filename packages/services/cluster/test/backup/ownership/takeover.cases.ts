@@ -228,6 +228,15 @@ test("a new instance that can only read the bucket does not serve", async (t) =>
   });
 });
 
+test("a new instance waits for a bucket whose uploads fail for some seconds", async (t) => {
+  const { site } = await running();
+  await close(site, "a");
+  const until = site.world.now + 5_000;
+  site.bucket.before = (step) => step.startsWith("create") && site.world.now < until && fail();
+  await site.start("b", auto(site));
+  t.is(await site.nodes.ask("b", greeting), "first");
+});
+
 test("an instance that overlaps with a busy one has all its acknowledged writes [slow]", async (t) => {
   const { site } = await running(auto);
   const keys = Array.from({ length: 40 }, (_, i) => `order/${i}`);
