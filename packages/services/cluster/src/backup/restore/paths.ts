@@ -42,7 +42,10 @@ export interface RestorePath extends Link {
 export async function* findPaths(root: Archive, request: PathRequest): AsyncIterable<RestorePath> {
   const { at, cluster, clock } = request;
   let isPartial = request.replaces !== undefined && at === undefined && request.branch === undefined;
-  let branches = await (isPartial ? openRecent(root) : openBranches(root));
+  // A cluster that has gone on next to its successors may have the latest writes.
+  let branches = isPartial
+    ? await openRecent(root, undefined, Math.min(...(await root.survivors())))
+    : await openBranches(root);
   const usual = defaultBranch(branches, cluster);
   if (!usual) throw noBase(root);
   const chosen = branches.find(({ id }) => id === (request.branch ?? usual.id));

@@ -353,6 +353,9 @@ test("replaced voters that have outlasted two drills keep a new instance from se
   own.before = () => {};
   await site.world.runFor(12_000);
   await t.throwsAsync(site.start("reader-9", auto(site)), { message: /still writes/ });
+  for (const id of founders) site.world.crash(id);
+  await site.start("reader-10", auto(site));
+  t.regex(site.said, /Branch 1 has other data/);
 });
 
 test("replaced voters that restart on outdated folders stop each time [slow]", async (t) => {
