@@ -9,8 +9,8 @@ import { Tabs } from "./tabs.ts";
 /** How long to wait for the browser's database, and for the server before a withheld copy is shown. */
 const COPY_TIMEOUT_MS = 3_000;
 
-/** The effect of an update: it changed the document, depends on missing updates, was known already, or was rejected. */
-export type Applied = "changed" | "pending" | "known" | "rejected";
+/** The effect of an update: it changed the document, depends on missing updates, was known, is of another epoch, or is invalid. */
+export type Applied = "changed" | "pending" | "known" | "other-epoch" | "rejected";
 
 export interface LocalParts {
   readonly content: Content;
@@ -168,7 +168,7 @@ export class LocalSync {
       const applied = this.#parts.apply(found.update);
       hasChanged ||= applied === "changed";
       if (applied === "changed" || applied === "known") this.#copy.markApplied(found);
-      else this.#unapplied.push({ ...found, applied });
+      else if (applied !== "rejected") this.#unapplied.push({ ...found, applied });
     }
     return hasChanged;
   }

@@ -410,7 +410,7 @@ export class OpenRoom implements RetryableRoom {
     // Another client has sent changes that this reader had before the server.
     if (applied === "known" && this.#isBehind && this.#phase === "joined") this.#scheduleRejoin();
     // If that tab is closed before it connects, the next page needs the stored updates of its epoch. So do not replace them.
-    if (applied === "rejected" && from === "tab") this.#parts.copy?.forgetKeys();
+    if (applied === "other-epoch" && from === "tab") this.#parts.copy?.forgetKeys();
     if (applied !== "changed") return applied;
     // The update has also made pending updates applicable, which are not stored yet.
     if (this.#source.pendingBytes < pendingBytes) this.local?.writer.writeAll();
@@ -441,8 +441,8 @@ export class OpenRoom implements RetryableRoom {
         content.apply(update);
       } catch {
         // A tab in another epoch sends its changes again once it has joined.
-        if (!isLocal || (error as { code?: string }).code !== "CRDT_HISTORY_FORGOTTEN")
-          this.fail(error as Error);
+        if (isLocal && (error as { code?: string }).code === "CRDT_HISTORY_FORGOTTEN") return "other-epoch";
+        this.fail(error as Error);
         return "rejected";
       }
       reportListenerError(error);

@@ -231,3 +231,19 @@ test.serial(
     t.is(`${bob.content}`, "");
   },
 );
+
+test.serial("retry opens a room that a damaged update in the copy has closed", async (t) => {
+  using world = new Pages();
+  await served(world);
+  const ann = world.open("ann", { ...kept, account: "1" });
+  write(ann, "hello");
+  t.true(await world.until(() => ann.room.status.isStored && ann.room.status.isKept));
+  ann.close();
+  const { update } = world.browser.kept.at(-1);
+  update[update.length - 1] ^= 1;
+  const again = world.open("again", { ...kept, account: "1" });
+  t.true(await is(world, again, "error"));
+  again.do(() => again.room.retry());
+  t.true(await is(world, again, "isConnected"));
+  t.is(`${again.content}`, "hello");
+});
