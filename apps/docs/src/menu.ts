@@ -29,7 +29,7 @@ const contents: readonly Item[] = [
     ),
     within(
       "guides",
-      "shared-list-in-react collaborative-editor durable-objects transactions state-machine compose testing",
+      "shared-list-in-react collaborative-editor durable-objects transactions state-machine compose sharded-bank testing",
     ),
   ),
   group("Frameworks and hosts", within("guides", "nestjs nextjs pm2 diskless-hosts")),
