@@ -324,6 +324,23 @@ for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, l
 }
 
 const withPooler = needs("PgBouncer", postgresPrograms && pgbouncer, test.serial);
+withPooler("a hot row commits behind a pooler that has no spare server connection", async (t) => {
+  const [first, second] = await sharedServers();
+  const { pool, stop } = await startPgbouncer(second);
+  // This is PgBouncer's default_pool_size.
+  pool.options.max = 20;
+  t.teardown(() => pool.end().finally(stop));
+  await until(() => pool.query("SELECT 1").catch(() => false));
+  const [west, east] = [postgres({ name: "west", pool: first.pool(30) }), postgres({ name: "east", pool })];
+  await using node = await openTransfers("a", [west, east], temporaryFolder(t));
+  const work = async (tx) => {
+    await tx.on(west).query("SELECT 1");
+    await tx.on(east).query(update(0));
+    await sleep(50);
+  };
+  t.deepEqual(failed(await times(25, () => node.coordinator.transaction(work))), []);
+});
+
 withPooler("a deadlock ends between two participants on one server behind a pooler [slow]", async (t) => {
   const { pool, stop } = await startPgbouncer((await sharedServers())[0]);
   t.teardown(() => pool.end().finally(stop));

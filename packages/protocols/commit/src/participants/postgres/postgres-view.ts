@@ -13,7 +13,7 @@ type Client = PostgresClient & {
 /** A post is a row of advisory locks, which all roles can read. Their keys are this tag, an index and a number. */
 const tag = 0x636f7;
 
-const lookQuery = (post: readonly number[]): string => `ROLLBACK; BEGIN ISOLATION LEVEL READ COMMITTED;
+const lookQuery = (post: readonly number[]): string => `BEGIN ISOLATION LEVEL READ COMMITTED;
   SELECT count(pg_try_advisory_xact_lock_shared(((${tag << 12} + i) << 32) + n))
   FROM unnest('{${[post.length, ...post]}}'::bigint[]) WITH ORDINALITY AS post(n, i);
   SELECT pid::text, application_name AS label,
@@ -34,7 +34,12 @@ export function postgresView(model: object, options: object | undefined): View {
     close: () => void client.end().catch(ignore),
     async look(claims, post) {
       await begun;
-      const { rows } = [await client.query(lookQuery(post))].flat().at(-1)!;
+      // A pooler takes its server connection back only between two queries, and a commit may be waiting for it.
+      const hasPooler = claims.some(({ session }) => session?.startsWith("coterie "));
+      if (hasPooler) await client.query("ROLLBACK");
+      const { rows } = [await client.query(`${hasPooler ? "" : "ROLLBACK; "}${lookQuery(post)}`)]
+        .flat()
+        .at(-1)!;
       const sessions = new Map(rows.map((row) => [row.pid as string, row]));
       // A prepared transaction has no session, and waits for nothing.
       const resource = (pid: string): Resource => resourceOf(sessions.get(pid)?.name);
