@@ -7,7 +7,8 @@ import { reporterOf } from "../participants/waits.ts";
 
 interface Pool {
   readonly size: number;
-  /** The connections that a transaction is expected to need: two if several participants share the pool. */
+  participants: number;
+  /** The connections that a transaction is expected to need: at most two, until one has needed more. */
   need: number;
   /** Whether any transaction that began here has used a second connection. Undefined until one has done so or ended. */
   leadsOn?: boolean;
@@ -53,12 +54,13 @@ export class Admission {
       const { size } = connections;
       const pool = getOrCreate(pools, connections, () => ({
         size,
+        participants: 0,
         need: 0,
         used: 0,
         changedAt: 0,
         queue: [],
       }));
-      pool.need = Math.min(2, pool.need + 1);
+      pool.need = Math.min(2, ++pool.participants);
       this.#poolOf.set(participant.name, pool);
     }
     this.#pools = [...pools.values()];
@@ -72,10 +74,12 @@ export class Admission {
     const { names } = entry;
     entry.spans ||= spans;
     if (names.has(name)) return entry.waiting?.promise;
-    if ([...names].filter((other) => this.#poolOf.get(other) === pool).length >= pool.size)
+    const held = [...names].filter((other) => this.#poolOf.get(other) === pool).length;
+    if (held >= pool.size)
       throw new OptionError(
         `The transaction needs a connection for ${name}, but its other participants hold the whole pool of ${pool.size}. Use a larger pool, or one for each participant.`,
       );
+    if (held >= 2) pool.need = pool.participants;
     for (const earlier of names) this.#poolOf.get(earlier)!.leadsOn = true;
     names.add(name);
     if (names.size === 1 && !spans) {

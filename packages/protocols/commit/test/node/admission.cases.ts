@@ -58,6 +58,15 @@ test("ten participants on one pool of ten leave only two connections free", (t) 
   t.is(pools.filter((_, i) => admission.enter(idOf(i), `db${i}`, false) === undefined).length, 8);
 });
 
+test("once a transaction has needed three connections of a pool, one stays free for each participant", (t) => {
+  const pools = Array(6).fill({ size: 10 });
+  const admission = admissionOf(pools);
+  const names = ["db0", "db1", "db2"];
+  for (const name of names) void admission.enter(idOf(10), name, name !== "db0");
+  for (const name of names) admission.leave(idOf(10), name);
+  t.is(pools.filter((_, i) => admission.enter(idOf(i), "db0", false) === undefined).length, 4);
+});
+
 test("a busy pool delays another only if transactions go from one to the other", (t) => {
   for (const names of [["db0"], ["db0", "db1"], ["db1", "db0"]]) {
     const admission = admissionOf([{ size: 1 }, { size: 1 }]);
