@@ -246,6 +246,20 @@ for (const [kind, options] of Object.entries({
     },
   );
 
+test.serial("with one copy and siblings, no deletion succeeds that the lost node would undo", async (t) => {
+  let members = ids(1, 2, 3);
+  const start = (host) => createDht(host, { members: () => members, copies: 1, siblings: true });
+  const { world, act } = await filled(start, 3);
+  const each = (call) => world.call("n2", (table) => Promise.all(keys.map((key) => call(table, key))));
+  members = ids(1, 2);
+  await act("crash", ids(3), 1_000);
+  const deleted = await each((table, key) => table.delete(key, { timeoutMs: 400 }).catch(() => undefined));
+  members = ids(1, 2, 3);
+  await act("start", ids(3), 2_000);
+  const found = await each((table, key) => table.get(key));
+  t.is(distinct(found.filter((_, i) => deleted[i]).map(({ value }) => value)), "missing");
+});
+
 test("a node keeps its spare values if their owner leaves during the round that would drop them", (t) => {
   const { table, act, read } = cores(3, { copies: 1 });
   const entries = keys.map((key) => table.core(table.holders(key)[0]).replica.get(key));
