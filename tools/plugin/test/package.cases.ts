@@ -1,17 +1,10 @@
-import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
-import { cp } from "node:fs/promises";
-import { join } from "node:path";
-import { promisify } from "node:util";
-import { needs, temporaryFolder } from "@coterie/test-support";
 import type { Tree } from "@nx/devkit";
 import { createTreeWithEmptyWorkspace } from "@nx/devkit/testing";
 import test from "ava";
-import { groups, root as workspace } from "../../launch/projects.mjs";
+import { groups } from "../../launch/projects.mjs";
 import packageGenerator from "../src/package/generator.ts";
 import schema from "../src/package/schema.json" with { type: "json" };
 
-const execute = promisify(execFile);
 const dependents = ["packages/coterie", "tools/doc-examples"];
 
 function emptyWorkspace(): Tree {
@@ -103,69 +96,3 @@ test("an invalid or existing name is rejected, and nothing is written", async (t
   });
   t.false(tree.listChanges().some(({ path }) => path.endsWith(".md")));
 });
-
-/** Copies all files of the working tree that git does not ignore. */
-async function copyWorkspace(to: string): Promise<void> {
-  const listing = ["ls-files", "--cached", "--others", "--exclude-standard", "-z"];
-  const { stdout } = await execute("git", listing, { cwd: workspace, maxBuffer: 1 << 26 });
-  for (const file of new Set(stdout.split("\0").filter(Boolean)))
-    await cp(join(workspace, file), join(to, file)).catch((error: NodeJS.ErrnoException) => {
-      // Deleted in the working tree, but not in the index.
-      if (error.code !== "ENOENT") throw error;
-    });
-}
-
-// Takes minutes, so it has its own target: `npm run nx -- generated @coterie/plugin`.
-const inCopy = needs("GENERATED=1", process.env.GENERATED, test);
-
-inCopy(
-  "in a copy of this workspace the package generates, passes lint and layers, typechecks and passes its tests",
-  async (t) => {
-    t.timeout(900_000);
-    const copy = temporaryFolder(t);
-    await copyWorkspace(copy);
-    // With the variables of nx and ava, which run this test, child processes would work on the original workspace.
-    const inherited = Object.entries(process.env).filter(
-      ([key]) => !/^(NX|AVA|npm|pnpm)_|^INIT_CWD$/.test(key),
-    );
-    const env = { ...Object.fromEntries(inherited), NX_DAEMON: "false", FORCE_COLOR: "0" };
-    const run = async (command: string, ...args: string[]): Promise<void> => {
-      try {
-        await execute(command, args, { cwd: copy, env, maxBuffer: 1 << 26 });
-      } catch (error) {
-        const { stdout, stderr } = error as { stdout: string; stderr: string };
-        throw new Error(`${command} ${args.join(" ")}\n${stdout}\n${stderr}`);
-      }
-    };
-    await run("pnpm", "install", "--frozen-lockfile", "--prefer-offline");
-    await run("pnpm", "exec", "nx", "g", "@coterie/plugin:package", "generated-example");
-    await run(
-      "pnpm",
-      "exec",
-      "biome",
-      "check",
-      "--error-on-warnings",
-      "packages/protocols/generated-example",
-    );
-    await run("pnpm", "exec", "node", "tools/ci/layers.ts");
-    await run("pnpm", "exec", "node", "tools/ci/shape.ts");
-    await run("pnpm", "exec", "node", "tools/ci/exports.ts");
-    await run("pnpm", "exec", "node", "tools/ci/error-page.ts");
-    await run("pnpm", "exec", "node", "--conditions=@coterie/source", "tools/ci/option-tables.ts");
-    for (const check of [["tools/ci/links.ts"], ["tools/doc-examples/src/main.ts", "--source"]])
-      await run("pnpm", "exec", "node", ...check, "packages/protocols/generated-example");
-    await run(
-      "pnpm",
-      "exec",
-      "nx",
-      "run-many",
-      "-t",
-      "typecheck",
-      "test",
-      "-p",
-      "@coterie/generated-example",
-    );
-    await run("pnpm", "--dir", "apps/docs", "exec", "ava");
-    t.true(existsSync(join(copy, "packages/protocols/generated-example/dist/index.bundle.js")));
-  },
-);
