@@ -30,12 +30,13 @@ export function postgresView(model: object, options: object | undefined): View {
   const client = new (model.constructor as new (settings: object) => Client)(settings);
   client.on("error", ignore);
   const begun = client.connect().then(() => client.query("BEGIN"));
+  let hasPooler = false;
   return {
     close: () => void client.end().catch(ignore),
     async look(claims, post) {
       await begun;
       // A pooler takes its server connection back only between two queries, and a commit may be waiting for it.
-      const hasPooler = claims.some(({ session }) => session?.startsWith("coterie "));
+      hasPooler ||= claims.some(({ session }) => session?.startsWith("coterie "));
       if (hasPooler) await client.query("ROLLBACK");
       const { rows } = [await client.query(`${hasPooler ? "" : "ROLLBACK; "}${lookQuery(post)}`)]
         .flat()
