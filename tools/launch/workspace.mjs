@@ -71,7 +71,9 @@ async function runPackage(
   if (failed === undefined) return out.trim();
   process.stderr.write(`${out.slice(-4_000)}${err}`);
   if (/ERR_PNPM_(OUTDATED_LOCKFILE|LOCKFILE_CONFIG_MISMATCH|PACKAGE_MANAGER_NO_IMPORTER)/.test(out + err))
-    return end("pnpm-lock.yaml does not match the projects' dependencies. To update it, run: npm run lock");
+    return end(
+      "pnpm-lock.yaml does not match the projects' dependencies. In the repository's root, run: npm run lock",
+    );
   return end(`${failed}. If the network was down, start again once it is back`);
 }
 
