@@ -1,26 +1,25 @@
-// What a new user tries first: the examples of the README, a client, and a Node.js that is too old.
+// What a new user tries first: the examples of two READMEs, a client, and a Node.js that is too old.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@coterie/test-support";
-import { root } from "../../launch/projects.mjs";
+import { packagePath, root } from "../../launch/projects.mjs";
 import { publishedPackages } from "../../release/packages.ts";
 import type { Testbed } from "./testbed.ts";
 
-/** Writes `readme-1.mjs` and `readme-2.mjs`, as they are printed. */
+/** Writes `readme-1.mjs` and `readme-2.mjs`: the first examples of the cluster's README and of the repository's. */
 export function writeExamples(folder: string): void {
-  const blocks = [
-    ...readFileSync(join(root, "README.md"), "utf8").matchAll(/^```[jt]s\b[^\n]*\n(.*?)^```/gms),
-  ];
-  assert.equal(blocks.length, 2, "each example of the README needs a check");
-  for (const [index, [, code]] of blocks.entries())
-    writeFileSync(join(folder, `readme-${index + 1}.mjs`), code!);
+  for (const [index, page] of [packagePath("cluster", "README.md"), join(root, "README.md")].entries()) {
+    const code = /^```js\b[^\n]*\n(.*?)^```/ms.exec(readFileSync(page, "utf8"))?.[1];
+    assert.ok(code, `${page} has no example`);
+    writeFileSync(join(folder, `readme-${index + 1}.mjs`), code);
+  }
 }
 
 export async function jobExample(testbed: Testbed): Promise<void> {
   for (let starts = 0; starts < 2; starts++) {
     const example = testbed.start("programs/readme-1.mjs");
-    await example.prints(/^Sent to ada@example\.com/m);
+    await example.prints(/^HELLO\s/m);
     await example.succeeds();
   }
 }
