@@ -1,4 +1,5 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
+// Together, they keep its event loop busy for seconds. So a test that acts on a run in real time is serial: the action has 6 seconds.
 import "./access.cases.ts";
 import "./panels/charts.cases.ts";
 import "./panels/cluster.cases.ts";

@@ -10,40 +10,46 @@ const filter = (values: Record<string, string>) =>
   Object.fromEntries(Object.entries(values).map(([name, value]) => [`filter.${name}`, value]));
 
 for (const side of ["node", "client"] as const)
-  test(`a console on a ${side} shows the failed step of a client's run, and retries it once a worker runs [slow]`, async (t) => {
-    const { node, connect } = await served(t);
-    const user = userOf(side === "node" ? node : await connect());
-    const { order, bank, done } = shop();
-    const worker = await connect();
-    await (await worker.objects({ order })).get("order", "o1").start({ customer: "<b>Ann</b>" });
-    await reached(node, "o1", "failed");
-    await worker.close();
+  test.serial(
+    `a console on a ${side} shows the failed step of a client's run, and retries it once a worker runs [slow]`,
+    async (t) => {
+      const { node, connect } = await served(t);
+      const user = userOf(side === "node" ? node : await connect());
+      const { order, bank, done } = shop();
+      const worker = await connect();
+      await (await worker.objects({ order })).get("order", "o1").start({ customer: "<b>Ann</b>" });
+      await reached(node, "o1", "failed");
+      await worker.close();
 
-    const store = await node.store();
-    await until(async () => (await node.inspector.types())[0]!.workers === 0);
-    const record = async () => (await store.get("$objects/data/order/o1\0"))!.revision;
-    const before = await record();
-    const entry = /1 run of order has failed with “Step "charge" has failed: .*?retry\./.exec(
-      (await user.open()).text,
-    );
-    await user.follow(entry![0]);
-    t.regex(user.text, /No running process defines order.*The step “charge” has failed/);
-    t.regex(
-      user.text,
-      /completed reserve.*"shelf": 7.*failed charge 2 attempts.*at .*chargeCard.*Input.*<b>Ann/,
-    );
-    t.notRegex(user.html, /<b>/);
-    t.regex((await user.press("Retry")).text, /Nothing was changed.*Start a worker/);
-    t.is(await record(), before);
+      const store = await node.store();
+      await until(async () => (await node.inspector.types())[0]!.workers === 0);
+      const record = async () => (await store.get("$objects/data/order/o1\0"))!.revision;
+      const before = await record();
+      const entry = /1 run of order has failed with “Step "charge" has failed: .*?retry\./.exec(
+        (await user.open()).text,
+      );
+      await user.follow(entry![0]);
+      t.regex(user.text, /No running process defines order.*The step “charge” has failed/);
+      t.regex(
+        user.text,
+        /completed reserve.*"shelf": 7.*failed charge 2 attempts.*at .*chargeCard.*Input.*<b>Ann/,
+      );
+      t.notRegex(user.html, /<b>/);
+      t.regex((await user.press("Retry")).text, /Nothing was changed.*Start a worker/);
+      t.is(await record(), before);
 
-    bank.isDown = false;
-    const objects = await (await connect()).objects({ order });
-    t.regex((await user.press("Retry")).text, /1 run was retried/);
-    t.is(await resultOf(objects, "order", "o1"), "shipped");
-    t.deepEqual(done, ["reserve o1", "charge o1"]);
-    t.regex((await user.open(...runPage("order/o1"))).text, /Retries 1.*completed charge.*Output "shipped"/);
-    t.notRegex((await user.open()).text, /has failed/);
-  });
+      bank.isDown = false;
+      const objects = await (await connect()).objects({ order });
+      t.regex((await user.press("Retry")).text, /1 run was retried/);
+      t.is(await resultOf(objects, "order", "o1"), "shipped");
+      t.deepEqual(done, ["reserve o1", "charge o1"]);
+      t.regex(
+        (await user.open(...runPage("order/o1"))).text,
+        /Retries 1.*completed charge.*Output "shipped"/,
+      );
+      t.notRegex((await user.open()).text, /has failed/);
+    },
+  );
 
 test("a retry from an earlier step repeats that step, and looking wakes no run", async (t) => {
   // In real time, a busy process may lose its lease, and register again while the test counts writes.
@@ -68,7 +74,7 @@ test("a retry from an earlier step repeats that step, and looking wakes no run",
   t.is((await user.open(...runPage("order/o1"))).text.match(/completed reserve/g)?.length, 1);
 });
 
-test("a waiting run takes an event or a cancellation, also while no worker runs [slow]", async (t) => {
+test.serial("a waiting run takes an event or a cancellation, also while no worker runs [slow]", async (t) => {
   const { node, user } = await served(t);
   const { order } = shop();
   const first = await node.objects({ order });
@@ -95,50 +101,54 @@ test("a waiting run takes an event or a cancellation, also while no worker runs 
   await t.throwsAsync(resultOf(second, "order", "c"), { message: /cancelled in the console/ });
 });
 
-test("runs are listed newest first, filtered, searched, and grouped by their errors [slow]", async (t) => {
-  const { node, user } = await served(t);
-  const { order, bank } = shop();
-  const other = defineWorkflow({
-    async run() {
-      throw new Error("The disk is full");
-    },
-  });
-  const objects = await node.objects({ order, other });
-  const times: number[] = [];
-  for (const [id, customer] of [
-    ["o1", "Ann"],
-    ["o2", "Ann"],
-    ["o3", "Bo"],
-  ] as const) {
-    times.push(Date.now());
-    await objects.get("order", id).start({ customer, waits: id === "o3" }, { tags: [customer] });
-    await reached(node, id, id === "o3" ? "running" : "failed");
-    await until(() => Date.now() > times.at(-1)! + 20);
-  }
-  await objects.get("other", "x").start();
-  const found = async (more: Record<string, string>) => idsOf((await user.open("Runs", more)).rows).join(" ");
-  t.is(await found({}), "x o3 o2 o1");
-  t.is(await found(filter({ workflow: "order", status: "failed" })), "o2 o1");
-  t.is(await found(filter({ tag: "Bo" })), "o3");
-  const [since, before] = [times[1]! - 1, times[2]! - 1].map((at) => new Date(at).toISOString());
-  t.is(await found(filter({ since: since!, until: before! })), "o2");
-  t.is(await found({ search: "o2" }), "o2");
-  t.is(await found({ search: "DISK is" }), "x");
-  t.is(await found({ search: '"waits":true' }), "o3");
-  t.is(await found(filter({ workflow: "<no>" })), "");
-  t.regex((await user.open("Runs", { after: "junk" })).text, /This page does not exist/);
+test.serial(
+  "runs are listed newest first, filtered, searched, and grouped by their errors [slow]",
+  async (t) => {
+    const { node, user } = await served(t);
+    const { order, bank } = shop();
+    const other = defineWorkflow({
+      async run() {
+        throw new Error("The disk is full");
+      },
+    });
+    const objects = await node.objects({ order, other });
+    const times: number[] = [];
+    for (const [id, customer] of [
+      ["o1", "Ann"],
+      ["o2", "Ann"],
+      ["o3", "Bo"],
+    ] as const) {
+      times.push(Date.now());
+      await objects.get("order", id).start({ customer, waits: id === "o3" }, { tags: [customer] });
+      await reached(node, id, id === "o3" ? "running" : "failed");
+      await until(() => Date.now() > times.at(-1)! + 20);
+    }
+    await objects.get("other", "x").start();
+    const found = async (more: Record<string, string>) =>
+      idsOf((await user.open("Runs", more)).rows).join(" ");
+    t.is(await found({}), "x o3 o2 o1");
+    t.is(await found(filter({ workflow: "order", status: "failed" })), "o2 o1");
+    t.is(await found(filter({ tag: "Bo" })), "o3");
+    const [since, before] = [times[1]! - 1, times[2]! - 1].map((at) => new Date(at).toISOString());
+    t.is(await found(filter({ since: since!, until: before! })), "o2");
+    t.is(await found({ search: "o2" }), "o2");
+    t.is(await found({ search: "DISK is" }), "x");
+    t.is(await found({ search: '"waits":true' }), "o3");
+    t.is(await found(filter({ workflow: "<no>" })), "");
+    t.regex((await user.open("Runs", { after: "junk" })).text, /This page does not exist/);
 
-  await user.open("Errors of runs");
-  t.regex(user.rows.join("\n"), /^Step "charge".* order 2 o2.*\nThe disk is full other 1 x[^\n]*$/);
-  t.deepEqual(idsOf((await user.follow("2")).rows), ["o2", "o1"]);
-  bank.isDown = false;
-  const button = /aria-label="(Retry all runs of order[^"]*)"/.exec(
-    (await user.open("Errors of runs")).html,
-  )![1]!;
-  t.regex((await (await user.press(button)).press("Retry all")).text, /2 runs were retried/);
-  await reached(node, "o1", "completed");
-  await reached(node, "o2", "completed");
-});
+    await user.open("Errors of runs");
+    t.regex(user.rows.join("\n"), /^Step "charge".* order 2 o2.*\nThe disk is full other 1 x[^\n]*$/);
+    t.deepEqual(idsOf((await user.follow("2")).rows), ["o2", "o1"]);
+    bank.isDown = false;
+    const button = /aria-label="(Retry all runs of order[^"]*)"/.exec(
+      (await user.open("Errors of runs")).html,
+    )![1]!;
+    t.regex((await (await user.press(button)).press("Retry all")).text, /2 runs were retried/);
+    await reached(node, "o1", "completed");
+    await reached(node, "o2", "completed");
+  },
+);
 
 test("among many runs, a search says that it has not seen all, and paging finds each run once [slow]", async (t) => {
   const { node, user } = await served(t);
