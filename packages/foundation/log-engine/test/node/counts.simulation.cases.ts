@@ -5,10 +5,10 @@ import { Registers } from "../../src/contract/registers.ts";
 import { createFixedLeaderLog } from "../../src/testing/test-log.ts";
 
 const put = { key: "x", value: 1 };
-/** The log itself, sequence numbers, totals, and what a session keeps so that a command can be repeated. */
+/** The log itself, sequence numbers, totals, offsets, and what a session keeps so that a command can be repeated. */
 const lasting = `Column EntryPlaces FixedLeaderCore GroupCommitter.#offset GroupCommitter.#writes LogReader.#fetched RecordReader
   Resident SimulatedFile SparseBytes DrainRate LogNode.#reads Persistence.#ticket Proposer.#total Readers.#next
-  SendWindow.#passedCost SendWindow.#passedCount SyncTimes WriteTimer
+  SendWindow.#passedCost SendWindow.#passedCount Slabs.#used SyncTimes WriteTimer
   Session.#answered Session.#sequence Session.#unanswered Sessions.#bytes UseOrder`;
 
 test.serial(
