@@ -26,7 +26,7 @@ export function summaryOf(content: Content): Uint8Array {
 }
 
 /** A summary that says nothing about the content. */
-export function blankSummary(keepsHistory: boolean | undefined): Uint8Array {
+function blankSummary(keepsHistory: boolean | undefined): Uint8Array {
   if (keepsHistory === undefined) return new Uint8Array();
   const writer = new Writer();
   writer.uint(NO_COUNT);
@@ -58,8 +58,11 @@ export function readsCompact(
   return summary !== undefined && source.readsCompact?.(version) === true;
 }
 
-/** Returns the changes that another copy lacks, or a snapshot if it is empty or lacks much. Throws like `SyncSource.since`. */
-export function missingIn(other: OtherCopy, content: Content): Uint8Array | undefined {
+/**
+ * Returns the changes that another copy lacks, or a snapshot if it is empty or lacks much. Throws like `SyncSource.since`. A server
+ * needs single changes even without history, because its pages may keep it.
+ */
+export function missingIn(other: OtherCopy, content: Content, isPage = false): Uint8Array | undefined {
   const { version, summary } = other;
   const source = sourceOf(content);
   if ("root" in content && isEmptyCopy(other, content)) {
@@ -69,7 +72,7 @@ export function missingIn(other: OtherCopy, content: Content): Uint8Array | unde
   }
   const update = source.since(version, summary);
   if (update === undefined || !readsCompact(source, other)) return update;
-  if (mayKeepHistory(other)) return shortened(update, content);
+  if (!isPage || mayKeepHistory(other)) return shortened(update, content);
   return isShort(update, other) ? update : snapshotOr(update, content, 0.8);
 }
 
@@ -91,7 +94,7 @@ export function shortened(update: Uint8Array, content: Content): Uint8Array {
   return update.length < LONG_BYTES ? update : snapshotOr(update, content, 0.5);
 }
 
-/** Like `shortened`, for the shorter updates that it leaves alone. Only for a server that keeps no history. */
+/** Like `shortened`, for the shorter updates that it leaves alone. Only for a page that keeps no history. */
 export function shortenedFurther(update: Uint8Array, content: Content): Uint8Array {
   const isDue = update.length >= SHORT_LIVE_BYTES && update.length < LONG_BYTES;
   return isDue ? snapshotOr(update, content, 0.5) : update;

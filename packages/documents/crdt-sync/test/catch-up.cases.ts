@@ -97,20 +97,21 @@ for (const [name, shape, create, fill] of [
   });
 
 for (const history of [false, true])
-  test.serial(`a return costs about a snapshot, unless its receiver keeps history: ${history}`, async (t) => {
+  test.serial(`a return downloads about a snapshot, and uploads its history: ${history}`, async (t) => {
     using world = new Pages();
     await serve(world, board, history);
     const come = (content) => cost(world, async () => (await visit(world, content)).close());
     const [mine, other] = [fresh(), fresh()];
     other.root.at("first").x.set(1);
     await come(other);
+    const keeper = await visit(world, fresh(board, { history: true }));
     mine.assign(cards(150, { done: false }));
     const [version, value] = [mine.version(), mine.value()];
     mine.root.at(uuid(1)).x.set(-1);
     const max = mine.encode({ compact: true }).length + 1_500;
-    const { up } = await come(mine);
+    await come(mine);
+    t.deepEqual(keeper.content.at(version), value);
     if (history) t.deepEqual((await visit(world, fresh(board, { history }))).content.at(version), value);
-    else t.true(up < max, `${up} bytes`);
     t.true((await come(other)).down < max);
     t.deepEqual(other.value(), mine.value());
   });
@@ -139,20 +140,24 @@ test.serial("an import of many cards into an open room travels as a snapshot [sl
   t.deepEqual(other.content.value(), page.content.value());
 });
 
-test.serial(
-  "a long update in an open room travels as a snapshot only if the server keeps no history",
-  async (t) => {
-    for (const history of [false, true]) {
-      using world = new Pages();
-      await serve(world, board, history);
-      const { content } = await visit(world);
-      const { up } = await cost(world, () => {
-        for (const letter of "abcdefgh") content.root.at("card").x.set(letter.repeat(10_000));
-      });
-      t.is(up < 1.1 * content.encode({ compact: true }).length, !history, `${up} bytes`);
-    }
-  },
-);
+test.serial("a long update in an open room becomes a snapshot only for a page without history", async (t) => {
+  using world = new Pages();
+  await serve(world, board, false);
+  const [{ content }, keeper] = [await visit(world), await visit(world, fresh(board, { history: true }))];
+  const write = () => {
+    for (const letter of "abcdefgh") content.root.at("card").x.set(letter.repeat(10_000));
+  };
+  await cost(world, () => content.root.at("card").y.set(1));
+  await cost(world, write);
+  const [version, value] = [content.version(), content.value()];
+  await cost(world, () => content.root.at("card").x.set(1));
+  t.deepEqual(keeper.content.at(version), value);
+  await cost(world, keeper.close);
+  const other = await visit(world);
+  const { up, down } = await cost(world, write);
+  t.true(up > 80_000 && down < 1.1 * content.encode({ compact: true }).length, `${up} and ${down} bytes`);
+  t.deepEqual(other.content.version(), content.version());
+});
 
 test.serial("a drag takes at most 94 bytes, and a keystroke 48", async (t) => {
   using world = new Pages();

@@ -1,13 +1,6 @@
 import type { SyncSource } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
-import {
-  mayKeepHistory,
-  missingIn,
-  readsCompact,
-  SNAPSHOT_OPERATIONS_MIN,
-  shortenedFurther,
-  summaryOf,
-} from "../catch-up.ts";
+import { missingIn, readsCompact, SNAPSHOT_OPERATIONS_MIN, summaryOf } from "../catch-up.ts";
 import { type Content, onChange, sourceOf, totalOf } from "../content.ts";
 import { RefusedError, SyncProblemError } from "../errors.ts";
 import { UnsentChanges } from "../unsent.ts";
@@ -65,8 +58,6 @@ export class OpenRoom implements RetryableRoom {
   #mayWrite: boolean | undefined;
   /** Whether the server reads the compact encoding. */
   #isCompact = false;
-  /** Whether it also keeps no history, and so needs no single changes. */
-  #takesSnapshots = false;
   #error: Error | undefined;
   #joinProblem: SyncProblemError | undefined;
   #presenceProblem: SyncProblemError | undefined;
@@ -326,7 +317,6 @@ export class OpenRoom implements RetryableRoom {
     // Sends changes that were made offline, in this tab or in another tab.
     try {
       this.#isCompact = readsCompact(this.#source, server);
-      this.#takesSnapshots = this.#isCompact && !mayKeepHistory(server);
       const missing = mayWrite ? missingIn(server, this.content) : undefined;
       if (missing !== undefined) this.#write(missing);
     } catch (error) {
@@ -378,7 +368,7 @@ export class OpenRoom implements RetryableRoom {
     this.local?.addOwn(this.#portable(update));
     // Only a join tells a reader whether the server has these changes from another client.
     if (this.#mayWrite === false && !this.#isBehind) this.#scheduleRejoin();
-    this.#write(this.#takesSnapshots ? shortenedFurther(update, this.content) : update);
+    this.#write(update);
   }
 
   /** Tabs of an earlier release share the browser's copy and the channel, so neither gets the compact encoding. */

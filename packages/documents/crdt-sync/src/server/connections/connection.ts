@@ -1,6 +1,6 @@
 import { CrdtError, HistoryForgottenError, LimitExceededError } from "@coterie/crdt";
 import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
-import { blankSummary, missedHistory } from "../../catch-up.ts";
+import { missedHistory } from "../../catch-up.ts";
 import { DocumentDeletedError } from "../../errors.ts";
 import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../../wire/outbox.ts";
@@ -285,9 +285,7 @@ export class Connection {
             update,
             summary:
               summary &&
-              (mayWrite && shared.source.lacks(version)
-                ? shared.source.summary()
-                : blankSummary(shared.recorder !== undefined)),
+              (mayWrite && shared.source.lacks(version) ? shared.source.summary() : new Uint8Array()),
           } as const;
           // Waits for the disk, because the client treats everything in the server's version as stored.
           const storing = shared.whenStored();

@@ -7,7 +7,6 @@ import {
   mayKeepHistory,
   missingIn,
   type OtherCopy,
-  shortenedFurther,
   summaryOf,
 } from "../../catch-up.ts";
 import { type Content, onChange, sourceOf } from "../../content.ts";
@@ -72,10 +71,7 @@ export class PackedContent {
   /** Returns the program's changes, in the compact encoding. */
   take(): Uint8Array | undefined {
     if (this.#unsent === undefined) return this.#open?.source.take({ compact: true });
-    if (!this.#unsent.exist) return undefined;
-    const update = this.#unsent.take(true);
-    const { content, source } = this.#use();
-    return source.keepsHistory?.() ? update : shortenedFurther(update, content);
+    return this.#unsent.exist ? this.#unsent.take(true) : undefined;
   }
 
   since(version: Uint8Array): Uint8Array | undefined {
@@ -86,17 +82,17 @@ export class PackedContent {
     return summaryOf(this.content);
   }
 
-  missingIn(other: OtherCopy): Uint8Array | undefined {
+  missingIn(other: OtherCopy, isPage = false): Uint8Array | undefined {
     if (this.#isPackedAt(other.version)) return undefined;
     const { content, source } = this.#use();
-    if (!source.keepsHistory?.() || mayKeepHistory(other)) return missingIn(other, content);
+    if (!source.keepsHistory?.() || mayKeepHistory(other)) return missingIn(other, content, isPage);
     if (!isEmptyCopy(other, content)) {
       const update = source.since(other.version, other.summary);
       if (update === undefined || isShort(update, other)) return update;
     }
     // A copy without history answers, because updates, rich texts and movable lists would include removed content.
     const bytes = "root" in content ? content.encode({ compact: true }) : content.encode();
-    return missingIn(other, decodeLike(content, bytes, { replica: content.replica }));
+    return missingIn(other, decodeLike(content, bytes, { replica: content.replica }), isPage);
   }
 
   readsCompact(version: Uint8Array): boolean {
