@@ -7,8 +7,6 @@ export const SNAPSHOT_OPERATIONS_MIN = 1_024;
 const LONG_BYTES = 1 << 20;
 /** A shorter update is not worth the time that it takes to encode the whole document. */
 const SHORT_BYTES = 1 << 14;
-/** The same for the changes in an open room, which are more frequent. */
-const SHORT_LIVE_BYTES = 1 << 16;
 /** No version has this many operations, so `since` ignores a summary that begins with it, also in release 0.4.0. */
 const NO_COUNT = Number.MAX_SAFE_INTEGER;
 
@@ -92,12 +90,6 @@ export function missedHistory(
 /** Replaces a long update, such as an import of many cards, by a compact snapshot if that is much shorter. */
 export function shortened(update: Uint8Array, content: Content): Uint8Array {
   return update.length < LONG_BYTES ? update : snapshotOr(update, content, 0.5);
-}
-
-/** Like `shortened`, for the shorter updates that it leaves alone. Only for a page that keeps no history. */
-export function shortenedFurther(update: Uint8Array, content: Content): Uint8Array {
-  const isDue = update.length >= SHORT_LIVE_BYTES && update.length < LONG_BYTES;
-  return isDue ? snapshotOr(update, content, 0.5) : update;
 }
 
 /** Returns a snapshot if it has less than this share of the update's length. Merging it takes longer. */

@@ -140,24 +140,22 @@ test.serial("an import of many cards into an open room travels as a snapshot [sl
   t.deepEqual(other.content.value(), page.content.value());
 });
 
-test.serial("a long update in an open room becomes a snapshot only for a page without history", async (t) => {
-  using world = new Pages();
-  await serve(world, board, false);
-  const [{ content }, keeper] = [await visit(world), await visit(world, fresh(board, { history: true }))];
-  const write = () => {
-    for (const letter of "abcdefgh") content.root.at("card").x.set(letter.repeat(10_000));
-  };
-  await cost(world, () => content.root.at("card").y.set(1));
-  await cost(world, write);
-  const [version, value] = [content.version(), content.value()];
-  await cost(world, () => content.root.at("card").x.set(1));
-  t.deepEqual(keeper.content.at(version), value);
-  await cost(world, keeper.close);
-  const other = await visit(world);
-  const { up, down } = await cost(world, write);
-  t.true(up > 80_000 && down < 1.1 * content.encode({ compact: true }).length, `${up} and ${down} bytes`);
-  t.deepEqual(other.content.version(), content.version());
-});
+test.serial(
+  "a page keeps the history of a long update, although the sender and the server keep none",
+  async (t) => {
+    using world = new Pages();
+    await serve(world, board, false);
+    const [{ content }, keeper] = [await visit(world), await visit(world, fresh(board, { history: true }))];
+    const { x } = content.root.at("card");
+    await cost(world, () => x.set(1));
+    await cost(world, () => {
+      for (const letter of "abcdefgh") x.set(letter.repeat(10_000));
+    });
+    const [version, value] = [content.version(), content.value()];
+    await cost(world, () => x.set(2));
+    t.deepEqual(keeper.content.at(version), value);
+  },
+);
 
 test.serial("a drag takes at most 94 bytes, and a keystroke 48", async (t) => {
   using world = new Pages();

@@ -1,5 +1,5 @@
 import type { ApplyReport } from "@coterie/crdt";
-import { mayKeepHistory, readsCompact, shortenedFurther } from "../../catch-up.ts";
+import { mayKeepHistory, readsCompact } from "../../catch-up.ts";
 import type { Content } from "../../content.ts";
 import type { Recorder } from "../../history/recorder.ts";
 import type { Sender } from "../../history/witness.ts";
@@ -48,8 +48,6 @@ export class SharedDocument {
   readonly #members = new Map<string, Member>();
   /** The members that read the compact encoding. */
   readonly #compact = new WeakSet<Sender>();
-  /** Those of them that need no single changes, because neither they nor this server keep history. */
-  readonly #takingSnapshots = new WeakSet<Sender>();
   /** Presence states by replica, of members here and on other servers. */
   readonly #presences = new Map<string, Presence>();
   /** Updates that are being written to disk. */
@@ -87,8 +85,6 @@ export class SharedDocument {
     const whole = mayKeepHistory(other) ? this.recorder?.wholeFor(version) : undefined;
     const missing = whole ?? this.source.missingIn(other, true);
     if (readsCompact(this.source, other)) this.#compact.add(member);
-    if (this.#compact.has(member) && this.recorder === undefined && !mayKeepHistory(other))
-      this.#takingSnapshots.add(member);
     const { replica } = member;
     // Usually this is the same client, whose old connection has not timed out yet.
     this.#members
@@ -200,13 +196,7 @@ export class SharedDocument {
   }
 
   #broadcast(update: Uint8Array, portable: Uint8Array, from?: Sender): void {
-    let shortest: Uint8Array | undefined;
-    for (const member of this.#members.values()) {
-      if (member === from) continue;
-      if (this.#takingSnapshots.has(member)) {
-        shortest ??= shortenedFurther(update, this.content);
-        member.update(shortest);
-      } else member.update(this.#compact.has(member) ? update : portable);
-    }
+    for (const member of this.#members.values())
+      if (member !== from) member.update(this.#compact.has(member) ? update : portable);
   }
 }
