@@ -8,6 +8,7 @@ import "./node/leaks.simulation.cases.ts";
 import "./paxos-commit/non-blocking.simulation.cases.ts";
 import "./node/operations-faults.simulation.cases.ts";
 import "./replicated/replicated.simulation.cases.ts";
+import "./replicated/restart.simulation.cases.ts";
 import "./retries/retries.simulation.cases.ts";
 import "./node/scripted.simulation.cases.ts";
 import "./two-phase/suite.simulation.cases.ts";

@@ -62,6 +62,7 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
       promises: [...log.promises.values()],
       names,
       shared: new Set(participants.filter((one) => one.shared || one.recoversAgain).map(({ name }) => name)),
+      replicated: new Set(participants.filter((one) => one.shared).map(({ name }) => name)),
       rememberedMax,
       termination,
       acceptors,

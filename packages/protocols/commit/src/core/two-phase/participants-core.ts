@@ -15,6 +15,8 @@ export interface ParticipantsCoreOptions extends Pace {
   readonly names: readonly string[];
   /** Participants for which `recover` is called repeatedly, because other nodes or a server may add prepared transactions. */
   readonly shared: ReadonlySet<string>;
+  /** Participants that other nodes have too. Their `recover` may leave out what this node has prepared before a restart. */
+  readonly replicated?: ReadonlySet<string>;
   /** Number of ended transactions to remember, so that late messages have no effect. */
   readonly rememberedMax: number;
   /** The nodes that decide in place of the coordinator. */
@@ -224,10 +226,13 @@ export class ParticipantsCore {
   #applyDecision(name: string, transaction: TransactionId, commit: boolean, now: number): void {
     const branch = this.#branchOf(name, transaction);
     if (branch === undefined) {
+      const outcome = this.#outcomes.get(keyOf(name, transaction));
+      // The transaction may still be prepared, and the coordinator discards its decision after `done`.
+      if (commit && outcome !== "committed" && this.#options.replicated?.has(name))
+        this.#commit(this.#begin(name, transaction, now), now);
       // The transaction has ended, or its operations have not arrived yet. An early abort must still prevent these operations.
-      if (commit) this.#messages.done(name, transaction, false);
-      else if ((this.#outcomes.get(keyOf(name, transaction)) ?? "abandoned") === "abandoned")
-        this.#setOutcome(name, transaction, "aborted");
+      else if (commit) this.#messages.done(name, transaction, false);
+      else if ((outcome ?? "abandoned") === "abandoned") this.#setOutcome(name, transaction, "aborted");
     } else if (branch.phase === "prepared")
       if (commit) this.#commit(branch, now);
       else this.#abort(branch, now);

@@ -1,0 +1,68 @@
+import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import {
+  createCoordinator,
+  keyValueSession,
+  openKeyValues,
+  openReplicatedKeyValues,
+} from "../../src/index.ts";
+
+/** n2 commits a write to its own store, and one to a replicated store through n1. n1 crashes when it hears the decision. */
+async function crashedAtDecision(termination, key) {
+  const world = new World({
+    seed: 1,
+    nodes: 3,
+    async start(host, voters) {
+      const shared = await openReplicatedKeyValues(host, { name: "shared", log: createRaft, voters });
+      const own = await openKeyValues(host, { name: "own" });
+      const options = termination === "replicated" ? { termination, log: createRaft, voters } : {};
+      const coordinator = await createCoordinator(host, { ...options, participants: [shared, own] });
+      return { shared, own, coordinator };
+    },
+  });
+  await world.runFor(2_000);
+  world.crashAt("n1", "commit:hear-decision", 1);
+  const outcome = await world.call("n2", ({ coordinator, own }) =>
+    coordinator.transaction(
+      async (tx) => {
+        await tx.on({ node: "n1", name: "shared", session: keyValueSession }).put("x", 1);
+        await tx.on(own).put("x", 1);
+      },
+      { key, answer: "decided" },
+    ),
+  );
+  await world.until(() => !world.isUp("n1"), 1_000);
+  return { world, outcome };
+}
+
+const undelivered = (world) => world.call("n2", ({ coordinator }) => coordinator.metrics().undelivered);
+const stored = (world) => world.call("n2", ({ shared }) => shared.get("x"));
+
+for (const [termination, key] of [["coordinator"], ["replicated", "order 1"]])
+  test(`a replicated store commits what its node has prepared before a restart, with termination ${termination}`, async (t) => {
+    const { world, outcome } = await crashedAtDecision(termination, key);
+    t.is(outcome.status, "committed");
+    t.false(world.isUp("n1"));
+    world.start("n1");
+    await world.runFor(5_000);
+    t.is(await stored(world), 1);
+    t.is(await undelivered(world), 0);
+    t.deepEqual(world.failures, []);
+  });
+
+test("a node restarts without its store's majority, and the store commits once the majority returns", async (t) => {
+  const { world } = await crashedAtDecision("coordinator");
+  world.crash("n3", "process");
+  world.crash("n2", "process");
+  world.start("n1");
+  const alone = await world.call("n1", ({ coordinator, own }) =>
+    coordinator.transaction((tx) => tx.on(own).put("y", 1)),
+  );
+  t.is(alone.status, "committed");
+  world.start("n2");
+  await world.runFor(15_000);
+  t.is(await stored(world), 1);
+  t.is(await undelivered(world), 0);
+  t.deepEqual(world.failures, []);
+});
