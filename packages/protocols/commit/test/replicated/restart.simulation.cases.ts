@@ -66,3 +66,19 @@ test("a node restarts without its store's majority, and the store commits once t
   t.is(await undelivered(world), 0);
   t.deepEqual(world.failures, []);
 });
+
+test("a late copy of an operation does not abort what its node has prepared before a restart", async (t) => {
+  const { world } = await crashedAtDecision("coordinator");
+  world.crash("n2", "process");
+  world.start("n1");
+  await world.runFor(5_000);
+  const [{ transaction }] = await world.call("n1", ({ shared }) => shared.recover());
+  await world.call("n1", async ({ shared }) => {
+    await shared.perform(transaction, { op: "put", key: "x", value: 1 });
+    await shared.abort(transaction);
+  });
+  world.start("n2");
+  await world.runFor(15_000);
+  t.is(await stored(world), 1);
+  t.deepEqual(world.failures, []);
+});

@@ -207,8 +207,8 @@ class ReplicatedStore implements ReplicatedKeyValues {
   }
 
   async abort(id: TransactionId): Promise<void> {
-    // Transactions prepared by other nodes are known only through `recover`.
-    if (this.#works.get(id)?.isPrepared || this.#firstSeen.has(id))
+    // Transactions prepared by other nodes are known only through `recover`. Unprepared work with their id is a late copy.
+    if (this.#works.get(id)?.isPrepared ?? this.#firstSeen.has(id))
       await this.#log.propose({ op: "abort", id });
     this.#works.delete(id);
   }
