@@ -264,6 +264,8 @@ export class CoordinatorNode implements Coordinator {
       const failure = mustValidate
         ? invalid
         : failed && { site: this.#operations.siteOf(failed.target), error: failed.error };
+      // An operation's lease ends at the deadline too, and its timer may fire before that of the timeout.
+      if (failure !== undefined && clock.now() >= deadline) return;
       if (failure !== undefined)
         coordinator.giveUp(
           id,

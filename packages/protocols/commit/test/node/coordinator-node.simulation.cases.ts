@@ -271,3 +271,20 @@ test("a second coordinator on the same host is rejected, and the first continues
   t.deepEqual(refused, ["ERR_CHANNEL_IN_USE"]);
   t.is((await run(world, () => 1)).status, "committed");
 });
+
+test("an operation that fails just as the time limit passes counts as a timeout", async (t) => {
+  using world = new World({ seed: 1, nodes: 1, start: async (host) => host });
+  const reasonAfter = (failsMs: number) =>
+    world.call("n1", async (host) => {
+      const store = keyValues({ name: "store" });
+      await using coordinator = await createCoordinator(host, { participants: [store] });
+      // This timer is older than that of the time limit, so it fires first.
+      const failure = new Promise((_, reject) =>
+        host.clock.wake(host.clock.now() + failsMs, () => reject(new Error("The lease has ended."))),
+      );
+      store.perform = () => failure;
+      return (await coordinator.transaction((tx) => tx.on(store).get("x"), { timeoutMs: 100 })).reason;
+    });
+  t.is(await reasonAfter(99), "refused");
+  t.is(await reasonAfter(100), "timeout");
+});
