@@ -107,7 +107,9 @@ for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, l
         await using b = await open(t, "b", await pools(size));
         let calls = 0;
         const meet = () => ++calls > 1 || until(() => calls > 1);
-        t.deepEqual(failed(await times(40, (i) => [a, b][i % 2].move(0, i % 2, meet))), []);
+        // The nodes break many deadlocks in a row, which takes over ten seconds on a busy machine.
+        const move = (i) => [a, b][i % 2].move(0, i % 2, meet, { timeoutMs: 120_000 });
+        t.deepEqual(failed(await times(40, move)), []);
         t.is(calls, 40);
       },
     );

@@ -73,7 +73,6 @@ test("the only node does not take a folder that has vanished for a new one [slow
 });
 
 test("a node repairs its journal, its store and its documents from another node, which it can then replace [slow]", async (t) => {
-  t.timeout(240_000);
   const [root, lines] = [temporaryFolder(t), [] as string[]];
   const at = (id: string) => ({
     ...{ id, directory: join(root, id), store: { folder: join(root, id, "store") } },

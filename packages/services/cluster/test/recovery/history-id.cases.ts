@@ -9,7 +9,6 @@ const idOf = async (cluster: Cluster): Promise<string> =>
   historyId({ host: cluster.host, store: await cluster.store() });
 
 async function folders(t: ExecutionContext) {
-  t.timeout(120_000);
   const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);
   const start = (name: string, options: ClusterOptions = {}): Promise<Cluster> =>

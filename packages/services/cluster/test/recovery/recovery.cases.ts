@@ -10,7 +10,6 @@ const seedsOf = ({ host }: Cluster): string[] => [host.transport.address];
 
 /** The folders of three voters that have stopped, with a stored value. */
 async function stopped(t: ExecutionContext) {
-  t.timeout(120_000);
   const folder = temporaryFolder(t);
   const directoryOf = (id: string): string => join(folder, id);
   const start = (id: string, options: ClusterOptions = {}): Promise<Cluster> =>
