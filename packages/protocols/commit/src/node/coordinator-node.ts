@@ -264,8 +264,9 @@ export class CoordinatorNode implements Coordinator {
       const failure = mustValidate
         ? invalid
         : failed && { site: this.#operations.siteOf(failed.target), error: failed.error };
-      // An operation's lease ends at the deadline too, and its timer may fire before that of the timeout.
-      if (failure !== undefined && clock.now() >= deadline) return;
+      // The lease of a local operation ends at the deadline too, and its timer may fire before that of the timeout.
+      const isLate = failure?.site.node === this.#host.id && clock.now() >= deadline;
+      if (isLate && !this.#core.participants.isWorking(failure.site.name, id)) return;
       if (failure !== undefined)
         coordinator.giveUp(
           id,

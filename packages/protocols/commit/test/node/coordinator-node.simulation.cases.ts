@@ -272,19 +272,21 @@ test("a second coordinator on the same host is rejected, and the first continues
   t.is((await run(world, () => 1)).status, "committed");
 });
 
-test("an operation that fails just as the time limit passes counts as a timeout", async (t) => {
+test("at the time limit, an ended lease counts as a timeout, but a participant's refusal does not", async (t) => {
   using world = new World({ seed: 1, nodes: 1, start: async (host) => host });
-  const reasonAfter = (failsMs: number) =>
+  const reasonOf = (isRefused: boolean) =>
     world.call("n1", async (host) => {
       const store = keyValues({ name: "store" });
       await using coordinator = await createCoordinator(host, { participants: [store] });
       // This timer is older than that of the time limit, so it fires first.
-      const failure = new Promise((_, reject) =>
-        host.clock.wake(host.clock.now() + failsMs, () => reject(new Error("The lease has ended."))),
-      );
-      store.perform = () => failure;
-      return (await coordinator.transaction((tx) => tx.on(store).get("x"), { timeoutMs: 100 })).reason;
+      const limit = new Promise<void>((resolve) => host.clock.wake(host.clock.now() + 100, resolve));
+      store.perform = () => limit.then(() => Promise.reject(new Error("The key exists.")));
+      const work = async (tx: Transaction) => {
+        if (!isRefused) await limit;
+        await tx.on(store).get("x");
+      };
+      return (await coordinator.transaction(work, { timeoutMs: 100 })).reason;
     });
-  t.is(await reasonAfter(99), "refused");
-  t.is(await reasonAfter(100), "timeout");
+  t.is(await reasonOf(true), "refused");
+  t.is(await reasonOf(false), "timeout");
 });
