@@ -278,8 +278,10 @@ test("at the time limit, an ended lease counts as a timeout, but a participant's
     world.call("n1", async (host) => {
       const store = keyValues({ name: "store" });
       await using coordinator = await createCoordinator(host, { participants: [store] });
-      // This timer is older than that of the time limit, so it fires first.
-      const limit = new Promise<void>((resolve) => host.clock.wake(host.clock.now() + 100, resolve));
+      // The node stalls beyond the time limit, and then fires this timer first.
+      const limit = new Promise<void>((resolve) => host.clock.wake(host.clock.now() + 90, resolve));
+      world.at(world.now + 50, () => world.pause("n1"));
+      world.at(world.now + 150, () => world.resume("n1"));
       store.perform = () => limit.then(() => Promise.reject(new Error("The key exists.")));
       const work = async (tx: Transaction) => {
         if (!isRefused) await limit;
