@@ -163,7 +163,7 @@ export class Deployment implements Environment {
     const hasEnded =
       this.world.host(failure.caller) !== process.host ||
       (process.isClosing && /^(Stopped|DocumentsFull)Error$/.test(error.name)) ||
-      (process.leavingAt !== undefined && error.name === "StoppedError");
+      (process.leavingAt !== undefined && /^StoppedError|reports that it was removed/.test(String(error)));
     const excuse = hasEnded ? "failure-by-own-end" : this.causes.excuse(failure);
     if (excuse) return this.stage.except(excuse);
     const text = `${what} at ${failure.caller}, begun at ${from} ms: ${error}`;
