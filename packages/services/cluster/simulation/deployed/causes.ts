@@ -33,7 +33,7 @@ const stallMs = 4_000;
 /** These calls need only a majority. The others may wait for the lease of another process. */
 export const promptKinds = /^(get|put|set|pair|erase|lease|watch|message|job|parent|flow)$/;
 /** These calls go only to the queues, which have no shards. */
-const queueKinds = /^(message|job|parent|flow)$/;
+const queueKinds = /^(job|parent|flow)$/;
 const waitErrors = /^(Timeout|LockTimeout|OutcomeUnknown|LeaseLost|LockLost|MembersBehind)Error$/;
 
 export const isRefusal = (error: unknown): boolean =>
