@@ -57,7 +57,7 @@ const contents: readonly Item[] = [
     group("Testing", "#testing"),
     group("Foundation", "#foundation"),
   ),
-  group("Demos", within("@apps", "cluster examples shop notes editor auction dynamo")),
+  group("Demos", "apps", within("@apps", "cluster examples shop notes editor auction dynamo")),
   group(
     "Reference",
     "api",
@@ -78,7 +78,7 @@ const contents: readonly Item[] = [
       "mutants",
       "readme",
     ],
-    group("Tools", "apps/docs", "tools/*"),
+    group("Tools", "tools", "apps/docs", "tools/*"),
   ),
   "changelogs",
 ];

@@ -40,6 +40,7 @@ export const pageFiles = (): string[] =>
     "docs/**/*.md",
     ...groups.map((group) => `packages/${group}/README.md`),
     ...inProjects("*.md", "docs/**/*.md"),
+    "{apps,tools}/README.md",
     "tools/*/README.md",
   );
 

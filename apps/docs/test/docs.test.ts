@@ -12,7 +12,7 @@ import { render } from "../src/markdown.ts";
 import { menuOf } from "../src/menu.ts";
 import { siteOnRequest } from "../src/on-request/site.ts";
 import { listPages, pageOf, writtenPages } from "../src/pages.ts";
-import { publishedPackages, read, repository } from "../src/repository.ts";
+import { filesMatching, publishedPackages, read, repository } from "../src/repository.ts";
 import { serveSite } from "../src/serve.ts";
 
 const written = writtenPages();
@@ -53,6 +53,12 @@ test("the README of each group lists all its packages", (t) => {
   for (const [name, folder] of packageFolders())
     if (name !== "coterie")
       t.true(read(`${dirname(folder)}/README.md`).includes(`- [${name}](${name}): `), folder);
+});
+
+test("the index of the tools lists all their folders", (t) => {
+  const names = new Set(filesMatching("tools/*/*.*").map((file) => file.split("/")[1]));
+  t.true(names.has("launch"));
+  for (const name of names) t.true(read("tools/README.md").includes(`- [${name}](${name}): `), name);
 });
 
 test("a new guide is reported, and a new package or a new page of a package is listed automatically", (t) => {
