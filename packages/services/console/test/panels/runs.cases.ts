@@ -74,12 +74,14 @@ test("a retry from an earlier step repeats that step, and looking wakes no run",
   t.is((await user.open(...runPage("order/o1"))).text.match(/completed reserve/g)?.length, 1);
 });
 
-test.serial("a waiting run takes an event or a cancellation, also while no worker runs [slow]", async (t) => {
-  const { node, user } = await served(t);
+test("a waiting run takes an event or a cancellation, also while no worker runs [slow]", async (t) => {
+  await using node = await testCluster({ onWarning() {} });
+  const user = userOf(node);
   const { order } = shop();
   const first = await node.objects({ order });
   for (const id of ["a", "b", "c"]) await first.get("order", id).start({ customer: "Ann", waits: true });
-  await until(async () => (await user.open("Runs")).text.match(/event "approved"/g)?.length === 3);
+  await node.advance(1_000);
+  t.is((await user.open("Runs")).text.match(/event "approved"/g)?.length, 3);
   t.regex(
     (await user.open(...runPage("order/a"))).text,
     /waits for the event “approved”, which times out in [12] h/,
@@ -89,7 +91,7 @@ test.serial("a waiting run takes an event or a cancellation, also while no worke
   await user.press("Send the event", { value: '{"by":"Bo"}' });
   t.deepEqual(await resultOf(first, "order", "a"), { by: "Bo" });
 
-  await first[Symbol.asyncDispose]();
+  await Promise.all([first[Symbol.asyncDispose](), node.advance(1_000)]);
   await (await user.open(...runPage("order/b"))).press("Send an event");
   t.regex(
     (await user.press("Send an event", { value: "approved\r\n5" })).text,
@@ -101,54 +103,50 @@ test.serial("a waiting run takes an event or a cancellation, also while no worke
   await t.throwsAsync(resultOf(second, "order", "c"), { message: /cancelled in the console/ });
 });
 
-test.serial(
-  "runs are listed newest first, filtered, searched, and grouped by their errors [slow]",
-  async (t) => {
-    const { node, user } = await served(t);
-    const { order, bank } = shop();
-    const other = defineWorkflow({
-      async run() {
-        throw new Error("The disk is full");
-      },
-    });
-    const objects = await node.objects({ order, other });
-    const times: number[] = [];
-    for (const [id, customer] of [
-      ["o1", "Ann"],
-      ["o2", "Ann"],
-      ["o3", "Bo"],
-    ] as const) {
-      times.push(Date.now());
-      await objects.get("order", id).start({ customer, waits: id === "o3" }, { tags: [customer] });
-      await reached(node, id, id === "o3" ? "running" : "failed");
-      await until(() => Date.now() > times.at(-1)! + 20);
-    }
-    await objects.get("other", "x").start();
-    const found = async (more: Record<string, string>) =>
-      idsOf((await user.open("Runs", more)).rows).join(" ");
-    t.is(await found({}), "x o3 o2 o1");
-    t.is(await found(filter({ workflow: "order", status: "failed" })), "o2 o1");
-    t.is(await found(filter({ tag: "Bo" })), "o3");
-    const [since, before] = [times[1]! - 1, times[2]! - 1].map((at) => new Date(at).toISOString());
-    t.is(await found(filter({ since: since!, until: before! })), "o2");
-    t.is(await found({ search: "o2" }), "o2");
-    t.is(await found({ search: "DISK is" }), "x");
-    t.is(await found({ search: '"waits":true' }), "o3");
-    t.is(await found(filter({ workflow: "<no>" })), "");
-    t.regex((await user.open("Runs", { after: "junk" })).text, /This page does not exist/);
+test("runs are listed newest first, filtered, searched, and grouped by their errors [slow]", async (t) => {
+  await using node = await testCluster({ onWarning() {} });
+  const user = userOf(node);
+  const { order, bank } = shop();
+  const other = defineWorkflow({
+    async run() {
+      throw new Error("The disk is full");
+    },
+  });
+  const objects = await node.objects({ order, other });
+  const times: number[] = [];
+  for (const [id, customer] of [
+    ["o1", "Ann"],
+    ["o2", "Ann"],
+    ["o3", "Bo"],
+  ] as const) {
+    times.push(node.now);
+    await objects.get("order", id).start({ customer, waits: id === "o3" }, { tags: [customer] });
+    await reached(node, id, id === "o3" ? "running" : "failed");
+  }
+  await objects.get("other", "x").start();
+  const found = async (more: Record<string, string>) => idsOf((await user.open("Runs", more)).rows).join(" ");
+  t.is(await found({}), "x o3 o2 o1");
+  t.is(await found(filter({ workflow: "order", status: "failed" })), "o2 o1");
+  t.is(await found(filter({ tag: "Bo" })), "o3");
+  const [since, before] = [times[1]! - 1, times[2]! - 1].map((at) => new Date(at).toISOString());
+  t.is(await found(filter({ since: since!, until: before! })), "o2");
+  t.is(await found({ search: "o2" }), "o2");
+  t.is(await found({ search: "DISK is" }), "x");
+  t.is(await found({ search: '"waits":true' }), "o3");
+  t.is(await found(filter({ workflow: "<no>" })), "");
+  t.regex((await user.open("Runs", { after: "junk" })).text, /This page does not exist/);
 
-    await user.open("Errors of runs");
-    t.regex(user.rows.join("\n"), /^Step "charge".* order 2 o2.*\nThe disk is full other 1 x[^\n]*$/);
-    t.deepEqual(idsOf((await user.follow("2")).rows), ["o2", "o1"]);
-    bank.isDown = false;
-    const button = /aria-label="(Retry all runs of order[^"]*)"/.exec(
-      (await user.open("Errors of runs")).html,
-    )![1]!;
-    t.regex((await (await user.press(button)).press("Retry all")).text, /2 runs were retried/);
-    await reached(node, "o1", "completed");
-    await reached(node, "o2", "completed");
-  },
-);
+  await user.open("Errors of runs");
+  t.regex(user.rows.join("\n"), /^Step "charge".* order 2 o2.*\nThe disk is full other 1 x[^\n]*$/);
+  t.deepEqual(idsOf((await user.follow("2")).rows), ["o2", "o1"]);
+  bank.isDown = false;
+  const button = /aria-label="(Retry all runs of order[^"]*)"/.exec(
+    (await user.open("Errors of runs")).html,
+  )![1]!;
+  t.regex((await (await user.press(button)).press("Retry all")).text, /2 runs were retried/);
+  await reached(node, "o1", "completed");
+  await reached(node, "o2", "completed");
+});
 
 test("among many runs, a search says that it has not seen all, and paging finds each run once [slow]", async (t) => {
   const { node, user } = await served(t);

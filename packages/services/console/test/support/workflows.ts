@@ -1,7 +1,9 @@
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type ClusterHandle, defineWorkflow, openCluster } from "@coterie/cluster";
+import type { TestCluster } from "@coterie/cluster/testing";
 import { until } from "@coterie/test-support";
 import type { ExecutionContext } from "ava";
 import { createConsole } from "../../src/index.ts";
@@ -50,13 +52,17 @@ export function shop() {
   return { bank, done, order };
 }
 
-/** Waits until a run has this status, without calling it. */
-export function reached(
-  node: ClusterHandle,
+/** Waits until a run has this status, without calling it. A test cluster gets one second of virtual time. */
+export async function reached(
+  node: ClusterHandle | TestCluster,
   name: string,
   status: string,
   type = "order",
   prefix = "$objects/",
-) {
-  return until(async () => (await node.inspector.run({ prefix, type, name }))?.status === status);
+): Promise<void> {
+  const statusNow = async (): Promise<string | undefined> =>
+    (await node.inspector.run({ prefix, type, name }))?.status;
+  if (!("advance" in node)) return until(async () => (await statusNow()) === status);
+  await node.advance(1_000);
+  assert.equal(await statusNow(), status);
 }

@@ -11,28 +11,27 @@ import { reached, served, shop, userOf } from "../support/workflows.ts";
 const shows = (user: Visitor, text: RegExp): Promise<void> =>
   until(async () => text.test((await user.open()).text));
 
-test.serial(
-  "the overview reports a blocked run, which continues with the newest version [slow]",
-  async (t) => {
-    const { node, user } = await served(t);
-    const run = async (run) => await run.waitForEvent("go");
-    const first = await node.objects({ flow: defineWorkflow({ run }) });
-    await first.get("flow", "f").start();
-    await until(async () => /All is well/.test((await user.open()).text));
-    await first[Symbol.asyncDispose]();
-    await (await node.objects({ flow: defineWorkflow({ run, version: 2 }) })).get("flow", "f").send("go", 1);
-    const [entry] =
-      /1 run of flow is blocked with “The run has started with version 1.*?undoes nothing\./.exec(
-        (await user.open()).text,
-      )!;
-    // The console hears of the new worker a little later.
-    await until(async () => (await (await user.open()).follow(entry)).text.includes("the newest version"));
-    await (await user.press("Retry with the newest version")).press("Retry with the newest version");
-    t.regex(user.text, /1 run was retried/);
-    await reached(node, "f", "completed", "flow");
-    t.notRegex((await user.open()).text, /blocked/);
-  },
-);
+test("the overview reports a blocked run, which continues with the newest version [slow]", async (t) => {
+  await using node = await testCluster({ onWarning() {} });
+  const user = userOf(node);
+  const run = async (run) => await run.waitForEvent("go");
+  const first = await node.objects({ flow: defineWorkflow({ run }) });
+  await first.get("flow", "f").start();
+  await node.advance(1_000);
+  t.regex((await user.open()).text, /All is well/);
+  await Promise.all([first[Symbol.asyncDispose](), node.advance(1_000)]);
+  await (await node.objects({ flow: defineWorkflow({ run, version: 2 }) })).get("flow", "f").send("go", 1);
+  const [entry] = /1 run of flow is blocked with “The run has started with version 1.*?undoes nothing\./.exec(
+    (await user.open()).text,
+  )!;
+  // The console hears of the new worker a little later.
+  await node.advance(1_000);
+  t.regex((await (await user.open()).follow(entry)).text, /the newest version/);
+  await (await user.press("Retry with the newest version")).press("Retry with the newest version");
+  t.regex(user.text, /1 run was retried/);
+  await reached(node, "f", "completed", "flow");
+  t.notRegex((await user.open()).text, /blocked/);
+});
 
 test("the overview reports work that is due without a worker, and an old failure only as minor", async (t) => {
   await using cluster = await testCluster({ onWarning() {} });
@@ -60,8 +59,9 @@ test("the overview reports work that is due without a worker, and an old failure
   );
 });
 
-test.serial("a parked run is resumed, and a parked alarm is reported [slow]", async (t) => {
-  const { node, user } = await served(t);
+test("a parked run is resumed, and a parked alarm is reported [slow]", async (t) => {
+  await using node = await testCluster({ workWaitMs: 10, onWarning() {} });
+  const user = userOf(node);
   let hangs = true;
   const flow = defineWorkflow({
     run: async (run) => await run.step("hang", () => (hangs ? new Promise(() => {}) : 1)),
@@ -71,8 +71,7 @@ test.serial("a parked run is resumed, and a parked alarm is reported [slow]", as
     methods: { set: (object) => object.setAlarm({ afterMs: 1e9 }) },
     onAlarm() {},
   });
-  // Other tests can block this process for seconds. If the lease expired, the resumed attempt could be lost and park the run again.
-  const open = () => node.objects({ flow, timer }, { lostAttemptsMax: 1, leaseMs: 600_000 });
+  const open = () => node.objects({ flow, timer }, { lostAttemptsMax: 1 });
   const first = await open();
   await first.get("flow", "f").start();
   await first.get("timer", "t").set();
