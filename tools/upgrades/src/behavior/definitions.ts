@@ -4,7 +4,6 @@ import type { Behaviors } from "./behavior.ts";
 export const definitions: Behaviors = {
   "an option stays while a running worker declares it": {
     promised: "2",
-    change: { was: "Infinity", harm: "A second worker removed the rate limit of a worker that still ran." },
     async run({ tasks, queues }) {
       await tasks.work(defineTask("mail", { rateMax: 2 }), () => {});
       await tasks.run("mail", 1);

@@ -4,10 +4,6 @@ import { type Behaviors, codeOf } from "./behavior.ts";
 export const delays: Behaviors = {
   "a negative delay means now": {
     promised: ["ok", "ok", 201, 0, "ok", "ok"],
-    change: {
-      was: ["COTERIE_OPTION", "COTERIE_OPTION", 400, 1, "COTERIE_OPTION", "failed"],
-      harm: "A job was refused once its computed delay had passed, although a past date ran at once.",
-    },
     async run({ tasks, queues, http }) {
       const queue = await queues.open("notes");
       await queue.put(1);

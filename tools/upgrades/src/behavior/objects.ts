@@ -43,7 +43,6 @@ export const objects: Behaviors = {
   },
   "a postponed job keeps the slot of its run": {
     promised: ["a", "a", "b"],
-    change: { was: ["a", "b", "a"], harm: "More runs had work open than the workflow's limit allowed." },
     async run({ cluster, tasks }) {
       const seen: unknown[] = [];
       await tasks.work("poll", ({ input, postpone }) => seen.push(input) === 1 && postpone(12_000));

@@ -39,7 +39,6 @@ export const queues: Behaviors = {
   },
   "a lower rememberMs still covers the latest ids": {
     promised: true,
-    change: { was: false, harm: "Lowering rememberMs forgot all ids, so a repeated put ran a second time." },
     async run({ queues }) {
       const queue = await queues.open("mail");
       await queue.put(0, { id: "first" });

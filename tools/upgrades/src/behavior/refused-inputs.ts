@@ -7,7 +7,6 @@ const input = { "~standard": { version: 1, vendor: "test", validate } } as const
 export const refusedInputs: Behaviors = {
   "a refused input uses up no rate": {
     promised: "ok",
-    change: { was: "COTERIE_TIMEOUT", harm: "Two invalid jobs used up a rate of 100 a day." },
     async run({ tasks }) {
       await tasks.work(defineTask("job", { input, rateMax: 1, rateWindowMs: 86_400_000 }), () => {});
       await tasks.add("job", "bad");
@@ -16,7 +15,6 @@ export const refusedInputs: Behaviors = {
   },
   "a refused input fails rather than expires": {
     promised: "failed",
-    change: { was: "expired", harm: "An invalid job vanished without a call of onFailure." },
     async run({ tasks }) {
       await tasks.work(defineTask("job", { input }), () => {});
       const id = await tasks.add("job", "bad", { ttlMs: 3_000 });

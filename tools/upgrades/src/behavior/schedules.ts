@@ -4,7 +4,6 @@ import type { Behaviors } from "./behavior.ts";
 export const schedules: Behaviors = {
   "a schedule goes on when another program schedules its job": {
     promised: true,
-    change: { was: false, harm: "A running program lost an hour of runs." },
     async run({ tasks, allowed }) {
       const other = await (await allowed("queues:write")).tasks();
       let runs = 0;

@@ -4,10 +4,6 @@ import { type Behaviors, codeOf } from "./behavior.ts";
 export const watches: Behaviors = {
   "a watch of an unchanged key outlasts compaction": {
     promised: ["ok", "STORE_COMPACTED"],
-    change: {
-      was: ["STORE_COMPACTED", "STORE_COMPACTED"],
-      harm: "A program that read a key and watched it from its revision failed once the key was a day old.",
-    },
     async run({ store }) {
       const from = (await store.put("settings", "a")) + 1;
       await store.compact(await store.put("visits", "1"));
