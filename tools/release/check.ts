@@ -6,9 +6,13 @@
 //   node tools/release/check.ts [NAME...]      all packages, or only the named ones (`raft` or `@coterie/raft`)
 //
 // With --no-build, it uses the packages as they were last built.
+// With --together, it only installs the packages into one project, and runs their examples there.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { parseArgs } from "node:util";
+import { outputOf } from "../doc-examples/src/programs.ts";
+import { runNode } from "../doc-examples/src/run.ts";
 import { isInternal } from "../launch/projects.mjs";
 import { run } from "./command.ts";
 import { contentProblems } from "./contents.ts";
@@ -43,18 +47,18 @@ async function companions(
 }
 
 /**
- * Installs the tarball and its companions into an empty folder. Dependencies in this workspace are not on a registry yet, so
+ * Installs the tarballs and their companions into an empty folder. Dependencies in this workspace are not on a registry yet, so
  * overrides replace them with tarballs.
  */
 async function install(
-  of: Package,
+  chosen: readonly Package[],
   packages: readonly Package[],
   tarballs: ReadonlyMap<string, string>,
   folder: string,
 ): Promise<void> {
-  const { name } = of.manifest;
-  const { own, others } = await companions(of, packages);
-  const direct = [name, ...own];
+  const added = await Promise.all(chosen.map((p) => companions(p, packages)));
+  const direct = [...chosen.map((p) => p.manifest.name), ...added.flatMap(({ own }) => own)];
+  const others = added.flatMap(({ others }) => others);
   const below = direct.flatMap((d) => closure(d, packages)).filter((d) => !direct.includes(d));
   const files = (names: readonly string[]) =>
     Object.fromEntries(names.map((d) => [d, `file:${tarballs.get(d)}`]));
@@ -83,7 +87,22 @@ async function runExample(of: Package, folder: string): Promise<void> {
   await writeFile(join(folder, file), example.code);
   const withFixture = [join(workspace, "tools/doc-examples/src/child.ts"), join(folder, file)];
   const args = example.fixture === undefined ? [file] : [...withFixture, example.fixture];
-  await run("node", args, { cwd: folder, timeoutMs: 60_000 });
+  await runNode(process.execPath, args, {
+    cwd: folder,
+    env: {},
+    output: outputOf(example),
+    timeoutMs: 60_000,
+  });
+}
+
+/** Each example gets its own folder in the shared project, because examples may write files. */
+async function checkExample(of: Package, project: string): Promise<string[]> {
+  const folder = join(project, basename(of.folder));
+  await mkdir(folder);
+  return runExample(of, folder).then(
+    () => [],
+    (error: Error) => [`${of.manifest.name}: README example: ${error.message}`],
+  );
 }
 
 async function check(
@@ -112,7 +131,7 @@ async function check(
   await report("contents", () => contentProblems(tarball, repository, workspace));
   await report("publint", () => packagingProblems(tarball));
   await report("attw", () => typeProblems(tarball));
-  const installed = await attempt("install", () => install(of, packages, tarballs, folder));
+  const installed = await attempt("install", () => install([of], packages, tarballs, folder));
   if (installed) await attempt("README example", () => runExample(of, folder));
   if (installed && ["@coterie/client", "@coterie/cluster"].includes(name))
     await attempt("TypeScript", () => tryTypes(name, folder));
@@ -124,14 +143,19 @@ async function check(
   return failures;
 }
 
-async function main(args: readonly string[]): Promise<number> {
-  const wanted = args.filter((arg) => arg !== "--no-build");
+const isNamed = (of: Package, name: string): boolean =>
+  name === of.manifest.name || name === basename(of.folder);
+
+async function main(): Promise<number> {
+  const { values, positionals: wanted } = parseArgs({
+    allowPositionals: true,
+    options: { "no-build": { type: "boolean" }, together: { type: "boolean" } },
+  });
   const packages = await publishedPackages(workspace);
-  const chosen = packages.filter(
-    (p) => wanted.length === 0 || wanted.includes(p.manifest.name) || wanted.includes(basename(p.folder)),
-  );
-  if (chosen.length === 0)
-    throw new Error(`no published package is named ${wanted.join(" or ")}: see packages/`);
+  const chosen = packages.filter((p) => wanted.length === 0 || wanted.some((name) => isNamed(p, name)));
+  const unknown = wanted.filter((name) => !packages.some((p) => isNamed(p, name)));
+  if (unknown.length > 0)
+    throw new Error(`no published package is named ${unknown.join(" or ")}: see packages/`);
   const installed = new Set<string>();
   for (const c of chosen)
     for (const name of [c.manifest.name, ...(await companions(c, packages)).own])
@@ -139,14 +163,18 @@ async function main(args: readonly string[]): Promise<number> {
   const needed = packages.filter((p) => installed.has(p.manifest.name));
   const scratch = await mkdtemp(join(tmpdir(), "coterie-pack-"));
   try {
-    if (!args.includes("--no-build")) await build(needed);
+    if (!values["no-build"]) await build(needed);
     const tarballs = new Map<string, string>();
     await inParallel(needed, async (p) => {
       tarballs.set(p.manifest.name, await pack(p, scratch, { repository }));
     });
+    const project = join(scratch, "together");
+    if (values.together) await install(chosen, packages, tarballs, project);
     let failed = 0;
     await inParallel(chosen, async (p) => {
-      const failures = await check(p, packages, tarballs, scratch);
+      const failures = values.together
+        ? await checkExample(p, project)
+        : await check(p, packages, tarballs, scratch);
       console.log(`pack: ${p.manifest.name} ${failures.length === 0 ? "ok" : "FAILED"}`);
       for (const failure of failures) console.error(failure);
       if (failures.length > 0) failed++;
@@ -159,7 +187,7 @@ async function main(args: readonly string[]): Promise<number> {
 }
 
 try {
-  process.exitCode = (await main(process.argv.slice(2))) === 0 ? 0 : 1;
+  process.exitCode = (await main()) === 0 ? 0 : 1;
 } catch (error) {
   console.error(`pack: ${(error as Error).message}`);
   process.exitCode = 1;

@@ -48,7 +48,7 @@ function sourceOf([first, ...rest]: readonly Block[]): string {
   return `${first!.code}${continuations.join("")}await exampleFixtures.check();\n${"}".repeat(rest.length)}\n`;
 }
 
-export function outputOf({ code }: Block): string[] {
+export function outputOf({ code }: Pick<Block, "code">): string[] {
   return Array.from(code.matchAll(/console\.log\(.*; \/\/ (?!e\.g\.)(.+)$/gm), (match) => match[1]!);
 }
 
