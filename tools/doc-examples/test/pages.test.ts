@@ -1,13 +1,14 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "ava";
+import { installedPackages } from "../../release/readme.ts";
 import { blocksOf, pagesIn, root } from "../src/blocks.ts";
 import { faultsOf, isCode } from "../src/programs.ts";
 import { firstExampleOf, readmes } from "./readmes.ts";
 
 const textOf = (page: string) => readFileSync(join(root, page), "utf8").replaceAll(/ +/g, " ");
 
-test("every example is run by pages.trial.ts or by the test that its fence names", (t) => {
+test("every example is run by pages.trial.ts, by release:check or by the test that its fence names", (t) => {
   const pages = pagesIn();
   t.true(pages.includes("README.md"));
   t.deepEqual(
@@ -27,6 +28,18 @@ test("each README begins with JavaScript and has no `using`, which the oldest No
         faults.push(`${page}:${line}: replace \`using\` with \`const\`, and close the resource`);
   }
   t.deepEqual(faults, []);
+});
+
+test("each README installs the packages that its first example imports", (t) => {
+  for (const page of readmes) {
+    const blocks = blocksOf(page);
+    const example = firstExampleOf(blocks)!;
+    const installed = blocks
+      .flatMap(({ code }) => code.split("\n"))
+      .flatMap((line) => installedPackages(line));
+    for (const [, name] of example.code.matchAll(/ from "(?!node:)((?:@[\w-]+\/)?[\w.-]+)/g))
+      t.true(installed.includes(name!), `${page} installs ${name}`);
+  }
 });
 
 test("the README's figures are rows of the benchmarks", (t) => {

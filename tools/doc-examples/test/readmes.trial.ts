@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { freePort, needs, until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { oldestNode } from "../../release/packages.ts";
-import { installedPackages } from "../../release/readme.ts";
 import { blocksOf, root } from "../src/blocks.ts";
 import { oldestNodePath } from "../src/oldest-node.ts";
 import { outputOf } from "../src/programs.ts";
@@ -14,6 +13,8 @@ import { createProject, runNode } from "../src/run.ts";
 import { firstExampleOf, readmes } from "./readmes.ts";
 
 const onOldestNode = needs(`Node.js ${oldestNode}`, existsSync(oldestNodePath), test.serial);
+/** `npm run platforms` runs these on each runtime, including the oldest Node.js. */
+const onAllPlatforms: readonly string[] = ["README.md", "packages/services/cluster/README.md"];
 
 /** Runs `@coterie/server serve`, as the client's README asks. Resolves with its URL. */
 async function startServer(t: ExecutionContext): Promise<string> {
@@ -35,16 +36,9 @@ async function startServer(t: ExecutionContext): Promise<string> {
   return url;
 }
 
-for (const page of readmes)
+for (const page of readmes.filter((page) => !onAllPlatforms.includes(page)))
   onOldestNode(`the first example of ${page} runs on the oldest Node.js`, async (t: ExecutionContext) => {
-    const blocks = blocksOf(page);
-    const example = firstExampleOf(blocks)!;
-    const installed = blocks
-      .flatMap(({ code }) => code.split("\n"))
-      .flatMap((line) => installedPackages(line));
-    for (const [, name] of example.code.matchAll(/ from "(?!node:)((?:@[\w-]+\/)?[\w.-]+)/g))
-      t.true(installed.includes(name!), `the README installs ${name}`);
-
+    const example = firstExampleOf(blocksOf(page))!;
     const url = example.fixture === "client" ? await startServer(t) : undefined;
     await using project = await createProject([["example.mjs", example.code]]);
     await t.notThrowsAsync(
