@@ -15,8 +15,12 @@ concurrency:
 
 jobs:
   checks:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [gate, cluster, services, protocols, apps, tools, tarballs]
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
         with:
@@ -24,9 +28,9 @@ jobs:
           # The check of the changesets reads the history.
           fetch-depth: 0
       - uses: ./.github/actions/prepare-checks
-      - run: .ci/run --listed-skips
+      - run: .ci/run --part ${{ matrix.part }} --listed-skips
 
-  # .ci/run tries the tarballs on Node 22.15.0, 24.0.0 and the newest, and on Bun and Deno. This job adds the latest releases of
+  # The part `tarballs` tries Node 22.15.0, 24.0.0 and the newest, and Bun and Deno. This job adds the latest releases of
   # 22 and 24, and the other operating systems.
   platforms:
     strategy:

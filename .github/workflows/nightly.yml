@@ -1,4 +1,4 @@
-# The trials that are too long for `.ci/run`. They use fresh seeds, so a failure may be older than the last commit.
+# The trials that are too long for `.ci/run --all`. They use fresh seeds, so a failure may be older than the last commit.
 # No job repeats a failure.
 name: Nightly
 
@@ -14,8 +14,12 @@ concurrency: nightly
 
 jobs:
   checks:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [gate, cluster, services, protocols, apps, tools, tarballs]
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
         with:
@@ -28,11 +32,9 @@ jobs:
         run: |
           seed=$(shuf -i 2-1000000 -n 1)
           echo "FC_SEED=$seed" >> "$GITHUB_ENV"
-          echo "To repeat, check out $GITHUB_SHA and run 'FC_SEED=$seed .ci/run' or 'FC_SEED=$seed npm test'." |
+          echo "To repeat, check out $GITHUB_SHA and run 'FC_SEED=$seed .ci/run --part ${{ matrix.part }}'." |
             tee -a "$GITHUB_STEP_SUMMARY"
-      - run: .ci/run --no-repeats --listed-skips
-      # .ci/run runs the tests only at full depth.
-      - run: npm test -- --no-repeats
+      - run: .ci/run --part ${{ matrix.part }} --no-repeats --listed-skips
 
   planted:
     runs-on: ubuntu-latest
@@ -59,7 +61,7 @@ jobs:
       # Each release creates tags such as @coterie/raft@0.3.0. The commit is the last version before the first tag.
       - name: Check out the last release
         run: |
-          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo b0fde2888b269dfd751bebc4ef9c587a5f461fa2)
+          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo c1d251e56c4b9df54026a74f7fb5d26ebac00dbf)
           git worktree add --detach "$RUNNER_TEMP/release" "$release"
       - run: npm run nx -- run-many -t generate
         working-directory: ${{ runner.temp }}/release

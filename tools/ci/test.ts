@@ -2,19 +2,23 @@
 import { execFileSync } from "node:child_process";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
-import { root } from "../launch/projects.mjs";
-import { manifestOf, projectsWith } from "./runner/projects.ts";
+import { projectFolders, root } from "../launch/projects.mjs";
+import { parts } from "./runner/parts.ts";
+import { manifestOf, scriptOf } from "./runner/projects.ts";
 import { Results } from "./runner/results.ts";
-import { runTasks } from "./runner/run-tasks.ts";
+import { runTasks, runTests } from "./runner/run-tasks.ts";
 import { isListedSkip } from "./runner/skips.ts";
-import { runSlowSteps } from "./runner/slow-steps.ts";
+import { runTrials, trialsOf } from "./runner/trials.ts";
 
 const usage = `Usage: npm test -- [OPTION...]
        npm run test:affected -- [BASE] [OPTION...]
-       .ci/run [OPTION...]
+       .ci/run [--all | --part A,B] [OPTION...]
 
   -p, --projects A,B   runs only the tests of these projects, such as raft,queue
   --full               adds the slow tests, and runs each search to its end
+  --trials             adds the trials of the projects
+  --all                runs all parts, and not only the gate
+  --part A,B           runs these parts: ${[...parts.keys()].join(", ")}
   --verbose            prints all output
   --skip-nx-cache      uses no cached result
   --no-repeats         gives no failure a second attempt
@@ -28,9 +32,10 @@ function refuse(reason: string): never {
 function readArguments() {
   const flag = { type: "boolean", default: false } as const;
   const options = {
-    ...{ ci: flag, affected: flag, full: flag, verbose: flag, help: flag },
+    ...{ ci: flag, all: flag, affected: flag, full: flag, trials: flag, verbose: flag, help: flag },
     ...{ "skip-nx-cache": flag, "no-repeats": flag, "listed-skips": flag },
-    projects: { type: "string", short: "p" },
+    projects: { type: "string", short: "p", multiple: true },
+    part: { type: "string", multiple: true },
   } as const;
   try {
     return parseArgs({ options, allowPositionals: process.argv.includes("--affected") });
@@ -44,11 +49,17 @@ if (flags.help) {
   console.log(usage);
   process.exit();
 }
-if (flags.projects && (flags.ci || flags.affected)) refuse("Only npm test accepts --projects.");
+if ((flags.projects || flags.trials) && (flags.ci || flags.affected))
+  refuse("Only npm test accepts --projects and --trials, as in: npm test -- -p raft --full --trials");
+if ((flags.all || flags.part) && !flags.ci) refuse("Only .ci/run accepts --all and --part.");
+if (flags.full && flags.ci) refuse("For all tests at full depth, run .ci/run --all, or npm test -- --full.");
+
+const namesIn = (lists: readonly string[]): string[] => [
+  ...new Set(lists.flatMap((list) => list.split(","))),
+];
 
 // The cache of the tests (`ava.config.js`). The tools use it too, because AVA starts once for each project.
 process.env.NODE_COMPILE_CACHE = join(root, "node_modules/.cache/compiled");
-process.env.TEST_DEPTH = flags.ci || flags.full ? "full" : "short";
 if (flags.ci || flags["skip-nx-cache"]) process.env.NX_SKIP_NX_CACHE = "true";
 
 const results = new Results({
@@ -58,9 +69,11 @@ const results = new Results({
   print: console.log,
 });
 const targets = "--targets=lint,compile,manual,check";
+const depth = flags.full ? "full" : "short";
 
-/** Stops after the first stage that fails. */
-async function runEverything(): Promise<void> {
+const build = (): Promise<void> => runTasks(results, ["run-many", "--targets=fill-compile-cache,compile"]);
+
+async function lintAndBuild(): Promise<void> {
   await Promise.all([
     runTasks(results, ["run-many", "--targets=generate,fill-compile-cache,lint,compile,manual"]),
     results.check("workflows", [".ci/check-workflows"]),
@@ -69,12 +82,21 @@ async function runEverything(): Promise<void> {
   // This rule scans the whole workspace even for one file, so biome.json leaves it out.
   const rule = ["--config-path=tools/lint/workspace.json", "--only=nursery/noFloatingPromises"];
   await results.check("floating promises", ["biome", "lint", ...rule, "."]);
-  if (!results.hasFailed) await results.check("programs", [".ci/install"], { onLine: console.log });
-  if (!results.hasFailed)
-    await runTasks(results, ["run-many", "--targets=check", "--excludeTaskDependencies"]);
-  await results.repeatFailures();
-  if (!results.hasFailed) await runSlowSteps(results);
-  else console.log("\nA stage has failed, so the later stages have not run.");
+}
+
+async function runParts(names: readonly string[]): Promise<void> {
+  for (const name of names) if (!parts.has(name)) refuse(`There is no part "${name}".`);
+  await (names.includes("gate") ? lintAndBuild() : build());
+  if (results.hasFailed) return console.log("\nA check or the build has failed, so no tests have run.");
+  await results.check("programs", [".ci/install"], { onLine: console.log, silenceMs: 20 * 60_000 });
+  for (const name of names) {
+    const start = performance.now();
+    await parts.get(name)!(results);
+    await results.repeatFailures();
+    console.log(
+      `The part ${name} took ${((performance.now() - start) / 60_000).toFixed(1)} min after the build.`,
+    );
+  }
 }
 
 function git(...args: string[]): string[] {
@@ -96,7 +118,7 @@ async function runAffected(given: string | undefined): Promise<void> {
     console.log(`Nothing has changed since ${base}.`);
     process.exit();
   }
-  await runTasks(results, ["affected", `--base=${base}`, targets]);
+  await runTasks(results, ["affected", `--base=${base}`, targets], depth);
   // The examples of all pages take minutes, so they belong to the trials.
   const pages = changed("--diff-filter=d").filter((file) => /^[^.].*\.md$/.test(file));
   if (pages.length === 0) return;
@@ -105,26 +127,34 @@ async function runAffected(given: string | undefined): Promise<void> {
 }
 
 /** nx would ignore a misspelled name. */
-function projectOf(given: string): string {
-  const names = projectsWith("test").map((folder) => [manifestOf(folder).name, folder] as const);
+function folderOf(given: string): string {
+  const names = projectFolders()
+    .filter((folder) => scriptOf(folder, "test") || (flags.trials && trialsOf(folder).length > 0))
+    .map((folder) => [manifestOf(folder).name, folder] as const);
   const found = names.find(([name, folder]) => [name, basename(name), folder].includes(given));
   return (
-    found?.[0] ??
+    found?.[1] ??
     refuse(
       `No project "${given}" has tests. Choose from ${names.map(([name]) => basename(name)).join(", ")}.`,
     )
   );
 }
 
-if (flags.ci) await runEverything();
+async function runChosen(projects: readonly string[]): Promise<void> {
+  await runTests(results, depth, projects);
+  if (!flags.trials) return;
+  if (projects.flatMap(trialsOf).length === 0) return console.log("These projects have no trials.");
+  await build();
+  await runTrials(results, projects);
+}
+
+if (flags.ci) await runParts(namesIn(flags.part ?? (flags.all ? [...parts.keys()] : ["gate"])));
 else if (flags.affected) await runAffected(positionals[0]);
-else if (flags.projects)
-  await runTasks(results, [
-    "run-many",
-    "--targets=check",
-    `--projects=${flags.projects.split(",").map(projectOf)}`,
-  ]);
-else await runTasks(results, ["run-many", targets]);
+else if (flags.projects) await runChosen(namesIn(flags.projects).map(folderOf));
+else {
+  await runTasks(results, ["run-many", targets], depth);
+  if (flags.trials) await runTrials(results, projectFolders());
+}
 await results.repeatFailures();
 
 const { text, hasPassed } = results.summary();

@@ -1,4 +1,4 @@
-// Builds the whole site and uses it in Chromium. This takes too long for `npm test`, so `.ci/run` runs it.
+// Builds the whole site and uses it in Chromium. This takes too long for `npm test`, so `.ci/run --all` runs it.
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";

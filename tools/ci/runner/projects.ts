@@ -14,7 +14,7 @@ export const projectsWith = (script: string): string[] =>
   projectFolders().filter((project) => scriptOf(project, script));
 
 /** Runs a command as the project's script would, but saves the start of nx and pnpm. */
-export const placeOf = (project: string): Place => ({
+export const placeOf = (project: string, env: NodeJS.ProcessEnv = {}): Place => ({
   cwd: project,
-  env: { PATH: `${join(root, project, "node_modules/.bin")}${delimiter}${process.env.PATH}` },
+  env: { ...env, PATH: `${join(root, project, "node_modules/.bin")}${delimiter}${process.env.PATH}` },
 });

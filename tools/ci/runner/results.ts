@@ -95,11 +95,14 @@ export class Results {
   /** The text ends with `N passed, N failed`. */
   summary(): { readonly text: string; readonly hasPassed: boolean } {
     const reports = this.#reports;
-    const sum = (key: "passed" | "failed" | "leftOut"): number => reports.reduce((n, one) => n + one[key], 0);
+    const sum = (key: "passed" | "failed"): number => reports.reduce((n, one) => n + one[key], 0);
     const skipped = reports.flatMap(({ name, skipped }) => skipped.map((title) => `${name}: ${title}`));
     const unlisted = skipped.filter((test) => !this.#rules.maySkip(test));
     const [passed, failed] = [sum("passed"), sum("failed") + unlisted.length];
-    const slowest = slowestOf(reports.flatMap((report) => report.slowest));
+    // A project may run again at full depth.
+    const latest = [...new Map(reports.map((report) => [report.name, report])).values()];
+    const leftOut = latest.reduce((n, report) => n + report.leftOut, 0);
+    const slowest = slowestOf(latest.flatMap((report) => report.slowest));
     const skips = [...Map.groupBy(skipped, needOf)]
       .sort(([, a], [, b]) => b.length - a.length)
       .flatMap(([need, tests]) => (need === undefined ? tests : [`${tests.length} without ${need}`]));
@@ -114,8 +117,8 @@ export class Results {
       ...slowest.map(({ name, seconds }) => `${seconds.toFixed(1).padStart(7)} s  ${name}`),
       this.#cached > 0 &&
         `${this.#cached} of ${reports.length} steps were cached. To run them again, add --skip-nx-cache.`,
-      sum("leftOut") > 0 &&
-        `This run left out the slow tests (${sum("leftOut")}), the long searches and the trials. .ci/run runs everything.`,
+      leftOut > 0 &&
+        `This run left out slow tests (${leftOut}) and long searches. .ci/run --all runs them, and the trials.`,
       ...listOf(`${skipped.length} skipped`, skips),
       ...unlisted.map((test) => `Failed, because tools/ci/runner/skips.ts does not list this skip: ${test}`),
       ...listOf(`${this.#repeated.length} repeated`, this.#repeated),

@@ -4,13 +4,33 @@ import { availableParallelism } from "node:os";
 import { normalize } from "node:path";
 import { attempt, type Report } from "./attempt.ts";
 import { mark } from "./leftovers.ts";
-import { placeOf } from "./projects.ts";
+import { manifestOf, placeOf, scriptOf } from "./projects.ts";
 import type { Results } from "./results.ts";
 
 /** Many tests wait for real timeouts, so there are more tasks than cores. AVA runs several files of a task at once. */
 const parallel = Math.ceil(availableParallelism() / 2) + 2;
 
-export async function runTasks(results: Results, args: readonly string[]): Promise<void> {
+export type Depth = "short" | "full";
+
+/** Runs the tests of those projects that have any. `flags` are for nx. */
+export async function runTests(
+  results: Results,
+  depth: Depth,
+  projects: readonly string[],
+  flags: readonly string[] = [],
+): Promise<void> {
+  const names = projects
+    .filter((folder) => scriptOf(folder, "test"))
+    .map((folder) => manifestOf(folder).name);
+  if (names.length > 0)
+    await runTasks(results, ["run-many", "--targets=check", `--projects=${names}`, ...flags], depth);
+}
+
+export async function runTasks(
+  results: Results,
+  args: readonly string[],
+  depth: Depth = "full",
+): Promise<void> {
   const collected = new Set<string>();
   let hasFailedTask = false;
   let hasCrashedTask = false;
@@ -22,7 +42,7 @@ export async function runTasks(results: Results, args: readonly string[]): Promi
     for (const report of reports ?? []) {
       hasFailedTask ||= report.failed > 0;
       results.add(report, run !== mark.COTERIE_TEST_RUN);
-      results.planRepeats(report, [], placeOf(report.name));
+      results.planRepeats(report, [], placeOf(report.name, { TEST_DEPTH: depth }));
     }
   };
   const onLine = (line: string): void => {
@@ -31,7 +51,7 @@ export async function runTasks(results: Results, args: readonly string[]): Promi
   };
 
   rmSync("out/reports", { recursive: true, force: true });
-  const env = { NX_PARALLEL: process.env.NX_PARALLEL ?? `${parallel}` };
+  const env = { NX_PARALLEL: process.env.NX_PARALLEL ?? `${parallel}`, TEST_DEPTH: depth };
   // A task is silent until it ends, and notices by itself that its command is stuck.
   const place = { onLine, env, silenceMs: 60 * 60_000 };
   const nx = await attempt("nx", ["nx", ...args, "--outputStyle=stream", "--nxBail=false"], place);

@@ -1,10 +1,13 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { getPriority } from "node:os";
 import { join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
+import { projectFolders } from "../../launch/projects.mjs";
+import { parts, projectsOf } from "../runner/parts.ts";
 import { Results } from "../runner/results.ts";
 import { isListedSkip } from "../runner/skips.ts";
-import { failedPackages, failedPlatformChecks } from "../runner/slow-steps.ts";
+import { failedPackages, failedPlatformChecks } from "../runner/trials.ts";
 
 const url = (specifier) => JSON.stringify(import.meta.resolve(specifier));
 const preamble = `
@@ -101,6 +104,14 @@ test("a short run prints one line for a project, and ends with what it has not r
   t.regex(full.text, /the sweep has run.*\n1 passed, 1 failed$/s);
 });
 
+test.runIf(getPriority() < 10)("only simulations run at a lower priority", async (t) => {
+  const expects = (isLower) => `
+    import { getPriority } from "node:os";
+    test("priority", (t) => { isRepeat("${isLower}"); t.is(getPriority() > ${getPriority()}, ${isLower}); });`;
+  const { text } = await runProject(t, { "nodes.simulation": expects(true), sockets: expects(false) });
+  t.regex(text, /\n2 passed, 0 failed$/);
+});
+
 test("a step with real processes gets one counted repeat, and a plain check none", async (t) => {
   const results = new Results(lenient);
   const command = [process.execPath, "-p", "process.exitCode = process.argv[1] ? 0 : 1; 'part'"];
@@ -125,4 +136,12 @@ test("the repeat of a slow step selects what has failed, if the step came to its
   t.deepEqual(failedPackages(`${packs}pack: 1 of 2 packages pack, install and run`), ["b"]);
   const table = "| one  | no  | yes |\n| no 2 | yes | yes |\n| a b  | yes | no  |";
   t.deepEqual(failedPlatformChecks(table), ["--only=one", "--only=a b"]);
+});
+
+test("each project is in one part, and the workflows run all parts", (t) => {
+  t.deepEqual([...parts.keys()].flatMap(projectsOf).sort(), projectFolders().sort());
+  for (const file of ["../../../.github/workflows/ci.yml", "../../../.github/workflows/nightly.yml"]) {
+    const [, listed] = /part: \[(.*)\]/.exec(readFileSync(new URL(file, import.meta.url), "utf8"));
+    t.deepEqual(listed.split(", "), [...parts.keys()]);
+  }
 });

@@ -1,4 +1,4 @@
-// How far searches go. `npm test` sets TEST_DEPTH=short. `.ci/run` and AVA on its own run them in full.
+// How far searches go. `npm test` sets TEST_DEPTH=short. `npm test -- --full` and AVA on its own run them in full.
 
 export const isShort: boolean = process.env.TEST_DEPTH === "short";
 
