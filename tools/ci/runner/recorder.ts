@@ -2,9 +2,9 @@
 // ends, how long it takes, and whether it uses real processes, sockets or timers. `record.ts` reads the record.
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { openSync, writeSync } from "node:fs";
-import { constants, getPriority, setPriority } from "node:os";
 import { relative } from "node:path";
 import { pathToFileURL } from "node:url";
+import { giveWayIfSimulated } from "./priority.ts";
 import { watchRealUse } from "./real-use.ts";
 import type { Entry } from "./record.ts";
 
@@ -12,10 +12,7 @@ import type { Entry } from "./record.ts";
 const worker = pathToFileURL(process.argv[1]!);
 const { prototype: runner } = (await import(new URL("../runner.js", worker).href)).default;
 const file = relative(".", (await import(new URL("options.js", worker).href)).get().file);
-
-// A simulation has no real deadline, so it gives way whenever another test needs a core.
-if (file.endsWith(".simulation.test.ts"))
-  setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
+giveWayIfSimulated(file);
 
 const record = openSync(process.env.COTERIE_TEST_RECORD!, "a");
 // A test may start AVA itself.
