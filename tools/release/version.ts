@@ -16,10 +16,13 @@ async function replaceIn(file: string, pattern: RegExp, replacement: string): Pr
 async function includeClient(waiting: readonly string[]): Promise<void> {
   const folder = join(workspace, ".changeset");
   const texts = await Promise.all(waiting.map((name) => readFile(join(folder, name), "utf8")));
-  if (!changesClient(texts, await publishedPackages(workspace))) return;
+  const packages = await publishedPackages(workspace);
+  if (!changesClient(texts, packages)) return;
+  const withSteps = texts.filter((text) => /^Upgrading:/m.test(text));
+  const prefix = changesClient(withSteps, packages) ? "Upgrading: " : "";
   await writeFile(
     join(folder, "client-follows-services.md"),
-    '---\n"@coterie/client": patch\n---\n\nUpgrading: Read the changelog of [@coterie/cluster](../packages/services/cluster/CHANGELOG.md). This package contains the clients of its services, so their changes apply.\n',
+    `---\n"@coterie/client": patch\n---\n\n${prefix}Read the changelog of [@coterie/cluster](../packages/services/cluster/CHANGELOG.md). This package contains the clients of its services, so their changes apply.\n`,
   );
 }
 
