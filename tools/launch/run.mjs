@@ -4,7 +4,7 @@
 //
 // It installs the workspace, finds Node 24, and runs FILE with pnpm and the workspace's tools on the search path.
 // --generate first generates the code for messages. --source loads the packages from their sources instead of their builds.
-import { existsSync } from "node:fs";
+// Steps that are up to date are skipped.
 import { join } from "node:path";
 import { root } from "./projects.mjs";
 import { findNode, generate, handOver, install, searchPathWithPnpm } from "./workspace.mjs";
@@ -19,11 +19,10 @@ if (file === undefined || file.startsWith("-")) {
 }
 
 const node = await findNode();
-const isFirst = !existsSync(join(root, "node_modules/.pnpm"));
-await install(node, isFirst ? "installing packages; the first time takes about a minute" : undefined);
-if (flags.has("--generate")) await generate(node, isFirst ? "generating code" : undefined);
+await install(node);
+if (flags.has("--generate")) await generate(node);
 const conditions = flags.has("--source") ? ["--conditions=@coterie/source"] : [];
 const PATH = await searchPathWithPnpm(node);
-// The workspace has just been installed, so pnpm need not check it again before each package's script.
+// The workspace is up to date, so pnpm need not check it again before each package's script.
 const env = { ...process.env, PATH, pnpm_config_verify_deps_before_run: "false" };
 handOver(node, [...conditions, join(root, file), ...rest], env);

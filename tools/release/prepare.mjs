@@ -1,12 +1,24 @@
 // npm, pnpm and Yarn run this when they install this repository from git. It builds all packages into `dist`, in a copy of the
 // repository, because the user's package manager has its own node_modules. This file is plain JavaScript, so that any Node can
-// run it.
-import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
+// run it. npm also runs it for a contributor's `npm install`, which only installs the workspace.
+import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
 import { packageFolders, root } from "../launch/projects.mjs";
 
 const left = /(^|[\\/])(\.git|\.nx|node_modules|dist|out-tsc)$/;
+
+// During an installation from git, npm first runs `npm install` in its clone, with this variable. Then it runs this script again,
+// from the user's project. Yarn only runs `prepare`. pnpm only runs `prepublish`, because the workspace's settings disable
+// install scripts.
+if (process.env._PACOTE_NO_PREPARE_) process.exit();
+
+const { npm_command: command = "", npm_config_local_prefix: project } = process.env;
+if (/^(install|ci$)/.test(command) && project && realpathSync(project) === root) {
+  const { findNode, install } = await import("../launch/workspace.mjs");
+  await install(await findNode());
+  process.exit();
+}
 
 // Package managers pass their whole configuration to this script. The build only keeps the settings for the registry.
 const kept =
@@ -14,9 +26,6 @@ const kept =
 for (const name of Object.keys(process.env))
   if (/^p?npm_|^INIT_CWD$/i.test(name) && !kept.test(name)) delete process.env[name];
 
-// npm runs this script twice, during and after the installation of the clone. Yarn also runs it twice, for `prepublish` and
-// `prepare`. pnpm only runs `prepublish`, because the workspace's settings disable install scripts.
-if (process.env._PACOTE_NO_PREPARE_) process.exit();
 if (existsSync(join(root, "dist"))) {
   console.error("coterie: dist exists already; remove it to build the packages again");
   process.exit();
@@ -35,19 +44,16 @@ const { findNode, install, runPnpm } = await import(workspace.href);
 const node = await findNode();
 const packages = [...packageFolders().values()];
 const projects = [...packages, "apps/cluster", "apps/playground", "tools/ci", "tools/bench", "tools/bundle"];
-await install(node, "building the packages", [
-  "--prefer-offline",
-  ...projects.map((path) => `--filter=./${path}`),
-]);
+await install(node, ["--prefer-offline", ...projects.map((path) => `--filter=./${path}`)]);
 const libraries = packages
   .map((folder) => `${folder}/tsconfig.lib.json`)
   .filter((file) => existsSync(join(copy, file)));
-for (const args of [
-  ["--recursive", "run", "generate"],
-  ["exec", "tsc", "-b", ...libraries],
-  ["exec", "node", "tools/bundle/main.ts", "--all"],
-  ["exec", "node", "tools/bundle/client.ts"],
-  ["--dir", "packages/coterie", "run", "build"],
-  ["exec", "node", "tools/release/assemble.ts", join(root, "dist")],
+for (const [what, ...args] of [
+  ["generating code", "--recursive", "run", "generate"],
+  ["compiling the packages", "exec", "tsc", "-b", ...libraries],
+  ["bundling the packages", "exec", "node", "tools/bundle/main.ts", "--all"],
+  ["bundling the client", "exec", "node", "tools/bundle/client.ts"],
+  ["building the command line", "--dir", "packages/coterie", "run", "build"],
+  ["assembling the packages", "exec", "node", "tools/release/assemble.ts", join(root, "dist")],
 ])
-  await runPnpm(node, args);
+  await runPnpm(node, args, what);

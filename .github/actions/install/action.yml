@@ -8,5 +8,5 @@ runs:
       with:
         node-version: 24
         package-manager-cache: false
-    - run: npm install --global pnpm@12.21.0 && pnpm install --frozen-lockfile
+    - run: npm install --global "pnpm@$(node --print 'require("./package.json").devEngines.packageManager.version')" && pnpm install --frozen-lockfile
       shell: bash
