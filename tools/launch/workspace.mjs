@@ -118,6 +118,7 @@ export const install = (/** @type {string} */ node, /** @type {string[]} */ more
       ["install", "--frozen-lockfile", "--reporter=append-only", ...more],
       "installing packages",
     );
+    if (!existsSync(dirname(workspacePnpm))) end("node_modules is incomplete: delete it, and start again");
     // pnpm installs the Node for glibc on Alpine too. It cannot run there, and would hide the Node that can.
     if (node !== workspaceNode) rmSync(workspaceNode, { force: true });
     const target = await findPnpm(node);

@@ -41,8 +41,9 @@ export function pnpm(tree: Tree, ...args: string[]): void {
 }
 
 /** Adds the new project to the lockfile, and links its dependencies. */
-export const install = (tree: Tree): void =>
-  pnpm(tree, "install", "--no-frozen-lockfile", "--prefer-offline");
+export function install(tree: Tree): void {
+  execSync("node tools/launch/lock.mjs --prefer-offline", { cwd: tree.root, stdio: "inherit" });
+}
 
 /** Formats generated files, whose line breaks depend on the generator's options. */
 export const format = (tree: Tree, ...paths: string[]): void =>
