@@ -3,6 +3,8 @@ import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { outsideInputs } from "./inputs.ts";
 
+export { preTasksExecution } from "../../launch/nx-hook.mjs";
+
 function configure(workspace: string, manifest: string): object {
   const folder = posix.dirname(manifest);
   if (!JSON.parse(readFileSync(join(workspace, manifest), "utf8")).scripts?.test) return {};

@@ -46,5 +46,9 @@ const steps = { lint, manual, compile }[name];
 const reports: Report[] = [];
 for await (const report of steps?.() ?? [attemptTests(name, [], placeOf(name))]) reports.push(report);
 writeFileSync(file, JSON.stringify({ run: process.env.COTERIE_TEST_RUN, reports }));
+// Without `npm test`, nothing reads the report.
+if (!process.env.COTERIE_TEST_RUN)
+  for (const { name, failed, output } of reports)
+    if (failed > 0) console.log([`${name} has failed:`, ...output].join("\n"));
 console.log(`The report is in ${file}`);
 process.exitCode = reports.some(({ failed }) => failed > 0) ? 1 : 0;
