@@ -52,6 +52,7 @@ if (flags.help) {
 if ((flags.projects || flags.trials) && (flags.ci || flags.affected))
   refuse("Only npm test accepts --projects and --trials, as in: npm test -- -p raft --full --trials");
 if ((flags.all || flags.part) && !flags.ci) refuse("Only .ci/run accepts --all and --part.");
+if (flags.all && flags.part) refuse("Choose either --all or --part.");
 if (flags.full && flags.ci) refuse("For all tests at full depth, run .ci/run --all, or npm test -- --full.");
 
 const namesIn = (lists: readonly string[]): string[] => [

@@ -58,7 +58,14 @@ async function npmInstall(
   entries: readonly (readonly [string, string])[],
 ): Promise<string | undefined> {
   const names = entries.map(([name, version]) => `${name}@${version}`);
-  const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--save-exact", "--loglevel=error"];
+  const flags = [
+    "--ignore-scripts",
+    "--no-package-lock-only",
+    "--no-audit",
+    "--no-fund",
+    "--save-exact",
+    "--loglevel=error",
+  ];
   try {
     const args = ["install", ...flags, ...names];
     const options = { cwd: folder };

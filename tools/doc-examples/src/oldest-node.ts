@@ -14,7 +14,14 @@ const folder = join(root, "out/oldest-node");
 export const oldestNodePath: string = runtime.command(join(folder, "node_modules"))[0];
 
 if (import.meta.main && !existsSync(oldestNodePath)) {
-  const flags = ["--ignore-scripts", "--no-bin-links", "--no-audit", "--no-fund", "--prefer-offline"];
+  const flags = [
+    "--ignore-scripts",
+    "--no-package-lock-only",
+    "--no-bin-links",
+    "--no-audit",
+    "--no-fund",
+    "--prefer-offline",
+  ];
   execFileSync("npm", ["install", "--prefix", folder, ...flags, runtime.dependency!.join("@")], {
     stdio: "inherit",
     timeout: 120_000,

@@ -41,7 +41,14 @@ export async function createProject(folder: string, runtimes: readonly Runtime[]
     ...Object.fromEntries(runtimes.flatMap(({ dependency }) => (dependency ? [dependency] : []))),
   };
   writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, dependencies }));
-  const flags = ["--ignore-scripts", "--no-bin-links", "--no-audit", "--no-fund", "--prefer-offline"];
+  const flags = [
+    "--ignore-scripts",
+    "--no-package-lock-only",
+    "--no-bin-links",
+    "--no-audit",
+    "--no-fund",
+    "--prefer-offline",
+  ];
   // npm installs a package for another operating system only by force.
   if (runtimes.some(({ name }) => name === "wine")) flags.push("--force");
   run(folder, "npm", "install", "--prefix", folder, ...flags);

@@ -56,7 +56,7 @@ const run = (command) =>
 
 test.before(async () => {
   await writeFile(join(folder, "package.json"), JSON.stringify(manifest));
-  await run("npm install --ignore-scripts --no-audit --no-fund --prefer-offline");
+  await run("npm install --ignore-scripts --no-package-lock-only --no-audit --no-fund --prefer-offline");
   for (const provider of ["postgresql", "sqlite"]) {
     await writeFile(join(folder, `${provider}.prisma`), schemaOf(provider));
     await run(`node node_modules/prisma/build/index.js generate --schema ${provider}.prisma`);
