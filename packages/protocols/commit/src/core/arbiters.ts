@@ -5,7 +5,12 @@ import type { TransactionId } from "./transaction-id.ts";
 /** The nodes that decide in place of the coordinator, which may have failed: acceptors, a replicated log or a quorum. */
 export interface Arbiters {
   /** Returns the nodes that decide a transaction with participants on `nodes`. Empty if the coordinator decides. */
-  choose(id: TransactionId, nodes: readonly NodeId[]): readonly NodeId[];
+  choose(id: TransactionId, nodes: readonly NodeId[], hasShared: boolean): readonly NodeId[];
+  /**
+   * Returns the outcome of a transaction for which this coordinator has no decision, and whose participant knows of no quorum.
+   * Returns undefined while a quorum may have committed it. `unsure`: the participant may have lost its record of the quorum.
+   */
+  presume(id: TransactionId, unsure: boolean, now: number): boolean | undefined;
   /** Returns the nodes that decide a transaction, as far as this node knows them. */
   membersOf(id: TransactionId): readonly NodeId[];
   /** Stores the list of deciding nodes before a participant of this node votes. */

@@ -75,14 +75,23 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
     const quorum = this.#quorum;
     const decisions = this.decisions;
     const inLog = (id: TransactionId): boolean => arbiterOf(id) === "replicas";
+    const hasThreePhases = termination === "quorum" || termination === "skeen-synchronous";
     return {
-      choose(id, nodes) {
+      choose(id, nodes, hasShared) {
         const arbiter = arbiterOf(id);
         if (arbiter !== undefined) return arbiter === "replicas" ? voters : acceptors;
-        if (termination !== "quorum" && termination !== "skeen-synchronous") return [];
+        // A node that takes over a shared participant's transaction would not know the quorum.
+        if (!hasThreePhases || hasShared) return [];
         // With fewer than three nodes, no majority survives a crash.
         const members = new Set([node, ...nodes]);
         return members.size < 3 ? [] : [...members].sort();
+      },
+      presume(id, unsure, now) {
+        const [outcome, members] = [quorum.outcomeOf(id), quorum.membersOf(id)];
+        if (outcome !== undefined) return outcome;
+        if (members.length === 0) return unsure && hasThreePhases ? undefined : false;
+        quorum.terminate(id, members, now);
+        return undefined;
       },
       membersOf: (id) => (inLog(id) ? voters : quorum.membersOf(id)),
       join: (...membership) => quorum.join(...membership),
@@ -120,6 +129,7 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       case "no":
       case "readOnly":
       case "done":
+      case "unconfirmed":
         return this.coordinator.receive({ node: from, name: message.participant }, message, now);
       default:
         if (arbiterOf(message.transaction) === "replicas") this.decisions.receive(from, message, now);

@@ -79,6 +79,7 @@ export function sendTo(
   transaction: TransactionId,
   kind: MessageKind,
   participant: string = "",
+  unsure: boolean = false,
 ): CommitEffect {
-  return { type: "send", to, message: { transaction, participant, kind } };
+  return { type: "send", to, message: { transaction, participant, kind, ...(unsure && { unsure }) } };
 }

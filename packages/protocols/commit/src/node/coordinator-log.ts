@@ -8,11 +8,15 @@ import { scrubJournal } from "../journal-scrub.ts";
 /** The log is compacted when it has this many times the number of needed records, plus `garbageMin`. */
 const garbageFactor = 4;
 const recordBytesMax = 2 ** 20;
+/** The number of ended commits that the log remembers, of each of the two kinds. */
+const rememberedMax = 16_384;
+const idsPerRecord = 1_024;
 
 /** A node's log: unconfirmed commit decisions, votes as a subordinate, and outcomes of transactions with a key. */
 export class CoordinatorLog implements AsyncDisposable {
   /** Distinguishes this log from earlier logs of the node. */
   name = "";
+  createdAt = 0;
   readonly commits: Map<TransactionId, Commit> = new Map();
   /** Votes that this node gave to superior coordinators. */
   readonly promises: Map<TransactionId, Commit> = new Map();
@@ -22,6 +26,11 @@ export class CoordinatorLog implements AsyncDisposable {
   /** Decided transactions that started up to this time have been discarded. */
   horizon = 0;
   readonly #keyed: Map<string, TransactionId> = new Map();
+  /** A confirmation can be wrong. Unverified ones are rare, and have their own list so that other commits do not displace them. */
+  readonly #remembered: Record<"latest" | "unverified", Map<TransactionId, true>> = {
+    latest: new Map(),
+    unverified: new Map(),
+  };
   readonly #keysMax: number;
   readonly #garbageMin: number;
   #journal: RecordJournal<LogRecord> | undefined;
@@ -48,7 +57,10 @@ export class CoordinatorLog implements AsyncDisposable {
       writer: new FastWriter(),
     });
     if (log.name === "")
-      await log.append([{ kind: { $case: "log", value: host.random.uint32().toString(36) } }]);
+      await log.append([
+        { kind: { $case: "created", value: Math.max(0, Math.floor(host.clock.wall())) } },
+        { kind: { $case: "log", value: host.random.uint32().toString(36) } },
+      ]);
     log.#endScrub = scrubJournal(host, log.#journal, () => log.#snapshot());
     return log;
   }
@@ -58,13 +70,18 @@ export class CoordinatorLog implements AsyncDisposable {
     return this.#keyed.get(key);
   }
 
+  hasCommitted(id: TransactionId): boolean {
+    return this.#remembered.latest.has(id) || this.#remembered.unverified.has(id);
+  }
+
   /** Resolves once the records are durable. */
   async append(records: readonly LogRecord[]): Promise<void> {
     for (const record of records) this.#apply(record);
     const written = this.#journal!.append(records);
     const kept = [this.commits, this.promises, this.#keyed, this.heuristics, this.memberships];
     const needed = kept.reduce((sum, { size }) => sum + size, 0);
-    if (this.#records > this.#garbageMin + garbageFactor * needed) {
+    const ids = this.#remembered.latest.size + this.#remembered.unverified.size;
+    if (this.#records > this.#garbageMin + garbageFactor * needed + ids) {
       const snapshot = [...this.#snapshot()];
       this.#records = snapshot.length;
       this.#journal!.append(snapshot).then(
@@ -88,7 +105,16 @@ export class CoordinatorLog implements AsyncDisposable {
       case "log":
         this.name = kind.value;
         break;
+      case "created":
+        this.createdAt = kind.value;
+        break;
+      case "latest":
+      case "unverified":
+        for (const id of kind.value.transactions)
+          setLimited(this.#remembered[kind.$case], id, true, rememberedMax);
+        break;
       case "commit":
+        setLimited(this.#remembered.latest, kind.value.transaction, true, rememberedMax);
         this.commits.set(kind.value.transaction, kind.value);
         this.promises.delete(kind.value.transaction);
         if (kind.value.key !== "") this.#remember(kind.value.key, kind.value.transaction);
@@ -127,6 +153,11 @@ export class CoordinatorLog implements AsyncDisposable {
 
   *#snapshot(): Iterable<LogRecord> {
     yield { kind: { $case: "log", value: this.name } };
+    yield { kind: { $case: "created", value: this.createdAt } };
+    for (const $case of ["latest", "unverified"] as const) {
+      const ids = [...this.#remembered[$case].keys()];
+      while (ids.length > 0) yield { kind: { $case, value: { transactions: ids.splice(0, idsPerRecord) } } };
+    }
     for (const [key, transaction] of this.#keyed)
       yield { kind: { $case: "keyed", value: { key, transaction } } };
     for (const value of this.commits.values()) yield { kind: { $case: "commit", value } };

@@ -39,6 +39,7 @@ import { Retries } from "./retries/retries.ts";
 import { RunningTransaction, type WorkFunction } from "./running-transaction.ts";
 import { Subordinate } from "./subordinate.ts";
 import { isConflict, TaskRunner } from "./task-runner.ts";
+import { Totals } from "./totals.ts";
 
 type AttemptWork<Result> = (attempt: RunningTransaction) => Result | Promise<Result>;
 
@@ -69,7 +70,7 @@ export class CoordinatorNode implements Coordinator {
   readonly #events: Events<CoordinatorEvents> = new Events();
   /** Open transactions with a key. A second call with the same key waits for the same outcome. */
   readonly #byKey: Map<string, Promise<Outcome<unknown>>> = new Map();
-  readonly #endings: { [Status in Ending["status"]]: number } = { committed: 0, aborted: 0, "in-doubt": 0 };
+  readonly #totals: Totals = new Totals();
   readonly #decisionLog: DecisionLog | undefined;
   readonly #questions: LogQuestions;
   readonly #retries: Retries;
@@ -114,8 +115,11 @@ export class CoordinatorNode implements Coordinator {
       participants: this.#participants,
       core: core.participants,
       touch: () => this.#driver.touch(),
-      trouble: (participant, transaction, error) =>
-        this.#events.emit("trouble", { participant, transaction, error }),
+      trouble: (participant, transaction, error) => {
+        if (transaction !== undefined && core.participants.isConfirming(participant, transaction))
+          this.#doubts.unconfirmed(transaction, participant, error);
+        this.#events.emit("trouble", { participant, transaction, error });
+      },
     });
     this.#operations = new Operations({
       host,
@@ -275,7 +279,7 @@ export class CoordinatorNode implements Coordinator {
           failure.site,
         );
       else if (thrown !== undefined) coordinator.giveUp(id, "thrown", thrown.error);
-      else coordinator.commit(id, this.#host.clock.now(), terminateAt, resolveEarly);
+      else this.#totals.count(coordinator.commit(id, clock.now(), terminateAt, resolveEarly));
       this.#driver.touch();
     };
     if (thrown === undefined) await running.whenIdle(this.#host.clock, conclude);
@@ -335,7 +339,7 @@ export class CoordinatorNode implements Coordinator {
   #ended(ending: Ending): void {
     this.step(ending.transaction, ending.status);
     if (this.#subordinate.ended(ending)) return;
-    this.#endings[ending.status]++;
+    this.#totals.count(ending.status);
     this.#waiting.answer(originOf(ending.transaction)!.serial, ending);
     this.#events.emit("ended", ending);
   }
@@ -399,8 +403,7 @@ export class CoordinatorNode implements Coordinator {
       open: this.#core.coordinator.size,
       undelivered: this.#core.coordinator.undelivered,
       in_doubt: this.inDoubt().length,
-      committed_total: this.#endings.committed,
-      aborted_total: this.#endings.aborted,
+      ...this.#totals.metrics,
     };
   }
 

@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import { errorText, type Host } from "@coterie/host";
 import type { InDoubt } from "../core/two-phase/participants-core.ts";
 import type { Commit } from "../gen/commit.ts";
 
@@ -13,6 +13,7 @@ export class DoubtReports {
   #cancel: (() => void) | undefined;
   #reportedAt = Number.NEGATIVE_INFINITY;
   #lostAt = Number.NEGATIVE_INFINITY;
+  #unconfirmedAt = Number.NEGATIVE_INFINITY;
 
   constructor(host: Host, list: () => Iterable<InDoubt>) {
     this.#host = host;
@@ -48,6 +49,16 @@ export class DoubtReports {
     this.#lostAt = now;
     this.#host.warn?.(
       `Transaction ${transaction} is in doubt and holds its locks, because node ${this.#host.id} no longer has the folder with its decision. Start the node with that folder. If the folder is lost, ${byHand(node)}`,
+    );
+  }
+
+  /** Called when a participant rejects a commit of which the node has no record. */
+  unconfirmed(transaction: string, participant: string, error: unknown): void {
+    const now = this.#host.clock.now();
+    if (now < this.#unconfirmedAt + repeatMs) return;
+    this.#unconfirmedAt = now;
+    this.#host.warn?.(
+      `${participant} has not confirmed the commit of ${transaction}, so the node tries again. Check that it reaches its primary server, and that its commit accepts an unknown transaction. Cause: ${errorText(error)}`,
     );
   }
 

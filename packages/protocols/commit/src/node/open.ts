@@ -52,6 +52,8 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
     {
       node: host.id,
       log: log.name,
+      createdAt: log.createdAt,
+      hasCommitted: (id) => log.hasCommitted(id),
       firstSerial: host.epoch * serialsPerStart + skipped,
       resendIntervalMs: chosen.resendIntervalMs,
       roundTripMs: () => partners.roundTripMs,
@@ -62,7 +64,6 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
       promises: [...log.promises.values()],
       names,
       shared: new Set(participants.filter((one) => one.shared || one.recoversAgain).map(({ name }) => name)),
-      replicated: new Set(participants.filter((one) => one.shared).map(({ name }) => name)),
       rememberedMax,
       termination,
       acceptors,

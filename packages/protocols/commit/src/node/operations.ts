@@ -1,6 +1,5 @@
-import { type Host, jsonCodec, OptionError, within } from "@coterie/host";
+import { jsonCodec, within } from "@coterie/host";
 import { createRpc, type Method, type Rpc } from "@coterie/transport";
-import type { CommitCore } from "../core/commit-core.ts";
 import { type Site, siteKey, siteOf, type TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError, UnavailableError } from "../errors.ts";
 import type { Participant, Target } from "../participants/participant.ts";
@@ -13,29 +12,9 @@ import {
   type WaitsRequest,
 } from "../participants/waits.ts";
 import { Admission } from "./admission.ts";
+import { Namesakes } from "./namesakes.ts";
+import { RemoteWork, type RemoteWorkParts, type Request, type Response } from "./remote-work.ts";
 import { subordinateName } from "./subordinate.ts";
-
-/** One operation of a transaction for a participant on another node. Field names are part of the wire format. */
-interface Request {
-  readonly transaction: TransactionId;
-  readonly participant: string;
-  readonly operation: unknown;
-  /** The transaction's remaining time. */
-  readonly leaseMs: number;
-  /** The transaction also uses another participant. */
-  readonly spans?: boolean;
-}
-
-interface Response {
-  readonly result?: unknown;
-  /** The incarnation of the node that carried out the operation. */
-  readonly life: number;
-  /** The participant has `validateReads`. */
-  readonly validates?: boolean;
-  readonly shared?: boolean;
-  /** The participant has `reportWaits`. */
-  readonly reportsWaits?: boolean;
-}
 
 type Inquiry = WaitsRequest & Pick<Request, "participant">;
 /** `site` and `origin` are results of `siteKey`. They differ for a participant behind a subordinate. */
@@ -62,17 +41,7 @@ const validateMethod: Method<Validation, boolean> = {
   response: jsonCodec<boolean>(),
 };
 
-const workMethod: Method<Request, Response> = {
-  name: "commit/work",
-  request: jsonCodec<Request>(),
-  response: jsonCodec<Response>(),
-};
-
-export interface OperationsParts {
-  readonly host: Host;
-  readonly core: CommitCore;
-  readonly incarnation: number;
-  readonly resendIntervalMs: number;
+export interface OperationsParts extends RemoteWorkParts {
   readonly participants: ReadonlyMap<string, Participant>;
   readonly lastErrorOf: (name: string) => unknown;
   /** Must be called after each change to the core. */
@@ -83,6 +52,8 @@ export interface OperationsParts {
 export class Operations implements Disposable {
   readonly #parts: OperationsParts;
   readonly #rpc: Rpc;
+  readonly #remote: RemoteWork;
+  readonly #namesakes: Namesakes;
   readonly admission: Admission;
   /** The participants of other nodes that report waits, by `siteKey`. */
   readonly #reporters: Set<string> = new Set();
@@ -92,7 +63,8 @@ export class Operations implements Disposable {
     this.#parts = parts;
     this.admission = new Admission(parts.host.clock, parts.participants.values());
     this.#rpc = createRpc(parts.host, { channel: "commit:work" });
-    this.#rpc.serve(workMethod, (request) => this.#serve(request), { once: true });
+    this.#remote = new RemoteWork(parts, this.#rpc, (request) => this.#serve(request));
+    this.#namesakes = new Namesakes(parts.host, parts.participants);
     this.#rpc.serve(waitsMethod, (request) => this.#reportWaits(request));
     this.#rpc.serve(validateMethod, (request) => this.#validate(request), { once: true });
   }
@@ -108,7 +80,8 @@ export class Operations implements Disposable {
     deadline: number,
     superiorSpans?: Spans,
   ): Promise<unknown> {
-    const { host, core, incarnation, resendIntervalMs: retryMs } = this.#parts;
+    const { host, core, incarnation } = this.#parts;
+    this.#namesakes.check(target);
     const site = this.siteOf(target);
     const leaseMs = deadline - host.clock.now();
     if (leaseMs <= 0 || !core.coordinator.enlist(id, site)) throw new EndedError(id);
@@ -120,15 +93,7 @@ export class Operations implements Disposable {
       return result;
     }
     const request: Request = { transaction: id, participant: name, operation, leaseMs, spans: spans() };
-    const { result, life, validates, shared, reportsWaits } = await this.#rpc.call(
-      node,
-      workMethod,
-      request,
-      {
-        timeoutMs: leaseMs,
-        retryMs,
-      },
-    );
+    const { result, life, validates, shared, reportsWaits } = await this.#remote.call(site, request);
     if (reportsWaits) this.#reporters.add(siteKey(site));
     if (!core.coordinator.operationDone(id, site, life, validates, shared))
       throw new UnavailableError(`${node}/${name}`);
@@ -136,11 +101,6 @@ export class Operations implements Disposable {
   }
 
   async #serve({ transaction, participant, operation, leaseMs, spans }: Request): Promise<Response> {
-    const known = typeof transaction === "string" && typeof participant === "string" && leaseMs > 0;
-    if (!known)
-      throw new OptionError(
-        "The request is not an operation of a transaction. Check that all nodes run compatible versions.",
-      );
     const result = await this.#work(transaction, participant, operation, leaseMs, () => spans === true);
     const reportsWaits = reporterOf(this.#parts.participants.get(participant)) !== undefined;
     return {
@@ -260,10 +220,12 @@ export class Operations implements Disposable {
   /** Rejects all further operations. */
   close(): void {
     this.#stopped = true;
+    this.#remote.stop();
   }
 
   [Symbol.dispose](): void {
-    this.#stopped = true;
+    this.close();
+    this.#namesakes[Symbol.dispose]();
     this.admission.stop();
     for (const one of this.#parts.participants.values()) reporterOf(one)?.connections?.observer.close();
     this.#rpc[Symbol.dispose]();

@@ -53,6 +53,7 @@ export class TaskRunner {
       report = await this.#do(this.#parts.participants.get(name)!, name, task);
     } catch (error) {
       this.lastErrors.set(name, error);
+      if (task.type === "commit") report = () => this.#parts.core.failed(name, task.transaction);
       if (!this.#stopped) this.#parts.trouble(name, transaction, error);
     } finally {
       this.#underWay.delete(key);
@@ -85,7 +86,7 @@ export class TaskRunner {
       await (task.type === "commit" ? participant.commit(transaction) : participant.abort(transaction));
     } catch (error) {
       if (!(error instanceof LostError)) throw error;
-      host.warn?.(error.message);
+      if (!core.isConfirming(name, transaction)) host.warn?.(error.message);
       return () => core.followed(name, transaction, host.clock.now(), true);
     }
     return () => core.followed(name, transaction, host.clock.now());

@@ -40,7 +40,10 @@ export interface Participant<Session = unknown> extends Target<Session> {
    * returns transactions whose node may have failed, so that another node can finish them.
    */
   readonly shared?: boolean | undefined;
-  /** True if prepared transactions may appear after the first `recover`, which is then called repeatedly. Default: false. */
+  /**
+   * True if prepared transactions may appear after the first `recover`, which is then called repeatedly. After a restart,
+   * such a participant, like a shared one, may get `commit` for a transaction that `recover` has not returned. Default: false.
+   */
   readonly recoversAgain?: boolean | undefined;
   /**
    * Called before the other methods, and repeated until it succeeds. Resolves with the undecided transactions that were

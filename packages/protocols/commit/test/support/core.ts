@@ -10,6 +10,8 @@ export function newCore(id: string, options: Partial<CommitCoreOptions>, now: nu
     {
       node: id,
       log: "log",
+      createdAt: 0,
+      hasCommitted: () => false,
       firstSerial: 0,
       resendIntervalMs: 100,
       alone: new Set(["store"]),

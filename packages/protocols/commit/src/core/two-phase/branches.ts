@@ -16,6 +16,10 @@ export interface Branch {
   incarnations?: ReadonlyMap<string, number>;
   /** Whether the participant has given the work up on its own, without a vote or a decision. */
   isAbandoned?: boolean;
+  /** The node had no record when the commit arrived, so the participant has most likely committed before. */
+  isConfirming?: boolean;
+  /** The participant has rejected such a commit. */
+  isUnconfirmed?: boolean;
   /** While `working`: the time at which the participant aborts on its own. */
   expiresAt: number;
   backoff: Backoff;
@@ -27,9 +31,9 @@ export interface Branch {
 
 /**
  * `abandoned` does not prove that the transaction aborts. The work may have been a late copy of an operation for which an earlier
- * incarnation of this node has voted.
+ * incarnation of this node has voted. `confirmed`: the participant has accepted a commit of which the node had no record.
  */
-export type BranchOutcome = "committed" | "aborted" | "abandoned" | "read-only";
+export type BranchOutcome = "committed" | "confirmed" | "aborted" | "abandoned" | "read-only";
 
 export function keyOf(name: string, transaction: TransactionId): string {
   return `${name}/${transaction}`;

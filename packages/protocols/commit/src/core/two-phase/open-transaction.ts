@@ -16,6 +16,8 @@ export interface Branch {
   validates?: boolean;
   /** A shared participant that has not voted. It may take its locks only when it prepares. */
   votesFirst?: boolean;
+  /** The participant has no record of the commit, and fails to confirm it. */
+  isUnconfirmed?: boolean;
   state: "working" | "asked" | "prepared" | "read-only" | "refused" | "committed" | "heuristic";
 }
 
@@ -60,6 +62,23 @@ export const stepStates: { readonly [Phase in OpenTransaction["phase"]]: StepSta
 /** The participants that have prepared but not confirmed the commit. */
 export function unfinished(open: OpenTransaction): Site[] {
   return sitesIn(open, "prepared");
+}
+
+/** Whether the coordinator keeps the decision only for participants that fail to confirm it. */
+export function isOnlyKept({ phase, branches }: OpenTransaction): boolean {
+  return (
+    phase === "committing" &&
+    [...branches.values()].every((one) => one.state !== "prepared" || one.isUnconfirmed)
+  );
+}
+
+export type Protocol = "one_phase" | "two_phase" | "three_phase" | "paxos" | "replicated";
+
+/** The protocol of a transaction that has asked for the votes. */
+export function protocolOf({ id, members }: OpenTransaction): Protocol {
+  const arbiter = arbiterOf(id);
+  if (arbiter !== undefined) return arbiter === "acceptors" ? "paxos" : "replicated";
+  return members.length > 0 ? "three_phase" : "two_phase";
 }
 
 export function committed(open: OpenTransaction): Ending {

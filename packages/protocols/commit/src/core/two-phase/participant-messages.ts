@@ -2,28 +2,33 @@ import type { NodeId } from "@coterie/host";
 import type { Vote } from "../../gen/commit.ts";
 import type { Arbiters } from "../arbiters.ts";
 import { type CommitEffect, type MessageKind, sendTo } from "../effects.ts";
+import { type LogAge, predatesLog } from "../log-age.ts";
 import { arbiterOf, originOf, type Site, siteKey, type TransactionId } from "../transaction-id.ts";
 import type { Branch } from "./branches.ts";
 
 /** Messages of this node's participants to the coordinator, to the nodes that decide in its place, and to each other. */
 export class ParticipantMessages {
   readonly #node: NodeId;
+  readonly #age: LogAge;
   readonly #arbiters: Arbiters;
   readonly #emit: (effect: CommitEffect) => void;
 
   constructor(
-    { node, arbiters }: { readonly node: NodeId; readonly arbiters: Arbiters },
+    { node, log, createdAt, arbiters }: LogAge & { readonly arbiters: Arbiters },
     emit: (effect: CommitEffect) => void,
   ) {
     this.#node = node;
+    this.#age = { node, log, createdAt };
     this.#arbiters = arbiters;
     this.#emit = emit;
   }
 
   vote({ name, transaction, recovered, peers }: Branch, now: number): void {
     const members = this.#arbiters.membersOf(transaction);
-    if (arbiterOf(transaction) !== "acceptors")
-      return this.sendToCoordinator(name, transaction, { $case: "yes", value: members.length === 0 });
+    if (arbiterOf(transaction) !== "acceptors") {
+      const unsure = recovered && predatesLog(this.#age, transaction);
+      return this.sendToCoordinator(name, transaction, { $case: "yes", value: members.length === 0 }, unsure);
+    }
     // After a crash, the participant may not know all other participants whose votes the acceptors must wait for.
     if (recovered) return this.#arbiters.terminate(transaction, members, now);
     const participants = [{ node: this.#node, name }, ...peers];
@@ -47,8 +52,8 @@ export class ParticipantMessages {
     this.sendToCoordinator(name, transaction, { $case: "no", value: { reason, conflict: false } });
   }
 
-  done(name: string, transaction: TransactionId, heuristic: boolean): void {
-    this.sendToCoordinator(name, transaction, { $case: "done", value: { heuristic } });
+  done(name: string, transaction: TransactionId, heuristic: boolean, unsure: boolean = false): void {
+    this.sendToCoordinator(name, transaction, { $case: "done", value: { heuristic } }, unsure);
   }
 
   /** Asks the other participants for the decision. */
@@ -63,9 +68,14 @@ export class ParticipantMessages {
     }
   }
 
-  sendToCoordinator(name: string, transaction: TransactionId, kind: MessageKind): void {
+  sendToCoordinator(
+    name: string,
+    transaction: TransactionId,
+    kind: MessageKind,
+    unsure: boolean = false,
+  ): void {
     const coordinator = originOf(transaction)?.node;
-    if (coordinator !== undefined) this.send(coordinator, name, transaction, kind);
+    if (coordinator !== undefined) this.#emit(sendTo(coordinator, transaction, kind, name, unsure));
   }
 
   send(to: NodeId, participant: string, transaction: TransactionId, kind: MessageKind): void {

@@ -3,20 +3,18 @@ import type { Heuristic, Message, Prepare } from "../../gen/commit.ts";
 import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import type { Arbiters } from "../arbiters.ts";
 import type { CommitEffect, Observe, Task } from "../effects.ts";
+import type { LogAge } from "../log-age.ts";
 import { setLimited } from "../maps.ts";
 import { arbiterOf, originOf, type Site, siteKey, type TransactionId } from "../transaction-id.ts";
 import { type Branch, type BranchOutcome, keyOf } from "./branches.ts";
 import { ParticipantMessages } from "./participant-messages.ts";
 
-export interface ParticipantsCoreOptions extends Pace {
-  readonly node: NodeId;
+export interface ParticipantsCoreOptions extends LogAge, Pace {
   /** Identifies this start of the node. Work that was not prepared before the last restart is lost. */
   readonly incarnation: number;
   readonly names: readonly string[];
-  /** Participants for which `recover` is called repeatedly, because other nodes or a server may add prepared transactions. */
+  /** Participants whose `recover` may leave out a prepared transaction, and is therefore called repeatedly. */
   readonly shared: ReadonlySet<string>;
-  /** Participants that other nodes have too. Their `recover` may leave out what this node has prepared before a restart. */
-  readonly replicated?: ReadonlySet<string>;
   /** Number of ended transactions to remember, so that late messages have no effect. */
   readonly rememberedMax: number;
   /** The nodes that decide in place of the coordinator. */
@@ -102,8 +100,8 @@ export class ParticipantsCore {
 
   /** The transactions that may still hold locks at a participant. */
   get unfinished(): TransactionId[] {
-    return [...this.#branches.values()].flatMap(({ phase, transaction }) =>
-      phase === "forced" ? [] : transaction,
+    return [...this.#branches.values()].flatMap(({ phase, transaction, isUnconfirmed }) =>
+      phase === "forced" || isUnconfirmed ? [] : transaction,
     );
   }
 
@@ -119,6 +117,13 @@ export class ParticipantsCore {
     branch.expiresAt = Math.max(branch.expiresAt, now + leaseMs);
     this.#alarm.by(branch.expiresAt);
     return true;
+  }
+
+  /** Whether the operation with this number must wait for an earlier one. */
+  isEarly(name: string, transaction: TransactionId, number: number): boolean {
+    if (!this.isReady(name) || this.#outcomes.has(keyOf(name, transaction))) return false;
+    const { phase = "working", operations = 0 } = this.#branchOf(name, transaction) ?? {};
+    return phase === "working" && number > operations + 1;
   }
 
   isWorking(name: string, transaction: TransactionId): boolean {
@@ -189,7 +194,8 @@ export class ParticipantsCore {
     const branch = this.#branchOf(name, transaction);
     const outcome = this.#outcomes.get(keyOf(name, transaction));
     if (outcome === "read-only") return this.#messages.readOnly(name, transaction, participants);
-    if (outcome === "committed") return this.#messages.done(name, transaction, false);
+    if (outcome === "committed" || outcome === "confirmed")
+      return this.#applyDecision(name, transaction, true, now);
     if (branch === undefined || branch.phase === "aborting")
       return this.#messages.refuse(
         name,
@@ -227,11 +233,12 @@ export class ParticipantsCore {
     const branch = this.#branchOf(name, transaction);
     if (branch === undefined) {
       const outcome = this.#outcomes.get(keyOf(name, transaction));
-      // The transaction may still be prepared, and the coordinator discards its decision after `done`.
-      if (commit && outcome !== "committed" && this.#options.replicated?.has(name))
-        this.#commit(this.#begin(name, transaction, now), now);
+      const unsure = outcome !== "committed" && outcome !== "read-only";
+      // The transaction may still be prepared, so only the participant can confirm the commit.
+      if (commit && unsure && outcome !== "confirmed" && this.#options.shared.has(name))
+        this.#commit(Object.assign(this.#begin(name, transaction, now), { isConfirming: true }), now);
+      else if (commit) this.#messages.done(name, transaction, false, unsure);
       // The transaction has ended, or its operations have not arrived yet. An early abort must still prevent these operations.
-      else if (commit) this.#messages.done(name, transaction, false);
       else if ((outcome ?? "abandoned") === "abandoned") this.#setOutcome(name, transaction, "aborted");
     } else if (branch.phase === "prepared")
       if (commit) this.#commit(branch, now);
@@ -253,7 +260,7 @@ export class ParticipantsCore {
     const known = branch?.isAbandoned
       ? "abandoned"
       : (branch?.phase ?? this.#outcomes.get(keyOf(name, transaction)));
-    const value = known === "committing" || known === "committed";
+    const value = known === "committing" || known === "committed" || known === "confirmed";
     const neverVotes = known === "abandoned" && incarnation === this.#options.incarnation;
     if (value || known === "aborting" || known === "aborted" || neverVotes)
       this.#messages.send(asker.node, asker.name, transaction, { $case: "decision", value });
@@ -314,7 +321,12 @@ export class ParticipantsCore {
   /** Called when the participant has carried out the decision, or has found that its prepared changes are lost. */
   followed(name: string, transaction: TransactionId, now: number, isLost: boolean = false): void {
     const branch = this.#branchOf(name, transaction);
-    if (branch?.phase === "committing") {
+    if (branch?.isConfirming) {
+      // The participant cannot tell lost changes from those that it has committed before.
+      this.#end(branch, "committed");
+      this.#setOutcome(name, transaction, "confirmed");
+      this.#messages.done(name, transaction, false, true);
+    } else if (branch?.phase === "committing") {
       this.#end(branch, "committed");
       if (isLost) this.#emit({ type: "damage", name, transaction, commit: true });
       this.#messages.done(name, transaction, isLost);
@@ -323,6 +335,18 @@ export class ParticipantsCore {
       this.#enter(branch, "forced");
       this.#sendVote(branch, now);
     }
+  }
+
+  /** Called when `commit` has rejected. If it was only to confirm, no caller waits for its repeats. */
+  failed(name: string, transaction: TransactionId): void {
+    const branch = this.#branchOf(name, transaction);
+    if (!branch?.isConfirming) return;
+    branch.isUnconfirmed = true;
+    this.#messages.sendToCoordinator(name, transaction, { $case: "unconfirmed", value: true });
+  }
+
+  isConfirming(name: string, transaction: TransactionId): boolean {
+    return this.#branchOf(name, transaction)?.isConfirming === true;
   }
 
   // --- Operators -----------------------------------------------------------------------------------------------------
@@ -435,7 +459,7 @@ export class ParticipantsCore {
     this.#alarm.by(branch.backoff.at);
   }
 
-  #end(branch: Branch, outcome: Exclude<BranchOutcome, "abandoned">): void {
+  #end(branch: Branch, outcome: Exclude<BranchOutcome, "abandoned" | "confirmed">): void {
     this.#branches.delete(keyOf(branch.name, branch.transaction));
     this.#setOutcome(branch.name, branch.transaction, branch.isAbandoned ? "abandoned" : outcome);
     this.#options.observe(branch.transaction, outcome, branch.name);

@@ -1,0 +1,26 @@
+import type { NodeId } from "@coterie/host";
+import { arbiterOf, originOf, type TransactionId } from "./transaction-id.ts";
+
+/** Identifies a node's log. A node cannot tell whether it has had another before: a replaced folder looks like a first one. */
+export interface LogAge {
+  readonly node: NodeId;
+  readonly log: string;
+  /** When the log was created, by the wall clock. 0 if a release up to 0.5.0 created it. */
+  readonly createdAt: number;
+}
+
+/** The acceptors of a fresh cluster start at different times, and their clocks differ. */
+const acceptorsMarginMs = 10_000;
+
+/** Whether this node has coordinated the transaction with another log. */
+export function isFromLostLog({ node, log }: LogAge, id: TransactionId): boolean {
+  const origin = originOf(id);
+  return origin?.node === node && origin.log.split(".")[0] !== log;
+}
+
+/** Whether another node began the transaction before this log existed. A missing record then proves nothing. */
+export function predatesLog({ node, createdAt }: LogAge, id: TransactionId): boolean {
+  const origin = originOf(id);
+  const marginMs = arbiterOf(id) === "acceptors" ? acceptorsMarginMs : 0;
+  return origin !== undefined && origin.node !== node && origin.startedAt + marginMs < createdAt;
+}

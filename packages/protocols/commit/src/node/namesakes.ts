@@ -1,0 +1,50 @@
+import { type Host, OptionError } from "@coterie/host";
+import type { Participant, Target } from "../participants/participant.ts";
+import { reporterOf } from "../participants/waits.ts";
+
+/** The open coordinator that lists each participant. Several nodes can run in one process. */
+const owners: WeakMap<object, Namesakes> = new WeakMap();
+
+/** An operation finds its participant by name. This notices when `tx.on` has got another participant of that name. */
+export class Namesakes implements Disposable {
+  readonly #host: Host;
+  readonly #listed: ReadonlyMap<string, Participant>;
+  readonly #warned: Set<string> = new Set();
+
+  constructor(host: Host, listed: ReadonlyMap<string, Participant>) {
+    this.#host = host;
+    this.#listed = listed;
+    for (const participant of listed.values()) owners.set(participant, this);
+  }
+
+  /** Throws for a participant of another node. Any other may be a wrapper, or made again for the same data. */
+  check(target: Target<unknown>): void {
+    const { name, node } = target;
+    const listed = this.#listed.get(name);
+    if (listed === undefined || listed === target || node !== undefined || !("prepare" in target)) return;
+    if (haveSameData(listed, target as Participant)) return;
+    const { id } = this.#host;
+    const owner = owners.get(target);
+    if (owner !== undefined && owner.#host.id !== id)
+      throw new OptionError(
+        `This participant ${name} belongs to node ${owner.#host.id}, but the transaction runs on node ${id}. Call tx.on({ node: "${owner.#host.id}", name: "${name}", session: participant.session }).`,
+      );
+    if (this.#warned.has(name)) return;
+    this.#warned.add(name);
+    this.#host.warn?.(
+      `tx.on got a participant ${name} that is not the one in the participants of node ${id}. Its operations go to the listed one. Pass that one, or { node, name, session }.`,
+    );
+  }
+
+  [Symbol.dispose](): void {
+    for (const participant of this.#listed.values())
+      if (owners.get(participant) === this) owners.delete(participant);
+  }
+}
+
+function haveSameData(one: Participant, other: Participant): boolean {
+  const pool = reporterOf(one)?.connections;
+  return (
+    Boolean(one.shared && other.shared) || (pool !== undefined && pool === reporterOf(other)?.connections)
+  );
+}

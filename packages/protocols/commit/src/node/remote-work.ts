@@ -1,0 +1,138 @@
+import { type Host, jsonCodec, type NodeId, OptionError, within } from "@coterie/host";
+import type { Method, Rpc } from "@coterie/transport";
+import type { CommitCore } from "../core/commit-core.ts";
+import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
+import { keyOf } from "../core/two-phase/branches.ts";
+import type { Branch } from "../core/two-phase/open-transaction.ts";
+import { EndedError, UnavailableError } from "../errors.ts";
+
+/** One operation of a transaction for a participant on another node. Field names are part of the wire format. */
+export interface Request {
+  readonly transaction: TransactionId;
+  readonly participant: string;
+  readonly operation: unknown;
+  /** The transaction's remaining time. */
+  readonly leaseMs: number;
+  /** The transaction also uses another participant. */
+  readonly spans?: boolean;
+  /** The only incarnation that may carry out the operation. Releases up to 0.5.0 neither send nor read this or `number`. */
+  readonly life?: number;
+  /** Counts the transaction's operations at this participant, from 1. */
+  readonly number?: number;
+}
+
+export interface Response {
+  readonly result?: unknown;
+  /** The incarnation of the node that responds. */
+  readonly life: number;
+  /** The operation was meant for another incarnation, and has not run. */
+  readonly isFenced?: boolean;
+  /** The participant has `validateReads`. */
+  readonly validates?: boolean;
+  readonly shared?: boolean;
+  /** The participant has `reportWaits`. */
+  readonly reportsWaits?: boolean;
+}
+
+const workMethod: Method<Request, Response> = {
+  name: "commit/work",
+  request: jsonCodec<Request>(),
+  response: jsonCodec<Response>(),
+};
+
+export interface RemoteWorkParts {
+  readonly host: Host;
+  readonly core: CommitCore;
+  readonly incarnation: number;
+  readonly resendIntervalMs: number;
+}
+
+/**
+ * Carries operations between nodes. A participant starts a transaction's operations in the order of their calls. A late copy
+ * never runs after a restart: it would begin the transaction again, and the abort of that work would undo an earlier vote.
+ */
+export class RemoteWork {
+  readonly #parts: RemoteWorkParts;
+  readonly #rpc: Rpc;
+  readonly #work: (request: Request) => Promise<Response>;
+  readonly #incarnations: Map<NodeId, number> = new Map();
+  /** The latest call for each participant of each transaction. */
+  readonly #latest: WeakMap<Branch, Promise<Response>> = new WeakMap();
+  /** Lets an operation start that has arrived before its predecessor. */
+  readonly #early: Map<string, () => void> = new Map();
+
+  /** `work` must start the operation before it returns. */
+  constructor(parts: RemoteWorkParts, rpc: Rpc, work: (request: Request) => Promise<Response>) {
+    this.#parts = parts;
+    this.#rpc = rpc;
+    this.#work = work;
+    rpc.serve(workMethod, (request) => this.#serve(request), { once: true });
+  }
+
+  /** Sends the operation that was just enlisted. */
+  call(site: Site, request: Request): Promise<Response> {
+    const branch = this.#parts.core.coordinator.branchAtWork(request.transaction, site)!;
+    const sent = this.#send(site, { ...request, number: branch.operations });
+    // A predecessor that fails may never arrive. The transaction then aborts, so this call need not wait for it.
+    const previous = this.#latest.get(branch);
+    const response = previous === undefined ? sent : Promise.race([sent, previous.then(() => sent)]);
+    this.#latest.set(branch, response);
+    return response;
+  }
+
+  async #send(site: Site, first: Request): Promise<Response> {
+    const { host, core, resendIntervalMs: retryMs } = this.#parts;
+    const deadline = host.clock.now() + first.leaseMs;
+    // The caller may change its values before the operation is sent again.
+    const request = copyOf(first);
+    for (let { leaseMs } = request; ; ) {
+      const addressed: Request = { ...request, leaseMs, life: this.#incarnations.get(site.node) ?? 0 };
+      const response = await this.#rpc.call(site.node, workMethod, addressed, {
+        timeoutMs: leaseMs,
+        retryMs,
+      });
+      this.#incarnations.set(site.node, response.life);
+      if (!response.isFenced) return response;
+      const branch = core.coordinator.branchAtWork(request.transaction, site);
+      leaseMs = deadline - host.clock.now();
+      if (branch === undefined || leaseMs <= 0) throw new EndedError(request.transaction);
+      if ((branch.incarnation ?? response.life) !== response.life) throw new UnavailableError(siteKey(site));
+    }
+  }
+
+  async #serve(request: Request): Promise<Response> {
+    const { host, core, incarnation } = this.#parts;
+    const { transaction, participant, leaseMs, life = incarnation, number = 0 } = request;
+    if (!(typeof transaction === "string" && typeof participant === "string" && leaseMs > 0))
+      throw new OptionError(
+        "The request is not an operation of a transaction. Check that all nodes run compatible versions.",
+      );
+    if (life !== incarnation) return { life: incarnation, isFenced: true };
+    const turn = (one: number): string => `${keyOf(participant, transaction)}/${one}`;
+    const deadline = host.clock.now() + leaseMs;
+    if (core.participants.isEarly(participant, transaction, number)) {
+      const isNext = new Promise<void>((resolve) => this.#early.set(turn(number), resolve));
+      const ended = (): Error => new EndedError(transaction, participant);
+      await within(host.clock, isNext, { timeoutMs: leaseMs }, ended).finally(() =>
+        this.#early.delete(turn(number)),
+      );
+    }
+    const response = this.#work({ ...request, leaseMs: deadline - host.clock.now() });
+    this.#early.get(turn(number + 1))?.();
+    return response;
+  }
+
+  /** Ends the waits of early operations. Call it once `work` rejects all operations. */
+  stop(): void {
+    for (const start of this.#early.values()) start();
+  }
+}
+
+/** If JSON cannot hold the request, the call reports that. */
+function copyOf(request: Request): Request {
+  try {
+    return JSON.parse(JSON.stringify(request));
+  } catch {
+    return request;
+  }
+}
