@@ -245,3 +245,22 @@ test("a store answers a prepare and both kinds of commit only after a sync", asy
     }
   }
 });
+
+test("a coordinator's log keeps its age and its latest commits, and other commits displace no unverified one", async (t) => {
+  const { host, repair } = hostWith("commit/decisions");
+  const first = await CoordinatorLog.open(host, 1);
+  const append = ($case, value) => first.append([{ kind: { $case, value } }]);
+  await append("created", 1_234);
+  await append("unverified", { transactions: [id(0)] });
+  await append("latest", { transactions: Array.from({ length: 16_385 }, (_, serial) => id(serial)) });
+  await append("commit", { transaction: id(20_000), participants: [], key: "", superior: "" });
+  await append("ended", id(20_000));
+  await repair();
+  await first[Symbol.asyncDispose]();
+  await using log = await CoordinatorLog.open(host, 1);
+  t.is(log.createdAt, 1_234);
+  t.deepEqual(
+    [0, 1, 2, 20_000].map((serial) => log.hasCommitted(id(serial))),
+    [true, false, true, true],
+  );
+});

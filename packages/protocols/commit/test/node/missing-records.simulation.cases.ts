@@ -1,0 +1,188 @@
+// A node that has no record of a transaction must not take that for its outcome.
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { createCoordinator, LostError } from "../../src/index.ts";
+
+/** A database on a server of its own, which outlives its node. It hides its transactions while it has an `error` or `isWrong`. */
+function database(name) {
+  const prepared = new Set();
+  const self = {
+    name,
+    recoversAgain: true,
+    session: (perform) => perform,
+    perform: async () => {},
+    prepare: async (id) => prepared.add(id) && "yes",
+    commit: async (id) => end(id, "committed"),
+    abort: async (id) => end(id, "aborted"),
+    recover: async () =>
+      self.error || self.isWrong ? [] : [...prepared].map((transaction) => ({ transaction })),
+  };
+  function end(id, outcome) {
+    if (self.error) throw self.error;
+    if (!self.isWrong && prepared.delete(id)) self.outcome = outcome;
+  }
+  return self;
+}
+
+/** n1 coordinates. By default, west is on n2 and east on n3. */
+async function bank(options = {}, sites = { west: "n2", east: "n3" }) {
+  const [west, east] = [database("west"), database("east")];
+  const [warnings, damages] = [[], []];
+  const world = new World({
+    seed: 1,
+    nodes: 3,
+    async start(host) {
+      host.warn = (text) => warnings.push(text);
+      const participants = [west, east].filter(({ name }) => sites[name] === host.id);
+      const coordinator = await createCoordinator(host, { participants, ...options });
+      coordinator.on("damage", (event) => damages.push(event));
+      return coordinator;
+    },
+  });
+  await world.runFor(100);
+  const work = (tx) =>
+    Promise.all([west, east].map(({ name, session }) => tx.on({ node: sites[name], name, session })(1)));
+  const transfer = (limits) => world.call("n1", (node) => node.transaction(work, limits));
+  const begin = () => {
+    const seen = {};
+    world.on(
+      "n1",
+      (node) =>
+        void node.transaction(work).then(
+          (outcome) => Object.assign(seen, outcome),
+          () => {},
+        ),
+    );
+    return seen;
+  };
+  async function restart(id, isWiped = false) {
+    if (world.isUp(id)) world.crash(id);
+    if (isWiped) world.wipe(id);
+    world.start(id);
+    await world.runFor(2_000);
+  }
+  return { world, west, east, warnings, damages, transfer, begin, restart };
+}
+
+test("a participant that cannot confirm a commit keeps the decision alive, and delays no caller", async (t) => {
+  const { world, east, warnings, begin, restart } = await bank({ transactionsMax: 1 });
+  east.error = new Error("This is a standby.");
+  const outcome = begin();
+  await world.runFor(500);
+  t.is(outcome.status, undefined);
+  await restart("n3");
+  t.like(outcome, { status: "committed", unfinished: [{ node: "n3", name: "east" }] });
+  t.is(world.node("n1").metrics().undelivered, 1);
+  t.regex(warnings.join(), /east has not confirmed.*standby/);
+  t.like(await world.call("n1", (node) => node.transaction(() => {})), { status: "committed" });
+  east.error = undefined;
+  await world.runFor(5_000);
+  t.is(east.outcome, "committed");
+  t.like(world.node("n1").metrics(), { undelivered: 0, open: 0, committed_total: 2 });
+});
+
+test("a LostError reports damage, unless the node only asks for a confirmation", async (t) => {
+  const { world, east, warnings, damages, transfer, restart } = await bank();
+  east.error = new Error("The server is down.");
+  await transfer({ timeoutMs: 500 });
+  east.error = new LostError("", "east");
+  await restart("n3");
+  t.deepEqual([damages, warnings, world.node("n1").metrics().undelivered], [[], [], 0]);
+  t.like(await transfer(), { heuristic: [{ node: "n3", name: "east" }] });
+  t.is(damages.length, 1);
+});
+
+test("a commit that the wrong server has confirmed reaches the right one later", async (t) => {
+  const { world, east, transfer, restart } = await bank();
+  east.isWrong = true;
+  t.like(await transfer(), { status: "committed", unfinished: [] });
+  await world.runFor(2_000);
+  await restart("n1");
+  east.isWrong = false;
+  await world.runFor(2_000);
+  t.is(east.outcome, "committed");
+});
+
+const paxos = { termination: "paxos", acceptors: ["n1", "n2", "n3"] };
+
+test("a replaced acceptor waits for the one that knows the commit", async (t) => {
+  const { world, west, east, transfer, restart } = await bank(paxos, { west: "n1", east: "n2" });
+  world.crash("n3");
+  east.error = new Error("The server is down.");
+  await transfer({ timeoutMs: 11_000 });
+  t.is(west.outcome, "committed");
+  for (const id of ["n1", "n2"]) world.crash(id);
+  east.error = undefined;
+  await restart("n3");
+  await restart("n2", true);
+  await restart("n2");
+  t.is(world.node("n2").inDoubt().length, 1);
+  await restart("n1");
+  await world.runFor(10_000);
+  t.is(east.outcome, "committed");
+});
+
+test("a replaced coordinator that is the only acceptor leaves its transaction in doubt, and warns", async (t) => {
+  const { world, west, east, warnings, transfer, restart } = await bank(
+    { ...paxos, acceptors: ["n1"] },
+    { west: "n1", east: "n1" },
+  );
+  east.error = new Error("The server is down.");
+  await transfer({ timeoutMs: 500 });
+  east.error = undefined;
+  await restart("n1", true);
+  await world.runFor(12_000);
+  t.deepEqual([west.outcome, east.outcome], ["committed", undefined]);
+  t.regex(warnings.join(), /in doubt at east/);
+});
+
+test("a fresh cluster ends a transaction that began long before its other acceptors", async (t) => {
+  const { world, west, east, transfer, restart } = await bank(paxos, { west: "n1", east: "n1" });
+  for (const id of ["n2", "n3"]) world.crash(id);
+  t.like(await transfer({ timeoutMs: 15_000 }), { status: "in-doubt" });
+  for (const id of ["n2", "n3"]) await restart(id, true);
+  await world.runFor(10_000);
+  t.deepEqual([west.outcome, east.outcome], ["committed", "committed"]);
+});
+
+test("a fresh cluster commits with one acceptor down, even if another is much younger than the transaction", async (t) => {
+  const { world, begin, restart } = await bank({ ...paxos, timeoutMs: 60_000 }, { west: "n1", east: "n1" });
+  for (const id of ["n2", "n3"]) world.crash(id);
+  const outcome = begin();
+  await world.runFor(15_000);
+  await restart("n2", true);
+  t.is(outcome.status, "committed");
+});
+
+test("in three phases, a replaced participant gets the quorum's commit, and no presumed abort", async (t) => {
+  const { world, west, east, begin, restart } = await bank({ termination: "quorum" });
+  world.crashAt("n1", "commit:send-outcome");
+  east.error = new Error("The server is down.");
+  begin();
+  await world.runFor(3_000);
+  t.deepEqual([world.isUp("n1"), west.outcome], [false, "committed"]);
+  await restart("n1");
+  east.error = undefined;
+  await restart("n3", true);
+  t.is(east.outcome, "committed");
+});
+
+test("in two phases, a replaced participant still gets the presumed abort", async (t) => {
+  const { world, east, begin, restart } = await bank();
+  world.crashAt("n1", "commit:hear-yes", 2);
+  begin();
+  await world.runFor(500);
+  await restart("n3", true);
+  t.is(world.node("n3").inDoubt().length, 1);
+  await restart("n1");
+  t.is(east.outcome, "aborted");
+});
+
+test("the metrics show that a shared participant makes three phases fall back to two", async (t) => {
+  const { world, east, transfer } = await bank({ termination: "quorum" });
+  await transfer();
+  t.like(world.node("n1").metrics(), { three_phase_total: 1, two_phase_total: 0 });
+  east.shared = true;
+  await transfer();
+  t.like(world.node("n1").metrics(), { three_phase_total: 1, two_phase_total: 1 });
+});

@@ -1,0 +1,84 @@
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { createCoordinator, keyValues, keyValueSession as session, via } from "../../src/index.ts";
+
+const remote = { node: "n2", name: "carts", session };
+
+async function shop() {
+  const [performed, warnings] = [[], []];
+  const world = new World({
+    seed: 1,
+    nodes: 3,
+    async start(host) {
+      host.warn = (text) => warnings.push(text);
+      const store = keyValues({ name: "carts" });
+      const perform = store.perform.bind(store);
+      store.perform = (id, operation) => performed.push(operation.value) && perform(id, operation);
+      return { store, coordinator: await createCoordinator(host, { participants: [store] }) };
+    },
+  });
+  await world.runFor(100);
+  const run = (work) => world.call("n1", ({ coordinator }) => coordinator.transaction(work));
+  return { world, run, performed, warnings };
+}
+
+test("remote operations start in the order of their calls, whichever message is lost", async (t) => {
+  for (const target of [remote, via("n3", remote)])
+    for (const lost of [1, 2, 4, 5]) {
+      const { world, run, performed } = await shop();
+      let sent = 0;
+      world.onStep(({ node, type }) =>
+        node === "n1" && type === "message" && ++sent === lost ? "fails" : 0,
+      );
+      const { status } = await run((tx) => void [1, 2, 3].map((value) => tx.on(target).put("ada", value)));
+      t.deepEqual([status, performed, sent > lost], ["committed", [1, 2, 3], true]);
+    }
+});
+
+test("a remote operation keeps the values of its call", async (t) => {
+  const { world, run } = await shop();
+  await run((tx) => {
+    const cart = ["tea"];
+    tx.on(remote).put("ada", cart);
+    cart.push("milk");
+  });
+  t.deepEqual(world.node("n2").store.peek("ada"), ["tea"]);
+});
+
+test("an operation that cannot be sent reports its own error, and not the timeout of the next", async (t) => {
+  const { run } = await shop();
+  const outcome = await run((tx) => void [1n, 2].map((value) => tx.on(remote).put("ada", value)));
+  t.is(outcome.reason, "refused");
+  t.regex(outcome.error.message, /BigInt/);
+});
+
+test("a late copy of an operation does not run after a restart, but a new operation does", async (t) => {
+  const { world, run, performed } = await shop();
+  await run((tx) => tx.on(remote).put("ada", 1));
+  const late = world.network.counts.sent + 1;
+  let [isBack, hasArrived] = [false, false];
+  world.network.onArrival((message) => {
+    hasArrived ||= message === late && isBack;
+    return message === late && !isBack ? 10 : 0;
+  });
+  await run((tx) => tx.on(remote).put("ada", 2));
+  world.crash("n2");
+  world.start("n2");
+  await world.runFor(200);
+  isBack = true;
+  await world.runFor(200);
+  await run((tx) => tx.on(remote).put("ada", 3));
+  t.deepEqual([hasArrived, performed], [true, [1, 2, 3]]);
+});
+
+test("tx.on refuses another node's participant, and accepts other handles of its own", async (t) => {
+  const { world, run, performed, warnings } = await shop();
+  const put = (target) => run((tx) => tx.on(target).put("ada", 1));
+  t.like(await put(world.node("n2").store), { status: "aborted", error: { name: "OptionError" } });
+  t.deepEqual(performed, []);
+  t.like(await put({ name: "carts", session }), { status: "committed" });
+  t.deepEqual(warnings, []);
+  for (const handle of [keyValues({ name: "carts" }), new Proxy(world.node("n1").store, {})])
+    t.like(await put(handle), { status: "committed" });
+  t.is(warnings.length, 1);
+});
