@@ -114,7 +114,7 @@ test("a task is not started twice at a time, runs again after a failure, and rep
   const runner = new TaskRunner({
     host: { reach() {}, clock: new ManualClock() },
     participants: new Map(["a", "b"].map((name) => [name, participant])),
-    core: { followed: (name, transaction) => events.push(`followed ${name} ${transaction}`) },
+    core: { failed() {}, followed: (name, transaction) => events.push(`followed ${name} ${transaction}`) },
     touch() {},
     trouble: (name, transaction) => events.push(`trouble ${name} ${transaction}`),
   });
