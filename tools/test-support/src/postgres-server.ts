@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { Pool } from "pg";
+import { until } from "./until.ts";
 
 const execute = promisify(execFile);
 
@@ -57,12 +58,30 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   /** Returns a standby that has the server's current data and receives no further changes. */
-  async laggingReplica(): Promise<PostgresServer> {
+  laggingReplica(): Promise<PostgresServer> {
+    return this.#replica([]);
+  }
+
+  /** Returns a standby for which each commit waits. Once it is promoted, its own commits wait for such a standby too. */
+  async synchronousStandby(): Promise<PostgresServer> {
+    const pool = this.pool(1);
+    await pool.query("ALTER SYSTEM SET synchronous_standby_names = 'walreceiver'");
+    await pool.query("SELECT pg_reload_conf()");
+    const standby = await this.#replica(["--write-recovery-conf"]);
+    const synchronous = "SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync' AND state = 'streaming'";
+    await until(async () => (await pool.query(synchronous)).rowCount).catch(async (error: unknown) => {
+      await standby[Symbol.asyncDispose]();
+      throw error;
+    });
+    return standby;
+  }
+
+  async #replica(flags: readonly string[]): Promise<PostgresServer> {
     const folder = await mkdtemp(join(tmpdir(), "pg-"));
     if (process.getuid?.() === 0) chownSync(folder, unprivileged.uid, unprivileged.gid);
     const options = ["-h", this.folder, "-U", "coterie", "-D", "data", "-N", "-c", "fast", "--no-manifest"];
     const programs = dirname(realpathSync(join(postgresPrograms!, "initdb")));
-    await execute(join(programs, "pg_basebackup"), options, { ...user, cwd: folder });
+    await execute(join(programs, "pg_basebackup"), [...options, ...flags], { ...user, cwd: folder });
     await writeFile(join(folder, "data/standby.signal"), "");
     if (process.getuid?.() === 0)
       chownSync(join(folder, "data/standby.signal"), unprivileged.uid, unprivileged.gid);
@@ -140,7 +159,7 @@ export class PostgresServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill();
     // Not awaited, since broken connections are never returned to their pool.
-    for (const pool of this.#pools) void pool.end();
+    for (const pool of this.#pools.splice(0)) void pool.end();
     await rm(this.folder, { recursive: true, force: true });
   }
 }
