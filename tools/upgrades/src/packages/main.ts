@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { assertRefused, folder, type Release, say, start } from "../trial.ts";
+import { checkMixedCommits } from "./commit.ts";
 import type * as Program from "./program.ts";
 
 const program = new URL("program.ts", import.meta.url);
@@ -27,6 +28,7 @@ async function check(name: string, first: Release): Promise<void> {
   say(`ok    ${name}, begun by ${first}; ${isNewer ? "refused" : "same format"} after raiseFormat`);
 }
 
+await checkMixedCommits();
 for (const name of await today.call("names"))
   for (const first of ["last", "today"] as const)
     await check(name, first).catch((error: Error) => {
