@@ -37,8 +37,8 @@ test("sharded bank: a shard reserves money, and ignores repeated and late comman
   const { accounts } = await import(pathToFileURL(join(guide.folder, "accounts.ts")).href);
   const shard = accounts();
   let index = 0;
-  const apply = (op: string, id: string): boolean =>
-    shard.apply({ op, id, changes: [{ account: "ada", amount: -40 }] }, { index: ++index, time: index });
+  const apply = (op: string, id: string, amount = -40): boolean =>
+    shard.apply({ op, id, changes: [{ account: "ada", amount }] }, { index: ++index, time: index });
 
   apply("abort", "overtaken");
   t.false(apply("prepare", "overtaken"));
@@ -46,9 +46,23 @@ test("sharded bank: a shard reserves money, and ignores repeated and late comman
     ["a", "b", "a", "c"].map((id) => apply("prepare", id)),
     [true, true, true, false],
   );
+  t.false(apply("prepare", "a", 40));
   t.is(shard.query("ada"), 100);
   apply("abort", "b");
   for (const op of ["commit", "commit", "prepare", "commit", "abort"]) apply(op, "a");
   t.is(shard.query("ada"), 60);
   t.deepEqual(shard.query(null), []);
+});
+
+test("sharded bank: a shard refuses equal changes of one transaction through a second node", async (t) => {
+  const guide = await openGuide(t, page, ports);
+  const load = (file: string) => import(pathToFileURL(join(guide.folder, file)).href);
+  const machine = (await load("accounts.ts")).accounts();
+  const { participantOf } = await load("participant.ts");
+  let index = 0;
+  const shard = { propose: (command: unknown) => machine.apply(command, { index: ++index, time: index }) };
+  const [first, second] = ["n1", "n2"].map((node) => participantOf(shard, node));
+  for (const one of [first, second]) await one.perform("a", { account: "ada", amount: -10 });
+  t.is(await first.prepare("a"), "yes");
+  await t.throwsAsync(second.prepare("a"));
 });
