@@ -155,8 +155,11 @@ export function chooseTransactionOptions(options: TransactionOptions, timeoutMs:
   if (signal !== undefined && !(signal instanceof AbortSignal))
     throw new OptionError("signal must be an AbortSignal.");
   const limits = { ...given, timeoutMs: given.timeoutMs ?? timeoutMs };
+  const chosen = chooseOptions("transaction", limits, transactionTable);
   return {
-    ...chooseOptions("transaction", limits, transactionTable),
+    ...chosen,
+    // The log's UTF-8 cannot hold half of a surrogate pair. JSON escapes it, and a noncharacter sets the result apart.
+    key: chosen.key.isWellFormed() ? chosen.key : `\uffff${JSON.stringify(chosen.key)}`,
     attemptsMax: given.attemptsMax,
     signal,
   };

@@ -84,7 +84,7 @@ export const planted = [
     name: "promises-without-a-rehearsal",
     what: "prepares changes that SQLite cannot apply again",
     file: "src/participants/sqlite/sqlite.ts",
-    find: "    this.#checkReplay(changeset, byTable);\n",
+    find: "    this.#checkReplay(changeset, byTable, checkRowids);\n",
     replace: "",
     test: "test/quick.test.ts",
   },

@@ -18,3 +18,4 @@ import "./participants/secrets.cases.ts";
 import "./participants/sqlite.cases.ts";
 import "./participants/key-values/store.cases.ts";
 import "./deadlocks/wait-for-graph.cases.ts";
+import "./participants/exact-changes.cases.ts";

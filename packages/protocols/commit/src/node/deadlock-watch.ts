@@ -21,6 +21,8 @@ interface Pending {
 
 /** The pause between checks, and the shorter pause during `alertMs` after a deadlock. */
 const [pauseMs, alertPauseMs, alertMs] = [50, 3, 2_000];
+/** Each check reads all pending operations, so the pause grows with their number. It must end before a post expires. */
+const [pausePerOperationMs, pauseMsMax] = [0.5, 400];
 /** Posted after a deadlock, so that the other coordinators check more often too. */
 const alert: Edge = [0, 0, 0];
 /** How long a wait for an unknown blocker is ignored if a conflict may end the transaction for good. */
@@ -82,7 +84,8 @@ export class DeadlockWatch {
 
   #schedule(): void {
     const began = this.#host.clock.now();
-    this.#cancel ??= this.#host.clock.wake(began + (this.#isAlert ? alertPauseMs : pauseMs), async () => {
+    const calmMs = Math.min(Math.max(pauseMs, this.#pending.size * pausePerOperationMs), pauseMsMax);
+    this.#cancel ??= this.#host.clock.wake(began + (this.#isAlert ? alertPauseMs : calmMs), async () => {
       const waiting = this.#atRisk();
       if (waiting.some(({ since }) => since <= began)) await this.#check(waiting);
       this.#cancel = undefined;
@@ -114,12 +117,14 @@ export class DeadlockWatch {
     }
     const awaited = new Set(waiting.flatMap(({ edges }) => edges.map((edge) => edge[1])));
     this.#groups = groups.filter(([pool]) => awaited.has(pool));
-    let stuck = stuckEdges([...own(), ...posted]);
+    let stuck = new Set(stuckEdges([...own(), ...posted]));
+    if (stuck.size === 0) return;
     for (const one of waiting.toSorted((a, b) => startOf(b.attempt.id) - startOf(a.attempt.id))) {
-      if (!one.edges.some((edge) => stuck.includes(edge) && closesCycle(edge, stuck))) continue;
+      if (!one.edges.some((edge) => stuck.has(edge) && closesCycle(edge, [...stuck]))) continue;
       one.attempt.gaveWay = true;
       one.reject(new ConflictError(one.site.name, true));
-      stuck = stuckEdges(stuck.filter((edge) => !one.edges.includes(edge)));
+      for (const edge of one.edges) stuck.delete(edge);
+      stuck = new Set(stuckEdges([...stuck]));
       this.#gaveWayAt = this.#alertedAt = now;
     }
   }

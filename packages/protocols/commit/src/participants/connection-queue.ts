@@ -1,4 +1,5 @@
-import { startOf } from "../core/transaction-id.ts";
+import { startOf, type TransactionId } from "../core/transaction-id.ts";
+import { placeByAge } from "./place-by-age.ts";
 import { type Claim, type DriverPool, PoolObserver } from "./pool-observer.ts";
 
 /** A transaction does not overtake one that is older by this time, so that none starves. */
@@ -16,6 +17,14 @@ export class ConnectionQueue<Connection extends { release(): void }> {
   readonly observer: PoolObserver;
   readonly #pool: DriverPool<Connection>;
   readonly #claims: Set<Claim> = new Set();
+  /** The claims that have or request a connection: at most `size`. */
+  readonly #active: Set<Claim> = new Set();
+  /**
+   * The others, from the oldest. In the pool's own queue, a transaction that asks again would be last. If all ahead of it needed
+   * one of its locks, each of them would have to give way.
+   */
+  readonly #waiting: { readonly owner: TransactionId; readonly claim: Claim; readonly start: () => void }[] =
+    [];
   /** Each of these has one request in the pool's queue, but takes the first connection that arrives for any request. */
   readonly #urgent: Set<(connection: Connection) => void> = new Set();
   /** A transaction has ended without its connection. From then on, new transactions let the running ones go first. */
@@ -45,13 +54,19 @@ export class ConnectionQueue<Connection extends { release(): void }> {
       request !== undefined && spans() && startOf(id) < startOf(claim.id) + overtakeMs;
     this.#claims.add(claim);
     if (claim.admitted !== undefined) await claim.admitted;
+    if (!this.#claims.has(claim)) return;
+    if (this.#active.size < this.size) this.#active.add(claim);
+    else
+      await new Promise<void>((start) =>
+        this.#waiting.splice(placeByAge(this.#waiting, claim.id), 0, { owner: claim.id, claim, start }),
+      );
     while (this.#claims.has(claim)) {
       const request = this.#connect();
       claim.request = request;
       const connection = await request.finally(() => (claim.request = undefined));
       if (this.#handOver(connection)) continue;
       if (!this.#claims.has(claim)) return connection.release();
-      const ahead = this.#isContended && !claim.spans() ? [...this.#claims].filter(goesFirst) : [];
+      const ahead = this.#isContended && !claim.spans() ? [...this.#active].filter(goesFirst) : [];
       if (ahead.length === 0) return grant(Object.assign(claim, { connection }).connection);
       connection.release();
       await Promise.allSettled(ahead.map((other) => other.request));
@@ -76,6 +91,11 @@ export class ConnectionQueue<Connection extends { release(): void }> {
   withdraw(claim: Claim): void {
     this.#isContended ||= this.#claims.has(claim) && claim.request !== undefined;
     this.#claims.delete(claim);
+    const place = this.#active.delete(claim) ? 0 : this.#waiting.findIndex((one) => one.claim === claim);
+    const [next] = place < 0 ? [] : this.#waiting.splice(place, 1);
+    if (next?.claim === claim) this.#isContended = true;
+    else if (next !== undefined) this.#active.add(next.claim);
+    next?.start();
     if (!claim.connection) claim.reject?.(new Error("The transaction has ended."));
   }
 

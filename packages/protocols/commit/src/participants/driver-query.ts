@@ -32,8 +32,8 @@ const unreleased =
 const beginning = /^\s*(?:BEGIN\b(?!\s+NOT\s+ATOMIC\b)|START\s+TRANSACTION\b)/i;
 
 // JSON would change dates and buffers, and cannot represent a bigint.
-const pack = (value: unknown): string => base64Encode(values().encode(value));
-const unpack = (text: string): unknown => values().decode(base64Decode(text));
+export const pack = (value: unknown): string => base64Encode(values().encode(value));
+export const unpack = (text: string): unknown => values().decode(base64Decode(text));
 
 /** Fails an operation, so that the transaction aborts even if the library or the user catches the returned error. */
 export function refuse(perform: Perform, refusal: string): OptionError {

@@ -1,4 +1,5 @@
 import { OptionError } from "@coterie/host";
+import { receivedQuery } from "./portable-query.ts";
 import type { PostgresOperation } from "./postgres/postgres-session.ts";
 
 const blank = /(?:\s|;|--.*(?:\n|$)|\/\*(?:[^*]|\*(?!\/))*\*\/)*/.source;
@@ -15,7 +16,7 @@ export function isBlank(text: string): boolean {
 
 /** Validates an operation of a database session. Throws `OptionError` if it is not a query, or would end the transaction. */
 export function checkQuery(operation: unknown): PostgresOperation {
-  const { text, values } = (operation ?? {}) as Partial<PostgresOperation>;
+  const { text, values } = receivedQuery(operation) as Partial<PostgresOperation>;
   if (typeof text !== "string")
     throw new OptionError(
       "A database session expects query(text, values), with the SQL text as a string. For Drizzle, Kysely or Knex, wrap the session in asPgPool or asMysqlPool. These do not work with SQLite.",

@@ -2,7 +2,7 @@
 import type { NodeId } from "@coterie/host";
 import { crc32 } from "@coterie/storage";
 import type { TransactionId } from "../core/transaction-id.ts";
-import { type Edge, type Resource, rootsOf } from "../core/wait-for-graph.ts";
+import { type Edge, type Resource, rootFinder } from "../core/wait-for-graph.ts";
 import type { Participant } from "./participant.ts";
 
 /** Returns whether the transaction also uses another participant. Only then can it be in a deadlock across servers. */
@@ -49,9 +49,10 @@ export function reporterOf(participant: Participant | undefined): ReportsWaits |
 export function plainWaits(site: string, ids: readonly TransactionId[], participant: object = {}): Waits {
   const blockersOf = (participant as { blockersOf?(id: string): string[] }).blockersOf?.bind(participant);
   const lockOf = (id: string): Resource => resourceOf(site, id);
+  const rootsOf = blockersOf && rootFinder(blockersOf, lockOf);
   const positionOf = (id: TransactionId): Position =>
-    blockersOf
-      ? { holds: [lockOf(id)], awaits: rootsOf(id, blockersOf).map(lockOf), evidence: "blocker" }
+    rootsOf
+      ? { holds: [lockOf(id)], awaits: rootsOf(id), evidence: "blocker" }
       : { holds: [lockOf("")], awaits: [lockOf("")], evidence: "none" };
   return { positions: ids.map((id) => ({ id, ...positionOf(id) })), groups: [], posted: [] };
 }

@@ -7,6 +7,7 @@ import test from "ava";
 import oldestMysql from "oldest-mysql2/promise";
 import oldestPg from "oldest-pg";
 import { asPgPool, keyValues, mysql, postgres, via } from "../../src/index.ts";
+import { diskHost } from "../support/disk-host.ts";
 import { hasMariadb, MariadbServer } from "../support/mariadb-server.ts";
 import { pgbouncer, startPgbouncer } from "../support/pgbouncer.ts";
 import { createAccounts, openTransfers } from "../support/transfers.ts";
@@ -325,6 +326,26 @@ for (const { kind, isInstalled, participant, pools, connect, prepared, oldest, l
   });
 }
 
+needs(
+  "PostgreSQL",
+  postgresPrograms,
+  test.serial,
+)("predicate locks of ended transactions hide no deadlock [slow]", async (t) => {
+  const servers = await sharedServers();
+  const pools = servers.map((server) => server.pool(2));
+  const read = "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT * FROM transfer";
+  for (const [i, pool] of pools.entries()) {
+    const report = await servers[i].pool().connect();
+    t.teardown(() => report.release(true));
+    await report.query(read);
+    await times(220, () => pool.query(`${read}; COMMIT`));
+    t.true((await pool.query("SELECT FROM pg_locks WHERE mode = 'SIReadLock'")).rowCount > 200);
+  }
+  const targets = pools.map((pool, i) => postgres({ name: `db${i}`, pool }));
+  await using node = await openTransfers("a", targets, temporaryFolder(t));
+  t.deepEqual(await cross([node.coordinator], updates(targets)), ["conflict"]);
+});
+
 const withPooler = needs("PgBouncer", postgresPrograms && pgbouncer, test.serial);
 withPooler("a hot row commits behind a pooler that has no spare server connection", async (t) => {
   const [first, second] = await sharedServers();
@@ -352,3 +373,20 @@ withPooler("a deadlock ends between two participants on one server behind a pool
   const steps = targets.map((target, row) => (tx) => tx.on(target).query(update(row)));
   t.deepEqual(await cross([node.coordinator], steps), ["conflict"]);
 });
+
+withPooler(
+  "a transaction that sets application_name causes a warning only behind a pooler [slow]",
+  async (t) => {
+    const [server] = await sharedServers();
+    const { pool, stop } = await startPgbouncer(server);
+    t.teardown(() => pool.end().finally(stop));
+    await until(() => pool.query("SELECT 1").catch(() => false));
+    for (const one of [server.pool(), pool]) {
+      const [participant, warnings] = [postgres({ name: "db", pool: one }), []];
+      await participant.recover({ ...diskHost(), warn: (text) => warnings.push(text) });
+      await participant.perform("a:log:1:1", { text: "SET LOCAL application_name = 'shop'" });
+      await participant.abort("a:log:1:1");
+      t.is(warnings.join().includes("application_name"), one === pool);
+    }
+  },
+);

@@ -1,5 +1,6 @@
-import { OptionError } from "@coterie/host";
-import type { Perform } from "../participant.ts";
+import { findJsonLoss, OptionError } from "@coterie/host";
+import type { ParticipantHost, Perform } from "../participant.ts";
+import { warnOnce } from "../warn-once.ts";
 
 /** Operations on a key-value store in a transaction. Values can be anything that JSON can represent. */
 export interface KeyValueSession {
@@ -45,6 +46,20 @@ export function validate(operation: unknown): CheckedOperation {
       `The value of ${JSON.stringify(key)} must be a value that JSON can represent, not ${typeof value}.`,
     );
   return { op, key, text };
+}
+
+/** Warns if the operation is a `put`, also within `via`, whose value loses content as JSON. */
+export function warnOfJsonLoss(host: ParticipantHost | undefined, name: string, operation: unknown): void {
+  const { op, value, target, operation: inner } = (operation ?? {}) as Record<string, unknown>;
+  if (name === "~") return warnOfJsonLoss(host, (target as { name: string })?.name, inner);
+  if (op !== "put" || value === undefined) return;
+  const loss = findJsonLoss(value, { allowsToJson: true, allowsInstances: true });
+  if (loss !== undefined)
+    warnOnce(
+      host,
+      `${name} stores JSON, which loses ${loss}. Put only plain objects, arrays, strings, finite numbers, booleans and null.`,
+      `JSON in ${name}`,
+    );
 }
 
 /** Adds an operation's size to the size of the transaction's changes. Throws `OptionError` if the total is too large. */

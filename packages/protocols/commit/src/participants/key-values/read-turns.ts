@@ -24,6 +24,8 @@ export class ReadTurns {
   readonly #turns: Map<string, Turn> = new Map();
   /** The keys that each transaction has used, with its wait for each of them. */
   readonly #keys: Map<TransactionId, Map<string, Promise<void> | undefined>> = new Map();
+  /** The waits that have not ended. */
+  readonly #waits: Set<Promise<void> | undefined> = new Set();
 
   constructor(clock: Host["clock"]) {
     this.#clock = clock;
@@ -43,10 +45,23 @@ export class ReadTurns {
       (): Turn => ({ holder: owner, phase: "locking", waiting: [] }),
     );
     if (turn.holder === owner || !isOlder(turn.holder, owner)) return undefined;
-    return new Promise((proceed) => {
-      const place = turn.waiting.findLastIndex((other) => isOlder(other.owner, owner)) + 1;
-      turn.waiting.splice(place, 0, { owner, proceed });
-      this.#startTimer(key, turn);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const proceed = (): void => {
+      this.#waits.delete(promise);
+      resolve();
+    };
+    this.#waits.add(promise);
+    const place = turn.waiting.findLastIndex((other) => isOlder(other.owner, owner)) + 1;
+    turn.waiting.splice(place, 0, { owner, proceed });
+    this.#startTimer(key, turn);
+    return promise;
+  }
+
+  /** The transactions whose turns `owner` waits for, unless a timer ends the wait. */
+  blockersOf(owner: TransactionId): TransactionId[] {
+    return [...(this.#keys.get(owner) ?? [])].flatMap(([key, wait]) => {
+      const turn = this.#turns.get(key);
+      return this.#waits.has(wait) && turn && turn.phase !== "read" ? [turn.holder] : [];
     });
   }
 
@@ -71,7 +86,7 @@ export class ReadTurns {
     for (const key of this.#keys.get(owner)?.keys() ?? []) {
       const turn = this.#turns.get(key);
       if (turn === undefined) continue;
-      const place = turn.waiting.findIndex((reader) => reader.owner === owner);
+      const place = turn.holder === owner ? -1 : turn.waiting.findIndex((reader) => reader.owner === owner);
       if (place >= 0) turn.waiting.splice(place, 1)[0]!.proceed();
       if (turn.holder !== owner) continue;
       const next = turn.phase === "read" ? undefined : turn.waiting.shift();

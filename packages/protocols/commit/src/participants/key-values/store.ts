@@ -1,8 +1,16 @@
+import { OptionError } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";
 import type { Participant, ParticipantHost, PreparedTransaction } from "../participant.ts";
-import { addBytes, type KeyValueSession, keyValueSession, parse, validate } from "./key-value-session.ts";
+import {
+  addBytes,
+  type KeyValueSession,
+  keyValueSession,
+  parse,
+  validate,
+  warnOfJsonLoss,
+} from "./key-value-session.ts";
 import { type Deadlocks, Locks } from "./locks.ts";
 import { ReadTurns } from "./read-turns.ts";
 import { applyChanges, type StoreJournal, type StoreState } from "./store-journal.ts";
@@ -47,6 +55,7 @@ export class Store implements KeyValues {
   readonly #prepared: StoreState["prepared"];
   readonly #works: Map<TransactionId, Work> = new Map();
   readonly #locks: Locks;
+  #host: ParticipantHost | undefined;
   #turns: ReadTurns | undefined;
 
   constructor(options: StoreOptions, state: StoreState, journal?: StoreJournal) {
@@ -72,6 +81,7 @@ export class Store implements KeyValues {
   }
 
   async recover(host?: ParticipantHost): Promise<readonly PreparedTransaction[]> {
+    this.#host = host;
     // Deadlock detection would not see a reader that waits for its turn.
     if (host !== undefined && this.#options.deadlocks === "wound-wait")
       this.#turns ??= new ReadTurns(host.clock);
@@ -80,7 +90,13 @@ export class Store implements KeyValues {
 
   async perform(id: TransactionId, operation: unknown): Promise<unknown> {
     const checked = validate(operation);
+    warnOfJsonLoss(this.#host, this.name, operation);
     const { op, key, text } = checked;
+    // The journal stores UTF-8, so the change would apply to another key after a restart.
+    if (this.#journal && op !== "get" && !key.isWellFormed())
+      throw new OptionError(
+        `${this.name} cannot store the key ${JSON.stringify(key)}, which has half of a surrogate pair. Cut text between whole characters.`,
+      );
     const work = getOrCreate(this.#works, id, () => newWork());
     if (work.wounded) throw new ConflictError(this.name);
     const turn = this.#turns?.enter(id, key, op !== "get");
@@ -116,7 +132,7 @@ export class Store implements KeyValues {
   }
 
   blockersOf(id: TransactionId): TransactionId[] {
-    return [...this.#locks.blockersOf(id)];
+    return [...this.#locks.blockersOf(id), ...(this.#turns?.blockersOf(id) ?? [])];
   }
 
   /** Reads are valid as long as the transaction has its locks. */

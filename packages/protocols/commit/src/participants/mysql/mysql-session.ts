@@ -1,4 +1,5 @@
 import type { Perform } from "../participant.ts";
+import { queryOperation } from "../portable-query.ts";
 import type { QueryResult } from "../postgres/postgres-session.ts";
 
 /** `rowCount` is the number of rows, or `affectedRows` of `mysql2` for a statement that returns no rows. */
@@ -22,7 +23,7 @@ export class PerformingMysqlSession implements MysqlSession {
 
   constructor(perform: Perform) {
     this.perform = perform;
-    this.query = (text, values) => perform({ text, values }) as Promise<MysqlResult<never>>;
+    this.query = (text, values) => perform(queryOperation(text, values)) as Promise<MysqlResult<never>>;
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Perform } from "../participant.ts";
+import { queryOperation } from "../portable-query.ts";
 
 /** The result of a query, as in `pg`. */
 export interface QueryResult<Row> {
@@ -27,7 +28,7 @@ export class PerformingPostgresSession implements PostgresSession {
   constructor(perform: Perform) {
     this.perform = perform;
     this.query = <Row>(text: string, values?: readonly unknown[]) =>
-      perform({ text, values } satisfies PostgresOperation) as Promise<QueryResult<Row>>;
+      perform(queryOperation(text, values)) as Promise<QueryResult<Row>>;
   }
 }
 

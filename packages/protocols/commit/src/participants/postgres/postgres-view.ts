@@ -1,4 +1,4 @@
-import { type Resource, rootsOf } from "../../core/wait-for-graph.ts";
+import { type Resource, rootFinder } from "../../core/wait-for-graph.ts";
 import { ignore } from "../database-server.ts";
 import type { Claim, View } from "../pool-observer.ts";
 import { type Position, resourceOf } from "../waits.ts";
@@ -13,6 +13,7 @@ type Client = PostgresClient & {
 /** A post is a row of advisory locks, which all roles can read. Their keys are this tag, an index and a number. */
 const tag = 0x636f7;
 
+/** Omits predicate locks, which block nothing and stay under a session's pid after their transaction has ended. */
 const lookQuery = (post: readonly number[]): string => `BEGIN ISOLATION LEVEL READ COMMITTED;
   SELECT count(pg_try_advisory_xact_lock_shared(((${tag << 12} + i) << 32) + n))
   FROM unnest('{${[post.length, ...post]}}'::bigint[]) WITH ORDINALITY AS post(n, i);
@@ -21,7 +22,7 @@ const lookQuery = (post: readonly number[]): string => `BEGIN ISOLATION LEVEL RE
     CASE WHEN NOT bool_and(granted) THEN nullif(array_to_string(pg_blocking_pids(pid), ' '), '') END AS blockers,
     string_agg(objid::text, ' ' ORDER BY classid) FILTER (WHERE locktype = 'advisory' AND classid::bigint >> 12 = ${tag}) AS post
   FROM pg_locks JOIN pg_stat_get_activity(NULL) USING (pid)
-  WHERE pid <> pg_backend_pid() GROUP BY pid, virtualtransaction, application_name`;
+  WHERE pid <> pg_backend_pid() AND mode <> 'SIReadLock' GROUP BY pid, virtualtransaction, application_name`;
 
 /** Shows which transaction blocks which. `options` are those of the pool, unless it is wrapped. */
 export function postgresView(model: object, options: object | undefined): View {
@@ -44,10 +45,11 @@ export function postgresView(model: object, options: object | undefined): View {
       const sessions = new Map(rows.map((row) => [row.pid as string, row]));
       // A prepared transaction has no session, and waits for nothing.
       const resource = (pid: string): Resource => resourceOf(sessions.get(pid)?.name);
+      const labelled = new Map(rows.map((row) => [row.label as string, row]));
+      const rootsOf = rootFinder((pid: string) => sessions.get(pid)?.blockers?.split(" ") ?? [], resource);
       const positionOf = ({ session }: Claim): Position | undefined => {
-        const pid = (sessions.get(session!) ?? rows.find(({ label }) => label === session))?.pid;
-        const roots = rootsOf(pid, (one) => sessions.get(one)?.blockers?.split(" ") ?? []);
-        return pid && { holds: [resource(pid)], awaits: roots.map(resource), evidence: "blocker" };
+        const pid = (sessions.get(session!) ?? labelled.get(session!))?.pid;
+        return pid && { holds: [resource(pid)], awaits: rootsOf(pid), evidence: "blocker" };
       };
       const posts: number[][] = rows.map((row) => row.post?.split(" ").map(Number) ?? []);
       return {

@@ -18,6 +18,7 @@ import {
   keyValueSession,
   parse,
   validate,
+  warnOfJsonLoss,
 } from "../key-values/key-value-session.ts";
 import type { Participant, PreparedTransaction } from "../participant.ts";
 import {
@@ -132,6 +133,7 @@ class ReplicatedStore implements ReplicatedKeyValues {
 
   async perform(id: TransactionId, operation: unknown): Promise<unknown> {
     const checked = validate(operation);
+    warnOfJsonLoss(this.#host, this.name, operation);
     const { op, key, text } = checked;
     const create = (): Work => ({
       reads: new Map(),

@@ -61,12 +61,13 @@ export function tablesThatDropRows(database: SqliteDatabase): string[] {
 
 /**
  * Applies the changes and rolls them back. SQLite applies rows in an order of its own, in which UNIQUE values may collide. So
- * the effect on each table that may drop rows is compared with the changes in `expected`.
+ * the effect on each table that may drop rows is compared with the changes in `expected`. `inspect` sees the applied changes.
  */
 export function rehearseChanges(
   database: SqliteDatabase,
   changes: Uint8Array,
   expected: ReadonlyMap<string, Uint8Array>,
+  inspect: () => void,
 ): void {
   const effects = new Map([...expected.keys()].map((table) => [table, database.createSession({ table })]));
   try {
@@ -76,6 +77,7 @@ export function rehearseChanges(
           throw new Error(
             `the ON CONFLICT clause of ${table} would lose a row. Use OR IGNORE or OR REPLACE in the statements instead`,
           );
+      inspect();
       rollBack(database);
     });
   } finally {

@@ -1,6 +1,8 @@
+import { World } from "@coterie/simulation";
 import test from "ava";
 import { transactionId } from "../../../src/core/transaction-id.ts";
-import { keyValues } from "../../../src/index.ts";
+import { createCoordinator, keyValues, openKeyValues } from "../../../src/index.ts";
+import { VirtualTime } from "../../support/virtual-time.ts";
 
 const id = (serial: number): string => transactionId({ node: "a", log: "log", startedAt: 1_000, serial });
 const put = (value: unknown, key = "x") => ({ op: "put", key, value });
@@ -64,4 +66,66 @@ test("a read sees its transaction's earlier write, even if that still waits for 
     await store.abort(id(1));
     t.is(await pending[2], "new");
   }
+});
+
+test("each waiter names one blocker, and the holder of a hot key can use it again", async (t) => {
+  for (const deadlocks of ["wound-wait", "detect"] as const) {
+    const store = keyValues({ name: "store", deadlocks });
+    const ids = Array.from({ length: 20 }, (_, i) => id(i));
+    const writes = ids.map((one) => store.perform(one, put(one)));
+    t.is(ids.flatMap((one) => store.blockersOf(one)).length, 19);
+    for (const [i, one] of ids.entries()) {
+      await writes[i];
+      t.is(await store.perform(one, get), one);
+      await store.commitAlone!(one);
+    }
+  }
+});
+
+test("a reader that waits for its turn names the writer, but not another reader", async (t) => {
+  const store = keyValues({ name: "store" });
+  await store.recover({ id: "a", clock: new VirtualTime() });
+  await store.perform(id(1), get);
+  const read = store.perform(id(2), get);
+  t.deepEqual(store.blockersOf(id(2)), []);
+  await store.perform(id(1), put(1));
+  t.deepEqual(store.blockersOf(id(2)), [id(1)]);
+  await store.commitAlone!(id(1));
+  t.deepEqual([await read, store.blockersOf(id(2))], [1, []]);
+});
+
+test("a value that loses content commits, with one warning", async (t) => {
+  const [store, warnings] = [keyValues({ name: "store" }), []];
+  await store.recover({ id: "a", clock: new VirtualTime(), warn: (text) => warnings.push(text) });
+  for (const value of [{ at: new Date(0), none: undefined }, { items: new Map() }, Number.NaN])
+    await store.perform(id(1), put(value));
+  await store.commitAlone!(id(1));
+  t.is(store.peek("x"), null);
+  t.regex(warnings.join("\n"), /^.*Map at items.*$/);
+});
+
+test("cut keys of transactions stay distinct after a restart, and only a durable store refuses its own", async (t) => {
+  const world = new World({
+    seed: 1,
+    nodes: 1,
+    async start(host) {
+      const stores = [await openKeyValues(host, { name: "disk" }), keyValues({ name: "memory" })];
+      return { stores, coordinator: await createCoordinator(host, { participants: stores }) };
+    },
+  });
+  let calls = 0;
+  const write = (at, key, options?) =>
+    world.call("n1", ({ coordinator, stores }) =>
+      coordinator.transaction((tx) => tx.on(stores[at]).put(key, ++calls), options),
+    );
+  for (let round = 0; round < 2; round++) {
+    for (const key of ["\ud83c", "\ud83d", "\ufffd"]) await write(0, "x", { key });
+    t.is(calls, 3);
+    world.crash("n1");
+    world.start("n1");
+  }
+  t.like(
+    [await write(0, "\ud83c"), await write(1, "\ud83c")],
+    [{ reason: "refused" }, { status: "committed" }],
+  );
 });

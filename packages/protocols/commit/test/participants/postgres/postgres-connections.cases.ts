@@ -330,3 +330,25 @@ onPostgres("a transaction with SET LOCAL ROLE ends, and the connection keeps its
   ]);
   t.deepEqual((await pool.query("SELECT current_user")).rows, [{ current_user: "guest" }]);
 });
+
+needs(
+  "PostgreSQL",
+  postgresPrograms,
+  test.serial,
+)("a write to a foreign table commits with a warning", async (t) => {
+  const [server] = await sharedServers();
+  const [pool, warnings] = [server.pool(), []];
+  const { host, user } = server.address;
+  await pool.query(`CREATE EXTENSION postgres_fdw; CREATE TABLE near (n int);
+    CREATE SERVER own FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '${host}', dbname 'postgres');
+    CREATE USER MAPPING FOR CURRENT_USER SERVER own OPTIONS (user '${user}');
+    CREATE FOREIGN TABLE far (n int) SERVER own OPTIONS (table_name 'near')`);
+  const participant = postgres({ name: "foreign", pool });
+  await participant.recover({ ...diskHost(), warn: (text) => /table far/.test(text) && warnings.push(text) });
+  for (const [count, text] of ["SELECT * FROM far", "DO 'BEGIN INSERT INTO far VALUES (1); END'"].entries()) {
+    const id = next();
+    await participant.perform(id, { text });
+    if ((await participant.prepare(id, [])) === "yes") await participant.commit(id);
+    t.deepEqual([warnings.length, (await pool.query("SELECT * FROM near")).rowCount], [count, count]);
+  }
+});
