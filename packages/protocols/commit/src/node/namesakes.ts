@@ -1,6 +1,7 @@
 import { type Host, OptionError } from "@coterie/host";
 import type { Participant, Target } from "../participants/participant.ts";
 import { reporterOf } from "../participants/waits.ts";
+import { warnOnce } from "../participants/warn-once.ts";
 
 /** The open coordinator that lists each participant. Several nodes can run in one process. */
 const owners: WeakMap<object, Namesakes> = new WeakMap();
@@ -9,7 +10,6 @@ const owners: WeakMap<object, Namesakes> = new WeakMap();
 export class Namesakes implements Disposable {
   readonly #host: Host;
   readonly #listed: ReadonlyMap<string, Participant>;
-  readonly #warned: Set<string> = new Set();
 
   constructor(host: Host, listed: ReadonlyMap<string, Participant>) {
     this.#host = host;
@@ -29,9 +29,8 @@ export class Namesakes implements Disposable {
       throw new OptionError(
         `This participant ${name} belongs to node ${owner.#host.id}, but the transaction runs on node ${id}. Call tx.on({ node: "${owner.#host.id}", name: "${name}", session: participant.session }).`,
       );
-    if (this.#warned.has(name)) return;
-    this.#warned.add(name);
-    this.#host.warn?.(
+    warnOnce(
+      this.#host,
       `tx.on got a participant ${name} that is not the one in the participants of node ${id}. Its operations go to the listed one. Pass that one, or { node, name, session }.`,
     );
   }

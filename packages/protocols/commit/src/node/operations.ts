@@ -2,6 +2,7 @@ import { jsonCodec, within } from "@coterie/host";
 import { createRpc, type Method, type Rpc } from "@coterie/transport";
 import { type Site, siteKey, siteOf, type TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError, UnavailableError } from "../errors.ts";
+import { warnOfJsonLoss } from "../participants/key-values/key-value-session.ts";
 import type { Participant, Target } from "../participants/participant.ts";
 import {
   type Position,
@@ -92,6 +93,7 @@ export class Operations implements Disposable {
       core.coordinator.operationDone(id, site, incarnation, this.#validates(name), this.#isShared(name));
       return result;
     }
+    warnOfJsonLoss(host, name, operation);
     const request: Request = { transaction: id, participant: name, operation, leaseMs, spans: spans() };
     const { result, life, validates, shared, reportsWaits } = await this.#remote.call(site, request);
     if (reportsWaits) this.#reporters.add(siteKey(site));

@@ -27,12 +27,10 @@ for (const origin of ["large", "another node"])
       const id = transactionId({ node: "a", log: "l", startedAt: clock.time, serial: serial++ });
       await admission.enter(id, first, false);
       const spans = () => first !== "small";
-      const connection = await small.forTransaction({
-        id,
-        spans,
-        admitted: admission.enter(id, "small", spans()),
-      });
+      const claim = { id, spans, admitted: admission.enter(id, "small", spans()) };
+      const connection = await small.forTransaction(claim);
       await clock.sleep(20);
+      small.withdraw(claim);
       connection.release();
       for (const name of [first, "small"]) admission.leave(id, name);
     };

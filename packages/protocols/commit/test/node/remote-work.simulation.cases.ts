@@ -45,6 +45,14 @@ test("a remote operation keeps the values of its call", async (t) => {
   t.deepEqual(world.node("n2").store.peek("ada"), ["tea"]);
 });
 
+test("a remote value that JSON cannot hold commits with a warning", async (t) => {
+  for (const target of [remote, via("n3", remote)]) {
+    const { run, warnings } = await shop();
+    t.like(await run((tx) => tx.on(target).put("ada", new Map([[1, 2]]))), { status: "committed" });
+    t.regex(warnings.join(), /^carts stores JSON.*Map/);
+  }
+});
+
 test("an operation that cannot be sent reports its own error, and not the timeout of the next", async (t) => {
   const { run } = await shop();
   const outcome = await run((tx) => void [1n, 2].map((value) => tx.on(remote).put("ada", value)));
