@@ -1,10 +1,10 @@
 import type { Suite } from "@coterie/simulation";
 import { type Call, suite as twoPhase } from "./commit.suite.ts";
-import { type Member, startMember } from "./member.ts";
+import { type Member, membersWith } from "./member.ts";
 
 /** Paxos Commit with all kinds of faults. The participants' nodes are the acceptors. */
 export const suite: Suite<Member, Call> = {
   ...twoPhase,
   name: "commit-paxos",
-  node: (host, nodes) => startMember(host, { termination: "paxos", acceptors: nodes }),
+  node: membersWith((nodes) => ({ termination: "paxos", acceptors: nodes })),
 };

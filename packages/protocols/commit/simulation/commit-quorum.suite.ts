@@ -1,10 +1,10 @@
 import type { Suite } from "@coterie/simulation";
 import { type Call, suite as twoPhase } from "./commit.suite.ts";
-import { type Member, startMember } from "./member.ts";
+import { type Member, membersWith } from "./member.ts";
 
 /** Three-phase commit with a quorum and all kinds of faults. */
 export const suite: Suite<Member, Call> = {
   ...twoPhase,
   name: "commit-quorum",
-  node: (host) => startMember(host, { termination: "quorum" }),
+  node: membersWith(() => ({ termination: "quorum" })),
 };

@@ -1,8 +1,8 @@
 import { checkTransactions, type ListAppendStep } from "@coterie/checker";
-import type { Random, Wait } from "@coterie/host";
+import type { NodeId, Random, Wait } from "@coterie/host";
 import type { Operation, Suite, Workload } from "@coterie/simulation";
 import { commitInvariants } from "./invariants.ts";
-import { type Client, type Member, startMember } from "./member.ts";
+import { type Client, type Member, membersWith } from "./member.ts";
 
 /** One transaction that reads and appends to lists on several nodes. */
 export interface Call {
@@ -10,6 +10,8 @@ export interface Call {
   readonly steps: readonly ListAppendStep[];
   /** The function throws after its steps. */
   readonly refuses?: boolean;
+  /** The node through which the transaction uses shared stores. Default: its own. */
+  readonly via?: NodeId;
 }
 
 /** The steps that the function has run in each attempt. The outcome rests on the last attempt. */
@@ -28,7 +30,7 @@ function draw(random: Random, { client, index }: { readonly client: number; read
 
 async function perform(
   { coordinator, storeOf }: Client,
-  { steps, refuses }: Call,
+  { steps, refuses, via }: Call,
   { timeoutMs }: Wait,
 ): Promise<Attempts> {
   const attempts: Attempts = [];
@@ -38,7 +40,7 @@ async function perform(
       attempts.push(seen);
       for (const step of steps) {
         const [op, key, value] = step;
-        const store = tx.on(storeOf(String(key)));
+        const store = tx.on(storeOf(String(key), via));
         const list = (await store.get<string[]>(String(key))) ?? null;
         seen.push(["r", key, list]);
         if (op !== "append") continue;
@@ -118,7 +120,8 @@ export function isSettled(members: readonly Client[]): boolean {
 export const suite: Suite<Member, Call> = {
   name: "commit",
   nodes: 3,
-  node: (host) => startMember(host),
+  settings: { lagMs: [0, 1_500] },
+  node: membersWith(() => ({})),
   workload,
   callTimeoutMs: 1_000,
   invariants: commitInvariants,

@@ -15,11 +15,11 @@ interface Record {
  * participants that decide reach the same decision. AC2: no decision is reversed. AC3: a transaction is committed only if all
  * participants have voted yes.
  */
-export function commitInvariants(): Invariant<Member>[] {
+export function commitInvariants(): Invariant<Pick<Member, "acts">>[] {
   const records = new Map<string, Record>();
   const seen = new WeakMap<readonly Act[], number>();
 
-  const judge = (id: NodeId, { transaction, what }: Act): string | undefined => {
+  const judge = ({ transaction, what, site: id }: Act): string | undefined => {
     const record = records.get(transaction) ?? {
       prepared: new Set(),
       voted: new Set(),
@@ -34,9 +34,11 @@ export function commitInvariants(): Invariant<Member>[] {
     if (what === "prepared") record.prepared.add(id);
     // A late copy of an operation may also begin the work again after the vote and a restart. Undoing that work decides nothing.
     else if (what === "aborted" || (what === "abandoned" && !record.voted.has(id))) record.abortedAt.add(id);
-    else if (what === "committed") {
+    else if (what === "committed" || what === "confirmed") {
       record.committedAt = id;
-      if (!record.prepared.has(id)) return `AC3: ${id} commits ${transaction}, which it has not prepared`;
+      // The coordinator of Paxos Commit may have missed that a vote was read-only.
+      if (!(what === "confirmed" ? record.voted : record.prepared).has(id))
+        return `AC3: ${id} commits ${transaction}, which it has not prepared`;
     }
     if (record.committedAt !== undefined && record.abortedAt.size > 0)
       return `AC1: ${transaction} is committed at ${record.committedAt} and aborted at ${[...record.abortedAt]}`;
@@ -46,10 +48,10 @@ export function commitInvariants(): Invariant<Member>[] {
   return [
     {
       name: "all participants reach the same decision, and commit only if all have prepared",
-      check({ acts }, id) {
+      check({ acts }) {
         for (let i = seen.get(acts) ?? 0; i < acts.length; i++) {
           seen.set(acts, i + 1);
-          const wrong = judge(id, acts[i]!);
+          const wrong = judge(acts[i]!);
           if (wrong !== undefined) return wrong;
         }
         return undefined;

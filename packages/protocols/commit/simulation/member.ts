@@ -1,4 +1,6 @@
 import type { Host, NodeId } from "@coterie/host";
+import type { Suite } from "@coterie/simulation";
+import { getOrCreate } from "../src/core/maps.ts";
 import type { Site, TransactionId } from "../src/core/transaction-id.ts";
 import {
   type Coordinator,
@@ -11,26 +13,36 @@ import {
   type Participant,
   type Target,
 } from "../src/index.ts";
+import { type Copies, repeatEarlierWork } from "./late-work.ts";
 
 /** A step of a participant in a transaction. */
 export interface Act {
   readonly transaction: TransactionId;
-  /** `abandoned`: aborted without having been prepared. */
-  readonly what: "prepared" | "read only" | "committed" | "committed alone" | "aborted" | "abandoned";
+  /** `abandoned`: aborted without having been prepared. `confirmed`: committed by a process that knows of no vote. */
+  readonly what:
+    | "prepared"
+    | "read only"
+    | "committed"
+    | "confirmed"
+    | "committed alone"
+    | "aborted"
+    | "abandoned";
+  /** The store's node, or the name of a shared store. */
+  readonly site: string;
 }
 
 /** The parts of a node that simulated clients use. */
 export interface Client {
   readonly coordinator: Coordinator;
-  /** Returns the store of a key. */
-  readonly storeOf: (key: string) => Target<KeyValueSession>;
+  /** Returns the store of a key. `via`: the node through which to use a shared store. */
+  readonly storeOf: (key: string, via?: NodeId) => Target<KeyValueSession>;
+  /** For the invariants: the steps of all stores after `joinWorld`, or else of this store since the last start. */
+  readonly acts: readonly Act[];
 }
 
 /** One simulated node: a coordinator and a store on its disk. */
 export interface Member extends Client {
   readonly store: KeyValues;
-  /** The store's steps since the last start, for the invariants. */
-  readonly acts: readonly Act[];
 }
 
 /** Short, so that messages are sent again within a simulated world. */
@@ -44,14 +56,37 @@ export interface MemberOptions
   readonly refuses?: boolean;
   /** Time that the store takes to prepare. */
   readonly slowMs?: number;
+  /** Time after each start in which `recover` omits all transactions. */
+  readonly lagMs?: number;
+  /** The result of `joinWorld`. */
+  readonly acts?: Act[];
+}
+
+/** By the list of nodes, which all processes of a world share. */
+const worlds: WeakMap<readonly NodeId[], { acts: Act[]; copies: Map<NodeId, Copies> }> = new WeakMap();
+
+/** Gives a process the late operations of its predecessors. Returns the world's list of steps, which survives crashes. */
+export function joinWorld(host: Host, nodes: readonly NodeId[]): Act[] {
+  if (!worlds.has(nodes)) worlds.set(nodes, { acts: [], copies: new Map() });
+  const { acts, copies } = worlds.get(nodes)!;
+  repeatEarlierWork(
+    host,
+    getOrCreate(copies, host.id, () => []),
+  );
+  return acts;
+}
+
+/** Starts the members of a suite that has the setting `lagMs`. */
+export function membersWith(optionsOf: (nodes: readonly NodeId[]) => MemberOptions): Suite<Member>["node"] {
+  return (host, nodes, { lagMs = 0 }) =>
+    startMember(host, { ...optionsOf(nodes), lagMs: Number(lagMs), acts: joinWorld(host, nodes) });
 }
 
 export async function startMember(host: Host, options: MemberOptions = {}): Promise<Member> {
-  const { refuses = false, slowMs = 0, ...rest } = options;
+  const { refuses = false, slowMs = 0, lagMs = 0, acts = [], ...rest } = options;
   const store = await openKeyValues(host, { name: storeName });
-  const acts: Act[] = [];
   const coordinator = await createCoordinator(host, {
-    participants: [recorded(store, acts, { refuses, pause: () => pause(host, slowMs) })],
+    participants: [recorded(host, store, acts, { refuses, slowMs, lagMs })],
     resendIntervalMs,
     ...rest,
   });
@@ -69,41 +104,52 @@ async function pause({ clock }: Host, ms: number): Promise<void> {
 }
 
 /** Wraps a participant and records its steps. */
-function recorded(
+export function recorded(
+  host: Host,
   inner: Participant<KeyValueSession>,
   acts: Act[],
-  { refuses, pause }: { readonly refuses: boolean; readonly pause: () => Promise<void> },
+  { refuses = false, slowMs = 0, lagMs = 0 }: MemberOptions = {},
 ): Participant<KeyValueSession> {
+  const listsAt = host.clock.now() + lagMs;
+  const prepared = new Set<TransactionId>();
+  const note = (transaction: TransactionId, what: Act["what"]): void => {
+    if (what === "prepared") prepared.add(transaction);
+    acts.push({ transaction, what, site: inner.shared ? inner.name : host.id });
+  };
   return {
     name: inner.name,
     session: inner.session,
-    async recover(host) {
-      const found = await inner.recover(host);
+    shared: inner.shared,
+    recoversAgain: lagMs > 0,
+    async recover(own) {
+      const found = await inner.recover(own);
       // Prepared before the node crashed, though it may not have voted.
-      for (const { transaction } of found) acts.push({ transaction, what: "prepared" });
-      return found;
+      for (const { transaction } of found) if (!prepared.has(transaction)) note(transaction, "prepared");
+      return host.clock.now() < listsAt ? [] : found;
     },
     perform: (transaction, operation) => inner.perform(transaction, operation),
     validateReads: (transaction) => inner.validateReads!(transaction),
     async prepare(transaction: TransactionId, participants: readonly Site[]) {
-      await pause();
+      await pause(host, slowMs);
       if (refuses) throw new Error("The disk is full.");
       const vote = await inner.prepare(transaction, participants);
-      acts.push({ transaction, what: vote === "yes" ? "prepared" : "read only" });
+      note(transaction, vote === "yes" ? "prepared" : "read only");
       return vote;
     },
     async commit(transaction) {
-      acts.push({ transaction, what: "committed" });
+      const isConfirming = (lagMs > 0 || inner.shared) && !prepared.has(transaction);
+      note(transaction, isConfirming ? "confirmed" : "committed");
       await inner.commit(transaction);
     },
     async abort(transaction) {
-      const isPrepared = acts.some((act) => act.transaction === transaction && act.what === "prepared");
-      acts.push({ transaction, what: isPrepared ? "aborted" : "abandoned" });
+      note(transaction, prepared.has(transaction) ? "aborted" : "abandoned");
       await inner.abort(transaction);
     },
-    async commitAlone(transaction) {
-      await inner.commitAlone!(transaction);
-      acts.push({ transaction, what: "committed alone" });
-    },
+    ...(inner.commitAlone && {
+      async commitAlone(transaction: TransactionId) {
+        await inner.commitAlone!(transaction);
+        note(transaction, "committed alone");
+      },
+    }),
   };
 }

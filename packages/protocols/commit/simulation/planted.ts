@@ -32,8 +32,8 @@ export const planted: readonly PlantedBug[] = [
     "reports unknown transactions as committed",
     coordinator,
     {
-      find: "else this.#sendDecision(site, id, false);",
-      replace: "else this.#sendDecision(site, id, true);",
+      find: "this.#sendDecision(site, id, outcome);",
+      replace: "this.#sendDecision(site, id, true);",
     },
     40,
   ),
@@ -77,5 +77,15 @@ export const planted: readonly PlantedBug[] = [
       40,
     ),
     suite: "commit-shared",
+  },
+  {
+    ...bug(
+      "runs-late-work",
+      "carries out an operation that was meant for an earlier process",
+      "node/remote-work.ts",
+      { find: "if (life !== incarnation)", replace: "if (false as boolean)" },
+      40,
+    ),
+    suite: "commit-replaced",
   },
 ];

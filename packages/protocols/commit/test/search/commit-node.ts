@@ -6,7 +6,7 @@ import { Log } from "../support/core-network.ts";
 
 const operations = 2;
 /** Shorter than two resend intervals of `newCore`, so that a participant that has not voted aborts at its second timeout. */
-const leaseMs = 150;
+export const leaseMs = 150;
 
 /** A node of `createCoordinator` with one participant. Node `a` coordinates one transaction. */
 export class CommitNode extends SearchedNode {
@@ -34,12 +34,13 @@ export class CommitNode extends SearchedNode {
 
   open() {
     const { log, starts, setup } = this;
-    const { termination, acceptors, voters = "", shared } = setup;
+    const { termination, acceptors, voters = "", shared, recoversAgain } = setup;
     this.done = 0;
     const options = {
       ...{ termination, acceptors: termination === "paxos" ? [...acceptors] : [], voters: [...voters] },
       ...{ promises: [...log.promises.values()], heuristics: [...log.heuristics.values()] },
-      shared: new Set(shared === this.id ? ["store"] : []),
+      shared: new Set([shared, recoversAgain].includes(this.id) ? ["store"] : []),
+      ...{ log: log.name, createdAt: log.createdAt, hasCommitted: (id) => log.hasCommitted(id) },
       ...{ incarnation: starts, firstSerial: starts * 1_000, horizon: log.horizon },
       ...{ undelivered: [...log.commits.values()], memberships: [...log.memberships.values()] },
     };
@@ -124,7 +125,7 @@ export class CommitNode extends SearchedNode {
     this.intention = vote;
   }
 
-  /** Carries out an operation. After a restart, this is a late duplicate. */
+  /** Carries out an operation. After a restart, this is a late duplicate from a release up to 0.5.0, which names no incarnation. */
   work() {
     if (this.core.participants.work("store", this.transaction, leaseMs, this.now)) this.done++;
   }

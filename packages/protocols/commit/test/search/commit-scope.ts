@@ -15,6 +15,8 @@ export function commitScope({
   ...scope
 }) {
   const setup = freeze({ termination, sites, acceptors: "abc", ...more });
+  // With a shared participant, three-phase commit falls back to two phases.
+  const decider = termination === "quorum" && setup.shared ? "coordinator" : termination;
   return {
     nodes: "abc",
     create: (id) => new Node(id, setup),
@@ -26,9 +28,9 @@ export function commitScope({
     },
     check(views, state) {
       checkDecisions(views, sites);
-      if (termination === "quorum" || termination === "paxos") checkDisks(views, setup);
+      if (decider === "quorum" || decider === "paxos") checkDisks(views, setup);
       noteSituations(views, state.reach);
-      checkTermination(state, setup);
+      checkTermination(state, { ...setup, termination: decider });
     },
     ...scope,
   };
@@ -49,11 +51,20 @@ function checkDecisions(views, sites, when = "") {
 
 /** Shows a missing write at once, and not only after a crash and another election. */
 function checkDisks(views, { acceptors }) {
-  const stored = views.filter(({ disk }) => disk.membership?.standing.commit).length;
+  const stored = views.filter(
+    ({ disk, isReplaced }) => isReplaced || disk.membership?.standing.commit,
+  ).length;
   const commits = views.some(({ state }) => state === "committed");
   demand(
     !commits || 2 * stored > acceptors.length,
     "a participant commits before a majority has stored the attempt",
+  );
+  const open = views.flatMap(({ disk: { membership } }) =>
+    membership?.decided === false ? membership.standing : [],
+  );
+  demand(
+    open.every((one) => open.every((other) => one.attempt !== other.attempt || one.commit === other.commit)),
+    "two attempts with the same number differ",
   );
 }
 
@@ -69,8 +80,10 @@ function checkTermination(
     const scene = copy();
     const isWaiting = (id) =>
       scene.view(id).state === "prepared" || (ids === "abc" && scene.view(id).open > 0);
-    const mayBlock = termination === "coordinator" && ids === "bc";
+    const hasLostFolder = [..."abc"].some((id) => scene.view(id).isReplaced);
+    const mayBlock = hasLostFolder || (termination === "coordinator" && ids === "bc");
     for (const id of ids) scene.finishJobs(id);
+    for (const id of ids) if (scene.can(id, "reachPrimary")) scene.act(id, "reachPrimary");
     if (ids.includes("a") && scene.can("a", "giveUp")) scene.act("a", "giveUp");
     if (ids.includes("a") && superior) scene.act("a", `conclude ${scene.view("a").conclusion ?? "abort"}`);
     for (let round = 0; round < (mayBlock ? 3 : 12) && [...ids].some(isWaiting); round++)

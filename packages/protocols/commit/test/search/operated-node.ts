@@ -96,6 +96,8 @@ export class OperatedNode extends CommitNode {
       "a participant is in doubt without a vote",
     );
     demand(coordinator.sitesAtWork(this.transaction).length === 0, "the work goes on during the vote");
+    const branch = coordinator.branchAtWork(this.transaction, { node: "b", name: "store" });
+    demand(branch === undefined, "an operation may be sent again during the vote");
     coordinator.validators(this.transaction);
   }
 

@@ -2,6 +2,80 @@ import { plant } from "@coterie/simulation/plant";
 import { planted as inWorlds } from "../../simulation/planted.ts";
 import { planted as inTests } from "../planted.ts";
 
+/** Bugs that take a missing record for a fact. */
+const own = [
+  {
+    name: "counts-a-new-folder",
+    scope: "paxos-commit-replaced",
+    file: "src/core/three-phase/quorum-core.ts",
+    find: "votesArePending || !unsure.has(member)",
+    replace: "true",
+  },
+  {
+    name: "node-confirms-alone",
+    scope: "2pc-failover",
+    file: "src/core/two-phase/participants-core.ts",
+    find: " && this.#options.shared.has(name))",
+    replace: " && false)",
+  },
+  {
+    name: "failure-confirms",
+    scope: "2pc-failover",
+    file: "src/core/two-phase/coordinator-core.ts",
+    find: "if (unfinished(open).length > 0) return void this.#kept.add(open.id);",
+    replace: "",
+  },
+  {
+    name: "forgets-ended-commits",
+    scope: "2pc-wrong-server",
+    file: "src/core/two-phase/coordinator-core.ts",
+    find: "if (hasCommitted(id))",
+    replace: "if (false)",
+  },
+  {
+    name: "trusts-each-confirmation",
+    scope: "2pc-wrong-server",
+    file: "src/core/two-phase/participants-core.ts",
+    find: "this.#messages.done(name, transaction, false, true);",
+    replace: "this.#messages.done(name, transaction, false);",
+  },
+  {
+    name: "quorum-with-a-shared-participant",
+    scope: "3pc-adopted",
+    file: "src/core/commit-core.ts",
+    find: " || hasShared",
+    replace: "",
+  },
+  {
+    name: "presumes-for-a-new-folder",
+    scope: "3pc-replaced-member",
+    file: "src/core/commit-core.ts",
+    find: "unsure && hasThreePhases ? undefined : false",
+    replace: "false",
+  },
+  {
+    name: "presumes-despite-a-quorum",
+    scope: "3pc-replaced-member",
+    file: "src/core/commit-core.ts",
+    find: "quorum.terminate(id, members, now);\n        return undefined;",
+    replace: "return false;",
+  },
+  {
+    name: "answers-for-a-lost-log",
+    scope: "3pc-replaced-coordinator",
+    file: "src/core/three-phase/quorum-core.ts",
+    find: "mayHaveDiscarded(id) || isFromLostLog(this.#options, id)",
+    replace: "mayHaveDiscarded(id)",
+  },
+  {
+    name: "reuses-leader-numbers",
+    scope: "paxos-commit-replaced-leader",
+    file: "src/core/three-phase/quorum-core.ts",
+    find: "Math.max(above, this.#options.createdAt)",
+    replace: "above",
+  },
+];
+
 /** Bugs from the package's tables, each with a scope that reveals it. */
 export const bugs = {
   "tells-before-durable": "2pc-crashes",
@@ -14,11 +88,13 @@ export const bugs = {
   "accepts-some-votes": "paxos-commit",
   "closing-aborts-a-decision": "2pc-closing",
   "forced-before-the-sync": "2pc-operator",
+  "runs-late-work": "2pc-late-work",
+  ...Object.fromEntries(own.map(({ name, scope }) => [name, scope])),
 };
 
 const all = [
   ...inWorlds,
-  ...inTests.map((bug) => ({ ...bug, file: new URL(`../../${bug.file}`, import.meta.url) })),
+  ...[...inTests, ...own].map((bug) => ({ ...bug, file: new URL(`../../${bug.file}`, import.meta.url) })),
 ];
 
 export const plantBug = (name) => plant(all.find((bug) => bug.name === name));

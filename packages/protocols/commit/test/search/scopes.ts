@@ -7,6 +7,7 @@ import { ParticipantsCore } from "../../src/core/two-phase/participants-core.ts"
 import { Message } from "../../src/gen/commit.ts";
 import { commitScope } from "./commit-scope.ts";
 import { inputScopes } from "./input-scopes.ts";
+import { missingRecordScopes } from "./missing-record-scopes.ts";
 
 export const small = [
   {
@@ -46,7 +47,7 @@ export const small = [
   },
 ]
   .map(commitScope)
-  .concat(inputScopes);
+  .concat(inputScopes, missingRecordScopes);
 
 const classes = [CommitCore, CoordinatorCore, ParticipantsCore, QuorumCore, ReplicatedDecisions];
 export const cores = { "atomic commit": new InputCoverage({ classes, codec: Message }, small) };

@@ -5,13 +5,23 @@ import { newCore } from "./core.ts";
 
 /** What a node's log contains after a restart. */
 export class Log {
+  name = "log";
+  createdAt = 0;
+  latest = new Set();
+  unverified = new Set();
   commits = new Map();
   promises = new Map();
   heuristics = new Map();
   memberships = new Map();
   horizon = 0;
 
+  hasCommitted(id) {
+    return this.latest.has(id) || this.unverified.has(id);
+  }
+
   write({ kind: { $case, value } }) {
+    if ($case === "commit") this.latest.add(value.transaction);
+    if ($case === "unverified") for (const id of value.transactions) this.unverified.add(id);
     if ($case === "commit") this.commits.set(value.transaction, value);
     else if ($case === "promised") this.promises.set(value.transaction, value);
     else if ($case === "membership") this.memberships.set(value.transaction, value);

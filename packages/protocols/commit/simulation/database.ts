@@ -1,0 +1,48 @@
+import type { Host, NodeId } from "@coterie/host";
+import type { TransactionId } from "../src/core/transaction-id.ts";
+import type { Participant } from "../src/index.ts";
+import type { Perform } from "../src/participants/participant.ts";
+import type { Act } from "./member.ts";
+
+/** A database without data or locks, on a server that outlives the nodes and their folders. */
+export class Database {
+  /** When each prepared transaction appears in `recover`, and from when the server accepts its commit. */
+  readonly prepared: Map<TransactionId, { readonly listedAt: number; readonly readyAt: number }> = new Map();
+  readonly #site: NodeId | "shared";
+  readonly #acts: Act[];
+
+  constructor(site: NodeId | "shared", acts: Act[]) {
+    this.#site = site;
+    this.#acts = acts;
+  }
+
+  /** Some commits fail for a long time, so that a fault finds transactions that only a part of the databases have committed. */
+  connect({ clock, random }: Host): Participant<Perform> {
+    const [site, shared] = [this.#site, this.#site === "shared"];
+    const end = (transaction: TransactionId, what: Act["what"]): void => {
+      if (this.prepared.delete(transaction)) this.#acts.push({ transaction, what, site });
+    };
+    return {
+      name: shared ? "shared" : "own",
+      shared,
+      session: (perform) => perform,
+      perform: async () => {},
+      recover: async () =>
+        [...this.prepared].flatMap(([transaction, { listedAt }]) =>
+          !shared || clock.wall() >= listedAt ? { transaction } : [],
+        ),
+      prepare: async (transaction) => {
+        const readyAt = clock.wall() + (random.float() < 0.3 ? random.between(0, 15_000) : 0);
+        this.prepared.set(transaction, { listedAt: clock.wall() + random.between(0, 4_000), readyAt });
+        this.#acts.push({ transaction, what: "prepared", site });
+        return "yes";
+      },
+      commit: async (transaction) => {
+        if (clock.wall() < (this.prepared.get(transaction)?.readyAt ?? 0))
+          throw new Error("The server is busy.");
+        end(transaction, "committed");
+      },
+      abort: async (transaction) => end(transaction, "aborted"),
+    };
+  }
+}

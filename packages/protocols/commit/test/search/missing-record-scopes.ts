@@ -1,0 +1,96 @@
+// Small scopes in which a node has no record of a transaction that is prepared or decided.
+import { commitScope } from "./commit-scope.ts";
+import { ForgetfulNode } from "./forgetful-node.ts";
+
+const twoPhase = { termination: "coordinator" };
+const lostAttempt = "folder with an attempt is lost";
+
+export const missingRecordScopes = [
+  {
+    name: "2pc-failover",
+    ...twoPhase,
+    setup: { recoversAgain: "b", servers: ["lagging", "standby"] },
+    budgets: { "failOver b": 1, "crash b": 1, "stall ab": 1, "suspect a": 1, evictAll: 1 },
+    lost: /wait/,
+    situations: [
+      "lagging server gets the commit",
+      "standby server gets the commit",
+      "log discards the commit",
+    ],
+  },
+  {
+    name: "2pc-wrong-server",
+    ...twoPhase,
+    setup: { recoversAgain: "b", servers: ["wrong"] },
+    budgets: { "failOver b": 1, "suspect a": 1, "crash a": 1, evictLatest: 1 },
+    lost: /wait/,
+    situations: ["wrong server gets the commit", "log discards the commit"],
+  },
+  {
+    name: "2pc-late-work",
+    ...twoPhase,
+    setup: { shared: "b", servers: ["lagging"] },
+    budgets: { "failOver b": 1, "lateWork b": 1, "suspect b": 1, "stall b": 1 },
+    lost: /wait/,
+    situations: ["work arrives for an omitted vote", "commit after a crash"],
+  },
+  {
+    name: "2pc-replaced",
+    ...twoPhase,
+    budgets: { replace: 1, "suspect b": 1 },
+    situations: ["operator is told", "commit after a crash"],
+  },
+  {
+    name: "3pc-adopted",
+    termination: "quorum",
+    setup: { shared: "b", recoversAgain: "a" },
+    prepare: (scene) => scene.settle("ab", /prepare/),
+    budgets: { "adopt a": 1, "stall a": 1, "crash a": 1 },
+    lost: /wait/,
+    situations: ["another node adopts the transaction", "abort after all votes", "caller sees the commit"],
+  },
+  {
+    name: "3pc-replaced-member",
+    termination: "quorum",
+    prepare: (scene) => scene.settle("abc", /prepare/),
+    budgets: { "replace b": 1, "stall a": 1, "crash a": 1 },
+    lost: /wait|done|outcome|elect/,
+    situations: [lostAttempt, "commit after a crash"],
+  },
+  {
+    name: "3pc-replaced-coordinator",
+    termination: "quorum",
+    prepare: (scene) => scene.settle("abc", /prepare/),
+    budgets: { "replace a": 1, "suspect c": 1 },
+    lost: /wait|done|ask|outcome/,
+    situations: [lostAttempt, "new leader attempts to commit"],
+  },
+  {
+    name: "paxos-commit-replaced",
+    termination: "paxos",
+    // The coordinator no longer waits for the first votes: it has decided with `b`, and `c` knows nothing of that.
+    prepare(scene) {
+      scene.settle("abc", /prepare/);
+      scene.network = scene.network.filter(({ to }) => to !== "c");
+      scene.settle("abc", /vote|attempted/);
+    },
+    budgets: { "replace ab": 1, "suspect c": 1 },
+    lost: /wait|done|ask|vote|yes/,
+    situations: [lostAttempt, "commit after a crash"],
+  },
+  {
+    name: "paxos-commit-replaced-leader",
+    termination: "paxos",
+    sites: "b",
+    // `b` has the first attempt alone. It is elected, and its attempt to commit is in flight.
+    prepare(scene) {
+      scene.settle("ab", /prepare/);
+      scene.act("a", "restart");
+      scene.act("b", "suspect");
+      scene.settle("abc", /elect/);
+      scene.loseMessages(/attempt\b/);
+    },
+    budgets: { "replace b": 1 },
+    situations: [lostAttempt, "new leader attempts to commit"],
+  },
+].map((scope) => commitScope({ Node: ForgetfulNode, ...scope }));
