@@ -48,7 +48,7 @@ export class DoubtReports {
     if (now < this.#lostAt + repeatMs) return;
     this.#lostAt = now;
     this.#host.warn?.(
-      `Transaction ${transaction} is in doubt and holds its locks, because node ${this.#host.id} no longer has the folder with its decision. Start the node with that folder. If the folder is lost, ${byHand(node)}`,
+      `Transaction ${transaction} is in doubt and holds its locks, because node ${this.#host.id} no longer has the folder with its decision. Let newer transactions finish, and start the node with that folder. If the folder is lost, ${byHand(node)}`,
     );
   }
 

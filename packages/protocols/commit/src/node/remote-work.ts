@@ -86,7 +86,10 @@ export class RemoteWork {
     // The caller may change its values before the operation is sent again.
     const request = copyOf(first);
     for (let { leaseMs } = request; ; ) {
-      const addressed: Request = { ...request, leaseMs, life: this.#incarnations.get(site.node) ?? 0 };
+      // A later incarnation would wait in vain for the operations that an earlier one has run.
+      const earlier = core.coordinator.branchAtWork(request.transaction, site)?.incarnation;
+      const life = earlier ?? this.#incarnations.get(site.node) ?? 0;
+      const addressed: Request = { ...request, leaseMs, life };
       const response = await this.#rpc.call(site.node, workMethod, addressed, {
         timeoutMs: leaseMs,
         retryMs,

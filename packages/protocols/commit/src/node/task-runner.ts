@@ -3,6 +3,7 @@ import type { Task } from "../core/effects.ts";
 import type { ParticipantsCore } from "../core/two-phase/participants-core.ts";
 import { LostError } from "../errors.ts";
 import type { Participant } from "../participants/participant.ts";
+import { warnOnce } from "../participants/warn-once.ts";
 
 export interface TaskRunnerParts {
   readonly host: Host;
@@ -87,6 +88,12 @@ export class TaskRunner {
     } catch (error) {
       if (!(error instanceof LostError)) throw error;
       if (!core.isConfirming(name, transaction)) host.warn?.(error.message);
+      else
+        warnOnce(
+          host,
+          `${name} does not know the committed transaction ${transaction}. It has probably committed it before the node's restart. Check its data if it may have lost prepared changes.`,
+          `unknown commits of ${name}`,
+        );
       return () => core.followed(name, transaction, host.clock.now(), true);
     }
     return () => core.followed(name, transaction, host.clock.now());

@@ -87,7 +87,8 @@ test("a LostError reports damage, unless the node only asks for a confirmation",
   await transfer({ timeoutMs: 500 });
   east.error = new LostError("", "east");
   await restart("n3");
-  t.deepEqual([damages, warnings, world.node("n1").metrics().undelivered], [[], [], 0]);
+  t.deepEqual([damages, world.node("n1").metrics().undelivered], [[], 0]);
+  t.regex(warnings.join(), /^east does not know/);
   t.like(await transfer(), { heuristic: [{ node: "n3", name: "east" }] });
   t.is(damages.length, 1);
 });
@@ -175,6 +176,18 @@ test("in two phases, a replaced participant still gets the presumed abort", asyn
   await restart("n3", true);
   t.is(world.node("n3").inDoubt().length, 1);
   await restart("n1");
+  t.is(east.outcome, "aborted");
+});
+
+test("with quorum, a replaced participant gets an abort that the running coordinator has decided", async (t) => {
+  const { world, east, transfer, restart } = await bank(
+    { termination: "quorum" },
+    { west: "n1", east: "n2" },
+  );
+  world.crashAt("n2", "commit:send-yes");
+  t.like(await transfer({ timeoutMs: 500 }), { status: "aborted" });
+  t.is(east.outcome, undefined);
+  await restart("n2", true);
   t.is(east.outcome, "aborted");
 });
 

@@ -79,6 +79,27 @@ test("a late copy of an operation does not run after a restart, but a new operat
   t.deepEqual([hasArrived, performed], [true, [1, 2, 3]]);
 });
 
+test("a transaction that spans a restart is refused, even if another has met the new incarnation", async (t) => {
+  const { world, run } = await shop();
+  const restarted = Promise.withResolvers();
+  let outcome = null;
+  world.on("n1", async ({ coordinator }) => {
+    outcome = await coordinator.transaction(async (tx) => {
+      await tx.on(remote).put("ada", 1);
+      await restarted.promise;
+      await tx.on(remote).put("ada", 2);
+    });
+  });
+  await world.runFor(100);
+  world.crash("n2");
+  world.start("n2");
+  await world.runFor(200);
+  t.like(await run((tx) => tx.on(remote).put("bo", 1)), { status: "committed" });
+  restarted.resolve();
+  await world.runFor(200);
+  t.like(outcome, { reason: "refused", error: { code: "COMMIT_UNAVAILABLE" } });
+});
+
 test("tx.on refuses another node's participant, and accepts other handles of its own", async (t) => {
   const { world, run, performed, warnings } = await shop();
   const put = (target) => run((tx) => tx.on(target).put("ada", 1));
