@@ -2,7 +2,7 @@ import type { Host } from "@coterie/host";
 import { type Site, siteKey, siteOf, startOf } from "../core/transaction-id.ts";
 import { closesCycle, type Edge, type Resource, stuckEdges } from "../core/wait-for-graph.ts";
 import { ConflictError } from "../errors.ts";
-import { resourceOf } from "../participants/waits.ts";
+import { alert, resourceOf } from "../participants/waits.ts";
 import type { Located, Operations } from "./operations.ts";
 import type { RunningTransaction } from "./running-transaction.ts";
 
@@ -23,8 +23,6 @@ interface Pending {
 const [pauseMs, alertPauseMs, alertMs] = [50, 3, 2_000];
 /** Each check reads all pending operations, so the pause grows with their number. It must end before a post expires. */
 const [pausePerOperationMs, pauseMsMax] = [0.5, 400];
-/** Posted after a deadlock, so that the other coordinators check more often too. */
-const alert: Edge = [0, 0, 0];
 /** How long a wait for an unknown blocker is ignored if a conflict may end the transaction for good. */
 const reluctantMs = 150;
 

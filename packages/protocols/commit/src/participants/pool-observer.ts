@@ -3,7 +3,7 @@ import type { TransactionId } from "../core/transaction-id.ts";
 import type { Edge } from "../core/wait-for-graph.ts";
 import { pauseMs } from "./database-server.ts";
 import type { ParticipantHost } from "./participant.ts";
-import { type Position, resourceOf, type Spans, type Waits, type WaitsRequest } from "./waits.ts";
+import { alert, type Position, resourceOf, type Spans, type Waits, type WaitsRequest } from "./waits.ts";
 
 /** A transaction's request for a connection, and then its use of that connection. */
 export interface Claim {
@@ -57,6 +57,8 @@ const limitedMs = 30_000;
 
 /** Reports what the transactions of one pool hold and wait for. */
 export class PoolObserver {
+  /** Set if a coordinator that uses the pool has just broken a deadlock. */
+  sawDeadlock = false;
   readonly #claims: ReadonlySet<Claim>;
   readonly #size: number;
   readonly #pool: DriverPool<unknown>;
@@ -78,6 +80,7 @@ export class PoolObserver {
   async report(host: ParticipantHost, participant: { name: string }, request: WaitsRequest): Promise<Waits> {
     const { name } = participant;
     const now = host.clock.now();
+    this.sawDeadlock ||= request.posted.some(([held]) => held === alert[0]);
     this.#posts.set(request.from, { at: now, edges: request.posted });
     for (const [node, { at }] of this.#posts) if (at + idleMs < now) this.#posts.delete(node);
     this.#sight ??= this.#look(host, name).finally(() => (this.#sight = undefined));

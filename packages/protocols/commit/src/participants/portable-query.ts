@@ -33,13 +33,27 @@ function mapValues(given: unknown, visit: Visit, path: readonly unknown[] = [], 
   );
 }
 
+interface Convertible {
+  toPostgres(prepare: (value: unknown) => unknown): unknown;
+}
+
+/** Whether `pg` would send the value's JSON anyway, as for the class of a JSON document. */
+function convertsToJson(value: Convertible): boolean {
+  const prepare = (one: unknown): unknown => (typeof one === "string" ? one : JSON.stringify(one));
+  return !Array.isArray(value) && prepare(value.toPostgres(prepare)) === JSON.stringify(value);
+}
+
 function portable({ text, values }: Query): PortableQuery {
   const exact: [string, string][] = [];
   let isNeeded = false;
   let refusal: string | undefined;
   const rest = mapValues(values, (value, path, isField) => {
     const { toPostgres, toSqlString, toJSON } = (value ?? {}) as Record<string, unknown>;
-    if (!toJSON && (typeof toSqlString === "function" || (!isField && typeof toPostgres === "function")))
+    if (
+      !toJSON &&
+      (typeof toSqlString === "function" ||
+        (!isField && typeof toPostgres === "function" && !convertsToJson(value as Convertible)))
+    )
       refusal = "A value with toPostgres or toSqlString cannot be sent to another node. Convert it first.";
     const isOtherView = !isField && ArrayBuffer.isView(value) && !(value instanceof Uint8Array);
     const sent = isOtherView ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength) : value;

@@ -5,6 +5,9 @@ import type { TransactionId } from "../core/transaction-id.ts";
 import { type Edge, type Resource, rootFinder } from "../core/wait-for-graph.ts";
 import type { Participant } from "./participant.ts";
 
+/** Posted after a deadlock, so that the other coordinators check more often too. */
+export const alert: Edge = [0, 0, 0];
+
 /** Returns whether the transaction also uses another participant. Only then can it be in a deadlock across servers. */
 export type Spans = () => boolean;
 

@@ -1,6 +1,7 @@
 import test from "ava";
 import { closesCycle, rootFinder, stuckEdges } from "../../src/core/wait-for-graph.ts";
 import { ConnectionQueue } from "../../src/participants/connection-queue.ts";
+import { alert } from "../../src/participants/waits.ts";
 
 /** Each edge is written as `held>awaited@rank`. Odd resources are pools. */
 function victimsOf(text) {
@@ -32,16 +33,54 @@ test("the search reads each wait once, and drops long chains before and behind a
   t.is(stuckEdges([...chain.map((i) => [2 * i, 2 * i + 2, i]), [502, 500, 0]]).length, 2);
 });
 
-test("a full pool serves its oldest waiter next, and skips one that has ended", async (t) => {
-  const queue = ConnectionQueue.of({}, { size: 1, connect: async () => ({ release() {} }) });
+/** Five transactions ask for a pool's only connection, which is free after `act`. Returns who got it, and the errors. */
+async function serve(act, queueLimit = 9) {
+  const requests = [];
+  let isFree = false;
+  const connection = {
+    release() {
+      isFree = requests.length === 0;
+      requests.shift()?.(connection);
+    },
+  };
+  const connect = async () => {
+    if (requests.length >= queueLimit) throw "limit";
+    if (!isFree) return new Promise((resolve) => requests.push(resolve));
+    isFree = false;
+    return connection;
+  };
+  const queue = ConnectionQueue.of({}, { size: 1, connect, queued: () => requests.length });
   const claims = [3, 5, 4, 2, 1].map((start) => ({ id: `a:log:${start}:0`, start, spans: () => true }));
   const served = [];
-  const all = claims.map(async (claim) => {
-    await queue.forTransaction(claim);
-    served.push(claim.start);
-    queue.withdraw(claim);
+  const all = Promise.allSettled(
+    claims.map(async (claim) => {
+      await queue.forTransaction(claim);
+      served.push(claim.start);
+      queue.withdraw(claim);
+      connection.release();
+    }),
+  );
+  await act(queue, claims);
+  connection.release();
+  return [served, (await all).flatMap(({ reason }) => reason ?? [])];
+}
+
+test("after a deadlock, a full pool serves its oldest waiter next, and skips one that has ended", async (t) => {
+  const [served] = await serve((queue, claims) => {
+    queue.withdraw(claims[3]);
+    return queue.observer.report({ clock: { now: () => 0 } }, {}, { from: "a", ids: [], posted: [alert] });
   });
-  queue.withdraw(claims[3]);
-  await Promise.allSettled(all);
-  t.deepEqual(served, [3, 1, 4, 5]);
+  t.deepEqual(served, [1, 3, 4, 5]);
+});
+
+test("a pool's own limit on waiting applies to running transactions", async (t) => {
+  t.deepEqual(await serve(() => {}, 3), [
+    [3, 5, 4],
+    ["limit", "limit"],
+  ]);
+});
+
+test("a transaction keeps its place if the participant borrows its connection", async (t) => {
+  const [served] = await serve((queue) => void queue.first().then((one) => queue.giveBack(one, true)));
+  t.deepEqual(served, [3, 5, 4, 2, 1]);
 });

@@ -12,6 +12,7 @@ test("bytes and infinite numbers reach a remote database, and other queries keep
     t.deepEqual(checkQuery(await send([new Float32Array(2).subarray(1)])).values, [new Uint8Array(4)]);
     t.false("text" in (await send([bytes])), "an earlier release rejects it");
     t.deepEqual(await send([new Date(0), { a: 1 }]), { text: "?", values: [new Date(0).toJSON(), { a: 1 }] });
+    t.deepEqual((await send([{ a: 1, toPostgres: () => '{"a":1}' }])).values, [{ a: 1 }]);
     await t.throwsAsync(send([{ toPostgres: () => "1" }]).then(checkQuery), { message: /Convert it/ });
   }
 });
@@ -51,6 +52,16 @@ test("SQLite refuses what its changeset would lose, unless it is the only partic
     t.regex(await complaintOf(schema, [text], []), new RegExp(`^warned.*${loss}`));
     t.is(await complaintOf(schema, [text]), "");
   }
+});
+
+test("SQLite commits if a trigger only compares rowids, or a string names sqlite_sequence", async (t) => {
+  const withTrigger = (body) =>
+    complaintOf(`${plain} CREATE TRIGGER t AFTER INSERT ON x BEGIN ${body}; END`, [insert], others);
+  t.is(await withTrigger("UPDATE x SET n = 9 WHERE rowid = NEW.rowid"), "");
+  t.is(await withTrigger("DELETE FROM x WHERE n = new.n AND new.rowid <> x.rowid"), "");
+  t.regex(await withTrigger("UPDATE x SET n = NEW.rowid WHERE rowid = NEW.rowid"), /^OptionError/);
+  t.is(await complaintOf(plain, ["INSERT INTO x VALUES ('c', 'DELETE FROM sqlite_sequence')"], others), "");
+  t.regex(await complaintOf(audited, ["DELETE FROM 'sqlite_sequence'"], others), /^OptionError/);
 });
 
 test("SQLite commits if rowids stay or nothing refers to them, and warns of possible losses", async (t) => {

@@ -21,7 +21,9 @@ export class XaServer extends DatabaseServer {
 
   /** Closes the connection after any failure, so that the next attempt gets another connection. */
   async #connected<Result>(act: (ask: Ask) => Promise<Result>): Promise<Result> {
-    const connection = await this.within(this.#pool.first(), connectMs, (late) => late.release());
+    const connection = await this.within(this.#pool.first(), connectMs, (late) =>
+      this.#pool.giveBack(late, true),
+    );
     const ask: Ask = (sql) => this.within(run(connection, sql));
     let isReusable = false;
     try {
@@ -32,8 +34,8 @@ export class XaServer extends DatabaseServer {
       isReusable = hasAutocommit;
       return result;
     } finally {
-      if (isReusable) connection.release();
-      else connection.destroy();
+      if (!isReusable) connection.destroy();
+      this.#pool.giveBack(connection, isReusable);
     }
   }
 

@@ -5,12 +5,21 @@ import type { SqliteDatabase } from "./sqlite-database.ts";
 const notes = '"coterie notes"';
 const rowidInQuery = /\b(?:rowid|_rowid_|last_insert_rowid)\b/i;
 const rowidInTrigger = /\b(?:new|old)\W+(rowid|_rowid_|oid)\b/gi;
+const anyRowid = /(?:[\w"`[\]]+\.)?["`[]?\b(?:rowid|_rowid_|oid)\b["`\]]?/.source;
+/** A condition such as `WHERE rowid = NEW.rowid` only finds the row, and stores no rowid. */
+const rowidComparison = new RegExp(
+  String.raw`\b(?:WHERE|WHEN|AND|OR|ON)[\s(]+${anyRowid}\s*(?:==?|!=|<>|IS(?:\s+NOT)?|IN\s*\()\s*${anyRowid}`,
+  "gi",
+);
+/** SQLite also accepts a table's name in single quotes. */
+const prose = /('sqlite_sequence'|"[^"]*")|'[^']*'|--.*|\/\*[\s\S]*?\*\//gi;
+const codeOf = (sql: string): string => sql.replace(prose, (_, name) => name ?? " ");
 const sequenceWrite = /\b(?:UPDATE(?:\s+OR\s+\w+)?|INTO|DELETE\s+FROM)\W+(?:main\W+)?sqlite_sequence\b/i;
 
 interface RowidTable {
   readonly name: string;
   readonly keys: readonly string[];
-  /** A trigger or a full-text index refers to its rowids. */
+  /** A trigger or a full-text index may store its rowids. */
   readonly isReferenced: boolean;
 }
 
@@ -74,7 +83,9 @@ export class UnrecordedChanges {
       name,
     ).some(({ type, sql }) =>
       type === "trigger"
-        ? [...sql.matchAll(rowidInTrigger)].some(([, id]) => isImplicit(id))
+        ? [...codeOf(sql).replace(rowidComparison, "").matchAll(rowidInTrigger)].some(([, id]) =>
+            isImplicit(id!),
+          )
         : optionOf(sql, "content") === name.toLowerCase() &&
           isImplicit(optionOf(sql, "content_rowid") ?? "rowid"),
     );
@@ -83,7 +94,7 @@ export class UnrecordedChanges {
 
   sawQuery(text: string, hasChangedRows: boolean): void {
     this.#namesRowids ||= rowidInQuery.test(text);
-    this.#writesSequence ||= hasChangedRows && sequenceWrite.test(text);
+    this.#writesSequence ||= hasChangedRows && sequenceWrite.test(codeOf(text));
   }
 
   /**
