@@ -60,6 +60,7 @@ test("SQLite commits if a trigger only compares rowids, or a string names sqlite
   t.is(await withTrigger("UPDATE x SET n = 9 WHERE rowid = NEW.rowid"), "");
   t.is(await withTrigger("DELETE FROM x WHERE n = new.n AND new.rowid <> x.rowid"), "");
   t.regex(await withTrigger("UPDATE x SET n = NEW.rowid WHERE rowid = NEW.rowid"), /^OptionError/);
+  t.regex(await withTrigger("UPDATE x SET n = rowid WHERE rowid = NEW.rowid"), /^OptionError/);
   t.is(await complaintOf(plain, ["INSERT INTO x VALUES ('c', 'DELETE FROM sqlite_sequence')"], others), "");
   t.regex(await complaintOf(audited, ["DELETE FROM 'sqlite_sequence'"], others), /^OptionError/);
 });

@@ -14,6 +14,12 @@ const rowidComparison = new RegExp(
 /** SQLite also accepts a table's name in single quotes. */
 const prose = /('sqlite_sequence'|"[^"]*")|'[^']*'|--.*|\/\*[\s\S]*?\*\//gi;
 const codeOf = (sql: string): string => sql.replace(prose, (_, name) => name ?? " ");
+/** A trigger's statements that name a rowid outside such conditions, and so may store the one that they find. */
+const storingCodeOf = (sql: string): string =>
+  codeOf(sql)
+    .split(";")
+    .filter((statement) => new RegExp(anyRowid, "i").test(statement.replace(rowidComparison, "")))
+    .join(";");
 const sequenceWrite = /\b(?:UPDATE(?:\s+OR\s+\w+)?|INTO|DELETE\s+FROM)\W+(?:main\W+)?sqlite_sequence\b/i;
 
 interface RowidTable {
@@ -83,9 +89,7 @@ export class UnrecordedChanges {
       name,
     ).some(({ type, sql }) =>
       type === "trigger"
-        ? [...codeOf(sql).replace(rowidComparison, "").matchAll(rowidInTrigger)].some(([, id]) =>
-            isImplicit(id!),
-          )
+        ? [...storingCodeOf(sql).matchAll(rowidInTrigger)].some(([, id]) => isImplicit(id!))
         : optionOf(sql, "content") === name.toLowerCase() &&
           isImplicit(optionOf(sql, "content_rowid") ?? "rowid"),
     );
