@@ -89,6 +89,14 @@ export const planted: readonly PlantedBug[] = [
     "dht-siblings",
   ),
   bug(
+    "stand-in-drops-tombstones",
+    "discards a tombstone that the lost holder has not received",
+    "rebalancing/rebalancer.ts",
+    { find: "if (isOwned && !complete.covers(after, upTo)) return;", replace: "" },
+    20,
+    "dht-one-copy",
+  ),
+  bug(
     "acknowledged-but-not-stored",
     "acknowledges a value without storing it",
     "kademlia/kademlia-core.ts",

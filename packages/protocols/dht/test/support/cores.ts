@@ -23,6 +23,8 @@ export class Table {
   /** Pairs of nodes whose messages are lost, as `a>b`. */
   cut = new Set();
   settled = new Set();
+  /** The members that a node sees, if they differ from `members`. */
+  views = new Map();
 
   constructor(count, { kind = "members", origin = 0, ...options } = {}) {
     this.now = origin;
@@ -66,7 +68,10 @@ export class Table {
     };
     const create = {
       members: () =>
-        new DhtCore({ ...common, currentPlacement: placementByMembers(common, () => this.members) }),
+        new DhtCore({
+          ...common,
+          currentPlacement: placementByMembers(common, () => this.views.get(id) ?? this.members),
+        }),
       ring: () =>
         new DhtCore({
           ...common,

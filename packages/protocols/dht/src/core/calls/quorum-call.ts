@@ -18,6 +18,8 @@ export class QuorumCall {
   entry: Entry | undefined;
   /** Whether this read is part of a write. */
   isForWrite = false;
+  /** Whether a node has replied that only stands in for the key's lost holder. */
+  isPartial = false;
   needed: number;
   /** Number of replicas to ask at a time. */
   readonly width: number;
@@ -93,6 +95,7 @@ export class QuorumCall {
 
   answered(node: NodeId, status: ReplicaStatus | undefined, said: Omit<Answer, "foundedAt">): void {
     this.#waiting.delete(node);
+    if (status?.partial) this.isPartial = true;
     this.#answers.set(node, { ...said, foundedAt: status?.foundedAt ?? 0 });
   }
 

@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import type { TableStatus } from "../../gen/dht.ts";
 import type { Placement } from "../placement/member-placement.ts";
 import type { Replica } from "../storage/replica.ts";
 
@@ -46,6 +47,12 @@ export class Roster {
   /** Whether the absent nodes and this many silent ones are fewer than the copies of a key. */
   tolerates(silent: number): boolean {
     return this.absent.length + silent < Math.max(1, this.#replica.state.members);
+  }
+
+  /** Whether this member may see no holder of a key, while a peer sees more of the table. */
+  seesLessThan(peer: TableStatus): boolean {
+    const { arcs, members } = this.#placement;
+    return arcs.length > 0 && this.isInDoubt && !peer.inDoubt && peer.rosterSize > members.length;
   }
 
   change(placement: Placement): void {

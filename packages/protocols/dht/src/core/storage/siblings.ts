@@ -72,6 +72,19 @@ interface Writes {
   readonly last: Map<string, number>;
 }
 
+/** Number of recent dots that a node remembers at least. It remembers at most twice as many. */
+const recentMax = 8_192;
+
+/** The circumstances of a write, which decide whether its read shows all earlier uses of a writer id. */
+interface Circumstances {
+  /** The write must keep the values that its caller has not seen. */
+  readonly keepsUnseen?: boolean;
+  /** One node is a quorum, so an earlier write may be on another node only. */
+  readonly hasOneHolder?: boolean;
+  /** The read is known to lack the key's history. */
+  readonly isPartial?: boolean;
+}
+
 /**
  * Assigns a dot to each write of this node. In a version vector, a number includes all earlier numbers of its writer id. So
  * each write must have seen the previous write with its id. A concurrent write has not seen the previous write, so it gets
@@ -81,6 +94,9 @@ export class Dots {
   readonly #node: string;
   readonly #start: string;
   readonly #writes: Map<string, Writes> = new Map();
+  /** The last number by writer id and key, in two generations. */
+  #recent: Map<string, number> = new Map();
+  #older: Map<string, number> = new Map();
   #last = 0;
 
   /** `epoch` counts the restarts of the node, and `opening` the earlier openings of the table in this epoch. */
@@ -97,9 +113,11 @@ export class Dots {
   }
 
   /** The dot for a write that has seen `seen`. Reuses a writer id of an earlier epoch if possible, to keep vectors short. */
-  next(key: string, there: Seen, seen: Seen, wallMs: number): Dot {
+  next(key: string, there: Seen, seen: Seen, wallMs: number, about: Circumstances = {}): Dot {
     const { last } = this.#writes.get(key)!;
-    const latest = (name: string): number => Math.max(there.get(name) ?? 0, last.get(name) ?? 0);
+    if (about.isPartial && about.keepsUnseen) return this.#nextFromMemory(key, seen, wallMs);
+    const latest = (name: string): number =>
+      Math.max(there.get(name) ?? 0, last.get(name) ?? 0, about.keepsUnseen ? this.#recall(key, name) : 0);
     const isFree = (name: string): boolean => latest(name) <= (seen.get(name) ?? 0);
     let writer = [...there.keys()].find((name) => name.startsWith(`${this.#node}#`) && isFree(name));
     for (let i = 0; writer === undefined; i++) {
@@ -109,7 +127,30 @@ export class Dots {
     // Numbers follow the wall clock, so that values sort by date. The clock may have been set back since the last restart.
     this.#last = Math.max(this.#last + 1, Math.floor(wallMs), (seen.get(writer) ?? 0) + 1);
     last.set(writer, this.#last);
+    if (about.hasOneHolder) this.#remember(key, writer);
     return { writer, number: this.#last };
+  }
+
+  /** Uses a fresh writer id, or one whose last use this node remembers. These ids have no `#`, so no read makes them free. */
+  #nextFromMemory(key: string, seen: Seen, wallMs: number): Dot {
+    const prefix = `${this.#node}~${this.#start}.`;
+    const free = [...seen].find(
+      ([name, number]) => name.startsWith(prefix) && this.#recall(key, name) === number,
+    );
+    this.#last = Math.max(this.#last + 1, Math.floor(wallMs));
+    const writer = free?.[0] ?? prefix + this.#last.toString(36);
+    this.#remember(key, writer);
+    return { writer, number: this.#last };
+  }
+
+  #recall(key: string, writer: string): number {
+    const id = `${writer} ${key}`;
+    return this.#recent.get(id) ?? this.#older.get(id) ?? 0;
+  }
+
+  #remember(key: string, writer: string): void {
+    if (this.#recent.size >= recentMax) [this.#older, this.#recent] = [this.#recent, new Map()];
+    this.#recent.set(`${writer} ${key}`, this.#last);
   }
 
   end(key: string): void {

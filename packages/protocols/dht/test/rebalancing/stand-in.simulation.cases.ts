@@ -1,0 +1,118 @@
+// A node that stands in for a lost holder, or was cut off, does not answer for what it has not seen.
+import { simulate, World } from "@coterie/simulation";
+import test from "ava";
+import { suite } from "../../simulation/dht-one-copy.suite.ts";
+import { Dots } from "../../src/core/storage/siblings.ts";
+import { createDht } from "../../src/index.ts";
+import { Table } from "../support/cores.ts";
+
+const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
+
+/** Two nodes with one copy. Calls go through n1, and concern a key of n2. */
+async function cart() {
+  let members = ["n1", "n2"];
+  const warnings = [];
+  const warn = (text) => warnings.push(text);
+  const start = (host) =>
+    createDht(Object.assign(host, { warn }), { members: () => members, copies: 1, siblings: true });
+  const world = new World({ seed: 1, nodes: 2, start });
+  await world.runFor(2_000);
+  const owners = await world.call("n1", (table) => Promise.all(keys.map((key) => table.owners(key))));
+  const key = keys[owners.flat().indexOf("n2")];
+  const call = (name, ...rest) => world.call("n1", (table) => table[name](key, ...rest));
+  const holder = (what) => {
+    members = what === "crash" ? ["n1"] : ["n1", "n2"];
+    world[what]("n2");
+    return world.runFor(2_000);
+  };
+  await call("put", "empty");
+  return { world, call, holder, warnings };
+}
+
+for (const event of ["nothing else", "a restart of the writer", "an accepted loss"])
+  test.serial(`writes during an outage keep an unseen sibling, after ${event}`, async (t) => {
+    const { world, call, holder } = await cart();
+    const { seen } = await call("get");
+    await call("put", "milk", { seen });
+    if (event.includes("restart")) for (const what of ["crash", "start"]) world[what]("n1");
+    await holder("crash");
+    if (event.includes("loss")) await world.call("n1", (table) => table.acceptLoss());
+    for (const item of ["tea", "rice"]) await call("put", item, { seen });
+    t.deepEqual((await call("get")).values, ["tea", "rice"]);
+    await holder("start");
+    t.deepEqual((await call("get")).values, ["milk", "tea", "rice"]);
+  });
+
+test.serial("successive writes at a stand-in do not lengthen the context", async (t) => {
+  const { call, holder } = await cart();
+  await holder("crash");
+  const contexts = [""];
+  for (let i = 0; i < 4; i++) {
+    await call("put", i, { seen: contexts[i] });
+    contexts.push((await call("get")).seen);
+  }
+  t.is(contexts[4].length, contexts[1].length);
+});
+
+test.serial("a deletion at a stand-in still removes its writer's earlier value, and warns", async (t) => {
+  const { call, holder, warnings } = await cart();
+  await holder("crash");
+  await call("put", "tea");
+  for (let i = 0; i < 2; i++) await call("delete");
+  await holder("start");
+  t.deepEqual((await call("get")).values, []);
+  t.is(warnings.filter((text) => text.includes("only holder")).length, 1);
+});
+
+test("a writer id whose last use is forgotten is not used again at a stand-in", (t) => {
+  const dots = new Dots("a", 1);
+  const write = (key, seen = new Map()) => {
+    dots.begin(key);
+    const dot = dots.next(key, seen, seen, 0, { isPartial: true, keepsUnseen: true });
+    dots.end(key);
+    return dot;
+  };
+  const { writer, number } = write("cart");
+  for (let i = 0; i < 2 ** 14; i++) write(`k${i}`);
+  t.not(write("cart", new Map([[writer, number]])).writer, writer);
+});
+
+test("a stand-in keeps its tombstones until the lost holder has them", (t) => {
+  const table = new Table(2, { copies: 1, keepDeletedMs: 10_000 });
+  for (const key of keys) table.put("n1", key, "old");
+  table.fail("n2");
+  table.run(1_000);
+  for (const key of keys) t.is(table.delete("n1", key), "done");
+  table.run(20_000);
+  table.join("n2");
+  table.run(10_000);
+  t.deepEqual(
+    table.members.map((id) => table.metrics(id).entries),
+    [0, 0],
+  );
+});
+
+test("a pair that was cut off restores no deleted key, although the members return one by one [slow]", (t) => {
+  const table = new Table(7, { keepDeletedMs: 10_000 });
+  const [pair, rest] = [table.members.slice(0, 2), table.members.slice(2)];
+  for (const key of keys) table.put("n3", key, "old");
+  for (const side of [pair, rest]) for (const id of side) table.views.set(id, side);
+  table.run(2_000);
+  for (const key of keys.slice(1)) t.is(table.delete("n3", key), "done");
+  table.run(20_000);
+  for (const id of rest) {
+    table.views.set("n1", [...table.views.get("n1"), id]);
+    table.run(400);
+  }
+  table.views.clear();
+  table.run(5_000);
+  t.deepEqual(keys.map((key) => table.get("n1", key)).filter(Boolean), ["old"]);
+  for (const id of pair) t.is(table.metrics(id).complete, 1);
+});
+
+test.serial("worlds with one copy keep exactly the items that were not deleted [slow]", async (t) => {
+  for (let seed = 1; seed <= 3; seed++) {
+    const report = await simulate({ ...suite, seed });
+    t.true(report.ok, report.story);
+  }
+});
