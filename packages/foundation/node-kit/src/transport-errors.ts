@@ -195,7 +195,9 @@ export class StreamInterruptedError extends TransportError {
   readonly code = "ERR_STREAM_INTERRUPTED";
   readonly offset: number;
   constructor(from: NodeId, name: string, offset: number) {
-    super(`"${from}" stopped sending at byte ${offset} of "${name}": fetch it again from that offset`);
+    super(
+      `"${from}" stopped sending at byte ${offset} of "${name}": fetch it again from that offset. If its source is slow, raise silenceMs on both nodes`,
+    );
     this.offset = offset;
   }
 

@@ -6,5 +6,5 @@ export { failureOf } from "./failure.ts";
 export type { CleanupMethod, Handler, IncomingCall, Method, ServeOptions } from "./method.ts";
 export { createRpc, type Rpc, type RpcDependencies, type RpcOptions } from "./rpc.ts";
 export { Sending } from "./sending.ts";
-export type { StreamSource } from "./streams/outgoing.ts";
+export type { StreamSource } from "./streams/source.ts";
 export { createStreams, type FetchOptions, type Streams, type StreamsOptions } from "./streams/streams.ts";

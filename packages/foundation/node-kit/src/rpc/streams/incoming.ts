@@ -2,6 +2,7 @@ import type { Cancel, Clock, NodeId } from "@coterie/ports";
 import { StreamKind, type StreamMessage } from "../../gen/stream.ts";
 import { StreamFailedError, StreamInterruptedError } from "../../transport-errors.ts";
 import { release } from "../../wire/release.ts";
+import { sourceSilencesMax } from "./source.ts";
 
 export interface IncomingBounds {
   /** The bytes of one stream that may be in flight or waiting to be read. Default: 1 MiB. */
@@ -39,6 +40,8 @@ export class IncomingStream {
   #error: unknown;
   #resumes = 0;
   #heardAt: number;
+  /** Until when a slow source may delay the next byte, over all attempts. */
+  #patienceEnds: number | undefined;
   #cancelWake: Cancel = () => {};
   #wakeReader: (() => void) | undefined;
 
@@ -58,7 +61,12 @@ export class IncomingStream {
   /** Handles a message from the writer. Messages for earlier attempts are ignored. */
   receive(message: StreamMessage): void {
     if (message.id !== this.#id || this.#done) return;
-    this.#heardAt = this.#parts.clock.now();
+    const now = this.#parts.clock.now();
+    if (message.kind === StreamKind.WAITING) {
+      this.#patienceEnds ??= now + sourceSilencesMax * this.#parts.silenceMs;
+      if (now >= this.#patienceEnds) return;
+    }
+    this.#heardAt = now;
     if (message.kind === StreamKind.FAILURE)
       this.fail(new StreamFailedError(this.#parts.from, this.#parts.name, message.code, message.message));
     else if (message.offset !== this.#received) {
@@ -69,6 +77,7 @@ export class IncomingStream {
       this.#wakeReader?.();
     } else if (message.kind === StreamKind.DATA) {
       this.#resumes = 0;
+      this.#patienceEnds = undefined;
       this.#received += message.data.length;
       this.#waiting.push(message.data);
       this.#wakeReader?.();

@@ -4,19 +4,12 @@ import { StreamKind, StreamMessage } from "../../gen/stream.ts";
 import type { LateAnswers } from "../../network/late-answers.ts";
 import { sendWhenRoom } from "../../network/outbox-room.ts";
 import { failureOf } from "../failure.ts";
+import { bytesOf, type OfferedSource, piecesOf, sourceSilencesMax } from "./source.ts";
 
 /** A message whose fields all have their defaults. */
 export const emptyMessage: StreamMessage = StreamMessage.decode(new Uint8Array(0));
 
-/**
- * Yields the bytes of a stream, starting at an offset, in pieces of any length. May be called again for the same bytes, to
- * resume the stream. `signal` is aborted when the reader has stopped. The pieces are not copied, so the source must not modify
- * them afterwards.
- */
-export type StreamSource = (
-  offset: number,
-  request: { readonly from: NodeId; readonly signal: AbortSignal },
-) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+const reportsPerSilence = 3;
 
 export interface OutgoingParts {
   readonly channel: Channel<StreamMessage>;
@@ -34,6 +27,9 @@ export class OutgoingStream {
   readonly #abort = new AbortController();
   #credit: number;
   #creditGrown: (() => void) | undefined;
+  /** Set while the source works on the piece at this offset. */
+  #awaited: { readonly offset: number; ticks: number } | undefined;
+  #cancelTick: Cancel | undefined;
 
   constructor(credit: number, parts: OutgoingParts) {
     this.#credit = credit;
@@ -48,17 +44,21 @@ export class OutgoingStream {
 
   /** The reader has stopped. */
   cancel(): void {
+    this.#cancelTick?.();
     withoutContext(() => this.#abort.abort());
     this.#creditGrown?.();
   }
 
   /** Sends the source's bytes, starting at the offset. Never rejects: failures are sent to the reader. */
-  async run(source: StreamSource, offset: number): Promise<void> {
+  async run(source: OfferedSource, offset: number): Promise<void> {
     const { signal } = this.#abort;
     const { to: from, chunkBytes } = this.#parts;
     let at = offset;
     try {
-      for await (const piece of source(offset, { from, signal })) {
+      this.#awaitPiece(at);
+      for await (const produced of piecesOf(source(offset, { from, signal }))) {
+        this.#awaited = undefined;
+        const piece = bytesOf(produced);
         for (let i = 0; i < piece.length && !signal.aborted; i += chunkBytes) {
           const data = piece.subarray(i, i + chunkBytes);
           if (at + data.length > this.#credit) await this.#moreCredit(at + data.length);
@@ -67,13 +67,34 @@ export class OutgoingStream {
           at += data.length;
         }
         if (signal.aborted) return;
+        this.#awaitPiece(at);
       }
       await this.#send({ kind: StreamKind.END, offset: at });
     } catch (error) {
       await this.#send({ kind: StreamKind.FAILURE, ...failureOf(error) });
     } finally {
+      this.#cancelTick?.();
       this.#abort.abort();
     }
+  }
+
+  #awaitPiece(offset: number): void {
+    this.#awaited = { offset, ticks: 0 };
+    if (this.#cancelTick === undefined) this.#reportWaiting();
+  }
+
+  /** Tells the reader that the source is slow, because the reader would take silence for a loss. */
+  #reportWaiting(): void {
+    const { channel, clock, to, id, silenceMs } = this.#parts;
+    this.#cancelTick = clock.wake(clock.now() + silenceMs / reportsPerSilence, () => {
+      this.#cancelTick = undefined;
+      const awaited = this.#awaited;
+      if (awaited === undefined || ++awaited.ticks > reportsPerSilence * sourceSilencesMax) return;
+      this.#reportWaiting();
+      // At the first tick, the wait may only just have begun.
+      if (awaited.ticks > 1)
+        channel.send(to, { ...emptyMessage, kind: StreamKind.WAITING, id, offset: awaited.offset });
+    });
   }
 
   /** Waits for room in the outbox. Resolves with false if the reader is unreachable. */

@@ -1,3 +1,4 @@
+import { emitWarning } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../../gen/stream.ts";
@@ -5,7 +6,8 @@ import { LateAnswers } from "../../network/late-answers.ts";
 import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../../transport-errors.ts";
 import { Sending } from "../sending.ts";
 import { type IncomingBounds, IncomingStream } from "./incoming.ts";
-import { emptyMessage, OutgoingStream, type StreamSource } from "./outgoing.ts";
+import { emptyMessage, OutgoingStream } from "./outgoing.ts";
+import type { OfferedSource } from "./source.ts";
 
 export interface StreamsOptions extends Partial<IncomingBounds> {
   /** The name of the channel for streams. It uses the bulk lane. Default: `stream`. */
@@ -34,7 +36,7 @@ export interface FetchOptions {
  */
 export interface Streams extends Disposable {
   /** Lets peers read a stream by its name, until the result is disposed of. Throws `StreamInUseError`. */
-  offer(name: string, source: StreamSource): Disposable;
+  offer(name: string, source: OfferedSource): Disposable;
   /**
    * Reads a stream from a peer. Throws `StreamFailedError` if the source throws, `StreamInterruptedError` (with the offset to
    * continue at) if the peer stops responding, or the signal's reason.
@@ -68,12 +70,13 @@ export function createStreams(
 
   const channel = transport.open(options.channel ?? "stream", StreamMessage, { lane: "bulk", lend: true });
   const late = new LateAnswers(transport, channel);
-  const sources = new Map<string, StreamSource>();
+  const sources = new Map<string, OfferedSource>();
   const outgoing = new Map<string, OutgoingStream>();
   const incoming = new Map<number, { from: NodeId; stream: IncomingStream }>();
   // The first id is derived from the current time, so that ids are never reused after a restart.
   let lastId = Math.floor(clock.wall()) * 1_024;
   let closed = false;
+  let hasWarned = false;
 
   const ended = (): void => {
     if (incoming.size + outgoing.size === 0) late.clear();
@@ -86,6 +89,13 @@ export function createStreams(
     if (source === undefined) return refuse("ERR_UNKNOWN_STREAM", `"${name}" is not offered here`);
     if (outgoing.size >= outgoingMax)
       return refuse("ERR_OVERLOADED", `${outgoingMax} streams are being read`);
+    // This is no proof, because `length` counts neither default nor rest parameters.
+    if (offset > 0 && source.length === 0 && !hasWarned) {
+      hasWarned = true;
+      emitWarning(
+        `the stream "${name}" continues at byte ${offset}, but its source seems to take no offset. It must start at the offset in its first parameter, or "${from}" gets wrong bytes.`,
+      );
+    }
     const key = `${from} ${id}`;
     const stream = new OutgoingStream(credit, { channel, clock, to: from, id, chunkBytes, silenceMs, late });
     outgoing.set(key, stream);
