@@ -1,3 +1,8 @@
+import type { SendOptions } from "@coterie/ports";
+
+/** A message with this very object as its options does not wait for the end of the turn, which may come after a lease's. */
+export const atOnce: SendOptions = { urgent: true };
+
 /** A link with messages to send at the end of the turn. */
 export interface Flushable {
   flush(): void;

@@ -19,7 +19,7 @@ export interface PusherOptions {
    */
   readonly attemptsMax?: number;
   /**
-   * A worker that sends no report for this time is considered lost. Workers report three times within it. Default: 15,000 ms.
+   * A worker that sends no report or result for this time is considered lost. Workers report three times within it. Default: 15,000 ms.
    */
   readonly leaseMs?: number;
   /** The maximum number of tasks that wait for a worker. Default: 10,000. */
@@ -54,6 +54,8 @@ interface Worker {
   leaseEnds: number;
   /** The highest `sequence` that has arrived. Earlier tasks cannot be on their way any more. */
   arrived: number;
+  /** When its last result arrived. Until then, it may have been too busy to read later tasks. */
+  resultAt: number;
   readonly jobs: Map<number, Job>;
 }
 
@@ -140,9 +142,9 @@ export function createPusher<Task>(
     const held = new Set(holding);
     for (const job of worker.jobs.values())
       if (held.has(job.id)) worker.arrived = Math.max(worker.arrived, job.sequence);
-    if (channel.isTransferring?.(id))
-      for (const job of worker.jobs.values())
-        if (job.sequence > worker.arrived) job.handedOutAt = clock.now();
+    const underwayAt = channel.isTransferring?.(id) ? clock.now() : worker.resultAt;
+    for (const job of worker.jobs.values())
+      if (job.sequence > worker.arrived) job.handedOutAt = Math.max(job.handedOutAt, underwayAt);
     const lost = [...worker.jobs.values()].filter(
       (job) => !held.has(job.id) && job.handedOutAt + leaseMs <= clock.now(),
     );
@@ -165,6 +167,7 @@ export function createPusher<Task>(
         credit: 0,
         leaseEnds: 0,
         arrived: 0,
+        resultAt: Number.NEGATIVE_INFINITY,
         jobs: new Map(),
       };
       worker.credit = message.credit;
@@ -177,6 +180,8 @@ export function createPusher<Task>(
       const job = worker?.jobs.get(message.id);
       if (worker === undefined || job === undefined) return;
       worker.jobs.delete(message.id);
+      worker.resultAt = clock.now();
+      worker.leaseEnds = worker.resultAt + leaseMs;
       worker.arrived = Math.max(worker.arrived, job.sequence);
       if (message.code === "") job.resolve();
       else job.reject(new TaskFailedError(message.code, message.message));

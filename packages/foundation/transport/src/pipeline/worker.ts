@@ -4,6 +4,8 @@ import { failureOf } from "@coterie/node-kit/rpc";
 import type { Cancel, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";
+import { atOnce } from "../outbox/flush-queue.ts";
+import { Starts } from "./starts.ts";
 
 export interface WorkerOptions {
   /** The name of the channel for tasks. Pushers must use the same name. Default: `pipeline`. */
@@ -50,7 +52,9 @@ export function createWorker<Task>(
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
   const channel = transport.open(options.channel ?? "pipeline", PipelineMessage, { lane: "bulk" });
   const held = new Map<NodeId, Held>();
+  const starts = new Starts(clock, leaseMs / 100);
   let cancelReady: Cancel = () => {};
+  let reportsAt = 0;
   let isDraining = false;
   let isClosed = false;
 
@@ -63,7 +67,8 @@ export function createWorker<Task>(
   };
   const ready = (): void => {
     say(isDraining ? 0 : credit);
-    cancelReady = clock.wake(clock.now() + leaseMs / 3, ready);
+    reportsAt = clock.now() + leaseMs / 3;
+    cancelReady = clock.wake(reportsAt, ready);
   };
 
   /** Tasks are tracked for each incarnation, because a restarted pusher reuses task ids. */
@@ -75,22 +80,35 @@ export function createWorker<Task>(
     return fresh;
   };
 
-  const work = async (from: NodeId, { incarnation, id, body }: PipelineMessage): Promise<void> => {
-    const { tasks } = heldFor(from, incarnation);
-    tasks.add(id);
-    const done = { ...empty, kind: PipelineKind.DONE, incarnation, id };
+  const start = (from: NodeId, { incarnation, id, body }: PipelineMessage, { tasks }: Held): void => {
+    if (isClosed) return;
+    const answer = (code: string, message: string): void => {
+      const done = { ...empty, kind: PipelineKind.DONE, incarnation, id, code, message };
+      // If the report is overdue, tasks keep the event loop busy, and only their results can renew the lease.
+      if (channel.send(from, done, clock.now() > reportsAt ? atOnce : undefined)) tasks.delete(id);
+      else void sendWhenRoom(channel, from, done).finally(() => tasks.delete(id));
+    };
+    const fail = (error: unknown): void => {
+      const { code, message } = failureOf(error);
+      answer(code, message);
+    };
     try {
-      await withoutContext(() => handler(codec.decode(body), from));
-      await sendWhenRoom(channel, from, done);
+      const result = withoutContext(() => handler(codec.decode(body), from));
+      if (typeof result?.then === "function") Promise.resolve(result).then(() => answer("", ""), fail);
+      else answer("", "");
     } catch (error) {
-      await sendWhenRoom(channel, from, { ...done, ...failureOf(error) });
-    } finally {
-      tasks.delete(id);
+      fail(error);
     }
   };
 
   channel.receive((from, message) => {
-    if (message.kind === PipelineKind.TASK && pushers.includes(from)) void work(from, message);
+    if (message.kind !== PipelineKind.TASK || !pushers.includes(from)) return;
+    const ofPusher = heldFor(from, message.incarnation);
+    ofPusher.tasks.add(message.id);
+    starts.add({
+      start: () => start(from, message, ofPusher),
+      isRunning: () => ofPusher.tasks.has(message.id),
+    });
   });
 
   const close = (): void => {

@@ -1,7 +1,8 @@
 import { withoutContext } from "@coterie/node-kit";
-import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
+import type { Cancel, Clock, Codec, NodeId, SendOptions, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PublishKind, PublishMessage } from "../gen/publish.ts";
+import { atOnce } from "../outbox/flush-queue.ts";
 import { Publisher, type PublisherBounds } from "./publisher.ts";
 
 export interface TopicsOptions extends Partial<PublisherBounds> {
@@ -80,22 +81,21 @@ export function createTopics<Message>(
   let cancelRenewal: Cancel = () => {};
   /** The publishers that have refused a connection since the last renewal. */
   const awaited = new Set<NodeId>();
+  let renewsAt = 0;
   let lastNumber = 0;
   let closed = false;
 
-  const ask = (node: NodeId, subscription = 0, topic = ""): void => {
+  const ask = (node: NodeId, subscription = 0, topic = "", how: SendOptions = { urgent: true }): void => {
     const prefixes = [...new Set([...(wanted.get(node)?.subscriptions ?? [])].map(({ prefix }) => prefix))];
-    channel.send(
-      node,
-      { ...empty, kind: PublishKind.SUBSCRIBE, prefixes, subscription, topic },
-      { urgent: true },
-    );
+    channel.send(node, { ...empty, kind: PublishKind.SUBSCRIBE, prefixes, subscription, topic }, how);
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
-  const renew = (): void => {
+  const renew = (how?: SendOptions): void => {
     awaited.clear();
-    for (const node of wanted.keys()) ask(node);
-    cancelRenewal = clock.wake(clock.now() + leaseMs / 3, renew);
+    for (const node of wanted.keys()) ask(node, 0, "", how);
+    renewsAt = clock.now() + leaseMs / 3;
+    cancelRenewal();
+    cancelRenewal = clock.wake(renewsAt, () => renew());
   };
   // This renewal waits in the outbox, and reaches the publisher's next process with the first connection.
   const stopHints = transport.onUnreachable?.((node) => {
@@ -117,6 +117,8 @@ export function createTopics<Message>(
     if (missed > 0x7fff_ffff) return;
     heard.incarnation = incarnation;
     heard.sequence = sequence;
+    // Receivers that compute keep the timer from running.
+    if (clock.now() > renewsAt) renew(atOnce);
     const content = codec.decode(message.body);
     const errors: unknown[] = [];
     const running: Promise<unknown>[] = [];
