@@ -28,7 +28,10 @@ export interface FirstGroupAnswers<Response> extends GroupAnswers<Response> {
 function needed(need: GroupCallOptions["need"], size: number): number {
   if (need === undefined || need === "all") return size;
   if (need === "majority") return Math.floor(size / 2) + 1;
-  return need === "first" ? 1 : need;
+  if (need === "first") return 1;
+  // A number may come as text, as from an environment variable.
+  if (Number.parseFloat(String(need)) === Number(need)) return need;
+  throw new InvalidOptionError(`need must be "all", "majority", "first" or a number, not "${String(need)}"`);
 }
 
 /**

@@ -137,3 +137,13 @@ test("a later change to the array of nodes does not affect the call", async (t) 
   ids.push("c");
   await t.throwsAsync(all, { instanceOf: GroupCallError });
 });
+
+test("an unknown need is refused before any call, and a number may be text", async (t) => {
+  const { rpc, ids } = group(t, { a: "answers", b: "answers" });
+  for (const need of ["quorum", "", null, Number.NaN, {}]) {
+    const call = callGroup(rpc, ids, ask, "?", { need });
+    t.is(rpc.metrics().calls, 0);
+    await t.throwsAsync(call, { code: "ERR_INVALID_OPTION" });
+  }
+  for (const need of ["2", 1.5]) t.is((await callGroup(rpc, ids, ask, "?", { need })).answers.length, 2);
+});
