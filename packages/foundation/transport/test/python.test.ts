@@ -148,3 +148,26 @@ needs(
   await createRpc({ transport, clock }).call("python", method("Stop"), 0, { timeoutMs: 60_000 });
   await running;
 });
+
+needs(
+  "python3-zmq and python3-cryptography",
+  hasZmq,
+  test.serial,
+)("Python accepts a response without a value, and connects again after a long silence", async (t) => {
+  const transport = await listenOnLoopback(t, "node");
+  createRpc({ transport, clock }).serve(method("Store"), (code) => {
+    if (code) throw Object.assign(new Error("failed"), { code });
+  });
+  const said = await script(
+    t,
+    transport.address,
+    "None",
+    `
+for silence in 0, 60:
+    peer.sent_at["node"] -= silence
+    print(rpc.call("node", "Store", "", timeout=60), peer.connections)
+try: rpc.call("node", "Store", "nothing", timeout=60)
+except RemoteError as error: print(error.args[0])`,
+  );
+  t.is(said, "None 1\nNone 2\nnothing\n");
+});

@@ -35,9 +35,12 @@ class Pattern:
             self.peer.run(lambda: self.answers[node, id], timeout)
         finally:
             answer = self.answers.pop((node, id))
-        if answer.code:
+        if self.has_failed(answer):
             raise RemoteError(answer.code, answer.message)
         return answer
+
+    def has_failed(self, answer):
+        return bool(answer.code)
 
     def answered(self, node, answer):
         if answer.incarnation == self.peer.incarnation and (node, answer.id) in self.answers:
@@ -60,7 +63,11 @@ class Rpc(Pattern):
 
     def call(self, node, method, request, timeout=10):
         fields = dict(method=hash_of(method), timeout_ms=int(timeout * 1000), body=to_json(request))
-        return from_json(self.ask(node, timeout, kind=self.REQUEST, **fields).body)
+        answer = self.ask(node, timeout, kind=self.REQUEST, **fields)
+        return None if answer.code == "nothing" else from_json(answer.body)
+
+    def has_failed(self, answer):
+        return answer.kind == self.FAILURE
 
     def receive(self, node, message):
         if message.kind in (self.RESPONSE, self.FAILURE):

@@ -16,6 +16,7 @@ from messages import HELLO, LINK, decode, encode
 RECORDS = b"\xc7\x01"
 CONTROL = b"\xc8"
 QUESTION, ANSWER, REFUSAL = 4, 5, 6
+SILENCE_MAX = 50  # seconds; a node forgets a connection after 60
 
 
 def control(kind, **fields):
@@ -61,6 +62,7 @@ class Peer:
         self.connections = 0
         self.addresses = {}  # by node
         self.dealers = {}  # by node
+        self.sent_at = {}  # by node
         self.senders = {}  # the node and lane of each admitted connection, by routing id
         self.receivers = {}  # by the id of the channel
         self.every_second = [self._heartbeat]
@@ -87,6 +89,7 @@ class Peer:
             parts.append(self.keys.proof(node, routing_id, hello))
         dealer.connect(address)
         dealer.send_multipart(parts)
+        self.sent_at[node] = time.monotonic()
 
     def open(self, channel, receiver):
         """Calls receiver(node, payload) with each record of the channel."""
@@ -122,9 +125,12 @@ class Peer:
         self.context.destroy(linger=1000)
 
     def _send(self, node, frame):
+        if node in self.dealers and time.monotonic() - self.sent_at[node] > SILENCE_MAX:
+            self.connect(node, self.addresses[node])
         if node not in self.dealers or not self.dealers[node].poll(0, zmq.POLLOUT):
             return False
         self.dealers[node].send(frame)
+        self.sent_at[node] = time.monotonic()
         return True
 
     def _heartbeat(self):
