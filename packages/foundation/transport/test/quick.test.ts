@@ -6,6 +6,8 @@ import "./all-patterns/deployments.cases.ts";
 import "./rpc/generated-service.cases.ts";
 import "./rpc/group.cases.ts";
 import "./all-patterns/interrupted.cases.ts";
+import "./all-patterns/limits.cases.ts";
+import "./all-patterns/slow-code.cases.ts";
 import "./wire/json-codec.cases.ts";
 import "./security/keys.cases.ts";
 import "./wire/lent.cases.ts";

@@ -12,16 +12,18 @@ const renewalsMax = 4;
 export class PendingHandshakes {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #max: number;
   readonly #byAddress = new Map<string, Map<Socket, Cancel>>();
   #count = 0;
 
-  constructor(clock: Clock, timeoutMs: number) {
+  constructor(clock: Clock, timeoutMs: number, max: number = handshakesMax) {
+    this.#max = max;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
   }
 
   add(socket: Socket, address: string): void {
-    if (this.#count >= handshakesMax) this.#evict();
+    if (this.#count >= this.#max) this.#evict();
     const sockets = this.#byAddress.get(address) ?? new Map<Socket, Cancel>();
     this.#byAddress.set(address, sockets);
     const wait = (bytesRead: number, renewals: number): void => {

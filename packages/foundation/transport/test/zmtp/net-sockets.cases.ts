@@ -1,4 +1,6 @@
 // A ROUTER and its DEALERs over node:net, without links. Their time passes by hand.
+import { once } from "node:events";
+import { connect } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
 import test from "ava";
 import { LinkKind } from "../../src/gen/link.ts";
@@ -11,7 +13,7 @@ import { NetRouter } from "../../src/zmtp/router.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { silentServer, until } from "../support/zmq.ts";
 
-async function start(t) {
+async function start(t, parts = {}) {
   const clock = new ManualClock();
   const settings = zmqSettings({ id: "a", listen: "tcp://127.0.0.1:*" });
   const mechanism = () => nullMechanism(metadataOf("ROUTER"));
@@ -21,6 +23,7 @@ async function start(t) {
     counters: new Counters(),
     foreign: { report() {} },
     mechanism,
+    ...parts,
   });
   const heard = [];
   router.receiver = (route, frame) => void heard.push([route, frame.toString("latin1", 0, 8)]);
@@ -46,7 +49,7 @@ async function start(t) {
     t.teardown(() => connection.close(0));
     return { connection, events, frames };
   }
-  return { clock, router, heard, dial };
+  return { clock, router, heard, dial, address };
 }
 const reply = (address) => linkFrame({ kind: LinkKind.RIVAL, address });
 
@@ -139,3 +142,34 @@ test.serial(
     t.deepEqual(late.events, ["broken"]);
   },
 );
+
+test.serial("successive handshakes do not use up their limit", async (t) => {
+  const { clock, router, dial, address } = await start(t, { handshakesMax: 2 });
+  /** Resolves when the ROUTER has begun its greeting. */
+  const begin = async () => {
+    const socket = connect(Number(new URL(address).port), "127.0.0.1").on("error", () => {});
+    t.teardown(() => socket.destroy());
+    await once(socket, "data");
+    return socket;
+  };
+  const failures = [
+    (socket) => socket.end(),
+    (socket) => socket.write("no greeting".repeat(8)),
+    () => clock.pass(60_000),
+  ];
+  for (let round = 0; round < 6; round++) {
+    const { connection } = dial("b", ["hello"]);
+    await new Promise((resolve) => (router.receiver = () => resolve()));
+    t.is(clock.waiting, 0, "a complete handshake has no time limit");
+    connection.close(0);
+    for (const fail of failures) {
+      const socket = await begin();
+      fail(socket);
+      await once(socket, "close");
+      await until(t, () => clock.waiting === 0, "the handshake has ended");
+    }
+  }
+  const [oldest] = [await begin(), await begin(), await begin()];
+  await until(t, () => oldest.closed, "the limit still holds");
+  t.is(clock.waiting, 2);
+});
