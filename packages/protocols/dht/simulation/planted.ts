@@ -92,7 +92,7 @@ export const planted: readonly PlantedBug[] = [
     "stand-in-drops-tombstones",
     "discards a tombstone that the lost holder has not received",
     "rebalancing/rebalancer.ts",
-    { find: "if (isOwned && !complete.covers(after, upTo)) return;", replace: "" },
+    { find: "keeps ? due : this.#comparisons", replace: "this.#comparisons" },
     20,
     "dht-one-copy",
   ),

@@ -64,18 +64,58 @@ test.serial("a deletion at a stand-in still removes its writer's earlier value, 
   t.is(warnings.filter((text) => text.includes("only holder")).length, 1);
 });
 
-test("a writer id whose last use is forgotten is not used again at a stand-in", (t) => {
+test("a writer id whose last use is forgotten is used again only if the stand-in has it", (t) => {
   const dots = new Dots("a", 1);
-  const write = (key, seen = new Map()) => {
+  const write = (key, seen = new Map(), there = new Map()) => {
     dots.begin(key);
-    const dot = dots.next(key, seen, seen, 0, { isPartial: true, keepsUnseen: true });
+    const dot = dots.next(key, there, seen, 0, { isPartial: true, keepsUnseen: true });
     dots.end(key);
     return dot;
   };
   const { writer, number } = write("cart");
   for (let i = 0; i < 2 ** 14; i++) write(`k${i}`);
-  t.not(write("cart", new Map([[writer, number]])).writer, writer);
+  const seen = new Map([[writer, number]]);
+  t.not(write("cart", seen).writer, writer);
+  t.is(write("cart", seen, seen).writer, writer);
 });
+
+test("tombstones do not fill a stand-in whose holder never returns", (t) => {
+  const table = new Table(2, { copies: 1, keepDeletedMs: 10_000, bytesMax: 2_000 });
+  table.fail("n2");
+  for (let i = 0; i < 150; i++) {
+    table.run(1_000);
+    t.is(table.put("n1", `k${i}`, "new"), "done");
+    table.delete("n1", `k${i}`);
+  }
+});
+
+for (const event of ["its last writes", "a loss that the others accept"])
+  test(`a pair that was cut off keeps the only copies, after ${event} [slow]`, (t) => {
+    const isLoss = event.includes("loss");
+    const table = new Table(isLoss ? 6 : 5, { keepDeletedMs: 10_000 });
+    const [pair, rest] = [table.members.slice(0, 2), table.members.slice(2, 5)];
+    const owners = isLoss ? [...pair, "n6"] : pair;
+    const key = Array.from({ length: 60 }, (_, i) => `k${i}`).find((one) =>
+      owners.every((id) => table.lookup("n1", one).includes(id)),
+    );
+    if (isLoss) {
+      table.put("n3", key, "live");
+      table.fail("n6");
+    }
+    for (const a of pair) for (const b of rest) table.cut.add(`${a}>${b}`).add(`${b}>${a}`);
+    if (!isLoss) t.is(table.put("n1", key, "live"), "done");
+    for (const side of [pair, rest]) for (const id of side) table.views.set(id, side);
+    const end = isLoss ? table.core("n3").acceptLoss(table.now) : undefined;
+    table.run(15_000);
+    end?.();
+    for (const id of pair) table.start(id);
+    t.deepEqual(table.holders(key), pair);
+    t.true(table.core("n1").replica.isStale);
+    table.cut.clear();
+    table.views.clear();
+    table.run(5_000);
+    t.is(table.get("n3", key), "live");
+  });
 
 test("a stand-in keeps its tombstones until the lost holder has them", (t) => {
   const table = new Table(2, { copies: 1, keepDeletedMs: 10_000 });

@@ -128,12 +128,17 @@ export class Replica {
     return deleted && this.#options.wall() - stamp!.wallMs > this.#options.keepDeletedMs;
   }
 
+  /** Whether the old tombstones are within their share of `bytesMax`. */
+  get hasRoomForTombstones(): boolean {
+    let bytes = 0;
+    for (const { entry } of this.store.values()) if (this.#isOldTombstone(entry)) bytes += bytesOf(entry);
+    return bytes <= this.#options.bytesMax * oldTombstonesShare;
+  }
+
   /** Limits the size of old tombstones. If they exceed the limit, the older half may be dropped. */
   limitTombstones(): void {
-    const { bytesMax } = this.#options;
+    if (this.hasRoomForTombstones) return;
     const old = [...this.store.values()].flatMap(({ entry }) => (this.#isOldTombstone(entry) ? entry : []));
-    const bytes = old.reduce((sum, entry) => sum + bytesOf(entry), 0);
-    if (bytes <= bytesMax * oldTombstonesShare) return;
     const dates = old.map(({ stamp }) => stamp!.wallMs).sort((a, b) => a - b);
     const forgottenMs = Math.max(this.state.forgottenMs ?? 0, dates[Math.floor(dates.length / 2)]!);
     this.updateState({ forgottenMs });

@@ -115,7 +115,7 @@ export class Dots {
   /** The dot for a write that has seen `seen`. Reuses a writer id of an earlier epoch if possible, to keep vectors short. */
   next(key: string, there: Seen, seen: Seen, wallMs: number, about: Circumstances = {}): Dot {
     const { last } = this.#writes.get(key)!;
-    if (about.isPartial && about.keepsUnseen) return this.#nextFromMemory(key, seen, wallMs);
+    if (about.isPartial && about.keepsUnseen) return this.#nextFromMemory(key, there, seen, wallMs);
     const latest = (name: string): number =>
       Math.max(there.get(name) ?? 0, last.get(name) ?? 0, about.keepsUnseen ? this.#recall(key, name) : 0);
     const isFree = (name: string): boolean => latest(name) <= (seen.get(name) ?? 0);
@@ -131,11 +131,11 @@ export class Dots {
     return { writer, number: this.#last };
   }
 
-  /** Uses a fresh writer id, or one whose last use this node remembers. These ids have no `#`, so no read makes them free. */
-  #nextFromMemory(key: string, seen: Seen, wallMs: number): Dot {
+  /** Uses a fresh writer id, or one whose last use this node or the stand-in knows. These ids have no `#`, so other writes avoid them. */
+  #nextFromMemory(key: string, there: Seen, seen: Seen, wallMs: number): Dot {
     const prefix = `${this.#node}~${this.#start}.`;
     const free = [...seen].find(
-      ([name, number]) => name.startsWith(prefix) && this.#recall(key, name) === number,
+      ([name, number]) => name.startsWith(prefix) && (this.#recall(key, name) || there.get(name)) === number,
     );
     this.#last = Math.max(this.#last + 1, Math.floor(wallMs));
     const writer = free?.[0] ?? prefix + this.#last.toString(36);

@@ -1,0 +1,66 @@
+import type { NodeId } from "@coterie/host";
+import type { Entry, TableStatus } from "../../gen/dht.ts";
+import type { Replica } from "../storage/replica.ts";
+import type { Roster } from "./roster.ts";
+
+interface CutOffOptions {
+  readonly repairIntervalMs: number;
+  readonly keepDeletedMs: number;
+  readonly wall: () => number;
+}
+
+/** Nodes that are cut off together can have the only copies of acknowledged writes. These must not count as deleted. */
+export class CutOff {
+  readonly #options: CutOffOptions;
+  readonly #replica: Replica;
+  readonly #roster: Roster;
+  /** When the last round began in which all arcs were compared with a peer. */
+  readonly #syncedMs: Map<NodeId, number> = new Map();
+
+  constructor(options: CutOffOptions, replica: Replica, roster: Roster) {
+    this.#options = options;
+    this.#replica = replica;
+    this.#roster = roster;
+  }
+
+  get #ageMs(): number {
+    return this.#options.wall() - (this.#replica.state.cutOff?.seenWallMs ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** Records the peers that have replied throughout a round. `beganMs` is undefined unless it compared all arcs. */
+  record(peers: readonly NodeId[], beganMs: number | undefined): void {
+    if (peers.length === 0) return;
+    const { keepDeletedMs, repairIntervalMs, wall } = this.#options;
+    const { absent, isCutOff, nodes } = this.#roster;
+    const { cutOff } = this.#replica.state;
+    const listed = new Set(nodes);
+    if (beganMs !== undefined) for (const peer of peers) this.#syncedMs.set(peer, beganMs);
+    for (const peer of this.#syncedMs.keys()) if (!listed.has(peer)) this.#syncedMs.delete(peer);
+    if (cutOff) {
+      if (this.#ageMs > keepDeletedMs / 100 && this.#ageMs <= keepDeletedMs)
+        this.#replica.updateState({ cutOff: { ...cutOff, seenWallMs: wall() } });
+    } else if (isCutOff && !this.#replica.isStale) {
+      const times = absent.flatMap((node) => this.#syncedMs.get(node) ?? []);
+      // The margin allows for writes in flight, and for writers with slow clocks.
+      const syncedMs = times.length > 0 ? Math.max(0, Math.min(...times) - repairIntervalMs) : 0;
+      this.#replica.updateState({ cutOff: { syncedMs, absent: [...absent], seenWallMs: wall() } });
+    }
+  }
+
+  /** Nodes that join after an accepted loss lack the same values. */
+  learnLosses(peers: Iterable<TableStatus>): void {
+    for (const { lossAcceptedMs = 0 } of peers)
+      if (lossAcceptedMs > (this.#replica.state.lossAcceptedMs ?? 0))
+        this.#replica.updateState({ lossAcceptedMs });
+  }
+
+  /** Whether the other side may lack the entry without having deleted it. */
+  mayBeOnlyHere({ stamp }: Entry, peer: TableStatus | undefined): boolean {
+    const { cutOff } = this.#replica.state;
+    if (!cutOff || this.#ageMs > this.#options.keepDeletedMs) return false;
+    if ((peer?.lossAcceptedMs ?? 0) > cutOff.syncedMs) return true;
+    // A writer on the other side has also sent the entry to the owners there.
+    const { wallMs, writer } = stamp!;
+    return wallMs >= cutOff.syncedMs && !cutOff.absent.some((node) => writer.startsWith(`${node}#`));
+  }
+}
