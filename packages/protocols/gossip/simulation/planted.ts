@@ -65,7 +65,7 @@ export const planted: readonly PlantedBug[] = [
     "no-dormant-tombstones",
     "drops a tombstone once it is no longer active",
     "map/tombstones",
-    "if (keepsDormant(slot.entry.key)) this.#makeDormant(slot, now);\n      else this.#expire(slot);",
+    "this.#makeDormant(slot, now);",
     "",
     20,
     "gossip-map",
@@ -77,7 +77,7 @@ export const planted: readonly PlantedBug[] = [
     "if (this.forgotten === 0) return true;\n    return peer.heardStore",
     "return true;\n    return peer.heardStore",
     20,
-    "gossip-map",
+    "gossip-map-away",
   ),
   bug(
     "horizon-not-adopted",

@@ -20,8 +20,8 @@ export const planted = [
     name: "full-has-seen-everything",
     what: "lets a full map claim to have its peer's complete state",
     file: "src/core/map/session.ts",
-    find: "if (this.#pull && !this.#unable) this.#replica.completeSync(",
-    replace: "if (this.#pull) this.#replica.completeSync(",
+    find: "if (!this.#isIncomplete) this.#replica.completeSync(",
+    replace: "this.#replica.completeSync(",
     test: "test/quick.test.ts",
   },
   {

@@ -103,11 +103,14 @@ export async function createReplicatedMap<Value>(
   }
 }
 
+function isAlone<Value>(host: Host, { peers }: MapSettings<Value>): boolean {
+  return typeof peers !== "function" && peers.every((peer) => peer === host.id);
+}
+
 function openJournal<Value>(
   host: Host,
   settings: MapSettings<Value>,
 ): ReturnType<typeof openCompactingJournal<ReplicaRecord>> {
-  const isAlone = typeof settings.peers !== "function" && settings.peers.every((peer) => peer === host.id);
   return openCompactingJournal(host.disk, {
     folder: `gossip/${settings.name}`,
     identity: `gossip/${settings.name}`,
@@ -118,7 +121,7 @@ function openJournal<Value>(
     writer: new FastWriter(),
     extent: journalExtent(host),
     // The intact records are of no use: without a lost tombstone, a deleted key could return.
-    healing: { health: host.health, atOpen: isAlone ? "refuse" : "discard" },
+    healing: { health: host.health, atOpen: isAlone(host, settings) ? "refuse" : "discard" },
   });
 }
 
@@ -164,6 +167,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       stopped: () => {
         opening.end(this.#core.lastNumber);
         this.#closed = true;
+        if (this.#core.discarded) this.#perform(this.#core.discarded);
         this.#writes.refuseAll(() => new StoppedError({ cause: host.failed.reason, mayCommit: true }));
       },
     });
@@ -244,6 +248,10 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       case "slow":
         return this.#host.warn?.(
           `Map "${this.#settings.name}": answers keep coming too late, last from ${effect.peer}. Syncs now wait longer. Check the network and that node's load.`,
+        );
+      case "discarded":
+        return this.#host.warn?.(
+          `Map "${this.#settings.name}": discarded ${effect.count} old ${effect.count === 1 ? "value" : "values"} that ${effect.peer} does not have. The nodes were apart for longer than tombstones are kept, so such values count as deleted. Write them again if you need them, and let certificateMs and dormantMs cover the longest outage.`,
         );
       case "clocks":
         return this.#warn(
@@ -326,6 +334,8 @@ function openCore<Value>(
   );
   for (const record of found) core.replica.restore(record, now, host.clock.wall());
   if (store === undefined) core.begin();
+  // A node that lists no peers has no record of the nodes that have pulled from it.
+  if (!isAlone(host, settings)) core.replica.withdrawUnfoundedHorizon();
   return core;
 }
 

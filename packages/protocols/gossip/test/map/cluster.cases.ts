@@ -8,6 +8,7 @@ import fc from "fast-check";
 import { Cores } from "../../simulation/cores.ts";
 import { compareEntries, compareTimes, entryBytes } from "../../src/core/map/entry.ts";
 import { MapCore } from "../../src/core/map/map-core.ts";
+import { sweep } from "../support/map-nodes.ts";
 
 const keys = Array.from({ length: 12 }, (_, i) => `k${i}`);
 const ids = ["a", "b", "c", "d"];
@@ -300,7 +301,7 @@ test("a restarted node has the same state in every field as before, and stays eq
   const restored = maps.core("a").replica;
   for (const laterMs of [2_000, 6_000, 20_000]) {
     const now = maps.cores.now + laterMs;
-    for (const one of [restored, replica]) one.sweep(now);
+    for (const one of [restored, replica]) sweep(one, now);
     const { certificates, dormant } = replica.metrics();
     t.like(restored.metrics(), { certificates, dormant }, `${laterMs} ms later`);
   }

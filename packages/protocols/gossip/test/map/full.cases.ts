@@ -1,6 +1,6 @@
 // A full map, after its peers have garbage-collected tombstones.
 import test from "ava";
-import { exchange, type Node, node, shown, write } from "../support/map-nodes.ts";
+import { exchange, type Node, node, shown, sweep, write } from "../support/map-nodes.ts";
 
 function between(x: Node, y: Node, now: number): void {
   for (let tries = 0; tries < 60; tries++) if (exchange(x, y, now + tries * 10_000).length > 0) return;
@@ -15,8 +15,8 @@ test("a full map does not claim to be complete, so no node drops values that it 
   write(rich, "gone", null, 0);
   for (const key of keys) write(rich, key, "1");
   // The tombstone is garbage-collected: a node that lacks an older value may have seen it deleted.
-  rich.replica.sweep(1_500);
-  rich.replica.sweep(4_000);
+  sweep(rich.replica, 1_500);
+  sweep(rich.replica, 4_000);
   t.is(rich.replica.metrics().forgotten_total, 1);
   const all = shown(rich);
   for (let round = 1; round <= 6; round++) {
@@ -45,8 +45,8 @@ test("a full map accepts new values and deletions of its keys, and has room agai
   between(full, rich, 1_000_000);
   t.deepEqual(shown(full), { a1: "2", a3: "1" });
   for (const { replica } of [rich, full]) {
-    replica.sweep(3_000_000);
-    replica.sweep(6_000_000);
+    sweep(replica, 3_000_000);
+    sweep(replica, 6_000_000);
   }
   for (let round = 7; round < 12; round++) between(full, rich, round * 1_000_000);
   t.deepEqual(shown(full), { a1: "2", a3: "1", a4: "1" });

@@ -7,6 +7,7 @@ import { MapCore, type MapCoreOptions, type MapEffect } from "../../src/core/map
 import { Replica } from "../../src/core/map/replica.ts";
 import { SyncState } from "../../src/core/map/sync-state.ts";
 import type { Entry, ReplicaRecord } from "../../src/gen/replica.ts";
+import { sweep } from "../support/map-nodes.ts";
 
 const nothing = { record() {}, changed() {} };
 const forLong = {
@@ -97,7 +98,7 @@ test("restoring the records gives the same state", (t) => {
         now += 100;
         node.merge(entry, true, now);
         now += sweeps[i] ?? 0;
-        node.sweep(now);
+        sweep(node, now);
       });
       for (const journal of [records, [...node.records(now)]]) {
         const restored = make();
@@ -127,9 +128,9 @@ test("the age of a tombstone includes the time that the node was down", (t) => {
     ageMs: 0,
   };
   node.restore({ record: { $case: "entry", value: { entry, dormant: false } } }, 100, 6_500);
-  node.sweep(100);
+  sweep(node, 100);
   t.deepEqual([node.metrics().certificates, node.metrics().dormant], [0, 1]);
-  node.sweep(600);
+  sweep(node, 600);
   t.is(node.metrics().dormant, 0);
 });
 
@@ -196,7 +197,7 @@ test("dormant tombstones are kept on dormantCopies nodes, and all nodes agree wh
       cores[0]!.write(key, null, 0);
       for (const other of cores) other.replica.merge(cores[0]!.replica.get(key)!, true, 0);
     }
-    for (const each of cores) each.advance(10_000);
+    for (const each of cores) sweep(each.replica, 10_000);
     t.is(
       cores.reduce((sum, each) => sum + each.metrics().dormant!, 0),
       3 * copies,
@@ -257,7 +258,7 @@ test("a rumor does not bring back a key whose tombstone was garbage-collected", 
   a.write("k", null, 0);
   const b = core("b");
   b.replica.merge(a.replica.get("k")!, true, 0);
-  b.advance(20_000);
+  sweep(b.replica, 20_000);
   b.receive("a", { $case: "rumors", value: { rumors: [old], known: [] } }, 20_000);
   t.like(b.metrics(), { forgotten_total: 1, refused_total: 1, values: 0 });
 });

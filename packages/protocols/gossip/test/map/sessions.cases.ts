@@ -4,7 +4,7 @@ import test from "ava";
 import { entryBytes } from "../../src/core/map/entry.ts";
 import { MapClock } from "../../src/core/map/map-clock.ts";
 import { SyncState } from "../../src/core/map/sync-state.ts";
-import { exchange, node, shown, write } from "../support/map-nodes.ts";
+import { exchange, node, shown, sweep, write } from "../support/map-nodes.ts";
 
 const pair = (ofA = {}, ofB = ofA) => [
   node("a", { peers: ["b"], ...ofA }),
@@ -15,7 +15,7 @@ const pair = (ofA = {}, ofB = ofA) => [
 function sync(a, b, between = () => {}) {
   a.core.advance(a.core.deadline);
   for (let [from, to] = [a, b], sent = a.core.drain(); sent.length > 0; sent = from.core.drain()) {
-    for (const { message } of sent) {
+    for (const { message } of sent.filter(({ type }) => type === "send")) {
       between(message.value, message.$case);
       to.core.receive(from.id, message, 0);
     }
@@ -26,7 +26,7 @@ function sync(a, b, between = () => {}) {
 /** Lets a node delete a key and garbage-collect the tombstone. */
 function forget(one, key = "gone") {
   write(one, key, null);
-  one.replica.sweep(10_000);
+  sweep(one.replica, 10_000);
 }
 
 const hasHeard = (one, other) => one.replica.syncState.describeTo(other.id).heardRevision > 0;
@@ -52,7 +52,7 @@ test("a sync ends although the entries that it was about to transfer have become
   const [a, b] = pair({ messageBytesMax: 1 });
   for (let i = 0; i < 6; i++) write(i % 2 ? a : b, `k${i}`, null);
   for (const one of [a, b]) write(one, one.id, "kept");
-  sync(a, b, ({ want }) => want?.length > 0 && [a, b].map(({ replica }) => replica.sweep(1_000)));
+  sync(a, b, ({ want }) => want?.length > 0 && [a, b].map(({ replica }) => sweep(replica, 1_000)));
   t.deepEqual([shown(a), shown(b)], Array(2).fill({ a: "kept", b: "kept" }));
   t.like(a.core.metrics(), { completed_total: 1, abandoned_total: 0 });
 });
@@ -91,7 +91,7 @@ test("a node counts as complete only if it has received and stored everything", 
   );
 });
 
-test("a node that is behind stays so after its peer's sync, and a node that only pushes drops nothing", (t) => {
+test("a node that is behind stays so after its peer's sync, and a node that only pushes yields in its own", (t) => {
   const [a, b] = pair({}, { mode: "push" });
   write(b, "gone", "old");
   forget(a);
@@ -99,8 +99,20 @@ test("a node that is behind stays so after its peer's sync, and a node that only
   const syncState = a.replica.syncState.describeTo("b");
   const request = { syncState, done: syncState.revision, doneTo: b.replica.syncState.revision };
   b.core.receive("a", { $case: "request", value: request }, 0);
-  sync(b, a);
   t.deepEqual([shown(a), shown(b), hasHeard(b, a)], [{}, { gone: "old" }, false]);
+  sync(b, a);
+  t.deepEqual([shown(a), shown(b), hasHeard(b, a)], [{}, {}, true]);
+});
+
+test("a node that only pushes yields to a peer of 0.5.0 only if that peer has had its state", (t) => {
+  for (const hasSynced of [false, true]) {
+    const [a, b] = pair({ mode: "push" });
+    write(a, "gone", "old");
+    if (hasSynced) sync(a, b);
+    forget(b);
+    sync(a, b, (message) => delete message.partial);
+    t.deepEqual([a.replica.live, a.replica.syncState.forgotten > 0], [hasSynced ? 0 : 1, hasSynced]);
+  }
 });
 
 test("a sync is abandoned if the peer returns with another disk", (t) => {
@@ -159,11 +171,11 @@ test("a value that follows a dormant tombstone replaces it for good, from any no
   for (const isOwn of [true, false]) {
     const [a, b] = pair();
     write(a, "k", null);
-    a.replica.sweep(1_000);
+    sweep(a.replica, 1_000);
     if (isOwn) write(a, "k", "again");
     else a.replica.merge(write(b, "k", "again"), false, 1_000);
     t.is(a.replica.stored, 1);
-    a.replica.sweep(10_000);
+    sweep(a.replica, 10_000);
     t.false(a.records.some(({ record }) => record.$case === "gone"));
   }
 });
@@ -172,9 +184,9 @@ test("a tombstone that another node has reactivated becomes active here, and sta
   const after = (now, ageMs, laterMs) => {
     const a = node("a");
     const tombstone = write(a, "k", null);
-    a.replica.sweep(now);
+    sweep(a.replica, now);
     a.replica.merge({ ...tombstone, ageMs }, true, now);
-    a.replica.sweep(now + laterMs);
+    sweep(a.replica, now + laterMs);
     const { certificates, dormant } = a.replica.metrics();
     return `${certificates}${dormant}`;
   };
@@ -189,9 +201,9 @@ test("a dormant tombstone that an old value wakes has a whole new lifetime", (t)
   const [a, b] = pair();
   write(b, "k", "old");
   write(a, "k", null);
-  a.replica.sweep(2_500);
+  sweep(a.replica, 2_500);
   exchange(a, b, 2_500);
-  for (const { replica } of [a, b]) replica.sweep(3_499);
+  for (const { replica } of [a, b]) sweep(replica, 3_499);
   t.deepEqual([a.replica.metrics().certificates, b.replica.metrics().certificates, shown(b)], [1, 1, {}]);
 });
 

@@ -1,5 +1,5 @@
 import test from "ava";
-import { exchange, type Node, node, shown, write } from "../support/map-nodes.ts";
+import { exchange, type Node, node, shown, sweep, write } from "../support/map-nodes.ts";
 
 const trio = (options = {}) =>
   ["a", "b", "c"].map((id) => node(id, { peers: ["a", "b", "c"].filter((p) => p !== id), ...options })) as [
@@ -30,14 +30,14 @@ test("a tombstone is active, then dormant, then garbage-collected", (t) => {
     const { certificates, dormant, forgotten_total } = a.replica.metrics();
     return [certificates, dormant, forgotten_total];
   };
-  a.replica.sweep(999);
+  sweep(a.replica, 999);
   t.deepEqual(metrics(), [1, 0, 0]);
-  a.replica.sweep(1_000);
+  sweep(a.replica, 1_000);
   t.deepEqual(metrics(), [0, 1, 0]);
   t.is(a.replica.tree.high(0), 0);
-  a.replica.sweep(2_999);
+  sweep(a.replica, 2_999);
   t.deepEqual(metrics(), [0, 1, 0]);
-  a.replica.sweep(3_000);
+  sweep(a.replica, 3_000);
   t.deepEqual(metrics(), [0, 0, 1]);
 });
 
@@ -48,7 +48,7 @@ test("an old value activates a dormant tombstone and is deleted", (t) => {
   write(a, "k", null, 0);
   between(a, b, 0);
   // c is away.
-  for (const x of [a, b]) x.replica.sweep(1_500);
+  for (const x of [a, b]) sweep(x.replica, 1_500);
   t.deepEqual([a.replica.metrics().certificates, shown(c)], [0, { k: "old" }]);
   between(c, b, 1_500);
   t.deepEqual([shown(b), shown(c)], [{}, {}]);
@@ -64,7 +64,7 @@ test("a node that was away longer than tombstones are kept is refused, yields, a
   mix(0, a, b, c);
   write(a, "k", null, 0);
   between(a, b, 0);
-  for (const x of [a, b]) x.replica.sweep(10_000);
+  for (const x of [a, b]) sweep(x.replica, 10_000);
   t.is(a.replica.metrics().forgotten_total, 1);
   // Refused, whichever node starts the sync.
   between(a, c, 10_000);
@@ -83,8 +83,8 @@ test("a value that a node has yielded is not accepted from the next stale node",
   write(a, "k", "old");
   mix(0, a, b, c);
   write(a, "k", null, 0);
-  a.replica.sweep(1_000);
-  a.replica.sweep(10_000);
+  sweep(a.replica, 1_000);
+  sweep(a.replica, 10_000);
   // b and c were partitioned together and still have it.
   between(b, a, 10_000);
   t.deepEqual(shown(b), {});
@@ -98,8 +98,8 @@ test("rumors older than the horizon are refused, newer ones are not", (t) => {
   const old = write(b, "k", "old");
   const gone = write(a, "k", null, 0);
   write(b, "other", "x");
-  a.replica.sweep(10_000);
-  a.replica.sweep(20_000);
+  sweep(a.replica, 10_000);
+  sweep(a.replica, 20_000);
   t.is(a.replica.merge(old, false, 20_000), "refused");
   t.is(a.replica.merge({ ...gone, deleted: false, value: new Uint8Array(1) }, false, 20_000), "refused");
   t.is(a.replica.merge(write(b, "k", "new"), false, 20_000), "new");
@@ -110,9 +110,9 @@ test("the age of a tombstone is sent with it, so that no node keeps it longer th
   const [a, b] = trio();
   write(a, "k", null, 0);
   b!.replica.merge(a.replica.toSend("k", 900)!, true, 5_000);
-  b!.replica.sweep(5_099);
+  sweep(b!.replica, 5_099);
   t.is(b!.replica.metrics().certificates, 1);
-  b!.replica.sweep(5_100);
+  sweep(b!.replica, 5_100);
   t.is(b!.replica.metrics().certificates, 0);
   // Receiving it again from another node does not make it younger.
   t.is(b!.replica.merge(a.replica.toSend("k", 999)!, true, 5_200), "known");
@@ -143,7 +143,7 @@ test("transcript: an old value returns, activates the tombstone and is deleted",
   write(x, "k", "old");
   exchange(x, y, 0);
   write(x, "k", null, 0);
-  x.replica.sweep(1_500);
+  sweep(x.replica, 1_500);
   t.deepEqual(
     [x.replica.metrics().dormant, shown(y), exchange(y, x, 1_500), shown(y), x.replica.metrics().woken_total],
     [
@@ -171,8 +171,8 @@ test("transcript: a node that was away too long yields and is trusted again", (t
   write(x, "kept", "1");
   exchange(x, y, 0);
   write(x, "k", null, 0);
-  x.replica.sweep(1_000);
-  x.replica.sweep(5_000);
+  sweep(x.replica, 1_000);
+  sweep(x.replica, 5_000);
   const trusted = () => x.replica.syncState.trusts(y.replica.syncState.describeTo("x"));
   t.false(trusted());
   t.deepEqual(exchange(y, x, 5_000), [
@@ -193,8 +193,8 @@ test("a node that adopts a complete state also adopts its horizon and refuses th
   write(w, "k", "old");
   between(x, w, 0);
   write(x, "k", null, 0);
-  x.replica.sweep(1_000);
-  x.replica.sweep(5_000);
+  sweep(x.replica, 1_000);
+  sweep(x.replica, 5_000);
   // y never had this key.
   between(y, x, 5_000);
   between(w, y, 6_000);
@@ -221,8 +221,8 @@ test("a peer that garbage-collects a tombstone during a sync does not count as c
   leg(y, x, 900);
   leg(x, y, 900);
   // The answer to its next request would have been different a moment before.
-  x.replica.sweep(1_000);
-  x.replica.sweep(5_000);
+  sweep(x.replica, 1_000);
+  sweep(x.replica, 5_000);
   leg(y, x, 5_000);
   leg(x, y, 5_000);
   t.is(leg(y, x, 5_000), 0);
@@ -240,8 +240,8 @@ test("a node that garbage-collects a tombstone during its own sync does not tell
   x.core.advance(x.core.deadline);
   leg(x, y, 900);
   leg(y, x, 900);
-  x.replica.sweep(1_000);
-  x.replica.sweep(5_000);
+  sweep(x.replica, 1_000);
+  sweep(x.replica, 5_000);
   for (let legs = 0; legs < 4; legs++) {
     leg(x, y, 5_000);
     leg(y, x, 5_000);
@@ -273,8 +273,8 @@ test("old values that arrive from others while a node yields are not missed: the
   const y = node("y", { peers: ["x"] });
   const old = write(x, "k", "old");
   write(x, "k", null, 0);
-  x.replica.sweep(1_000);
-  x.replica.sweep(5_000);
+  sweep(x.replica, 1_000);
+  sweep(x.replica, 5_000);
   write(y, "fresh", "1");
   const trusted = () => x.replica.syncState.trusts(y.replica.syncState.describeTo("x"));
   y.core.advance(y.core.deadline);

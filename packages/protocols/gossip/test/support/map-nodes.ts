@@ -26,6 +26,11 @@ export function shown(node: Node): Record<string, string> {
   return Object.fromEntries(values.sort(([a], [b]) => (a! < b! ? -1 : 1)));
 }
 
+/** Garbage-collects the expired tombstones at once, without the syncs that `Collector` waits for. */
+export function sweep({ tombstones }: Replica, now: number): void {
+  tombstones.collect(tombstones.expire(now), now);
+}
+
 let wallMs = 1_000;
 
 /** Writes with a later timestamp than all earlier writes, on any node. */

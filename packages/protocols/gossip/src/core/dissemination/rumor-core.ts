@@ -107,6 +107,11 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     this.deadline = this.#hot.size > 0 ? now + this.#options.periodMs : Number.POSITIVE_INFINITY;
   }
 
+  /** Ends all rumors. */
+  clear(): void {
+    for (const id of this.#hot.keys()) this.#end(id);
+  }
+
   /** Sends the rumors that would end with this node, without waiting for their turn. */
   flush(): void {
     const { peers, id, random, bytesOf, messageBytesMax } = this.#options;

@@ -3,6 +3,7 @@ import type { SyncAnswer, SyncRequest } from "../../gen/replica.ts";
 import type { MapSettings } from "../../options.ts";
 import { type Links, noLinks, replyMsOf, watchProgress } from "../links.ts";
 import { samplePeers } from "../peers.ts";
+import type { Collector } from "./collector.ts";
 import type { Replica } from "./replica.ts";
 import { answerRequest, Session } from "./session.ts";
 
@@ -15,6 +16,7 @@ export interface AntiEntropyOptions
   readonly id: NodeId;
   readonly random: Random;
   readonly links?: Links;
+  readonly collector?: Collector;
 }
 
 /** Answers have repeatedly come too late, last from this peer. */
@@ -23,7 +25,14 @@ export interface SlowPeer {
   readonly peer: NodeId;
 }
 
-type OutEffect = Effect<SyncMessage, never, SlowPeer>;
+/** A sync has dropped values that the peer lacks, without a tombstone for them. */
+export interface Discarded {
+  readonly type: "discarded";
+  readonly peer: NodeId;
+  readonly count: number;
+}
+
+type OutEffect = Effect<SyncMessage, never, SlowPeer | Discarded>;
 
 /** The number of requests in flight: at first, at least and at most. */
 const windowFirst = 8;
@@ -41,7 +50,7 @@ const expiredMax = 64;
  * Anti-entropy (Demers et al. 1987, section 1.3): in every interval, a node and a random peer make their replicas equal. Every
  * write eventually reaches all nodes, even if messages are lost.
  */
-export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
+export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Discarded> {
   readonly #options: AntiEntropyOptions;
   readonly #replica: Replica;
   #session: Session | undefined;
@@ -57,6 +66,8 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
   /** How long the session's fastest and slowest answers took. */
   #fastestMs = Number.POSITIVE_INFINITY;
   #slowestMs = 0;
+  /** How many discarded values of the session were reported. */
+  #reported = 0;
   #hasProgressed: (() => boolean) | undefined;
   /** The last session number. Starts at this epoch's first revision, so that replies from before a restart never match. */
   #sessions: number;
@@ -74,6 +85,12 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
 
   get lastSession(): number {
     return this.#sessions;
+  }
+
+  /** What the running sync has discarded and not yet reported. */
+  get discarded(): Discarded | undefined {
+    const count = (this.#session?.discarded ?? 0) - this.#reported;
+    return count > 0 ? { type: "discarded", peer: this.#session!.peer, count } : undefined;
   }
 
   get deadline(): number {
@@ -136,6 +153,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
 
   #timedOut(session: Session, now: number): void {
     if (this.#hasProgressed?.()) return this.#wait(session, now);
+    this.#options.collector?.timedOut(session.peer, now);
     this.#expired.set(session.number, this.#patience.ms);
     if (this.#expired.size > expiredMax) this.#expired.delete(this.#expired.keys().next().value!);
     this.#abandon();
@@ -162,6 +180,9 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
     const askedAt = session.askedAt(answer.step) ?? now;
     const verdict = session.receiveAnswer(answer, now);
     if (verdict === "stale") return;
+    this.#options.collector?.answered(session, now);
+    // The first values are reported at once, because the process may not live to the end of the sync.
+    if (this.#reported === 0) this.#reportDiscarded();
     this.#measure(now - askedAt);
     if (verdict === "again") {
       // Only an answer shows that the peer has opened this map. Before that, moving data means nothing.
@@ -171,6 +192,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
     if (verdict === "off") return this.#abandon();
     const finalRequest = session.finalRequest();
     if (finalRequest) this.#send(from, { $case: "request", value: finalRequest });
+    this.#options.collector?.completed(session, now);
     this.#counts.completed_total++;
     this.#patience.succeeded(this.#slowestMs);
     this.#end();
@@ -181,6 +203,10 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
     const parts = { replica: this.#replica, messageBytesMax: this.#options.messageBytesMax };
     const answer = answerRequest(request, from, parts, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;
+    if (this.#options.collector?.isPartialFor(from)) answer.partial = true;
+    // A node that is only pulled from has no other sign of a complete sync than equal roots. Revision 0 earns no trust.
+    if (!request.push && request.syncState && answer.same.includes(0) && !this.#replica.syncState.hasSynced)
+      this.#replica.markSynced(from, request.syncState.store, 0);
     this.#send(from, { $case: "answer", value: answer });
   }
 
@@ -196,7 +222,16 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer> {
     this.#end();
   }
 
+  #reportDiscarded(): void {
+    const { discarded } = this;
+    if (!discarded) return;
+    this.#effects.push(discarded);
+    this.#reported += discarded.count;
+  }
+
   #end(): void {
+    this.#reportDiscarded();
+    this.#reported = 0;
     this.#session = undefined;
     this.#hasProgressed = undefined;
     this.#window = windowFirst;

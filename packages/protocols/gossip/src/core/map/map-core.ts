@@ -8,9 +8,11 @@ import { listOf, type Peers } from "../peers.ts";
 import {
   AntiEntropyCore,
   type AntiEntropyOptions,
+  type Discarded,
   type SlowPeer,
   type SyncMessage,
 } from "./anti-entropy-core.ts";
+import { Collector } from "./collector.ts";
 import { entryBytes, writeId } from "./entry.ts";
 import { MapClock } from "./map-clock.ts";
 import { Replica } from "./replica.ts";
@@ -21,6 +23,7 @@ export type MapMessage = { readonly $case: "rumors"; readonly value: RumorMessag
 /** Effects of the core besides sending and persisting. */
 export type MapOwn =
   | SlowPeer
+  | Discarded
   /** The value of a key has changed, or the key was deleted. */
   | { readonly type: "changed"; readonly entry: Entry }
   /** All writes of this node up to this ticket are on its disk. */
@@ -33,7 +36,7 @@ export type MapOwn =
 export type MapEffect = Effect<MapMessage, ReplicaRecord, MapOwn>;
 
 export interface MapCoreOptions
-  extends Omit<AntiEntropyOptions, "random">,
+  extends Omit<AntiEntropyOptions, "random" | "collector">,
     Pick<
       MapSettings<never>,
       "certificateMs" | "dormantMs" | "dormantCopies" | "treeDepth" | "entriesMax" | "driftMaxMs"
@@ -60,6 +63,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   readonly #options: MapCoreOptions;
   readonly #rumors: RumorCore<Entry>;
   readonly #sync: AntiEntropyCore;
+  readonly #collector: Collector;
   readonly #sweepEveryMs: number;
   #sweepAt: number;
   readonly #machine: WallClock;
@@ -107,7 +111,12 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     const syncs = random.fork("sync");
     // Random, so that nodes that started together do not sync at the same moment.
     const firstAt = now + syncs.float() * options.intervalMs;
-    this.#sync = new AntiEntropyCore({ ...options, random: syncs }, this.replica, firstAt);
+    this.#collector = new Collector(options, this.replica);
+    this.#sync = new AntiEntropyCore(
+      { ...options, random: syncs, collector: this.#collector },
+      this.replica,
+      firstAt,
+    );
     this.#sweepEveryMs = Math.max(1, Math.min(certificateMs, dormantMs || certificateMs) / 8);
     this.#sweepAt = now + this.#sweepEveryMs;
   }
@@ -115,6 +124,11 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   /** The highest number that was used for a revision or a session. */
   get lastNumber(): number {
     return Math.max(this.replica.syncState.revision, this.#sync.lastSession);
+  }
+
+  /** Discarded values that no effect has reported yet. */
+  get discarded(): Discarded | undefined {
+    return this.#sync.discarded;
   }
 
   get deadline(): number {
@@ -139,7 +153,10 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
 
   advance(now: number): void {
     if (now >= this.#sweepAt) {
-      this.replica.sweep(now);
+      const { stored, syncState } = this.replica;
+      this.#collector.sweep(now, this.#sync.lastSession);
+      // Rumors wait for the first peer. Without a horizon, they could bring back a value whose tombstone is gone.
+      if (!syncState.hasMet && this.replica.stored < stored) this.#rumors.clear();
       this.#sweepAt = now + this.#sweepEveryMs;
     }
     this.#rumors.advance(now);
@@ -147,6 +164,8 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   }
 
   receive(from: NodeId, message: MapMessage, now: number): void {
+    this.replica.meet(from);
+    this.#collector.heard(from, now);
     if (message.$case === "rumors") this.#rumors.receive(from, message.value, now);
     else {
       this.#clock.peerAgrees = this.#agrees(from, message.value.syncState?.wallMs ?? 0);
@@ -181,15 +200,16 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
 
   drain(): readonly MapEffect[] {
     this.#watchTime();
+    const rumors = this.#rumors.drain().filter((effect) => effect.type === "send");
+    if (rumors[0]) this.replica.meet(rumors[0].to);
     const effects: MapEffect[] = this.#changes.splice(0);
     if (this.#records.length > 0) {
       const whenDurable: MapEffect[] = [{ type: "durable", ticket: this.#tickets }];
       effects.push({ type: "persist", records: this.#records, whenDurable });
       this.#records = [];
     }
-    for (const effect of this.#rumors.drain())
-      if (effect.type === "send")
-        effects.push({ type: "send", to: effect.to, message: { $case: "rumors", value: effect.message } });
+    for (const effect of rumors)
+      effects.push({ type: "send", to: effect.to, message: { $case: "rumors", value: effect.message } });
     for (const effect of this.#sync.drain()) {
       const syncState = effect.type === "send" && effect.message.value.syncState;
       if (syncState) syncState.wallMs = Math.floor(this.#machine.wall());

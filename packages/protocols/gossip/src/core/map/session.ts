@@ -7,6 +7,7 @@ import type {
   SyncAnswer,
   SyncRequest,
   SyncState as SyncStateRecord,
+  Version,
 } from "../../gen/replica.ts";
 import { compareEntries, compareTimes, entryBytes, type Time } from "./entry.ts";
 import { fanout } from "./merkle.ts";
@@ -28,8 +29,13 @@ interface Asked {
 /** The peer's state in its first answer. The session is abandoned if the peer garbage-collects a tombstone during it. */
 interface Terms {
   readonly peer: SyncStateRecord;
-  /** This node has not synced since the peer garbage-collected a tombstone, so it has to yield when it pulls. */
+  /** This node has not synced since the peer garbage-collected a tombstone, so it has to yield. */
   readonly behind: boolean;
+  /**
+   * Up to 0.5.0, a node of a map that only pushes could keep a horizon above values that it had never received, which was
+   * harmless for the others. A node that only pushes ignores the horizon of such a peer, unless the peer has had its state.
+   */
+  readonly ignoresHorizon: boolean;
 }
 
 /**
@@ -66,6 +72,16 @@ export class Session {
   /** Set if this node could not store one of the peer's entries, or the peer could not store one of this node's. */
   #unable = false;
   #peerUnable = false;
+  /** Set if one of the peer's entries was not stored here, or not fetched because this node only pushes. */
+  #isIncomplete = false;
+  /** The oldest value among those entries. */
+  oldestMissing: Time | undefined;
+  /** Whether the peer has shown a value that this node did not have. */
+  hasFoundValues = false;
+  /** Whether the peer has said that it lacks values itself. */
+  isPeerPartial = false;
+  /** The number of values that this node has dropped without a tombstone. */
+  discarded = 0;
 
   constructor(
     parts: { peer: NodeId; number: number; replica: Replica; push: boolean; pull: boolean },
@@ -84,6 +100,10 @@ export class Session {
 
   get inFlight(): number {
     return this.#asked.size;
+  }
+
+  get wasUnable(): boolean {
+    return this.#unable;
   }
 
   /** Whether there is anything for a further request. */
@@ -136,7 +156,7 @@ export class Session {
       return Math.min(...this.#asked.keys()) < answer.step ? "off" : "stale";
     const asked = this.#asked.get(answer.step);
     if (answer.session !== this.number || asked === undefined || !answer.syncState) return "stale";
-    if (!this.#isUnchanged(answer.syncState)) return "off";
+    if (!this.#isUnchanged(answer.syncState, answer.partial === undefined)) return "off";
     this.#peerTrusted = this.#replica.syncState.trusts(answer.syncState);
     this.#asked.delete(answer.step);
     // A misconfigured or malicious peer must not cause endless requests.
@@ -147,11 +167,13 @@ export class Session {
   }
 
   /** Returns false if the peer has garbage-collected a tombstone since the session started. */
-  #isUnchanged(peer: SyncStateRecord): boolean {
+  #isUnchanged(peer: SyncStateRecord, mayBeOldRelease: boolean): boolean {
     const { syncState } = this.#replica;
     if (this.#terms !== undefined)
       return this.#terms.peer.store === peer.store && this.#terms.peer.forgotten === peer.forgotten;
-    this.#terms = { peer, behind: !syncState.isTrustedBy(this.peer, peer) };
+    const behind = !syncState.isTrustedBy(this.peer, peer);
+    const ignoresHorizon = behind && !this.#pull && mayBeOldRelease && peer.heardStore !== syncState.store;
+    this.#terms = { peer, behind, ignoresHorizon };
     return true;
   }
 
@@ -160,7 +182,11 @@ export class Session {
     const asked = new Set(nodes);
     const settled = new Set<number>();
     for (const entry of answer.entries)
-      if (this.#replica.merge(entry, this.#peerTrusted, now, false) === "unable") this.#unable = true;
+      if (this.#replica.merge(entry, this.#peerTrusted, now, false) === "unable") {
+        this.#unable = true;
+        this.#miss(entry);
+      }
+    if (answer.partial || answer.catchingUp) this.isPeerPartial = true;
     if (answer.unable) this.#peerUnable = true;
     for (const entry of answer.entries) this.#fetchedBytes += entryBytes(entry);
     const served = Math.min(answer.wantsServed, wants.length);
@@ -197,9 +223,9 @@ export class Session {
     const there = new Set<string>();
     for (const version of versions) {
       there.add(version.key);
-      if (version.deleted && this.#wouldBeRefused(version.key)) this.#yield(version.key);
+      if (version.deleted && this.#wouldBeRefused(version.key)) this.#yield(version.key, version);
       const verdict = replica.judge(version, this.#peerTrusted, now);
-      if (verdict === "wanted" && this.#pull) this.#wants.push(version.key);
+      if (verdict === "wanted") this.#want(version);
       if (verdict === "older" && this.#push) this.#gives.push(version.key);
     }
     for (const key of [...replica.keysOf(node)]) {
@@ -209,8 +235,22 @@ export class Session {
     }
   }
 
-  #yield(key: string): void {
-    if (this.#pull) this.#replica.yield(key);
+  #want(version: Version): void {
+    if (!version.deleted) this.hasFoundValues = true;
+    if (this.#pull) this.#wants.push(version.key);
+    else this.#miss(version);
+  }
+
+  #miss(version: Version): void {
+    this.#isIncomplete = true;
+    if (!version.deleted && compareTimes(version, this.oldestMissing ?? version) <= 0)
+      this.oldestMissing = version;
+  }
+
+  #yield(key: string, tombstone?: Version): void {
+    if (this.#terms!.ignoresHorizon) return;
+    if (!tombstone || compareEntries(tombstone, this.#replica.get(key)!) < 0) this.discarded++;
+    this.#replica.yield(key);
   }
 
   /** Whether the peer may have deleted this key and garbage-collected the tombstone since this node last synced. */
@@ -222,10 +262,11 @@ export class Session {
   }
 
   #finish(): void {
-    const { peer, behind } = this.#terms!;
+    const { peer, behind, ignoresHorizon } = this.#terms!;
+    if (ignoresHorizon) return;
     // Another node may have brought back an old value to a leaf that was already compared.
     if (behind && this.#replica.tookUpTo(horizonOf(peer))) return;
-    if (this.#pull && !this.#unable) this.#replica.completeSync(this.peer, peer, peer.revision);
+    if (!this.#isIncomplete) this.#replica.completeSync(this.peer, peer, peer.revision);
   }
 
   #takeGives(now: number): Entry[] {
@@ -296,6 +337,7 @@ export function answerRequest(
     entries,
     wantsServed,
     unable,
+    ...(!request.pull && !trusted && { partial: false }),
     // Read last, because merging may have changed the sync state.
     syncState: replica.syncState.describeTo(from),
   };

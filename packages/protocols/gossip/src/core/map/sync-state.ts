@@ -41,6 +41,17 @@ export class SyncState {
     this.revision = this.began;
   }
 
+  /** Whether entries may ever have passed between this node and another. */
+  get hasMet(): boolean {
+    return this.#heard.size > 0;
+  }
+
+  /** Whether this node has ever had the complete state of a peer. */
+  get hasSynced(): boolean {
+    for (const { store } of this.#heard.values()) if (store !== unheard.store) return true;
+    return false;
+  }
+
   countChange(): void {
     this.revision++;
   }

@@ -1,5 +1,5 @@
 import type { Entry, ReplicaRecord } from "../../gen/replica.ts";
-import { compareEntries, type Stamped } from "./entry.ts";
+import { compareEntries, type Stamped, type Time } from "./entry.ts";
 import type { SyncState } from "./sync-state.ts";
 
 export interface TombstoneOptions {
@@ -23,6 +23,8 @@ export interface Slot {
   entry: Entry;
   /** For a tombstone: when it was last activated, by the monotonic clock. */
   activatedAt: number;
+  /** For a dormant tombstone: other nodes keep it for `dormantMs`, and this one only until it may be garbage-collected. */
+  isSurplus?: boolean;
 }
 
 /** The replica that the tombstones belong to. Its entries include the active tombstones. */
@@ -76,27 +78,39 @@ export class Tombstones {
     if (ageMs < certificateMs && this.dormant.delete(key)) this.#owner.put({ ...slot.entry, ageMs }, now);
   }
 
-  /** Makes expired active tombstones dormant, and garbage-collects expired dormant ones. O(tombstones). */
-  sweep(now: number): void {
-    const { certificateMs, dormantMs, keepsDormant } = this.#options;
+  /** Makes old active tombstones dormant, and returns the dormant ones that have expired. O(tombstones). */
+  expire(now: number): Slot[] {
+    const { certificateMs, keepsDormant } = this.#options;
     for (const slot of this.active) {
       if (now - slot.activatedAt < certificateMs) continue;
       this.#owner.remove(slot);
-      if (keepsDormant(slot.entry.key)) this.#makeDormant(slot, now);
-      else this.#expire(slot);
+      slot.isSurplus = !keepsDormant(slot.entry.key);
+      this.#makeDormant(slot, now);
     }
-    for (const [key, slot] of this.dormant) {
-      if (now - slot.activatedAt < certificateMs + dormantMs) continue;
+    return [...this.dormant.values()].filter((slot) => this.#hasExpired(slot, now));
+  }
+
+  /** Garbage-collects expired tombstones, except those that were replaced or reactivated in the meantime. */
+  collect(
+    slots: readonly Slot[],
+    now: number,
+    { raisesHorizon = true }: { raisesHorizon?: boolean } = {},
+  ): void {
+    for (const slot of slots) {
+      const { key } = slot.entry;
+      if (this.dormant.get(key) !== slot || !this.#hasExpired(slot, now)) continue;
       this.dormant.delete(key);
-      this.#expire(slot);
+      this.#counts.forgotten_total++;
+      if (raisesHorizon) this.forget(key, slot.entry);
+      else this.#sink.record({ record: { $case: "gone", value: key } });
     }
   }
 
   /** Garbage-collects an entry. The horizon is recorded first, so that a crash between the two records cannot lose it. */
-  forget(entry: Entry): void {
-    this.#syncState.forget(entry);
+  forget(key: string, horizon: Time): void {
+    this.#syncState.forget(horizon);
     this.#sink.record(this.#syncState.forgottenRecord());
-    this.#sink.record({ record: { $case: "gone", value: entry.key } });
+    this.#sink.record({ record: { $case: "gone", value: key } });
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -109,9 +123,9 @@ export class Tombstones {
     this.#sink.record({ record: { $case: "entry", value } });
   }
 
-  #expire({ entry }: Slot): void {
-    this.#counts.forgotten_total++;
-    this.forget(entry);
+  #hasExpired({ activatedAt, isSurplus }: Slot, now: number): boolean {
+    const { certificateMs, dormantMs } = this.#options;
+    return now - activatedAt >= certificateMs + (isSurplus ? 0 : dormantMs);
   }
 }
 

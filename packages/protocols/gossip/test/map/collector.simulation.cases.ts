@@ -1,0 +1,125 @@
+import { jsonCodec, simulate, World } from "@coterie/simulation";
+import { depth } from "@coterie/test-support";
+import test from "ava";
+import { suite } from "../../simulation/gossip-map-join.suite.ts";
+import { createReplicatedMap } from "../../src/index.ts";
+import { exchange, node, sweep, write } from "../support/map-nodes.ts";
+
+/** Maps whose tombstones last two seconds. A test may change `lists`, which has each node's peers. */
+function maps(lists, options = {}) {
+  const warnings = [];
+  const world = new World({
+    seed: 1,
+    nodes: Object.keys(lists),
+    start: (host) =>
+      createReplicatedMap(Object.assign(host, { warn: (text) => warnings.push(`${host.id} ${text}`) }), {
+        peers: () => [...lists[host.id]],
+        codec: jsonCodec(),
+        intervalMs: 400,
+        answerTimeoutMs: 100,
+        certificateMs: 1_000,
+        dormantMs: 1_000,
+        treeDepth: 1,
+        ...options[host.id],
+      }),
+  });
+  return {
+    world,
+    warnings,
+    set: (id, keys) => world.call(id, (map) => Promise.all([...keys].map((key) => map.set(key, 1)))),
+    /** Deletes a key, and lets its tombstone expire. */
+    async expire(id, key) {
+      await world.call(id, (map) => map.delete(key));
+      await world.runFor(6_000);
+    },
+    shown: () =>
+      world.ids.map((id) =>
+        [...world.node(id).entries()]
+          .map(([key]) => key)
+          .sort()
+          .join(""),
+      ),
+  };
+}
+
+test("a node that has never had peers keeps no tombstones, and later neither erases nor restores a value", async (t) => {
+  const lists = { a: "a", b: "b" };
+  const { world, set, expire, shown, warnings } = maps(lists);
+  await set("a", "x");
+  await set("b", "yz");
+  await expire("b", "z");
+  t.like(world.node("b").metrics(), { dormant: 0, forgotten_total: 1 });
+  const seen = [];
+  world.node("a").watch(({ key }) => seen.push(key));
+  lists.a = lists.b = "ab";
+  await world.runFor(2_000);
+  t.deepEqual([shown(), seen, warnings], [["xy", "xy"], ["y"], []]);
+});
+
+for (const mode of ["push-pull", "push", "pull"])
+  test(`a node whose peers have gone keeps no tombstones, and a returning peer discards and warns: ${mode}`, async (t) => {
+    const lists = { a: "b", b: "a" };
+    const { world, set, expire, shown, warnings } = maps(lists, { a: { mode }, b: { mode } });
+    await set("a", "xyz");
+    await world.runFor(2_000);
+    for (const id of world.ids) world.crash(id);
+    lists.a = "";
+    world.start("a");
+    for (const key of "yz") await expire("a", key);
+    t.like(world.node("a").metrics(), { dormant: 0, forgotten_total: 2 });
+    lists.a = "b";
+    // The restart ends the rumors, which would still deliver the tombstones.
+    world.crash("a");
+    for (const id of world.ids) world.start(id);
+    await world.runFor(2_000);
+    t.deepEqual([shown(), warnings.length], [["x", "x"], 1]);
+    t.regex(warnings[0], /^b .*discarded 2 old values that a does not have/);
+  });
+
+test("a listed peer that never starts does not stop the garbage collection", async (t) => {
+  const { world, expire } = maps({ a: "bc", b: "ac", c: "" });
+  world.crash("c");
+  await expire("a", "x");
+  t.true(await world.until(() => world.node("a").metrics().forgotten_total === 1, 20_000));
+});
+
+test("a node that is only pulled from keeps no tombstones", async (t) => {
+  const { world, expire } = maps({ a: "", b: "a" }, { b: { mode: "pull" } });
+  await expire("a", "x");
+  t.like(world.node("a").metrics(), { dormant: 0, forgotten_total: 1 });
+});
+
+test("neither a full node nor a node that knows only the full one erases a value", async (t) => {
+  const { world, set, expire, shown } = maps({ a: "b", b: "ac", c: "b" }, { b: { entriesMax: 2 } });
+  await set("a", "vwxyz");
+  await world.runFor(1_000);
+  await expire("c", shown()[1][0]);
+  t.true(world.node("b").metrics().full_total > 0);
+  t.is(world.node("a").size, 4);
+  for (const id of "bc") t.is(world.node(id).metrics().forgotten_total, 0);
+});
+
+test("a stored horizon is withdrawn only if the node has never completed a sync", (t) => {
+  for (const hasSynced of [false, true]) {
+    const a = node("a", { peers: ["b"] });
+    if (hasSynced) exchange(a, node("b"), 0);
+    const tombstone = write(a, "k", null);
+    sweep(a.replica, 10_000);
+    a.replica.withdrawUnfoundedHorizon();
+    t.is(a.replica.syncState.isBeyondHorizon(tombstone), !hasSynced);
+  }
+});
+
+test("dropping a value does not raise the horizon", (t) => {
+  const a = node("a");
+  const value = write(a, "k", "1");
+  a.replica.yield("k");
+  t.deepEqual([a.replica.live, a.replica.syncState.isBeyondHorizon(value)], [0, true]);
+});
+
+test("worlds in which nodes join on thin links: no live value is lost [slow]", async (t) => {
+  for (let seed = 1; seed <= depth(6); seed++) {
+    const report = await simulate({ ...suite, seed });
+    t.true(report.ok, report.story);
+  }
+});
