@@ -76,8 +76,8 @@ export const planted: readonly PlantedBug[] = [
     "map/sync-state",
     "if (this.forgotten === 0) return true;\n    return peer.heardStore",
     "return true;\n    return peer.heardStore",
-    20,
-    "gossip-map-away",
+    200,
+    "gossip-map",
   ),
   bug(
     "horizon-not-adopted",
