@@ -42,7 +42,7 @@ export class CutOff {
     } else if (isCutOff && !this.#replica.isStale) {
       const times = absent.flatMap((node) => this.#syncedMs.get(node) ?? []);
       // The margin allows for writes in flight, and for writers with slow clocks.
-      const syncedMs = times.length > 0 ? Math.max(0, Math.min(...times) - repairIntervalMs) : 0;
+      const syncedMs = times.length > 0 ? Math.max(0, Math.floor(Math.min(...times) - repairIntervalMs)) : 0;
       this.#replica.updateState({ cutOff: { syncedMs, absent: [...absent], seenWallMs: wall() } });
     }
   }
