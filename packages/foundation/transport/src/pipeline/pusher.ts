@@ -54,7 +54,7 @@ interface Worker {
   leaseEnds: number;
   /** The highest `sequence` that has arrived. Earlier tasks cannot be on their way any more. */
   arrived: number;
-  /** When its last result arrived. Until then, it may have been too busy to read later tasks. */
+  /** When its last result or `BUSY` arrived. Until then, it may have been too busy to read later tasks. */
   resultAt: number;
   readonly jobs: Map<number, Job>;
 }
@@ -152,6 +152,11 @@ export function createPusher<Task>(
     retry(lost, "ERR_TASK_LOST", `it was lost on the way to "${id}", or its answer on the way back`);
   };
 
+  const renew = (worker: Worker): void => {
+    worker.resultAt = clock.now();
+    worker.leaseEnds = worker.resultAt + leaseMs;
+  };
+
   const check = (): void => {
     for (const [id, worker] of [...workers]) if (worker.leaseEnds <= clock.now()) lose(id, worker);
     dispatch();
@@ -175,13 +180,15 @@ export function createPusher<Task>(
       reconcile(from, worker, message.holding);
       if (message.credit > 0) workers.set(from, worker);
       else if (worker.jobs.size === 0) workers.delete(from);
+    } else if (message.kind === PipelineKind.BUSY) {
+      const worker = workers.get(from);
+      if (worker?.incarnation === message.incarnation) renew(worker);
     } else if (message.kind === PipelineKind.DONE && message.incarnation === incarnation) {
       const worker = workers.get(from);
       const job = worker?.jobs.get(message.id);
       if (worker === undefined || job === undefined) return;
       worker.jobs.delete(message.id);
-      worker.resultAt = clock.now();
-      worker.leaseEnds = worker.resultAt + leaseMs;
+      renew(worker);
       worker.arrived = Math.max(worker.arrived, job.sequence);
       if (message.code === "") job.resolve();
       else job.reject(new TaskFailedError(message.code, message.message));

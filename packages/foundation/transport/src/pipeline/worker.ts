@@ -30,6 +30,10 @@ const empty = PipelineMessage.decode(new Uint8Array(0));
 /** How often a closing worker checks whether it is idle. Before the first check, tasks may still be on their way. */
 const closingCheckMs = 500;
 
+/** A handler often awaits a few values that are ready before it computes. */
+const watchedMicrotasks = 4;
+const resolved = Promise.resolve();
+
 /** The unfinished tasks of one incarnation of a pusher. */
 interface Held {
   readonly incarnation: number;
@@ -52,9 +56,10 @@ export function createWorker<Task>(
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
   const channel = transport.open(options.channel ?? "pipeline", PipelineMessage, { lane: "bulk" });
   const held = new Map<NodeId, Held>();
-  const starts = new Starts(clock, leaseMs / 100);
+  const starts = new Starts(clock, leaseMs / 20);
   let cancelReady: Cancel = () => {};
   let reportsAt = 0;
+  let busyAt = 0;
   let isDraining = false;
   let isClosed = false;
 
@@ -80,6 +85,17 @@ export function createWorker<Task>(
     return fresh;
   };
 
+  /** Tasks that compute after an `await` all do so before the first result. These microtasks run between theirs. */
+  const watch = (tasks: Set<number>, id: number, microtasks: number): void =>
+    void resolved.then(() => {
+      if (isClosed || !tasks.has(id)) return;
+      if (microtasks > 1) watch(tasks, id, microtasks - 1);
+      if (clock.now() <= Math.max(reportsAt, busyAt)) return;
+      busyAt = clock.now() + leaseMs / 3;
+      for (const pusher of pushers)
+        channel.send(pusher, { ...empty, kind: PipelineKind.BUSY, incarnation }, atOnce);
+    });
+
   const start = (from: NodeId, { incarnation, id, body }: PipelineMessage, { tasks }: Held): void => {
     if (isClosed) return;
     const answer = (code: string, message: string): void => {
@@ -94,8 +110,10 @@ export function createWorker<Task>(
     };
     try {
       const result = withoutContext(() => handler(codec.decode(body), from));
-      if (typeof result?.then === "function") Promise.resolve(result).then(() => answer("", ""), fail);
-      else answer("", "");
+      if (typeof result?.then === "function") {
+        Promise.resolve(result).then(() => answer("", ""), fail);
+        watch(tasks, id, watchedMicrotasks);
+      } else answer("", "");
     } catch (error) {
       fail(error);
     }
@@ -105,10 +123,7 @@ export function createWorker<Task>(
     if (message.kind !== PipelineKind.TASK || !pushers.includes(from)) return;
     const ofPusher = heldFor(from, message.incarnation);
     ofPusher.tasks.add(message.id);
-    starts.add({
-      start: () => start(from, message, ofPusher),
-      isRunning: () => ofPusher.tasks.has(message.id),
-    });
+    starts.add(() => start(from, message, ofPusher));
   });
 
   const close = (): void => {

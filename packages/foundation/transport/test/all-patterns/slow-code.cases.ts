@@ -32,6 +32,8 @@ for (const when of ["at once", "after an await"])
   test(`a worker keeps its lease with tasks that compute ${when}`, async (t) => {
     const { network, clock, pushes } = pipeline(async () => {
       if (when !== "at once") await (async () => await null)();
+      // These messages leave within the turn, as a test below shows.
+      if (when !== "at once") network.deliver({ count: Infinity });
       clock.block(1_500);
       network.clock.pass(1_500);
     });
@@ -41,6 +43,21 @@ for (const when of ["at once", "after an await"])
     }
     t.is(pushes.value?.length, 16);
   });
+
+test("the tasks of one frame can share a batch that ends with the next microtask", async (t) => {
+  const [batch, sizes] = [[], []];
+  const { network } = pipeline(async (task) => {
+    if (batch.push(task) === 1) queueMicrotask(() => sizes.push(batch.splice(0).length));
+  });
+  await network.calm();
+  t.deepEqual(sizes, [16]);
+});
+
+test("tasks that compute for a small part of the lease need no pause", async (t) => {
+  const { network, clock, pushes } = pipeline(() => clock.block(40));
+  await network.calm();
+  t.is(pushes.value?.length, 16);
+});
 
 test("tasks that wait all start in order without a timer, and their results renew the lease", async (t) => {
   const running = [];
@@ -109,6 +126,24 @@ test("a result leaves within the turn only if the worker's report is overdue", a
     await new Promise(process.nextTick);
     t.is(a.metrics().framesSent - before, frames);
   }
+});
+
+test("a worker renews its lease between tasks that compute after an await", async (t) => {
+  const [sockets, clock, sent] = [new HandSockets(), blockingClock(), []];
+  sockets.keepsTexts = false;
+  const [a, b] = await sockets.pair();
+  const pusher = createPusher({ transport: b.transport, clock }, text);
+  createWorker({ transport: a.transport, clock }, text, ["b"], async () => {
+    await null;
+    sent.push(a.metrics().framesSent);
+    clock.block(3_000);
+  });
+  for (let i = 0; i < 5; i++) void pusher.push("task");
+  await sockets.calm();
+  t.deepEqual(
+    sent.map((frames) => frames - sent[0]),
+    [0, 0, 1, 1, 2],
+  );
 });
 
 test("a subscriber that computes renews its lease between the messages of one frame", async (t) => {
