@@ -209,6 +209,22 @@ test("a source that hangs is started again, and at last fails with the option to
   t.is(timers, 0);
 });
 
+test("a source that waits keeps no timer once its transport has closed", async (t) => {
+  const [sockets, clock] = [new HandSockets(), new ManualClock()];
+  sockets.keepsTexts = false;
+  const [a, b] = await sockets.pair();
+  createStreams({ transport: a.transport, clock }).offer("x", () => new Promise(() => {}));
+  void createStreams({ transport: b.transport, clock: new ManualClock() }).fetch("a", "x").next();
+  await sockets.calm();
+  t.is(clock.waiting, 1);
+  void a.transport[Symbol.asyncDispose]();
+  await sockets.calm();
+  clock.pass(2_000);
+  clock.pass(2_000);
+  await settled();
+  t.is(clock.waiting, 0);
+});
+
 test("a source may return or promise its bytes in any form, and fails with anything else", async (t) => {
   const bytes = Uint8Array.of(1, 2);
   for (const wrap of [(result) => () => result, (result) => async () => result]) {

@@ -2,7 +2,7 @@ import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../../gen/stream.ts";
 import type { LateAnswers } from "../../network/late-answers.ts";
-import { sendWhenRoom } from "../../network/outbox-room.ts";
+import { sendWhenRoom, waitForRoom } from "../../network/outbox-room.ts";
 import { failureOf } from "../failure.ts";
 import { bytesOf, type OfferedSource, piecesOf, sourceSilencesMax } from "./source.ts";
 
@@ -92,8 +92,14 @@ export class OutgoingStream {
       if (awaited === undefined || ++awaited.ticks > reportsPerSilence * sourceSilencesMax) return;
       this.#reportWaiting();
       // At the first tick, the wait may only just have begun.
-      if (awaited.ticks > 1)
-        channel.send(to, { ...emptyMessage, kind: StreamKind.WAITING, id, offset: awaited.offset });
+      if (awaited.ticks === 1) return;
+      if (channel.send(to, { ...emptyMessage, kind: StreamKind.WAITING, id, offset: awaited.offset })) return;
+      // The timer must not keep the process running after its transport has closed.
+      void waitForRoom(channel, to).then((wasFull) => {
+        if (wasFull) return;
+        this.#cancelTick?.();
+        this.#cancelTick = undefined;
+      });
     });
   }
 
