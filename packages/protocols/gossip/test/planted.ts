@@ -32,4 +32,28 @@ export const planted = [
     replace: "if (this.full) {",
     test: "test/quick.test.ts",
   },
+  {
+    name: "trusts-all-peers",
+    what: "accepts old values of nodes that were away longer than tombstones are kept",
+    file: "src/core/map/sync-state.ts",
+    find: "if (this.forgotten === 0) return true;\n    return peer.heardStore",
+    replace: "return true;\n    return peer.heardStore",
+    test: "test/quick.test.ts",
+  },
+  {
+    name: "horizon-not-adopted",
+    what: "catches up with a peer without adopting its horizon",
+    file: "src/core/map/replica.ts",
+    find: "if (peer.forgotten > 0 && this.syncState.adopt(horizon))\n",
+    replace: "if (false)\n",
+    test: "test/quick.test.ts",
+  },
+  {
+    name: "revisions-without-epoch",
+    what: "counts revisions from the same number again after a crash",
+    file: "src/core/map/sync-state.ts",
+    find: "Math.max(epoch * 2 ** 32,",
+    replace: "Math.max(2 ** 32,",
+    test: "test/quick.test.ts",
+  },
 ];

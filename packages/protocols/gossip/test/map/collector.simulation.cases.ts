@@ -2,6 +2,7 @@ import { jsonCodec, simulate, World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../../simulation/gossip-map-join.suite.ts";
+import { Collector } from "../../src/core/map/collector.ts";
 import { createReplicatedMap } from "../../src/index.ts";
 import { exchange, node, sweep, write } from "../support/map-nodes.ts";
 
@@ -89,6 +90,48 @@ test("a node that is only pulled from keeps no tombstones", async (t) => {
   t.like(world.node("a").metrics(), { dormant: 0, forgotten_total: 1 });
 });
 
+test("a busy node that is only pulled from collects tombstones, unless it lacks its peer's values", async (t) => {
+  for (const own of ["", "y"]) {
+    const lists = { a: "", b: "" };
+    const { world, set } = maps(lists, { b: { mode: "pull" } });
+    await set("b", own);
+    // The restart ends the rumor, which would deliver the value.
+    world.crash("b");
+    world.start("b");
+    for (let i = 0; i < 16; i++) {
+      await world.call("a", (map) => map.delete(`k${i}`));
+      lists.b = "a";
+      await world.runFor(200);
+    }
+    t.deepEqual([world.node("a").metrics().forgotten_total > 0, world.node("b").size], [!own, own.length]);
+  }
+});
+
+test("a full node that lists no peers erases nothing, and collects once it has room", async (t) => {
+  const { world, set, expire, shown } = maps(
+    { a: "", b: "a" },
+    { a: { entriesMax: 2 }, b: { mode: "push" } },
+  );
+  await set("b", "v");
+  await world.runFor(1_000);
+  await set("b", "xyz");
+  await expire("b", "v");
+  t.deepEqual([shown()[1], world.node("a").metrics().forgotten_total], ["xyz", 0]);
+  await expire("b", shown()[0][0]);
+  t.like(world.node("a").metrics(), { values: 2, dormant: 0 });
+});
+
+test("a restart does not make a node keep the dormant tombstones of other nodes", async (t) => {
+  const { world, expire } = maps({ a: "b", b: "a" }, { a: { dormantCopies: 0, dormantMs: 1e6 } });
+  world.crash("b");
+  await expire("a", "x");
+  t.is(world.node("a").metrics().dormant, 1);
+  world.crash("a");
+  for (const id of world.ids) world.start(id);
+  await world.runFor(2_000);
+  t.is(world.node("a").metrics().dormant, 0);
+});
+
 test("neither a full node nor a node that knows only the full one erases a value", async (t) => {
   const { world, set, expire, shown } = maps({ a: "b", b: "ac", c: "b" }, { b: { entriesMax: 2 } });
   await set("a", "vwxyz");
@@ -108,6 +151,18 @@ test("a stored horizon is withdrawn only if the node has never completed a sync"
     a.replica.withdrawUnfoundedHorizon();
     t.is(a.replica.syncState.isBeyondHorizon(tombstone), !hasSynced);
   }
+});
+
+test("after a broken sync, a node reports missing recent values only if it is new or full", (t) => {
+  const isPartial = ({ isNew, ...session }) => {
+    const a = node("a", { peers: ["b"] });
+    if (!isNew) exchange(a, node("b"), 0);
+    const collector = new Collector({ id: "a", peers: ["b", "c"], certificateMs: 1_000 }, a.replica);
+    collector.answered({ peer: "b", oldestFoundMs: 4_900, ...session }, 5_000, 0);
+    return collector.isPartialFor("c");
+  };
+  t.false(isPartial({}));
+  t.true([{ oldestFoundMs: 4_500 }, { isNew: true }, { wasUnable: true }].every(isPartial));
 });
 
 test("dropping a value does not raise the horizon", (t) => {

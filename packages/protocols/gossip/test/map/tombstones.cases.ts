@@ -1,4 +1,5 @@
 import test from "ava";
+import { SyncState } from "../../src/core/map/sync-state.ts";
 import { exchange, type Node, node, shown, sweep, write } from "../support/map-nodes.ts";
 
 const trio = (options = {}) =>
@@ -289,4 +290,13 @@ test("old values that arrive from others while a node yields are not missed: the
   t.deepEqual([y.core.metrics().completed_total, trusted()], [1, false]);
   exchange(y, x, 6_000);
   t.deepEqual([shown(x), shown(y), trusted()], [{ fresh: "1" }, { fresh: "1" }, true]);
+});
+
+test("a peer that has synced before a crash is not trusted after a later garbage collection", (t) => {
+  const [before, after] = [1, 2].map((epoch) => new SyncState("x", epoch, 1));
+  const peer = new SyncState("y", 1, 1);
+  before.countChange();
+  peer.markSynced("x", "x", before.revision);
+  after.forget({ wallMs: 1, logical: 0 });
+  t.false(after.trusts(peer.describeTo("x")));
 });

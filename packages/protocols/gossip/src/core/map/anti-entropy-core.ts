@@ -180,7 +180,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
     const askedAt = session.askedAt(answer.step) ?? now;
     const verdict = session.receiveAnswer(answer, now);
     if (verdict === "stale") return;
-    this.#options.collector?.answered(session, now);
+    this.#options.collector?.answered(session, answer.syncState!.wallMs, now);
     // The first values are reported at once, because the process may not live to the end of the sync.
     if (this.#reported === 0) this.#reportDiscarded();
     this.#measure(now - askedAt);
@@ -201,10 +201,13 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
   #answer(from: NodeId, request: SyncRequest, now: number): void {
     this.#counts.answered_total++;
     const parts = { replica: this.#replica, messageBytesMax: this.#options.messageBytesMax };
+    const { live } = this.#replica;
     const answer = answerRequest(request, from, parts, now);
+    if ((answer.unable && this.#replica.full) || this.#replica.live > live)
+      this.#options.collector?.pushed(from, request, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;
     if (this.#options.collector?.isPartialFor(from)) answer.partial = true;
-    // A node that is only pulled from has no other sign of a complete sync than equal roots. Revision 0 earns no trust.
+    // Up to 0.5.0, a peer that only pulls gives no other sign of a complete sync than equal roots. Revision 0 earns no trust.
     if (!request.push && request.syncState && answer.same.includes(0) && !this.#replica.syncState.hasSynced)
       this.#replica.markSynced(from, request.syncState.store, 0);
     this.#send(from, { $case: "answer", value: answer });

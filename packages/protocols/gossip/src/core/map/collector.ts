@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import type { SyncRequest } from "../../gen/replica.ts";
 import { listOf, type Peers } from "../peers.ts";
 import { compareTimes, type Time } from "./entry.ts";
 import type { Replica } from "./replica.ts";
@@ -67,10 +68,24 @@ export class Collector {
       awaited.set(peer, { waitUntil: now + this.#options.certificateMs, isAway: false });
   }
 
-  /** Call after each answer in a session. */
-  answered(session: Session, now: number): void {
-    if (session.hasFoundValues) this.#lacking.set(session.peer, now);
-    this.#wasUnable ||= session.wasUnable;
+  /** Call after each answer in a session. `wallMs` is the peer's clock, or 0 if it does not report it. */
+  answered({ peer, oldestFoundMs, wasUnable, isCatchingUp }: Session, wallMs: number, now: number): void {
+    this.#wasUnable ||= wasUnable;
+    if (oldestFoundMs === undefined) return;
+    // In a large and busy map, every node lacks a few recent values. If these counted, no round could begin.
+    const isRecent = Math.abs(wallMs - oldestFoundMs) < this.#options.certificateMs / 2;
+    if (!isRecent || wasUnable || isCatchingUp || !this.#replica.syncState.hasSynced)
+      this.#lacking.set(peer, now);
+  }
+
+  /** Call when a request has brought entries that this node lacked. It may never start a sync with that peer itself. */
+  pushed(peer: NodeId, { give, syncState }: SyncRequest, now: number): void {
+    const { certificateMs } = this.#options;
+    // Recent values arrive all the time, so they count only if there is no room for more.
+    const recentMs = (syncState?.wallMs ?? 0) - (this.#replica.full ? 0 : certificateMs);
+    if (!give.some(({ deleted, wallMs }) => !deleted && wallMs <= recentMs)) return;
+    this.#lacking.set(peer, now);
+    this.#round?.awaited?.set(peer, { waitUntil: now + certificateMs, isAway: false });
   }
 
   timedOut(peer: NodeId, now: number): void {

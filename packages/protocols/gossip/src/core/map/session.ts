@@ -69,15 +69,15 @@ export class Session {
   #terms: Terms | undefined;
   /** Whether the peer's last answer shows that it has synced since this node's last garbage collection. */
   #peerTrusted = false;
-  /** Set if this node could not store one of the peer's entries, or the peer could not store one of this node's. */
+  /** Set if this node could not store one of the peer's entries, or the peer is left without one of this node's. */
   #unable = false;
-  #peerUnable = false;
+  #isPeerIncomplete = false;
   /** Set if one of the peer's entries was not stored here, or not fetched because this node only pushes. */
   #isIncomplete = false;
   /** The oldest value among those entries. */
   oldestMissing: Time | undefined;
-  /** Whether the peer has shown a value that this node did not have. */
-  hasFoundValues = false;
+  /** The timestamp of the oldest value that the peer has shown and this node did not have. */
+  oldestFoundMs: number | undefined;
   /** Whether the peer has said that it lacks values itself. */
   isPeerPartial = false;
   /** The number of values that this node has dropped without a tombstone. */
@@ -143,7 +143,9 @@ export class Session {
   finalRequest(): SyncRequest | undefined {
     const { syncState } = this.#replica;
     const terms = this.#terms!;
-    if (!this.#push || this.#peerUnable || !this.#peerTrusted) return undefined;
+    if (this.#isPeerIncomplete || !this.#peerTrusted) return undefined;
+    // A peer that is only pulled from must learn once that it lacks nothing, or it would keep its tombstones.
+    if (!this.#push && terms.peer.heardStore === syncState.store) return undefined;
     if (syncState.forgotten !== this.#forgotten) return undefined;
     if (terms.peer.heardStore === syncState.store && terms.peer.heardRevision >= this.#revision)
       return undefined;
@@ -187,7 +189,7 @@ export class Session {
         this.#miss(entry);
       }
     if (answer.partial || answer.catchingUp) this.isPeerPartial = true;
-    if (answer.unable) this.#peerUnable = true;
+    if (answer.unable) this.#isPeerIncomplete = true;
     for (const entry of answer.entries) this.#fetchedBytes += entryBytes(entry);
     const served = Math.min(answer.wantsServed, wants.length);
     this.#wants.push(...wants.slice(served));
@@ -226,17 +228,22 @@ export class Session {
       if (version.deleted && this.#wouldBeRefused(version.key)) this.#yield(version.key, version);
       const verdict = replica.judge(version, this.#peerTrusted, now);
       if (verdict === "wanted") this.#want(version);
-      if (verdict === "older" && this.#push) this.#gives.push(version.key);
+      if (verdict === "older") this.#give(version.key);
     }
     for (const key of [...replica.keysOf(node)]) {
       if (there.has(key)) continue;
       if (this.#wouldBeRefused(key)) this.#yield(key);
-      else if (this.#push) this.#gives.push(key);
+      else this.#give(key);
     }
   }
 
+  #give(key: string): void {
+    if (this.#push) this.#gives.push(key);
+    else this.#isPeerIncomplete = true;
+  }
+
   #want(version: Version): void {
-    if (!version.deleted) this.hasFoundValues = true;
+    if (!version.deleted) this.oldestFoundMs = Math.min(version.wallMs, this.oldestFoundMs ?? version.wallMs);
     if (this.#pull) this.#wants.push(version.key);
     else this.#miss(version);
   }

@@ -80,11 +80,10 @@ export class Tombstones {
 
   /** Makes old active tombstones dormant, and returns the dormant ones that have expired. O(tombstones). */
   expire(now: number): Slot[] {
-    const { certificateMs, keepsDormant } = this.#options;
+    const { certificateMs } = this.#options;
     for (const slot of this.active) {
       if (now - slot.activatedAt < certificateMs) continue;
       this.#owner.remove(slot);
-      slot.isSurplus = !keepsDormant(slot.entry.key);
       this.#makeDormant(slot, now);
     }
     return [...this.dormant.values()].filter((slot) => this.#hasExpired(slot, now));
@@ -123,9 +122,11 @@ export class Tombstones {
     this.#sink.record({ record: { $case: "entry", value } });
   }
 
-  #hasExpired({ activatedAt, isSurplus }: Slot, now: number): boolean {
-    const { certificateMs, dormantMs } = this.#options;
-    return now - activatedAt >= certificateMs + (isSurplus ? 0 : dormantMs);
+  #hasExpired(slot: Slot, now: number): boolean {
+    const { certificateMs, dormantMs, keepsDormant } = this.#options;
+    // Decided here, because the journal does not store it.
+    slot.isSurplus ??= !keepsDormant(slot.entry.key);
+    return now - slot.activatedAt >= certificateMs + (slot.isSurplus ? 0 : dormantMs);
   }
 }
 
