@@ -121,6 +121,23 @@ test("a full node that lists no peers erases nothing, and collects once it has r
   t.like(world.node("a").metrics(), { values: 2, dormant: 0 });
 });
 
+test("a node that only pushes collects tombstones, and later erases none of the values that it has lacked", async (t) => {
+  const lists = { a: "", b: "a" };
+  const { world, set, expire, shown } = maps(lists, { b: { mode: "push" } });
+  await set("a", "v");
+  await set("b", "xy");
+  await world.runFor(1_000);
+  await expire("b", "x");
+  t.deepEqual(shown(), ["vy", "y"]);
+  t.like(world.node("b").metrics(), { dormant: 0, forgotten_total: 1 });
+  // The restart ends the rumor, so that only a sync can deliver the value.
+  world.crash("a");
+  world.start("a");
+  lists.a = "b";
+  await world.runFor(3_000);
+  t.deepEqual(shown(), ["vy", "vy"]);
+});
+
 test("a restart does not make a node keep the dormant tombstones of other nodes", async (t) => {
   const { world, expire } = maps({ a: "b", b: "a" }, { a: { dormantCopies: 0, dormantMs: 1e6 } });
   world.crash("b");

@@ -23,6 +23,8 @@ interface Round {
   readonly afterSession: number;
   /** The peers whose values are still to be received. Set by the round's first sync with a peer that lacks nothing. */
   awaited?: Map<NodeId, { waitUntil: number; isAway: boolean }>;
+  /** A peer has older values that this node will never receive, so the horizon must stay. */
+  keepsHorizon?: boolean;
 }
 
 /**
@@ -37,6 +39,8 @@ export class Collector {
   readonly #lacking: Map<NodeId, number> = new Map();
   /** Whether this node was unable to store an entry, and has not caught up since. */
   #wasUnable = false;
+  /** When a peer last sent a request, or else when this node first completed a session. */
+  #askedAt: number | undefined;
 
   constructor(options: CollectorOptions, replica: Replica) {
     this.#options = options;
@@ -68,6 +72,11 @@ export class Collector {
       awaited.set(peer, { waitUntil: now + this.#options.certificateMs, isAway: false });
   }
 
+  /** Call for each request of a peer. */
+  asked(now: number): void {
+    this.#askedAt = now;
+  }
+
   /** Call after each answer in a session. `wallMs` is the peer's clock, or 0 if it does not report it. */
   answered({ peer, oldestFoundMs, wasUnable, isCatchingUp }: Session, wallMs: number, now: number): void {
     this.#wasUnable ||= wasUnable;
@@ -95,23 +104,26 @@ export class Collector {
   }
 
   /** Call when a session has compared everything. */
-  completed({ peer, number, oldestMissing, isPeerPartial }: Session, now: number): void {
+  completed({ peer, number, oldestMissing, isPeerPartial, wasUnable }: Session, now: number): void {
     const round = this.#round;
+    const absentMs = Math.min(this.#options.certificateMs, absentMsMax);
+    this.#askedAt ??= now;
     if (oldestMissing && (!round || compareTimes(oldestMissing, round.horizon) <= 0)) {
       round?.awaited?.set(peer, { waitUntil: now + this.#options.certificateMs, isAway: false });
-      return;
-    }
-    if (!oldestMissing || !this.#wasUnable) this.#lacking.delete(peer);
+      if (!round || wasUnable || now - this.#askedAt < absentMs) return;
+      // This node only pushes, and no peer syncs with it. So no deleted value can return to it either.
+      round.keepsHorizon = true;
+    } else if (!oldestMissing || !this.#wasUnable) this.#lacking.delete(peer);
     if (this.#lacking.size === 0) this.#wasUnable = false;
     if (!round || number <= round.afterSession || (!round.awaited && isPeerPartial)) return;
-    const waitUntil = now + Math.min(this.#options.certificateMs, absentMsMax);
+    const waitUntil = now + absentMs;
     round.awaited ??= new Map(
       [...this.#peers(), ...this.#lacking.keys()].map((id) => [id, { waitUntil, isAway: false }]),
     );
     round.awaited.delete(peer);
     for (const { isAway } of round.awaited.values()) if (!isAway) return;
     this.#round = undefined;
-    this.#replica.tombstones.collect(round.tombstones, now);
+    this.#replica.tombstones.collect(round.tombstones, now, { raisesHorizon: !round.keepsHorizon });
   }
 
   #collectAlone(expired: readonly Slot[], now: number): void {
