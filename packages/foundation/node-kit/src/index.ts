@@ -1,12 +1,14 @@
 export * from "@coterie/options";
 export * from "@coterie/ports";
 export { asRunningWork, reserveShare, withoutContext } from "#context";
+export { type Closable, closable } from "./closable.ts";
 export type { Core, Effect, Persist, Send } from "./core.ts";
 export { type Driver, type DriverParts, type DrivingHost, drive } from "./driver.ts";
 export * from "./errors.ts";
 export type { Host } from "./host/host.ts";
 export { nextOpening, type Opening } from "./host/opening.ts";
 export { processIdOf } from "./host/process-id.ts";
+export { requireHost } from "./host/require-host.ts";
 export { withHost, withTransport } from "./host/with-host.ts";
 export { Events, guarded, ListenerError } from "./monitoring/events.ts";
 export {

@@ -1,3 +1,4 @@
+export { refuseAsync, syncResult } from "./callbacks.ts";
 export { NodeOnlyError, OptionError } from "./errors.ts";
 export { parseExactJson } from "./exact-json.ts";
 export { warnOfRepeatedFlags } from "./repeated-flags.ts";

@@ -1,4 +1,4 @@
-import { emitWarning, shareOldClass } from "@coterie/options";
+import { emitWarning, shareOldClass, warnOfSetting } from "@coterie/options";
 import { withoutContext } from "#context";
 import { errorText } from "../errors.ts";
 
@@ -42,9 +42,19 @@ function report(about: string, cause: unknown): void {
 /** Typed events: a map from event names to event types. Listeners are called in the order in which they were added. */
 export class Events<Map extends object> {
   readonly #listeners: { [Name in keyof Map]?: Set<(event: Map[Name]) => void> } = {};
+  readonly #names: readonly PropertyKey[] | undefined;
+
+  /** With `names`, a listener of any other event causes a warning. */
+  constructor(names?: Readonly<Record<keyof Map, true>>) {
+    this.#names = names && Object.keys(names);
+  }
 
   /** Returns a function that removes the listener. */
   on<Name extends keyof Map>(name: Name, listener: (event: Map[Name]) => void): () => void {
+    if (this.#names?.includes(name) === false)
+      warnOfSetting(
+        `There is no event "${String(name)}", so its listener is never called. The events are ${this.#names.join(", ")}.`,
+      );
     const listeners = this.#listeners[name] ?? new Set();
     this.#listeners[name] = listeners;
     listeners.add(listener);
