@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import {
+  type Closable,
   checkNode,
   fieldsOfError,
   type Host,
@@ -12,8 +13,10 @@ import {
   NodeHealth,
   openLog,
   type Random,
+  refuseAsync,
   reportRepair,
   seededRandom,
+  syncResult,
   systemClock,
   warnOfUnknown,
   withoutContext,
@@ -37,6 +40,7 @@ import { HostOptionError, OutdatedFolderError } from "./errors.ts";
 import { birthOf, type Claim, claim } from "./folder.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
+import { WriteFence } from "./write-fence.ts";
 
 export interface HostOptions {
   /** The id of this node in its cluster. 1 to 64 characters of `[A-Za-z0-9._-]`. */
@@ -95,6 +99,15 @@ function checkOptions(options: HostOptions): void {
     throw new HostOptionError(`cluster must have 1 to 64 characters, not ${String(cluster)}.`);
   if (typeof peers !== "object" || peers === null || Array.isArray(peers))
     throw new HostOptionError('peers must map node ids to addresses: { b: "tcp://10.0.0.2:7101" }.');
+  refuseAsync("disk", options.disk, HostOptionError);
+}
+
+/** The disk for protocols. A function that returns nothing may have changed `files` in place. */
+function diskOf(options: HostOptions, files: Disk): Disk {
+  const disk = syncResult("disk", options.disk?.(files), HostOptionError) ?? files;
+  if (Object(disk) !== disk)
+    throw new HostOptionError("disk must return a Disk: (files) => encrypted(files).");
+  return disk;
 }
 
 /**
@@ -102,7 +115,7 @@ function checkOptions(options: HostOptions): void {
  * `InvalidNodeIdError`, `FolderInUseError`, `ForeignFolderError`, `NewerDataError`, and errors of the transport (such as `AddressInUseError`) and
  * the disk. If it throws, nothing stays open.
  */
-export async function createHost(options: HostOptions): Promise<Host> {
+export async function createHost(options: HostOptions): Promise<Host & Closable> {
   checkNode();
   const log = openLog(options?.logger, { node: options?.id });
   try {
@@ -114,13 +127,13 @@ export async function createHost(options: HostOptions): Promise<Host> {
   }
 }
 
-async function openHost(options: HostOptions, log: Log): Promise<Host> {
+async function openHost(options: HostOptions, log: Log): Promise<Host & Closable> {
   const { id, directory, cluster = "coterie", peers = {} } = options;
   const warn = (text: string): void => log.write("warn", text);
   const health = new NodeHealth({ clock: systemClock({ keepAlive: false }), warn });
-  const files = fileDisk(directory, {
-    onStall: (text) => health.impair(`The disk of node ${id} hangs: ${text}.`),
-  });
+  const onStall = (text: string): (() => void) => health.impair(`The disk of node ${id} hangs: ${text}.`);
+  const fence = new WriteFence(fileDisk(directory, { onStall }), directory);
+  const files = fence.disk;
   await demandKnownFormat(files, directory);
   await files.createFolder("host");
   let host: RealHost | undefined;
@@ -135,7 +148,8 @@ async function openHost(options: HostOptions, log: Log): Promise<Host> {
       { id, cluster, undecided: options.undecided },
       systemClock({ keepAlive: options.keepAlive ?? true }),
       folder,
-      options.disk?.(files) ?? files,
+      diskOf(options, files),
+      fence,
       lock,
       health,
       log,
@@ -150,7 +164,7 @@ async function openHost(options: HostOptions, log: Log): Promise<Host> {
   }
 }
 
-class RealHost implements Host {
+class RealHost implements Host, Closable {
   readonly id: NodeId;
   readonly epoch: number;
   readonly restoredAt: number;
@@ -159,6 +173,10 @@ class RealHost implements Host {
   readonly disk: Disk;
   readonly health: NodeHealth;
   readonly #failure: AbortController = new AbortController();
+  readonly #fence: WriteFence;
+  #hasWarnedOfRefusal = false;
+  readonly #holds: Set<object> = new Set();
+  #isClosed = false;
   readonly #lock: AsyncDisposable;
   readonly #log: Log;
   readonly #folder: Claim;
@@ -175,6 +193,7 @@ class RealHost implements Host {
     clock: Clock,
     folder: Claim,
     disk: Disk,
+    fence: WriteFence,
     lock: AsyncDisposable,
     health: NodeHealth,
     log: Log,
@@ -184,6 +203,7 @@ class RealHost implements Host {
     this.epoch = folder.epoch;
     this.restoredAt = folder.restoredAt;
     this.disk = disk;
+    this.#fence = fence;
     this.#lock = lock;
     this.#log = log;
     this.#folder = folder;
@@ -262,6 +282,12 @@ class RealHost implements Host {
 
   fail(error: Error): void {
     if (this.failed.aborted) return;
+    // Programs exit when `failed` aborts, and a newer host may be running in this process.
+    if (this.#fence.refusal) {
+      if (!this.#hasWarnedOfRefusal) this.warn(this.#fence.refusal.message, fieldsOfError(error));
+      this.#hasWarnedOfRefusal = true;
+      return;
+    }
     // A process that only waits for jobs makes no call that could report the failure.
     const text = `Node ${this.id} has stopped. Remove the cause, then start it again: ${error?.message}`;
     this.#log.write("error", text, fieldsOfError(error));
@@ -287,6 +313,22 @@ class RealHost implements Host {
     this.#guard.contactPeers();
   }
 
+  /**
+   * Keeps the folder locked, even after the host has closed, until the result is called. It is for SQLite files, whose writes do
+   * not pass the fence, and is not part of the public `Host`.
+   */
+  holdFolder(): () => void {
+    const release = (): void => {
+      if (this.#holds.delete(release)) void this.#unlockIfUnused();
+    };
+    this.#holds.add(release);
+    return release;
+  }
+
+  async #unlockIfUnused(): Promise<void> {
+    if (this.#isClosed && this.#holds.size === 0) await this.#lock[Symbol.asyncDispose]();
+  }
+
   founderMarks(): readonly string[] {
     return this.#guard.lineage.founders;
   }
@@ -309,13 +351,19 @@ class RealHost implements Host {
     return this.#metrics.add(name, source);
   }
 
+  close(): Promise<void> {
+    return this[Symbol.asyncDispose]();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.health[Symbol.dispose]();
     diskRoomOf(this)?.[Symbol.dispose]();
     this.#remembered[Symbol.dispose]();
     await this.#transport?.[Symbol.asyncDispose]();
     await this.#storing.catch(() => {});
+    await this.#fence[Symbol.asyncDispose]();
     this.#log.close();
-    await this.#lock[Symbol.asyncDispose]();
+    this.#isClosed = true;
+    await this.#unlockIfUnused();
   }
 }

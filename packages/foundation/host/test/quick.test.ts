@@ -11,3 +11,4 @@ import "./remembered-addresses.cases.ts";
 import "./reserve.cases.ts";
 import "./settings.cases.ts";
 import "./failing-ports.cases.ts";
+import "./closing.cases.ts";

@@ -269,7 +269,7 @@ export class FolderInUseError extends Error {
   override readonly name = "FolderInUseError";
   constructor(directory: string, options?: ErrorOptions) {
     super(
-      `${directory} is in use by another process. Two nodes on one folder would destroy its data: stop the other one.`,
+      `${directory} is in use by another process. Two nodes on one folder would destroy its data: stop the other one. If this process has used the folder, close its services and its host.`,
       options,
     );
   }

@@ -1,15 +1,23 @@
 import type { Transport } from "@coterie/ports";
+import type { Closable } from "../closable.ts";
 import type { Host } from "./host.ts";
 
 /**
  * Returns a host with some members replaced. All other members, including optional ones, come from the original host, so a
  * wrapper cannot omit any by mistake. `changes` may have getters and may be an instance of a class.
  */
+export function withHost(host: Host & Closable, changes: Partial<Host>): Host & Closable;
+export function withHost(host: Host, changes: Partial<Host>): Host;
 export function withHost(host: Host, changes: Partial<Host>): Host {
   return withMembers(host, changes);
 }
 
 /** Returns a transport with some members replaced. */
+export function withTransport(
+  transport: Transport & Closable,
+  changes: Partial<Transport>,
+): Transport & Closable;
+export function withTransport(transport: Transport, changes: Partial<Transport>): Transport;
 export function withTransport(transport: Transport, changes: Partial<Transport>): Transport {
   return withMembers(transport, changes);
 }
@@ -20,7 +28,10 @@ function withMembers<Base extends object>(base: Base, changes: Partial<Base>): B
   return new Proxy({} as Base, {
     has: (_, name) => name in changes || name in base,
     set: (_, name, value) => Reflect.set(ownerOf(name), name, value),
-    get(_, name) {
+    get(_, name, wrapper: AsyncDisposable) {
+      // The original's `close` would skip the wrapper's disposal.
+      if (name === "close" && name in base && !(name in changes) && Symbol.asyncDispose in changes)
+        return async () => wrapper[Symbol.asyncDispose]();
       const owner = ownerOf(name);
       const value: unknown = Reflect.get(owner, name, owner);
       // Methods are bound to the object that they come from, because they may use its private fields.
