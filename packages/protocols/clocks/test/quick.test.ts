@@ -11,3 +11,4 @@ import "./stability.cases.ts";
 import "./vector-clock.cases.ts";
 import "./version-vector.cases.ts";
 import "./version-vector-codec.cases.ts";
+import "./callbacks.cases.ts";

@@ -6,3 +6,4 @@ import "./ketama.cases.ts";
 import "./migration.cases.ts";
 import "./picture.cases.ts";
 import "./small-rings.cases.ts";
+import "./callbacks.cases.ts";

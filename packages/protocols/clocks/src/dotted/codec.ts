@@ -2,6 +2,7 @@ import { readIds, writeIds } from "../bytes/ids.ts";
 import { kind } from "../bytes/kind.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
+import { syncResult, valueResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { type DottedEntry, type DottedVersionVectorSet, dottedVersionVectorSet, entriesOf } from "./set.ts";
 
@@ -29,6 +30,7 @@ export function encodeDottedVersionVectorSet<Value>(
 /** The writer would store a string as zeros, under a valid checksum. It copies any list of bytes correctly. */
 function checkedBytes(bytes: Uint8Array): Uint8Array {
   if (bytes?.BYTES_PER_ELEMENT === 1) return bytes;
+  syncResult("encodeValue", bytes);
   // A plain array may rely on the conversion to bytes, as in [n >> 8, n, true].
   const isValid = Array.isArray(bytes) ? (value: unknown) => !Number.isNaN(Number(value ?? 0)) : fitsByte;
   if (Number.isInteger(bytes?.length) && Array.prototype.every.call(bytes, isValid)) return bytes;
@@ -62,7 +64,7 @@ function readValue<Value>(reader: Reader, decodeValue: (bytes: Uint8Array) => Va
   // Not slice(), which for a Node.js Buffer returns a view of the message.
   const bytes = new Uint8Array(reader.chunk());
   try {
-    return decodeValue(bytes);
+    return valueResult("decodeValue", decodeValue(bytes));
   } catch (cause) {
     return reader.fail("The decoder rejected a value", cause);
   }

@@ -1,3 +1,4 @@
+import { isPromise, numberResult, refuseAsync, syncResult, valueResult } from "../callbacks.ts";
 import { InvalidArgumentError, TooLargeError } from "../errors.ts";
 import { type Comparable, type Ordering, orderingOf } from "../ordering.ts";
 import { assertCounter, assertReplicaId, type ReplicaId, replicasMax, show, successor } from "../replica.ts";
@@ -177,22 +178,30 @@ class DottedSet<Value> implements DottedVersionVectorSet<Value> {
   }
 
   last(order: ValueOrder<Value>): Value | undefined {
+    refuseAsync("order", order);
     const values = this.values();
     return values.length === 0 ? undefined : newest(values, order);
   }
 
   reconcile(id: ReplicaId, resolve: (siblings: readonly Value[]) => Value): DottedVersionVectorSet<Value> {
     const siblings = this.values();
-    return siblings.length > 1 ? this.update(id, resolve(siblings)) : this;
+    if (siblings.length < 2) return this;
+    const value = resolve(siblings);
+    // In a set of promises, the result is a promise too.
+    return this.update(id, siblings.some(isPromise) ? value : syncResult("resolve", value));
   }
 
   lastWriterWins(id: ReplicaId, order: ValueOrder<Value>): DottedVersionVectorSet<Value> {
+    refuseAsync("order", order);
     return this.reconcile(id, (siblings) => newest(siblings, order));
   }
 
   map<Other>(change: (value: Value) => Other): DottedVersionVectorSet<Other> {
     return make(
-      this.entries.map((entry) => ({ ...entry, values: entry.values.map((value) => change(value)) })),
+      this.entries.map((entry) => ({
+        ...entry,
+        values: entry.values.map((value) => valueResult("The function passed to map", change(value))),
+      })),
     );
   }
 
@@ -214,7 +223,7 @@ class DottedSet<Value> implements DottedVersionVectorSet<Value> {
 }
 
 function newest<Value>(values: readonly Value[], order: ValueOrder<Value>): Value {
-  return values.reduce((best, value) => (order(value, best) > 0 ? value : best));
+  return values.reduce((best, value) => (numberResult("order", order(value, best)) > 0 ? value : best));
 }
 
 /** Returns the entries of the argument; throws if it is not a dotted version vector set. */

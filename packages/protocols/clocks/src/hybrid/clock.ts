@@ -1,3 +1,4 @@
+import { refuseAsync, syncResult } from "../callbacks.ts";
 import { CeilingReachedError, ClockDriftError, InvalidArgumentError } from "../errors.ts";
 import { show } from "../replica.ts";
 import { type HybridStamp, hybridStamp, logicalMax, wallMsMax } from "./stamp.ts";
@@ -58,6 +59,7 @@ class Clock implements HybridClock {
   constructor(wall: WallClock, { driftMaxMs = 60_000, last = hybridStamp(0), ceiling }: HybridClockOptions) {
     if (typeof wall?.wall !== "function")
       throw new InvalidArgumentError("A hybrid clock requires the machine's clock as { wall(): number }.");
+    refuseAsync("wall", wall.wall);
     assertMs("driftMaxMs", driftMaxMs);
     this.#wall = wall;
     this.#driftMaxMs = driftMaxMs;
@@ -111,7 +113,7 @@ class Clock implements HybridClock {
   }
 
   #wallMs(): number {
-    const wallMs = Math.floor(this.#wall.wall());
+    const wallMs = Math.floor(syncResult("wall", this.#wall.wall()));
     if (!(wallMs >= 0 && wallMs <= wallMsMax))
       throw new InvalidArgumentError(
         `The machine's clock returned ${wallMs} ms, which is not a valid time since 1970.`,

@@ -1,3 +1,4 @@
+import { numberResult, refuseAsync, syncResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import type { Dot, ReplicaId } from "../replica.ts";
 import {
@@ -34,7 +35,10 @@ export function prune(
   if (typeof policy !== "function")
     throw new InvalidArgumentError("prune() needs a policy: retired(), keepHighest() or your own function.");
   const entries = [...snapshotOf(vector)];
-  const ids = new Set(policy(entries));
+  const selected = syncResult("policy", policy(entries)) ?? [];
+  if (typeof selected[Symbol.iterator] !== "function")
+    throw new InvalidArgumentError("policy must return a list of the replica ids to drop.");
+  const ids = new Set(selected);
   const dropped = entries.filter(({ id }) => ids.has(id));
   return {
     vector: snapshotOf(vector).without(ids),
@@ -51,9 +55,10 @@ export function retired(ids: Iterable<ReplicaId>): PrunePolicy {
 
 /** Keeps the `sizeMax` entries with the highest rank. Ties are broken by id, so that all processes get the same result. */
 export function keepHighest(sizeMax: number, rank: (entry: Dot) => number): PrunePolicy {
+  refuseAsync("rank", rank);
   return (entries) =>
     entries
-      .map((entry) => ({ id: entry.id, rank: rank(entry) }))
+      .map((entry) => ({ id: entry.id, rank: numberResult("rank", rank(entry)) }))
       .sort((a, b) => b.rank - a.rank || (a.id < b.id ? -1 : 1))
       .slice(sizeMax)
       .map(({ id }) => id);

@@ -1,3 +1,4 @@
+import { refuseAsync, syncResult, warnOfSetting } from "@coterie/options";
 import { InvalidKeyError, InvalidOptionError } from "../errors.ts";
 import { murmur3Bytes, murmur3Integer, murmur3String } from "./murmur3.ts";
 
@@ -57,11 +58,15 @@ export class KeyHash {
     const seed = options.seed ?? 0;
     if (typeof hash.name !== "string" || hash.name === "" || typeof hash.bytes !== "function")
       throw new InvalidOptionError("hash must be a HashFunction: an object with a name and bytes().");
+    if (hash !== murmur3)
+      for (const method of ["bytes", "string", "integer"] as const)
+        refuseAsync(`hash.${method}`, hash[method], InvalidOptionError);
     if (!Number.isInteger(seed) || seed < 0 || seed > 0xffffffff)
       throw new InvalidOptionError(`seed must be an integer from 0 to 2^32 - 1, not ${seed}.`);
     this.name = `${hash.name},seed=${seed}`;
     this.#seed = seed;
-    this.#bytes = hash === murmur3 ? murmur3Bytes : (bytes, seed) => hash.bytes(bytes, seed);
+    this.#bytes =
+      hash === murmur3 ? murmur3Bytes : (bytes, seed) => checked("hash.bytes", hash.bytes(bytes, seed));
     this.#string = hash === murmur3 ? murmur3String : textHash(hash);
     this.#integer = hash === murmur3 ? murmur3Integer : integerHash(hash);
   }
@@ -88,16 +93,37 @@ export class KeyHash {
   }
 }
 
+/** From here on, the low 32 bits of a number are all 0. */
+const hashMax = 2 ** 84;
+
+/** Returns a hash function's result. Throws for one that would be read as 0, which gives all keys to one node. */
+function checked(name: string, hash: number): number {
+  if (Number.isSafeInteger(hash)) return hash;
+  const type = hash === null ? "null" : typeof syncResult(name, hash, InvalidOptionError);
+  // Decimal text and large fractions spread keys well.
+  const size = ["number", "string", "object"].includes(type) ? Math.abs(hash) : Number.NaN;
+  if (size !== 0 && !(size >= 1))
+    throw new InvalidOptionError(
+      `${name} must return an integer from 0 to 2^32 - 1, not ${type === "number" ? hash : `a value of the type ${type}`}. Convert a digest with readUInt32LE(0).`,
+    );
+  // A function that overflows only for long keys still spreads the others.
+  if (size >= hashMax)
+    warnOfSetting(
+      `${name} has returned far more than 32 bits, so all such keys have one owner. Return an integer from 0 to 2^32 - 1.`,
+    );
+  return hash;
+}
+
 function textHash(hash: HashFunction): (text: string, seed: number) => number {
-  if (hash.string !== undefined) return (text, seed) => hash.string!(text, seed);
-  return (text, seed) => hash.bytes(encoder.encode(text), seed);
+  if (hash.string !== undefined) return (text, seed) => checked("hash.string", hash.string!(text, seed));
+  return (text, seed) => checked("hash.bytes", hash.bytes(encoder.encode(text), seed));
 }
 
 function integerHash(hash: HashFunction): (value: number, seed: number) => number {
-  if (hash.integer !== undefined) return (value, seed) => hash.integer!(value, seed);
+  if (hash.integer !== undefined) return (value, seed) => checked("hash.integer", hash.integer!(value, seed));
   return (value, seed) => {
     const bytes = new Uint8Array(8);
     new DataView(bytes.buffer).setBigInt64(0, BigInt(value), true);
-    return hash.bytes(bytes, seed);
+    return checked("hash.bytes", hash.bytes(bytes, seed));
   };
 }

@@ -1,0 +1,50 @@
+import test from "ava";
+import * as clocks from "../src/index.ts";
+
+const set = clocks
+  .dottedVersionVectorSet()
+  .update("a", 1)
+  .sync(clocks.dottedVersionVectorSet().update("b", 9));
+const uses = [
+  ["order", 1, (order) => set.last(order)],
+  ["order", 1, (order) => set.lastWriterWins("a", order)],
+  ["resolve", 1, (resolve) => set.reconcile("a", resolve)],
+  ["encodeValue", Uint8Array.of(1), (encode) => clocks.encodeDottedVersionVectorSet(set, encode)],
+  ["policy", ["a"], (policy) => clocks.prune(set.join(), policy)],
+  ["rank", 1, (rank) => clocks.prune(set.join(), clocks.keepHighest(1, rank))],
+  ["wall", 1, (wall) => clocks.createHybridClock({ wall }).now()],
+];
+
+test("a callback that returns a promise is refused by its name", (t) => {
+  for (const [name, result, use] of uses) {
+    t.notThrows(() => use(() => result), name);
+    for (const callback of [async () => result, () => Promise.reject(new Error("late"))])
+      t.throws(() => use(callback), {
+        instanceOf: clocks.InvalidArgumentError,
+        message: new RegExp(`^${name} .*promise`),
+      });
+  }
+});
+
+test("an order may return anything that compares as a number", (t) => {
+  for (const order of [(a, b) => a > b, (a, b) => BigInt(a - b)]) t.is(set.last(order), 9);
+  t.throws(() => set.last(() => "after"), { message: /^order must return a number/ });
+});
+
+test("values that are promises and an order of NaN cause one warning each", (t) => {
+  const { emitWarning } = process;
+  const warnings = [];
+  const bytes = clocks.encodeDottedVersionVectorSet(set, (value) => Uint8Array.of(value));
+  process.emitWarning = (text) => warnings.push(text.split(" has ")[0]);
+  try {
+    t.is(set.map(async (value) => value).size, 2);
+    t.is(clocks.decodeDottedVersionVectorSet(bytes, async ([value]) => value).size, 2);
+    t.is(
+      set.last(() => Number.NaN),
+      1,
+    );
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+  t.deepEqual(warnings, ["The function passed to map", "decodeValue", "order"]);
+});
