@@ -133,7 +133,7 @@ export { type ORSet, type ORSetType, orSet } from "./sets/or-set.ts";
 export { type RemoveWinsSet, type RemoveWinsSetType, removeWinsSet } from "./sets/remove-wins-set.ts";
 export { type TwoPhaseSet, type TwoPhaseSetType, twoPhaseSet } from "./sets/two-phase-set.ts";
 export { type AntiEntropy, type AntiEntropyOptions, createAntiEntropy } from "./sync/anti-entropy.ts";
-export type { BytesChannel, SyncHost } from "./sync/channel.ts";
+export type { BytesChannel, Closable, SyncHost } from "./sync/channel.ts";
 export { createDeltaSync, type DeltaSync, type DeltaSyncOptions } from "./sync/delta-sync.ts";
 export {
   createLongMessages,

@@ -35,3 +35,4 @@ import "./undo/undo.cases.ts";
 import "./kernel/state-codec.cases.ts";
 import "./document/exchange/costs.cases.ts";
 import "./document/schema/schema-changes.cases.ts";
+import "./callbacks.cases.ts";

@@ -2,7 +2,7 @@ import { checkCount, checkDuration, checkOptions } from "../arguments.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError } from "../errors.ts";
-import { type Codec, checkedCodec } from "../kernel/codec.ts";
+import { type Codec, checkedCodec, readWith } from "../kernel/codec.ts";
 import { normalizeValue } from "../kernel/normalize.ts";
 import { checkReplicaId } from "../sequence/replicas.ts";
 
@@ -189,7 +189,7 @@ class AwarenessReplica<T> implements Awareness<T> {
       if (replica === "" || clock > CLOCK_MAX || here > 1) throw new CorruptBytesError("an entry is invalid");
       entries.push([
         replica,
-        { clock, state: here === 1 ? this.#codec.read(reader) : undefined, lastSeenMs },
+        { clock, state: here === 1 ? readWith(this.#codec, reader) : undefined, lastSeenMs },
       ]);
     }
     reader.finish();

@@ -1,4 +1,5 @@
 import { checkBoolean, checkCount, checkOptions as checkNames, describe } from "../arguments.ts";
+import { refuseAsync } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import type { EncodeOptions } from "../sequence/formats/body.ts";
 import { limitsOf, SEQUENCE_OPTIONS, type SequenceOptions } from "../sequence/options.ts";
@@ -49,6 +50,7 @@ export function checkOptions(options: DocumentOptions): void {
   checkBoolean("history", history);
   checkCount("historyBytesMax", historyBytesMax);
   checkCount("partsMax", partsMax);
+  refuseAsync("nowMs", nowMs);
   if (nowMs !== undefined && typeof nowMs !== "function")
     throw new InvalidArgumentError(`nowMs must be a function that returns the time, not ${describe(nowMs)}.`);
   if (members === undefined) return;

@@ -1,3 +1,4 @@
+import { syncResult } from "../callbacks.ts";
 import { firstIndex, getOrCreate } from "../collections.ts";
 import { idsOf, keysOf } from "../document/contents/reading.ts";
 import type { DocumentState } from "../document/document-state.ts";
@@ -151,7 +152,7 @@ function piecesOf(engine: Engine, version: Version, userOf: UserOf): AuthoredTex
       const [from, end] = [i, i + units.runLength(replica, start + i, size - i)];
       if (units.isDropped(replica, start + i) || units.hides(replica, start + i)) i = end;
       for (let begin = from; i < end; begin = i) {
-        const user = userOf(id, first + i);
+        const user = syncResult("userOf", userOf(id, first + i));
         do i++;
         while (i < end && userOf(id, first + i) === user);
         const text = units.read(replica, start + begin, start + i);

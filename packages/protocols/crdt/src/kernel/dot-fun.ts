@@ -1,6 +1,6 @@
 import type { Dot } from "@coterie/clocks";
 import type { DotStore } from "./causal.ts";
-import { type Codec, checkedCodec } from "./codec.ts";
+import { type Codec, checkedCodec, readWith } from "./codec.ts";
 import { joinDots, joinFew, sortedDots, writeDot } from "./dots.ts";
 
 /** A value and the event that wrote it. */
@@ -15,7 +15,7 @@ export type DotFun<T> = readonly DottedValue<T>[];
 export function dotFun<T>(codec: Codec<T>): DotStore<DotFun<T>> {
   checkedCodec(codec);
   const entries = sortedDots<DottedValue<T>>(
-    (reader) => ({ id: reader.dotId(), counter: reader.dotCounter(), value: codec.read(reader) }),
+    (reader) => ({ id: reader.dotId(), counter: reader.dotCounter(), value: readWith(codec, reader) }),
     (writer, entry) => {
       writeDot(writer, entry);
       codec.write(writer, entry.value);

@@ -1,6 +1,7 @@
 import { describe } from "../arguments.ts";
 import { openSealed, type Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
+import { syncResult } from "../callbacks.ts";
 import { CorruptBytesError, CrdtError, InvalidArgumentError } from "../errors.ts";
 
 /**
@@ -56,7 +57,7 @@ export function encode<State>(type: Lattice<State>, state: State): Uint8Array {
 /** Decodes a state or delta. Throws CorruptBytesError if the bytes are not of this type. */
 export function decode<State>(type: Lattice<State>, bytes: Uint8Array): State {
   const reader = opened(type, bytes);
-  const state = type.read(reader);
+  const state = syncResult("type.read", type.read(reader));
   reader.finish();
   return state;
 }
@@ -68,7 +69,9 @@ export function decode<State>(type: Lattice<State>, bytes: Uint8Array): State {
 export function mergeEncoded<State>(type: Lattice<State>, state: State, bytes: Uint8Array): void {
   const reader = opened(type, bytes);
   const mergeOf = (other: State) => (): void => type.merge(state, other);
-  const merge = type.readToMerge?.(state, reader) ?? mergeOf(type.read(reader));
+  const merge =
+    syncResult("type.readToMerge", type.readToMerge?.(state, reader)) ??
+    mergeOf(syncResult("type.read", type.read(reader)));
   reader.finish();
   merge();
 }
@@ -114,7 +117,7 @@ export function productOf<State extends object>(
 
 /** An independent copy of the state. */
 export function copy<State>(type: Lattice<State>, state: State): State {
-  const made = type.bottom();
+  const made = syncResult("type.bottom", type.bottom());
   type.merge(made, state);
   return made;
 }

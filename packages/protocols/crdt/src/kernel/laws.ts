@@ -1,3 +1,4 @@
+import { syncResult } from "../callbacks.ts";
 import { areEqual } from "../collections.ts";
 import { copy, decode, encode, type Lattice, mergeEncoded } from "./lattice.ts";
 
@@ -10,7 +11,7 @@ import { copy, decode, encode, type Lattice, mergeEncoded } from "./lattice.ts";
 export function brokenLaws<State>(type: Lattice<State>, states: readonly State[]): string[] {
   const broken: string[] = [];
   const check = (law: string, holds: boolean): void => {
-    if (!holds) broken.push(`${type.name}: ${law}`);
+    if (!syncResult("type.equals", holds)) broken.push(`${type.name}: ${law}`);
   };
   for (const a of states) {
     check("a state equals its copy", type.equals(copy(type, a), a));

@@ -1,7 +1,8 @@
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
+import { syncResult } from "../callbacks.ts";
 import { CorruptBytesError, CrdtError, InvalidArgumentError } from "../errors.ts";
-import { boolean, type Codec, integer, json, type Key, number, text } from "./codec.ts";
+import { boolean, type Codec, integer, json, type Key, number, readWith, text } from "./codec.ts";
 
 /** Reused for all trial encodings. Only one trial is in progress at any time. */
 const trial: Writer = new Writer();
@@ -17,8 +18,9 @@ const faithful: ReadonlySet<unknown> = new Set([text, integer, number, boolean])
 export function normalizeValue<T>(codec: Codec<T>, value: T): T {
   if (codec === json && isItself(value)) return value;
   trial.reset();
+  let written: unknown;
   try {
-    codec.write(trial, value);
+    written = codec.write(trial, value);
     // These two codecs convert values of other types.
     const isConverted =
       codec === boolean ? typeof value !== "boolean" : codec === number && typeof value !== "number";
@@ -26,6 +28,8 @@ export function normalizeValue<T>(codec: Codec<T>, value: T): T {
       ? value
       : readBack(codec, new Reader(trial.bytes()));
   } catch (cause) {
+    // An async `write` works as long as it awaits nothing.
+    syncResult("codec.write", written);
     if (cause instanceof CrdtError && !(cause instanceof CorruptBytesError)) throw cause;
     throw new InvalidArgumentError(`The value cannot be written: ${String(cause)}.`, { cause });
   }
@@ -33,7 +37,7 @@ export function normalizeValue<T>(codec: Codec<T>, value: T): T {
 
 /** Decodes the value like a remote replica, which reads the value from a longer encoding and must find its end. */
 function readBack<T>(codec: Codec<T>, reader: Reader): T {
-  const value = codec.read(reader);
+  const value = readWith(codec, reader);
   reader.finish();
   return value;
 }

@@ -1,7 +1,7 @@
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError, InvalidUpdateError } from "../errors.ts";
-import { type Codec, checkedCodec } from "../kernel/codec.ts";
+import { type Codec, checkedCodec, readWith } from "../kernel/codec.ts";
 import { TIME_MAX } from "../registers/lww-register.ts";
 import type { ElementId } from "../sequence/content.ts";
 import { Values } from "./values.ts";
@@ -116,9 +116,9 @@ function slotCodec<T>(codec: Codec<T>): Codec<Slot<T>> {
       const kind = kinds[reader.byte()];
       if (kind === undefined) throw new CorruptBytesError("a slot has an unknown kind");
       if (kind === "emptied") return { kind };
-      if (kind === "new" || kind === "kept") return { kind, value: codec.read(reader) };
+      if (kind === "new" || kind === "kept") return { kind, value: readWith(codec, reader) };
       const record = readRecord(reader);
-      return kind === "replaced" ? { kind, ...record, value: codec.read(reader) } : { kind, ...record };
+      return kind === "replaced" ? { kind, ...record, value: readWith(codec, reader) } : { kind, ...record };
     },
   };
 }

@@ -1,7 +1,7 @@
 import type { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
 import { areEqual } from "../collections.ts";
-import { type Codec, checkedCodec } from "../kernel/codec.ts";
+import { type Codec, checkedCodec, readWith } from "../kernel/codec.ts";
 import { PlainContent } from "../sequence/content.ts";
 import type { ShownContent } from "../sequence/events/watch.ts";
 
@@ -66,7 +66,7 @@ export class Values<T> extends PlainContent implements ShownContent<T[]> {
   stage(reader: Reader, count: number): number {
     reader.expect(count);
     const at = this.#stage.length;
-    for (let i = 0; i < count; i++) this.#stage.push(this.#codec.read(reader));
+    for (let i = 0; i < count; i++) this.#stage.push(readWith(this.#codec, reader));
     return at;
   }
 
@@ -120,7 +120,7 @@ export class Values<T> extends PlainContent implements ShownContent<T[]> {
   }
 
   fill(replica: number, at: number, reader: Reader, count: number): void {
-    for (let i = 0; i < count; i++) this.#columns[replica]![at + i] = this.#codec.read(reader);
+    for (let i = 0; i < count; i++) this.#columns[replica]![at + i] = readWith(this.#codec, reader);
   }
 
   splits(): boolean {

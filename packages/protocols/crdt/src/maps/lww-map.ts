@@ -6,6 +6,7 @@ import {
   type Key,
   readEach,
   readEntries,
+  readWith,
   writeEntries,
 } from "../kernel/codec.ts";
 import type { Lattice } from "../kernel/lattice.ts";
@@ -42,7 +43,7 @@ export function lwwMap<K extends Key, V>(key: Codec<K>, value: Codec<V>): LWWMap
   };
   const readEntry = (reader: Reader): Stamped<V | undefined> => {
     const { time, replica } = readStamp(reader);
-    return { time, replica, value: boolean.read(reader) ? value.read(reader) : undefined };
+    return { time, replica, value: boolean.read(reader) ? readWith(value, reader) : undefined };
   };
   return {
     name: "lww-map",

@@ -1,4 +1,5 @@
 import { TooLargeError } from "@coterie/clocks";
+import { refuseAsync, syncResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { type Causal, type CausalType, causal, Delta, eventsOf, replace } from "../kernel/causal.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
@@ -55,13 +56,17 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
     ...lattice,
     dots,
     update(state, name, change) {
+      refuseAsync("The function passed to update", change);
       const taken = normalizeKey(key, name);
       // The flag tells mutators that the context also has the events of other keys.
       const value = { store: get(state, taken).store, context: state.context, sharesContext: true };
       const delta = change(value);
       if (values.dots.isBottom(value.store)) state.store.delete(taken);
       else state.store.set(taken, value.store);
-      if (!(delta instanceof Delta) && delta?.context === undefined)
+      if (
+        !(delta instanceof Delta) &&
+        syncResult("The function passed to update", delta)?.context === undefined
+      )
         throw new InvalidArgumentError(
           "The function passed to update must return the delta of the value's mutator. Its changes were kept here.",
         );

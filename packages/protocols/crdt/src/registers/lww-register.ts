@@ -2,7 +2,7 @@ import { describe } from "../arguments.ts";
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError, InvalidArgumentError } from "../errors.ts";
-import { boolean, type Codec, checkedCodec } from "../kernel/codec.ts";
+import { boolean, type Codec, checkedCodec, readWith } from "../kernel/codec.ts";
 import type { Lattice } from "../kernel/lattice.ts";
 import { normalizeValue } from "../kernel/normalize.ts";
 import { checkReplicaId } from "../sequence/replicas.ts";
@@ -52,7 +52,7 @@ export function lwwRegister<T>(codec: Codec<T>): LWWRegisterType<T> {
     },
     read(reader) {
       if (!boolean.read(reader)) return { entry: undefined };
-      return { entry: { ...readStamp(reader), value: codec.read(reader) } };
+      return { entry: { ...readStamp(reader), value: readWith(codec, reader) } };
     },
     set(state, replica, value, time) {
       const entry = { ...stampAfter(state.entry, replica, time), value: normalizeValue(codec, value) };

@@ -1,6 +1,7 @@
 import { checkDuration, checkOptions } from "../arguments.ts";
+import { refuseAsync, syncResult } from "../callbacks.ts";
 import { CrdtError, HistoryForgottenError } from "../errors.ts";
-import type { BytesChannel, SyncHost } from "./channel.ts";
+import { type BytesChannel, type Closable, requireHost, type SyncHost } from "./channel.ts";
 import { createLongMessages, type LongMessages } from "./long/long-messages.ts";
 import type { SyncSource } from "./source.ts";
 
@@ -71,7 +72,8 @@ const OPTIONS = [
  * are pushed to all peers immediately, but these messages may be lost. Each peer therefore also receives the local version at
  * regular intervals, and replies with the missing changes.
  */
-export function createAntiEntropy(host: SyncHost, options: AntiEntropyOptions): AntiEntropy {
+export function createAntiEntropy(host: SyncHost, options: AntiEntropyOptions): AntiEntropy & Closable {
+  requireHost("createAntiEntropy", host);
   return new Exchange(host, options);
 }
 
@@ -104,6 +106,8 @@ class Exchange implements AntiEntropy {
 
   constructor(host: SyncHost, options: AntiEntropyOptions) {
     checkOptions(options, OPTIONS);
+    for (const name of ["version", "take", "since"] as const)
+      refuseAsync(`source.${name}`, options.source?.[name]);
     this.#host = host;
     this.#channel = options.channel;
     this.#source = options.source;
@@ -145,6 +149,10 @@ class Exchange implements AntiEntropy {
 
   metrics(): Readonly<Record<string, number>> {
     return { ...this.#counts, ...this.#messages.metrics(), pendingBytes: this.#source.pendingBytes };
+  }
+
+  async close(): Promise<void> {
+    this[Symbol.dispose]();
   }
 
   [Symbol.dispose](): void {
@@ -209,12 +217,12 @@ class Exchange implements AntiEntropy {
     state.nextMs = now + this.#pause(state.unanswered);
     state.overdueMs ??= now + this.#answerTimeoutMs;
     this.#counts.asked++;
-    this.#send(peer, ASK, this.#source.version());
+    this.#send(peer, ASK, syncResult("source.version", this.#source.version()));
   }
 
   #push(): void {
     this.#pushMs = Number.POSITIVE_INFINITY;
-    const update = this.#source.take();
+    const update = syncResult("source.take", this.#source.take());
     if (update === undefined) return;
     this.#counts.pushed++;
     const message = framed(UPDATE, update);
@@ -255,12 +263,13 @@ class Exchange implements AntiEntropy {
     if (!asked) {
       if (lacks) this.#askSoon(from);
     } else if (this.#messages.receiving()) this.#send(from, HERE, nothing);
-    else if (lacks || update === undefined) this.#send(from, TELL, this.#source.version());
+    else if (lacks || update === undefined)
+      this.#send(from, TELL, syncResult("source.version", this.#source.version()));
   }
 
   #since(from: string, version: Uint8Array): Uint8Array | undefined {
     try {
-      return this.#source.since(version);
+      return syncResult("source.since", this.#source.since(version));
     } catch (error) {
       if (!(error instanceof HistoryForgottenError)) throw error;
       this.#counts.forgotten++;
@@ -274,7 +283,8 @@ class Exchange implements AntiEntropy {
       this.#counts.applied += this.#source.apply(update);
     } catch (error) {
       // The update was written before history was discarded here. Its writer rebases its changes after receiving this version.
-      if (error instanceof HistoryForgottenError) this.#send(from, TELL, this.#source.version());
+      if (error instanceof HistoryForgottenError)
+        this.#send(from, TELL, syncResult("source.version", this.#source.version()));
       throw error;
     }
   }

@@ -1,3 +1,5 @@
+import { InvalidArgumentError } from "../errors.ts";
+
 /** A channel to peers that may lose, duplicate and reorder messages, such as `host.transport.open(name, bytesCodec)`. */
 export interface BytesChannel {
   /** Returns false if the message was dropped locally. Never blocks or throws. */
@@ -20,4 +22,18 @@ export interface SyncHost {
     /** From 0 to 1, exclusive. */
     float(): number;
   };
+}
+
+/** A handle that a program without `using` can close. */
+export interface Closable {
+  /** Disposes of the handle, as `using` does. A second call has no further effect. */
+  close(): Promise<void>;
+}
+
+/** Throws if the first argument of `call` cannot be a host. */
+export function requireHost(call: string, host: SyncHost): void {
+  if (host?.clock === undefined)
+    throw new InvalidArgumentError(
+      `${call} takes a host as its first argument, and not a promise or options. Write: const host = await createHost(options).`,
+    );
 }

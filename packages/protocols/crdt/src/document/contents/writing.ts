@@ -1,3 +1,4 @@
+import { syncResult } from "../../callbacks.ts";
 import type { Causal } from "../../kernel/causal.ts";
 import { runThenNotify } from "../../sequence/events/listeners.ts";
 import { never, type UndoHistory, type UndoOptions, UndoSteps } from "../../sequence/undo/undo.ts";
@@ -143,7 +144,7 @@ export class Writing extends UndoSteps<Step> {
   }
 
   get time(): number {
-    return this.#now();
+    return syncResult("nowMs", this.#now());
   }
 
   get operations(): number {

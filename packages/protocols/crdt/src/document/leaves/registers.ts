@@ -1,5 +1,5 @@
 import { type Causal, replace } from "../../kernel/causal.ts";
-import type { Codec } from "../../kernel/codec.ts";
+import { type Codec, readWith } from "../../kernel/codec.ts";
 import { nextDot } from "../../kernel/context.ts";
 import type { DotFun } from "../../kernel/dot-fun.ts";
 import { normalizeValue } from "../../kernel/normalize.ts";
@@ -25,7 +25,7 @@ export function registerLeaf<T>(codec: Codec<T>): Leaf<RegisterView<T>, T | unde
     },
     read(reader) {
       const { time, replica } = readStamp(reader);
-      return { time, replica, value: codec.read(reader) };
+      return { time, replica, value: readWith(codec, reader) };
     },
   };
   const type = mvRegister(stampedCodec, ({ time, replica, value }) => ({

@@ -1,4 +1,5 @@
 import { checkFunction } from "../../arguments.ts";
+import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { getOrCreate } from "../../collections.ts";
 import { InvalidArgumentError } from "../../errors.ts";
 import type { RichText } from "../../rich/rich-text.ts";
@@ -104,6 +105,7 @@ function undoOf<S extends Schema>(
   const { stepsMax } = undoOptions(options);
   const { isShown } = options;
   if (isShown !== undefined) checkFunction("isShown", isShown);
+  refuseAsync("isShown", isShown);
   const history = getOrCreate(histories, document, () => document.trackUndo({ stepsMax }) as Writing);
   history.editors ??= new Set();
   const editors = history.editors as Set<EditorUndoOptions & { readonly key: string }>;
@@ -111,13 +113,14 @@ function undoOf<S extends Schema>(
   editors.add(own);
   // A document from an earlier copy of this package neither asks its editors nor reverts a part of a step.
   const isEarlier = history.run === undefined;
-  const any = (rule: "joins" | "ignores") => () => [...editors].filter((one) => one[rule]?.()).length > 0;
+  const any = (rule: "joins" | "ignores") => () =>
+    [...editors].filter((one) => syncResult(rule, one[rule]?.())).length > 0;
   if (isEarlier) document.trackUndo({ stepsMax, joins: any("joins"), ignores: any("ignores") });
   const isWhole = isEarlier || !isShown;
 
   /** For each step, the texts that this editor may revert. */
   const shownIn = (turn: Turn): SequencePart[][] => {
-    const keys = new Set([...editors].map((one) => one.isShown?.() && one.key));
+    const keys = new Set([...editors].map((one) => syncResult("isShown", one.isShown?.()) && one.key));
     // Restoring the text of a deleted item would bring back only a piece of the item.
     const mayRevert = (part: SequencePart): boolean =>
       keys.has(part.key) && (turn === "redo" || !isDeleted(part.entry.current()));

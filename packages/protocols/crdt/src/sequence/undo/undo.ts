@@ -1,4 +1,5 @@
 import { checkCount, checkFunction } from "../../arguments.ts";
+import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { firstIndex, getOrCreate } from "../../collections.ts";
 import type { Joinable, Recorder, ReplacementOf } from "../events/changes.ts";
 import { type Log, REMOVE_FORWARD } from "../log.ts";
@@ -50,6 +51,8 @@ export function undoOptions(options: UndoOptions): Required<UndoOptions> {
   const { stepsMax = 256, joins = never, ignores = never } = options;
   checkFunction("joins", joins);
   checkFunction("ignores", ignores);
+  refuseAsync("joins", joins);
+  refuseAsync("ignores", ignores);
   return { stepsMax: checkCount("stepsMax", stepsMax), joins, ignores };
 }
 
@@ -126,8 +129,9 @@ export abstract class UndoSteps<Step> implements GroupingUndo {
 
   /** Whether any rule applies. Calls all of them, because editors follow the transactions in this way. */
   protected asks(rule: "joins" | "ignores"): boolean {
-    let applies = this[rule]();
-    if (this.editors) for (const editor of this.editors) if (editor[rule]?.()) applies = true;
+    let applies = syncResult(rule, this[rule]());
+    if (this.editors)
+      for (const editor of this.editors) if (syncResult(rule, editor[rule]?.())) applies = true;
     return applies;
   }
 
@@ -251,7 +255,8 @@ export class UndoHistory<Content extends Joinable>
   }
 
   commit(): void {
-    if (this.#current.length > 0 && this.mode === "edit" && this.ignores()) this.#current = [];
+    if (this.#current.length > 0 && this.mode === "edit" && syncResult("ignores", this.ignores()))
+      this.#current = [];
     if (this.#current.length > 0) {
       this.addStep(this.#current, this.joinsLast() ? joined : undefined);
       this.#current = [];

@@ -1,6 +1,7 @@
 import { checkOptions, describe } from "../../arguments.ts";
+import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { CorruptBytesError, InvalidArgumentError } from "../../errors.ts";
-import type { BytesChannel, SyncHost } from "../channel.ts";
+import { type BytesChannel, type Closable, requireHost, type SyncHost } from "../channel.ts";
 import {
   decodeFrame,
   encodeFrame,
@@ -76,7 +77,8 @@ export function createLongMessages(
   host: SyncHost,
   channel: BytesChannel,
   options: LongMessagesOptions = {},
-): LongMessages {
+): LongMessages & Closable {
+  requireHost("createLongMessages", host);
   return new Long(host, channel, options);
 }
 
@@ -110,6 +112,7 @@ class Long implements LongMessages {
 
   constructor(host: SyncHost, channel: BytesChannel, options: LongMessagesOptions) {
     checkOptions(options, OPTIONS);
+    refuseAsync("accept", options.accept);
     const { messageBytesMax = 1 << 26 } = options;
     const given = {
       partBytes: options.partBytes ?? 1 << 16,
@@ -181,6 +184,10 @@ class Long implements LongMessages {
     return { ...this.#counts, sending: this.#outgoing.size, heldBytes: this.#heldBytes };
   }
 
+  async close(): Promise<void> {
+    this[Symbol.dispose]();
+  }
+
   [Symbol.dispose](): void {
     this.#closed = true;
     this.#cancel?.();
@@ -189,7 +196,7 @@ class Long implements LongMessages {
   }
 
   #take(from: string, message: Uint8Array): void {
-    if (this.#closed || !this.#options.accept(from)) return;
+    if (this.#closed || !syncResult("accept", this.#options.accept(from))) return;
     let frame: Frame;
     try {
       frame = decodeFrame(message);
