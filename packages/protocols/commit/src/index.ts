@@ -1,3 +1,5 @@
+export { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
+export { ChannelInUseError } from "@coterie/transport";
 export type { StepState } from "./core/effects.ts";
 export type { AbortReason, Ending } from "./core/outcome.ts";
 export type { Site, TransactionId } from "./core/transaction-id.ts";

@@ -114,6 +114,10 @@ export function chooseCoordinatorOptions(options: CoordinatorOptions): Chosen<Co
     throw new OptionError(
       'Decisions in a replicated log need termination: "replicated", voters on all nodes, and log (such as createRaft) on the voters.',
     );
+  if (chosen.participants.some((participant) => participant instanceof Promise))
+    throw new OptionError(
+      "participants contains a promise. Await the call that opens it, such as openKeyValues.",
+    );
   const shared = chosen.participants.find((participant) => participant.shared);
   if (shared !== undefined && (termination === "quorum" || termination === "skeen-synchronous"))
     throw new OptionError(

@@ -18,3 +18,4 @@ import "./three-phase/three-phase.simulation.cases.ts";
 import "./node/timeline.simulation.cases.ts";
 import "./node/tree.simulation.cases.ts";
 import "./node/slow-links.simulation.cases.ts";
+import "./node/mistakes.simulation.cases.ts";

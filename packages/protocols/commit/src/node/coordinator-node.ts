@@ -28,7 +28,7 @@ import {
   type TransactionOptions,
 } from "../options.ts";
 import type { Participant } from "../participants/participant.ts";
-import type { Coordinator, CoordinatorEvents, Outcome } from "./coordinator.ts";
+import { type Coordinator, type CoordinatorEvents, eventNames, type Outcome } from "./coordinator.ts";
 import type { CoordinatorLog } from "./coordinator-log.ts";
 import { withCrashPoints } from "./crash-points.ts";
 import { DeadlockWatch } from "./deadlock-watch.ts";
@@ -67,7 +67,7 @@ export class CoordinatorNode implements Coordinator {
   readonly #operations: Operations;
   readonly #deadlocks: DeadlockWatch;
   readonly #driver: Driver;
-  readonly #events: Events<CoordinatorEvents> = new Events();
+  readonly #events: Events<CoordinatorEvents> = new Events(eventNames);
   /** Open transactions with a key. A second call with the same key waits for the same outcome. */
   readonly #byKey: Map<string, Promise<Outcome<unknown>>> = new Map();
   readonly #totals: Totals = new Totals();

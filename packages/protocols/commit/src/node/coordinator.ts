@@ -32,6 +32,14 @@ export interface CoordinatorEvents {
   unanswerable: { readonly transaction: TransactionId; readonly participant: Site };
 }
 
+export const eventNames: Readonly<Record<keyof CoordinatorEvents, true>> = {
+  ended: true,
+  trouble: true,
+  damage: true,
+  step: true,
+  unanswerable: true,
+};
+
 /** One node's part in atomic commit: it coordinates its own transactions, and makes its participants available to all nodes. */
 export interface Coordinator extends AsyncDisposable {
   readonly id: NodeId;

@@ -1,4 +1,4 @@
-import { type Host, nextOpening } from "@coterie/host";
+import { type Closable, closable, type Host, nextOpening, requireHost } from "@coterie/host";
 import { diskRoomOf } from "@coterie/storage";
 import { CommitCore } from "../core/commit-core.ts";
 import { decisionMachine } from "../core/replicated/decision-machine.ts";
@@ -28,7 +28,11 @@ const membershipsMax = 100_000;
  *
  * Throws `OptionError`, `ChannelInUseError` if this host already has a coordinator, and disk errors.
  */
-export async function createCoordinator(host: Host, options: CoordinatorOptions = {}): Promise<Coordinator> {
+export async function createCoordinator(
+  host: Host,
+  options: CoordinatorOptions = {},
+): Promise<Coordinator & Closable> {
+  requireHost("createCoordinator", host);
   const chosen = chooseCoordinatorOptions(options);
   // Opened before the log, so that a second coordinator fails here and never writes to the first coordinator's journal.
   const channel = host.transport.open("commit", Message);
@@ -84,5 +88,5 @@ export async function createCoordinator(host: Host, options: CoordinatorOptions 
     decisionLog,
   });
   await node.firstAttempts();
-  return node;
+  return closable(node);
 }

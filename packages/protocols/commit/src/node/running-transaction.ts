@@ -20,7 +20,11 @@ export function sessionOf<Session>(target: Target<Session>, perform: Perform): S
   // The error does not show the value: a pool or a connection string contains a password.
   if (typeof target?.session !== "function")
     throw new OptionError(
-      'tx.on expects a participant, such as keyValues({ name: "orders" }). For a database, pass the result of postgres, mysql or sqlite, not its pool or connection.',
+      target instanceof Promise
+        ? "tx.on got a promise instead of a participant. Await the call that opens it."
+        : typeof target?.node === "string"
+          ? "tx.on needs session too for a participant of another node, as in { node, name, session: keyValueSession }. For a database, use postgresSession or mysqlSession."
+          : 'tx.on expects a participant, such as keyValues({ name: "orders" }). For a database, pass the result of postgres, mysql or sqlite, not its pool or connection.',
     );
   return target.session(perform);
 }

@@ -7,6 +7,7 @@ import type { Commit } from "../gen/commit.ts";
 import { beforeVoteOf, withBeforeVote } from "../participants/before-vote.ts";
 import type { Participant, Perform, Promised, Target } from "../participants/participant.ts";
 import type { Spans, Waits, WaitsRequest } from "../participants/waits.ts";
+import { sessionOf } from "./running-transaction.ts";
 import { isConflict } from "./task-runner.ts";
 
 /** The name under which a coordinator takes part in another coordinator's transaction. Invalid for other participants. */
@@ -29,7 +30,8 @@ export function via<Session>(node: NodeId, target: Target<Session>): Target<Sess
     node,
     name: subordinateName,
     session: (perform: Perform) =>
-      target.session(
+      sessionOf(
+        target,
         withBeforeVote(
           (operation) => perform({ target: behind, operation } satisfies ForwardedOperation),
           beforeVoteOf(perform),

@@ -1,4 +1,12 @@
-import { chooseOptions, type Host, isNodeId, type OptionTable } from "@coterie/host";
+import {
+  type Closable,
+  chooseOptions,
+  closable,
+  type Host,
+  isNodeId,
+  type OptionTable,
+  requireHost,
+} from "@coterie/host";
 import type { Deadlocks } from "./locks.ts";
 import { type KeyValues, Store } from "./store.ts";
 import { StoreJournal } from "./store-journal.ts";
@@ -25,14 +33,15 @@ const table: OptionTable<KeyValuesOptions> = {
 };
 
 /** Creates an in-memory store, whose data is lost when the process ends. Throws `OptionError`. */
-export function keyValues(options: KeyValuesOptions): KeyValues {
+export function keyValues(options: KeyValuesOptions): KeyValues & Closable {
   const chosen = chooseOptions("keyValues", options, table);
-  return new Store(chosen, { data: new Map(), prepared: new Map() });
+  return closable(new Store(chosen, { data: new Map(), prepared: new Map() }));
 }
 
 /** Opens a store. Open it before the coordinator and close it afterwards. Throws `OptionError` and journal errors. */
-export async function openKeyValues(host: Host, options: KeyValuesOptions): Promise<KeyValues> {
+export async function openKeyValues(host: Host, options: KeyValuesOptions): Promise<KeyValues & Closable> {
+  requireHost("openKeyValues", host);
   const chosen = chooseOptions("openKeyValues", options, table);
   const journal = await StoreJournal.open(host, chosen.name, chosen.transactionBytesMax);
-  return new Store(chosen, journal.state, journal);
+  return closable(new Store(chosen, journal.state, journal));
 }

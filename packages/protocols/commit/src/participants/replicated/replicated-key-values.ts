@@ -1,11 +1,14 @@
 import {
   type Chosen,
+  type Closable,
   chooseOptions,
+  closable,
   type Host,
   isNodeId,
   type NodeId,
   OptionError,
   type OptionTable,
+  requireHost,
   sleep,
 } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
@@ -64,7 +67,8 @@ export interface ReplicatedKeyValues extends Participant<KeyValueSession>, Async
 export async function openReplicatedKeyValues(
   host: Host,
   options: ReplicatedKeyValuesOptions,
-): Promise<ReplicatedKeyValues> {
+): Promise<ReplicatedKeyValues & Closable> {
+  requireHost("openReplicatedKeyValues", host);
   const chosen = chooseOptions("openReplicatedKeyValues", options, table);
   const { log, name, voters } = chosen;
   const group = `commit-store.${name}`;
@@ -73,7 +77,7 @@ export async function openReplicatedKeyValues(
     for (const work of works.values())
       work.missedKey ||= key === undefined ? [...work.reads.values()].includes(0) : work.reads.get(key) === 0;
   });
-  return new ReplicatedStore(host, chosen, await log(host, { group, voters, stateMachine }), works);
+  return closable(new ReplicatedStore(host, chosen, await log(host, { group, voters, stateMachine }), works));
 }
 
 /** One transaction's reads and writes. They stay on this node until the transaction prepares. */

@@ -1,0 +1,53 @@
+import { divertWarnings } from "@coterie/host";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import {
+  createCoordinator,
+  keyValueSession,
+  OptionError,
+  openKeyValues,
+  openReplicatedKeyValues,
+  StoppedError,
+  via,
+} from "../../src/index.ts";
+
+test("a host that was not awaited gets advice", async (t) => {
+  for (const open of [createCoordinator, openKeyValues, openReplicatedKeyValues])
+    await t.throwsAsync(open(Promise.resolve(), { name: "x" }), {
+      instanceOf: OptionError,
+      message: /await createHost/,
+    });
+});
+
+test("first mistakes get advice, an async session works, and close stops the coordinator", async (t) => {
+  t.plan(7);
+  async function start(host) {
+    const opening = openKeyValues(host, { name: "x" });
+    await t.throwsAsync(createCoordinator(host, { participants: [opening] }), { message: /Await/ });
+    const store = await opening;
+    const coordinator = await createCoordinator(host, { participants: [store] });
+    const remote = { node: "b", name: "x" };
+    for (const [target, advice] of [
+      [remote, /needs session/],
+      [via("c", remote), /needs session/],
+      [opening, /Await/],
+    ])
+      t.regex((await coordinator.transaction((tx) => tx.on(target))).error.message, advice);
+
+    const restore = divertWarnings((text) => t.regex(text, /no event "committed"/));
+    for (const name of ["ended", "committed"]) coordinator.on(name, () => {});
+    restore();
+
+    const session = async (perform) => keyValueSession(perform);
+    await coordinator.transaction(async (tx) => (await tx.on({ name: "x", session })).put("k", 1));
+    t.is(store.peek("k"), 1);
+    await coordinator.close();
+    await store.close();
+    await t.throwsAsync(
+      coordinator.transaction(() => {}),
+      { instanceOf: StoppedError },
+    );
+    return {};
+  }
+  await new World({ seed: 1, nodes: 1, start }).run(5_000);
+});
