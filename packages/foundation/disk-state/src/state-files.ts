@@ -69,7 +69,8 @@ export class StateFiles<Opened extends OpenState> {
   /** Created on first use, because a service may also commit each batch itself. */
   #commits: LazyCommits | undefined;
   #damaged: (error: Error) => void = () => {};
-  readonly #host: ShrinkerHost | undefined;
+  readonly #host: (ShrinkerHost & { holdFolder?(): () => void }) | undefined;
+  #releaseFolder: (() => void) | undefined;
   #shrinker: Shrinker | undefined;
   /** How often a rebuilt file has replaced the file. */
   #rebuilds = 0;
@@ -143,6 +144,8 @@ export class StateFiles<Opened extends OpenState> {
     }
     file.onDamage = (error) => this.#damaged(error);
     const host = this.#host;
+    // A late commit would overwrite the state of the next host.
+    this.#releaseFolder ??= host?.holdFolder?.();
     // If a command has failed, the log stops the node first, with an error that names the entry.
     if (host?.fail)
       SqliteFile.stopOnFailure(file, (error) =>
@@ -424,6 +427,8 @@ export class StateFiles<Opened extends OpenState> {
     this.#opened?.closeReaders();
     this.#opened?.file.close();
     this.#copies?.release();
+    this.#releaseFolder?.();
+    this.#releaseFolder = undefined;
   }
 
   /** Deletes the log, then the state. The marker file tells `openWith` that a crash may have left the state without its log. */
