@@ -41,13 +41,17 @@ export class FirstMembersError extends GroupError {
  * lost the record of its earlier votes and acknowledgements, which the other members rely on.
  * - May have happened: not applicable
  * - What to do: Restore the member's data folder, or call `addVoter(id)` on any member to make the member a voter again.
+ *   For a witness, call `remove(id)` and then `addWitness(id)` on the leader.
  */
 export class LostDiskError extends Error {
   readonly code: string = "LOG_LOST_DISK";
   override readonly name = "LostDiskError";
-  constructor(group: string, id: string, member: string) {
+  constructor(group: string, id: string, member: string, isWitness = false) {
+    const calls = isWitness
+      ? `remove("${id}") and then addWitness("${id}")`
+      : `addVoter("${id}") on any member or replace("${id}", "${id}")`;
     super(
-      `${id} has an empty folder for group ${group}, but ${member} knows that it had data before. It receives the log, but does not vote or count toward a majority. Call addVoter("${id}") on any member or replace("${id}", "${id}") on the leader to make it a voter again, or restore its folder.`,
+      `${id} has an empty folder for group ${group}, but ${member} knows that it had data before. It receives the log, but does not vote or count toward a majority. Call ${calls} on the leader to make it a voter again, or restore its folder.`,
     );
   }
 

@@ -224,7 +224,8 @@ export class MembersBehindError extends Error {
 /**
  * This member has stopped because its state differs from that of most other members. Either the state machine is not
  * deterministic, or the member's memory or disk is faulty. A member of Raft, Paxos or Zab first repairs its state with a snapshot
- * from another member, and stops only at the fourth divergence within an hour.
+ * from another member, and stops only at the fourth divergence within an hour. It stops at once if it has committed entries that
+ * its leader lacks, as when its folder is from before a `recoverQuorum`.
  * - May have happened: not applicable
  * - What to do: Make sure that the state machine depends only on its commands. Then empty this member's data folder so
  *   that the member copies the state from its peers.

@@ -1,5 +1,14 @@
-import { chooseOptions, type NodeId, type OptionTable, type Wait } from "@coterie/host";
+import {
+  chooseOptions,
+  errorText,
+  type Host,
+  type NodeId,
+  type OptionTable,
+  requireHost,
+  type Wait,
+} from "@coterie/host";
 import type { AnyStateMachine, SessionOptions } from "@coterie/state-machine";
+import { checkCallbacks } from "@coterie/state-machine/internal";
 import { isNodeId } from "@coterie/transport";
 import type { TimeLimit } from "./overload/time-limit.ts";
 import type { LogErrors } from "./protocol.ts";
@@ -50,8 +59,8 @@ export interface LogOptions<Command, Result, Query, Answer> {
   readonly timeoutMs?: number;
   readonly sessions?: SessionOptions;
   /**
-   * Decides which nodes may be members. It is called for each message, and messages from other nodes are ignored. Default:
-   * every node that the host accepts.
+   * Decides which nodes may be members. It is called for each message, and messages from other nodes are ignored. It must not
+   * return a promise. Default: every node that the host accepts.
    */
   readonly isMember?: ((node: NodeId) => boolean) | undefined;
 }
@@ -207,6 +216,23 @@ export class Checks {
   stateMachine(machine: unknown): void {
     if (typeof machine !== "object" || machine === null)
       this.refuse(`stateMachine must be a state machine, not ${shown(machine)}.`);
+    if ("then" in machine)
+      this.refuse("stateMachine must be a state machine, not a promise. Await it first.");
+    const isDefinition = "initial" in machine && !("snapshot" in machine || "fresh" in machine);
+    if (isDefinition && (!("commands" in machine) || machine.constructor === Object))
+      this.refuse(
+        "stateMachine is only a definition. Pass stateMachine({ initial, apply, query }), with the function from @coterie/state-machine.",
+      );
+    checkCallbacks(machine, this.#errors.OptionError);
+  }
+
+  /** @internal */
+  host(call: string, host: Host): void {
+    try {
+      requireHost(call, host);
+    } catch (error) {
+      this.refuse(errorText(error));
+    }
   }
 }
 

@@ -1,7 +1,9 @@
-import type { Channel, NodeId } from "@coterie/host";
+import { type Channel, errorText, type Host, type NodeId, refuseAsync, syncResult } from "@coterie/host";
 import { shareOldClass } from "@coterie/node-kit";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { MemberRefusedError } from "./errors.ts";
+import type { LogErrors } from "./protocol.ts";
+import { warnOfMachine } from "./warn.ts";
 
 const outsider = "LOG_OUTSIDER";
 
@@ -33,6 +35,25 @@ export function refusalIn(error: unknown, member: NodeId): MemberRefusedError | 
   const isRemote = error instanceof RemoteError || error instanceof StreamFailedError;
   if (!isRemote || error.remoteCode !== outsider) return undefined;
   return new MemberRefusedError(member, outsider, error.remoteMessage);
+}
+
+/** A promise would admit every node. Throws `OptionError` for an `async` function. Any other promise stops the host. */
+export function checkedIsMember(
+  host: Host,
+  isMember: (node: NodeId) => boolean,
+  { OptionError }: LogErrors,
+): (node: NodeId) => boolean {
+  refuseAsync("isMember", isMember, OptionError);
+  return (node) => {
+    const result = isMember(node);
+    try {
+      return syncResult("isMember", result, OptionError);
+    } catch (error) {
+      if (!host.failed.aborted) warnOfMachine(host, errorText(error));
+      host.fail(error as Error);
+      return false;
+    }
+  };
 }
 
 /** The largest number of refused nodes that are reported. */

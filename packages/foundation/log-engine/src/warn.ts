@@ -19,8 +19,24 @@ export function warnOfFields(
     const names = paths.slice(0, namedMax).join(", ") + more;
     const text = areAdded
       ? `A restore has added these fields of initial to the state of group ${group}: ${names}. That is right for the new fields of a release. Keep a field out of initial if apply computes it from existing data, or if it differs between members.`
-      : `A snapshot of group ${group} from Coterie 0.3.0 or earlier lacks these fields of initial: ${names}. They stay absent, because a command may have deleted them. If one is new, let apply create it.`;
+      : `A snapshot of group ${group} from a class, or from Coterie 0.3.0 or earlier, lacks these fields of initial: ${names}. They stay absent, because a command may have deleted them. If one is new, let apply create it.`;
     if (text !== last) warnOfMachine(host, `${text} See docs/changing.md of @coterie/raft.`);
     last = text;
   };
+}
+
+/** The first member that has used each instance, or null after the warning. */
+const users: WeakMap<object, string | null> = new WeakMap();
+
+/** It is no error, because a state machine may have no state. */
+export function warnIfShared(host: Pick<Host, "id" | "warn">, group: string, instance: object): void {
+  const user = `group ${group} on ${host.id}`;
+  const first = users.get(instance);
+  if (first === undefined) users.set(instance, user);
+  if (!first || first === user) return;
+  users.set(instance, null);
+  warnOfMachine(
+    host,
+    `The members of ${first} and ${user} share one instance of a state machine, so each changes the other's state. Pass a new instance to each, or give a state machine in memory a method fresh() that returns one.`,
+  );
 }

@@ -169,3 +169,19 @@ export class ResultNotKeptError extends Error {
     "state-machine.ResultNotKeptError",
   );
 }
+
+/**
+ * A function of the state machine is missing, or returns something that cannot be used, such as a promise.
+ * - May have happened: no
+ * - What to do: Correct the function that the message names.
+ */
+export class OptionError extends TypeError {
+  readonly code = "STATE_MACHINE_OPTION";
+  override readonly name = "OptionError";
+  readonly mayCommit = false;
+  constructor(what: string) {
+    super(`${what} See docs/in-full.md of @coterie/state-machine.`);
+  }
+
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(OptionError, "state-machine.OptionError");
+}

@@ -1,1 +1,2 @@
+export { atOnce, checkCallbacks, checkedVersion, commandBytes } from "./callbacks.ts";
 export { encodeCommandIn, Slabs } from "./command.ts";

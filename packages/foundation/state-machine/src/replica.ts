@@ -1,3 +1,4 @@
+import { atOnce, checkCallbacks, checkedVersion, unlessPromise, warnOnce } from "./callbacks.ts";
 import { decodeCommand } from "./command.ts";
 import { RecordFormatError, ResultNotKeptError, SnapshotFormatError } from "./errors.ts";
 import type { AppliedPosition, FileTransfer, OnDiskStateMachine, ReplicaRecords } from "./on-disk.ts";
@@ -46,7 +47,8 @@ export class Replica<Command, Result, Query, Answer> {
   onDamage: (error: Error) => void = () => {};
 
   constructor(machine: AnyStateMachine<Command, Result, Query, Answer>, options: SessionOptions = {}) {
-    this.#machine = (machine.isOnDisk ? undefined : machine.fresh?.()) ?? machine;
+    this.#machine = (machine.isOnDisk ? undefined : atOnce("fresh", machine.fresh?.())) ?? machine;
+    checkCallbacks(this.#machine);
     this.#sessionOptions = options;
     this.#sessions = new Sessions(options, machine.isOnDisk);
   }
@@ -99,7 +101,8 @@ export class Replica<Command, Result, Query, Answer> {
 
   /** The check of a state on disk; undefined if the state machine has none. */
   get verify(): (() => Iterable<number> | AsyncIterable<number>) | undefined {
-    return this.#machine.isOnDisk ? this.#machine.verify?.bind(this.#machine) : undefined;
+    const machine = this.#machine;
+    return machine.isOnDisk && machine.verify ? () => atOnce("verify", machine.verify!()) : undefined;
   }
 
   /** The version of the state machine, which defines which commands it can apply. */
@@ -124,17 +127,27 @@ export class Replica<Command, Result, Query, Answer> {
 
   /** The version that a command requires. */
   versionOf(command: Uint8Array): number {
-    return this.#machine.versionOf?.(this.#machine.commands.decode(command)) ?? 0;
+    return checkedVersion(this.#machine.versionOf?.(this.#decode(command))) ?? 0;
+  }
+
+  #decode(command: Uint8Array): Command {
+    return atOnce("commands.decode", this.#machine.commands.decode(command));
   }
 
   urgencyOf(command: Uint8Array): Urgency | undefined {
-    return this.#machine.urgencyOf?.(this.#machine.commands.decode(command));
+    return unlessPromise("urgencyOf", this.#machine.urgencyOf?.(this.#decode(command)));
   }
 
   /** The digest of the state; undefined if the state machine has none. */
   digest(): string | undefined {
-    const digest = this.#machine.digest?.();
-    return digest === undefined ? undefined : String(digest);
+    const digest = unlessPromise("digest", this.#machine.digest?.());
+    if (digest === undefined) return undefined;
+    const text = String(digest);
+    if (typeof digest === "object" && text.startsWith("[object "))
+      warnOnce(
+        "The state machine's digest must return a string or a number. With an object, different states look equal.",
+      );
+    return text;
   }
 
   /** @internal */
@@ -211,16 +224,20 @@ export class Replica<Command, Result, Query, Answer> {
       this.#awaited = undefined;
       return take();
     }
-    const decoded = this.#begun?.at === at ? this.#begun.command : this.#machine.commands.decode(command);
+    const decoded = this.#begun?.at === at ? this.#begun.command : this.#decode(command);
     this.#begun = undefined;
-    const required = this.#machine.versionOf?.(decoded) ?? 0;
+    // The command is in the log already, so an invalid version must not stop it.
+    const required = Number(unlessPromise("versionOf", this.#machine.versionOf?.(decoded))) || 0;
     // The member was rolled back after it had reported a later version.
     if (required > this.level && required > this.readsVersion)
       throw new RangeError(
         `The command needs version ${required} of the state machine, and this node has version ${this.readsVersion}. Upgrade this node.`,
       );
     this.raise(required);
-    if (this.#mayPause && this.#machine.prepareApply?.(decoded, at) === false) {
+    if (
+      this.#mayPause &&
+      unlessPromise("prepareApply", this.#machine.prepareApply?.(decoded, at)) === false
+    ) {
       this.#begun = { at, command: decoded };
       throw unfinished;
     }
@@ -329,7 +346,7 @@ export class Replica<Command, Result, Query, Answer> {
 
   /** Like `snapshot`, but returns a length of 0, which no session table has, and then the files. Undefined if that is not possible now. */
   copyFiles(): ReturnType<FileTransfer["copy"]> {
-    const chunks = this.#files?.copy();
+    const chunks = atOnce("fileTransfer.copy", this.#files?.copy());
     const length = chunks?.bytes === undefined ? {} : { bytes: 4 + chunks.bytes };
     return chunks && Object.assign(withHead(new Uint8Array(4), chunks), length);
   }

@@ -1,4 +1,5 @@
-import { NoJsonError } from "./errors.ts";
+import { atOnce } from "./callbacks.ts";
+import { NoJsonError, OptionError } from "./errors.ts";
 import type { ByteCodec } from "./state-machine.ts";
 
 /**
@@ -38,7 +39,10 @@ export function isLostResult(bytes: Uint8Array): boolean {
 /** Stores `null` for a result that JSON omits, because many commands return `undefined`. */
 export function encodeResult<Result>(results: ByteCodec<Result>, result: Result): Uint8Array {
   try {
-    return results.encode(result);
+    const bytes = atOnce("results.encode", results.encode(result));
+    if (typeof bytes === "string" && bytes !== "")
+      throw new OptionError("The state machine's results.encode must return a Uint8Array, not a string.");
+    return bytes;
   } catch (error) {
     if (error instanceof NoJsonError) return results.encode(null as Result);
     throw asResultFailure(error);

@@ -103,6 +103,11 @@ export interface StateMachine<Command, Result, Query = never, Answer = never>
    */
   hasAddedFields?(): boolean;
   /**
+   * How many restored snapshots did not list the fields of `initial`. A later release cannot add fields to such a snapshot.
+   * @internal
+   */
+  restoresWithoutFields?(): number;
+  /**
    * Hashes of the names in this release's `initial`, and in those of all releases that the state has passed through.
    * @internal
    */

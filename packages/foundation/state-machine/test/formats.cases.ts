@@ -160,6 +160,7 @@ test("errors have stable codes and names, and say whether a call may have had an
     RecordFormatError: ["STATE_MACHINE_RECORD_FORMAT", undefined],
     SessionExpiredError: ["STATE_MACHINE_SESSION_EXPIRED", undefined],
     AnswerForgottenError: ["STATE_MACHINE_ANSWER_FORGOTTEN", undefined],
+    OptionError: ["STATE_MACHINE_OPTION", false],
     NotKeptError: ["STATE_MACHINE_NOT_KEPT", false],
     ResultNotKeptError: ["STATE_MACHINE_RESULT_NOT_KEPT", true],
     ValueFormatError: ["STATE_MACHINE_VALUE_FORMAT", undefined],

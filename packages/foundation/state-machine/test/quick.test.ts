@@ -9,3 +9,4 @@ import "./simple/simple.cases.ts";
 import "./snapshot-records.cases.ts";
 import "./topics.cases.ts";
 import "./values.cases.ts";
+import "./callbacks.cases.ts";

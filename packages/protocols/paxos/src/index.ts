@@ -1,4 +1,15 @@
+export { NewerDataError } from "@coterie/host";
+export { StateCorruptError } from "@coterie/log-engine";
 export type * from "@coterie/raft/types";
+export {
+  AnswerForgottenError,
+  NoJsonError,
+  NotKeptError,
+  ResultNotKeptError,
+  SessionExpiredError,
+  SnapshotFormatError,
+} from "@coterie/state-machine";
+export { ChannelInUseError } from "@coterie/transport";
 export * from "./errors.ts";
 export * from "./node/paxos.ts";
 export { createSynod, type Synod } from "./node/synod.ts";

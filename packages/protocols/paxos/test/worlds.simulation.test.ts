@@ -3,3 +3,4 @@ import "./synod/agreement.simulation.cases.ts";
 import "./log/crash-points.simulation.cases.ts";
 import "./slow-links.simulation.cases.ts";
 import "./log/overload.simulation.cases.ts";
+import "./mistakes.simulation.cases.ts";

@@ -4,7 +4,7 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import type { Step } from "@coterie/test-support/spin";
 import { FirstMembersError, type Raft, recoverQuorum } from "../src/index.ts";
-import { openConsensus } from "../src/node/member.ts";
+import { openConsensus } from "../src/node/open-member.ts";
 import { ids, Recorder } from "./recorder.ts";
 
 export { kinds } from "./recorder.ts";

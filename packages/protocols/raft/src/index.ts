@@ -1,3 +1,14 @@
+export { NewerDataError } from "@coterie/host";
+export { StateCorruptError } from "@coterie/log-engine";
+export {
+  AnswerForgottenError,
+  NoJsonError,
+  NotKeptError,
+  ResultNotKeptError,
+  SessionExpiredError,
+  SnapshotFormatError,
+} from "@coterie/state-machine";
+export { ChannelInUseError } from "@coterie/transport";
 export * from "./errors.ts";
 export type { GroupCopies } from "./node/consensus-groups.ts";
 export * from "./node/raft.ts";

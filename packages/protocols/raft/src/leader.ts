@@ -45,7 +45,7 @@ export {
   placeLeaders,
 } from "./node/consensus-groups.ts";
 export { type ConsensusOptions, consensusOptionNames } from "./node/consensus-options.ts";
-export { openConsensus } from "./node/member.ts";
+export { openConsensus } from "./node/open-member.ts";
 export * from "./node/recovery/recover-groups.ts";
 export {
   type QuorumRecovery,

@@ -26,3 +26,5 @@ import "./proposals/reopened.simulation.cases.ts";
 import "./lost-disks/restored-folder.simulation.cases.ts";
 import "./replication/slow-links.simulation.cases.ts";
 import "./membership/beginning.simulation.cases.ts";
+import "./node/mistakes.simulation.cases.ts";
+import "./groups/founders.simulation.cases.ts";

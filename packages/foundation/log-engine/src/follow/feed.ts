@@ -104,6 +104,9 @@ export class Feed<Command, Result, Query, Answer> {
           ...common,
           ...(inner.defaultDigest && { defaultDigest: inner.defaultDigest.bind(inner) }),
           ...(inner.hasAddedFields && { hasAddedFields: inner.hasAddedFields.bind(inner) }),
+          ...(inner.restoresWithoutFields && {
+            restoresWithoutFields: inner.restoresWithoutFields.bind(inner),
+          }),
           ...(inner.fieldHashes && { fieldHashes: inner.fieldHashes.bind(inner) }),
           ...(inner.watchFields && { watchFields: inner.watchFields.bind(inner) }),
           ...(inner.restoresInPieces && { restoresInPieces: true }),

@@ -10,12 +10,14 @@ import {
   Waiting,
 } from "@coterie/host";
 import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
+import { atOnce, commandBytes } from "@coterie/state-machine/internal";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
 import type { FollowedCommand, FollowResponse, ForwardRequest, ForwardResponse } from "../gen/follow.ts";
 import { inTurns } from "../long-tasks.ts";
 import { StateGate } from "../node/applying/state-gate.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
+import { Checks } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
 import { warnOfFields } from "../warn.ts";
@@ -77,6 +79,7 @@ export function followLog<Command, Result, Query, Answer>(
   channels?: FollowChannels,
 ): FollowedLog<Command, Result, Query, Answer> {
   chooseOptions("followLog", options, table as OptionTable<typeof options>, OptionError);
+  new Checks({ OptionError }).stateMachine(options.stateMachine);
   return new Follower(host, options, channels);
 }
 
@@ -107,7 +110,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const { group, members, learnsMembers = true, stateMachine, timeoutMs = 10_000 } = options;
     this.#host = host;
     this.#group = group;
-    this.#machine = stateMachine.fresh?.() ?? stateMachine;
+    this.#machine = atOnce("fresh", stateMachine.fresh?.(), OptionError) ?? stateMachine;
     this.#machine.watchFields?.(warnOfFields(host, group));
     this.#timeoutMs = timeoutMs;
     this.#ownsChannels = channels === undefined;
@@ -237,7 +240,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   #apply({ command, index, time, term }: FollowedCommand): Promise<unknown> | undefined {
     try {
       const at = { index, time, ...(term !== undefined && { term }) };
-      const result: unknown = this.#machine.apply(this.#machine.commands.decode(command), at);
+      const result: unknown = this.#machine.apply(
+        atOnce("commands.decode", this.#machine.commands.decode(command)),
+        at,
+      );
       if (isThenable(result)) return Promise.resolve(result).catch((cause) => this.#threw(index, cause));
     } catch (cause) {
       this.#threw(index, cause);
@@ -279,7 +285,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
     this.#counts.proposals++;
     // The codec may return the caller's own bytes, which can change while the command waits for a member.
-    const bytes = new Uint8Array(this.#machine.commands.encode(command));
+    const bytes = new Uint8Array(commandBytes(this.#machine.commands, command, OptionError));
     const { isRenewed } = options.timeLimit ?? {};
     const wait = { signal, timeoutMs };
     // A renewal must reach another member before its lease ends.

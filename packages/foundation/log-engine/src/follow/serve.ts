@@ -1,5 +1,14 @@
-import { BusyError, type Host, type NodeId, StoppedError, TimeoutError, type Wait } from "@coterie/host";
+import {
+  BusyError,
+  type Host,
+  type NodeId,
+  StoppedError,
+  syncResult,
+  TimeoutError,
+  type Wait,
+} from "@coterie/host";
 import { ResultNotKeptError, withHead } from "@coterie/state-machine";
+import { atOnce, checkCallbacks } from "@coterie/state-machine/internal";
 import type { IncomingCall } from "@coterie/transport";
 import type { ConsensusStatus } from "../consensus.ts";
 import type { Members } from "../core/members.ts";
@@ -78,7 +87,10 @@ export async function openFollowed<
 ): Promise<FollowedMember<Log>> {
   const { stateMachine, group, isMember } = options;
   const versions = new FollowerVersions(host, group);
-  const machine = stateMachine.isOnDisk ? stateMachine : (stateMachine.fresh?.() ?? stateMachine);
+  const machine = stateMachine.isOnDisk
+    ? stateMachine
+    : (atOnce("fresh", stateMachine.fresh?.()) ?? stateMachine);
+  checkCallbacks(machine);
   const feed = new Feed(machine, () => versions.lowest());
   const log = await openLog(host, { ...options, stateMachine: feed.machine });
   const settings = {
@@ -113,7 +125,7 @@ function serveFollowers<Command, Result, Query, Answer>(
 
   const leader = (): string => log.status().leader ?? "";
   const demandMember = (node: NodeId): void => {
-    if (!isMember(node)) throw new OutsiderError(node, group);
+    if (!syncResult("isMember", isMember(node))) throw new OutsiderError(node, group);
   };
 
   /** Resolves with true when the log may have advanced, and with false at the deadline. */

@@ -46,6 +46,7 @@ export function beginGroup(
   // The source is read first, because a stream that fails without a reader ends the process.
   return readExport(snapshot, async (copy) => {
     const checks = new Checks(protocol.errors);
+    checks.host("beginFrom", host);
     checks.limits({ group } as never);
     checks.wait(wait);
     if ((await host.disk.list(`${protocol.name}/${group}/journal`)).length > 0)

@@ -82,7 +82,17 @@ export async function openDurable<Command, Result, Query, Answer>(
     const [isCofounder, isNew] = [configuration.voters.length > 1, recovered.log.lastIndex === 0];
     const firstState =
       trustsMembers && !witness
-        ? new FirstState({ host, folder, errors, group, commandBytesMax, isCofounder, isNew, replica })
+        ? new FirstState({
+            host,
+            folder,
+            errors,
+            group,
+            commandBytesMax,
+            isCofounder,
+            isNew,
+            replica,
+            termStep: protocol.termStep,
+          })
         : undefined;
     const { applied, unusable } = replica.isOnDisk
       ? await openOnDisk(host, protocol, group, replica, { journal, snapshots, recovered, firstState })

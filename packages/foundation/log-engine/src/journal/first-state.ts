@@ -21,6 +21,8 @@ export interface FirstStateParts {
   readonly errors: LogErrors;
   readonly group: string;
   readonly commandBytesMax: number;
+  /** How much each election raises the term. Default: 1. */
+  readonly termStep?: number | undefined;
   /** Whether this node was started as one of several first voters. */
   readonly isCofounder: boolean;
   /** Whether the log was empty at this start. */
@@ -143,7 +145,8 @@ export class FirstState {
   async yieldTo(snapshot: ReadableSnapshot): Promise<void> {
     const { index, term, fileFormat } = snapshot.meta;
     // Each election adds at most one entry, so a group with more entries is in use.
-    if (!this.#mayHaveData || index > term || fileFormat !== undefined) return;
+    const elections = term / (this.#parts.termStep ?? 1);
+    if (!this.#mayHaveData || index > elections || fileFormat !== undefined) return;
     const [own, theirs] = [await this.#measure(), await snapshot.sum()];
     if (own !== undefined && isSameSum(own, theirs)) return;
     if (index === 1) this.#refuseLarger(own, theirs.bytes);

@@ -1,14 +1,15 @@
 import type { Channel, Host } from "@coterie/host";
 import { Replica } from "@coterie/state-machine";
+import { atOnce } from "@coterie/state-machine/internal";
 import type { openJournal } from "@coterie/storage";
 import type { Codec } from "@coterie/transport";
 import type { Bootstrap } from "../gen/log.ts";
 import { type Durable, openDurable } from "../journal/durable.ts";
 import { Checks, type Limits, type LogOptions } from "../options.ts";
-import { ofMembers } from "../outsiders.ts";
+import { checkedIsMember, ofMembers } from "../outsiders.ts";
 import type { Protocol } from "../protocol.ts";
 import { nothing } from "../snapshots/witness.ts";
-import { warnOfFields } from "../warn.ts";
+import { warnIfShared, warnOfFields } from "../warn.ts";
 import type { MachineFields } from "./repair/initial-fields.ts";
 
 /** A group's opened folder, independent of its command type. */
@@ -33,6 +34,13 @@ export interface OpenedLog {
    * @internal
    */
   readonly usesAddedFields?: () => boolean;
+  /** @internal */
+  readonly restoresWithoutFields?: (() => number) | undefined;
+  /**
+   * The option `isMember`, with a check of its results.
+   * @internal
+   */
+  readonly isMember?: OpenedLog["options"]["isMember"];
   /** @internal */
   readonly machineFields?: MachineFields | undefined;
 }
@@ -69,10 +77,13 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
   const checks = new Checks(protocol.errors);
   const limits = checks.limits(options);
   checks.sessions(options.sessions);
+  const isMember = options.isMember && checkedIsMember(host, options.isMember, protocol.errors);
   const isWitness = bootstrap.witness === true;
   if (!isWitness) checks.stateMachine(options.stateMachine);
   const machine = isWitness ? nothing : options.stateMachine;
-  const inMemory = machine.isOnDisk ? undefined : (machine.fresh?.() ?? machine);
+  const inMemory = machine.isOnDisk
+    ? undefined
+    : (atOnce("fresh", machine.fresh?.(), protocol.errors.OptionError) ?? machine);
   inMemory?.watchFields?.(warnOfFields(host, options.group));
   // The replica must use this instance, instead of creating another one.
   const source = inMemory ? ({ fresh: () => inMemory } as typeof inMemory) : machine;
@@ -82,7 +93,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
   // Open the channel first, because this fails if the host already has a member of the group.
   const channel = ofMembers(
     host.transport.open(`${protocol.name}/${options.group}`, messages),
-    options.isMember,
+    isMember,
     (node) =>
       host.warn?.(
         `${node} sends messages as a member of group ${options.group}, and they are ignored, because isMember does not accept it. If it should be a member, accept it there; for coordination, in the option rights.`,
@@ -93,6 +104,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
     const durable = await openDurable(host, protocol, bootstrap, limits, replica, parts.openJournal, inbox);
     try {
       const { epoch } = durable.journal;
+      if (!isWitness) warnIfShared(host, options.group, inMemory ?? machine);
       return make({
         host,
         epoch,
@@ -104,6 +116,8 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         channel,
         isWitness,
         usesAddedFields,
+        isMember,
+        restoresWithoutFields: inMemory?.restoresWithoutFields?.bind(inMemory),
         machineFields: inMemory,
       });
     } catch (error) {

@@ -119,7 +119,7 @@ export class Snapshots {
     const name = `${protocol.name}/${options.group}/snapshots`;
     this.#channel = ofMembers(
       host.transport.open(name, SnapshotMessage, { lane: "bulk", borrow: true }),
-      options.isMember,
+      opened.isMember ?? options.isMember,
     );
     this.#receiver = new SnapshotReceiver({
       channel: this.#transferChannel,

@@ -42,6 +42,8 @@ export class SnapshotPolicy {
   #hurried = 0;
   /** A snapshot is due as long as this damaged snapshot is the latest. */
   #damaged: object | undefined;
+  /** The value of `restoresWithoutFields` at the last snapshot. */
+  #restoresCovered = 0;
   #marking: Promise<void> | null = null;
   /** Whether the next compaction keeps no trailing entries. */
   #isShedding = false;
@@ -125,7 +127,11 @@ export class SnapshotPolicy {
     const meta = this.#meta();
     try {
       const chunks = this.#failures.watch(replica.snapshot());
-      snapshots.take(meta, chunks).then(() => this.#taken(meta.index), this.#notTaken);
+      const restores = this.#opened.restoresWithoutFields?.() ?? 0;
+      snapshots.take(meta, chunks).then(() => {
+        this.#restoresCovered = restores;
+        this.#taken(meta.index);
+      }, this.#notTaken);
     } catch (error) {
       this.#notTaken(this.#failures.note(error) as Error);
     }
@@ -246,8 +252,8 @@ export class SnapshotPolicy {
     const { core } = this.#parts;
     const { log } = core.inspection;
     if (index > log.base.index) {
-      // A new member must begin from the snapshot, because the first entry lacks the added fields.
-      const first = this.#opened.usesAddedFields?.() ? 1 : 0;
+      // A new member must begin from the snapshot, because the first entry lacks the added fields, or the list of fields.
+      const first = this.#opened.usesAddedFields?.() || this.#restoresCovered > 0 ? 1 : 0;
       const trail = keepsTrail
         ? Math.max(first, index - limits.trailingEntries, log.reachBack(index, limits.trailingBytes))
         : index;
@@ -266,6 +272,9 @@ export class SnapshotPolicy {
     const entries = options.snapshotEntries ?? Math.max(limits.snapshotEntries, stateBytes / bytesPerEntry);
     if (index - from >= entries || (from < this.#hurried && index >= this.#hurried)) return true;
     if (index >= from && durable.snapshots.latest === this.#damaged) return true;
+    // The next release needs a snapshot that lists the fields, to tell its new ones from deleted ones.
+    const lacksFields = (this.#opened.restoresWithoutFields?.() ?? 0) > this.#restoresCovered;
+    if (lacksFields && index >= Math.max(1, from)) return true;
     const { log } = core.inspection;
     if (index <= from || from < log.base.index) return false;
     // A later release may no longer have these fields in its initial state, and could not apply their commands again.

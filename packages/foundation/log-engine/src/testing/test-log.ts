@@ -1,3 +1,4 @@
+import type { Closable } from "@coterie/host";
 import { Events, type Host, jsonCodec, type NodeId, seededRandom } from "@coterie/host";
 import type { AnyStateMachine } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
@@ -22,7 +23,7 @@ export {
 export function createFixedLeaderLog<Command, Result, Query, Answer>(
   host: Host,
   options: LogOptions<Command, Result, Query, Answer> & { readonly voters: readonly NodeId[] },
-): Promise<ReplicatedLog<Command, Result, Query, Answer>> {
+): Promise<ReplicatedLog<Command, Result, Query, Answer> & Closable> {
   const protocol = { name: "fixed-leader", errors };
   const messages = jsonCodec<FixedMessage>();
   return openLog(
@@ -43,7 +44,7 @@ export function createFixedLeaderLog<Command, Result, Query, Answer>(
  */
 export function createTestLog<Command, Result, Query, Answer>(
   stateMachine: AnyStateMachine<Command, Result, Query, Answer>,
-): Promise<ReplicatedLog<Command, Result, Query, Answer>> {
+): Promise<ReplicatedLog<Command, Result, Query, Answer> & Closable> {
   const failure = new AbortController();
   const clock = systemClock();
   const host: Host = {

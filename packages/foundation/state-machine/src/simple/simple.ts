@@ -1,3 +1,4 @@
+import { atOnce, checkCallbacks, isAsync } from "../callbacks.ts";
 import { asResultFailure, isThenable } from "../results.ts";
 import type { ByteCodec, DefaultDigest, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
 import { joined, piecesOf, values } from "../values/values.ts";
@@ -6,6 +7,7 @@ import {
   type Fields,
   fieldsOf,
   foreignFields,
+  isPlain,
   missingFields,
   noFields,
   unionOf,
@@ -60,11 +62,12 @@ const checksMax = 1_024;
 /**
  * Creates a state machine from an initial state and a function that changes it. Snapshots are written and restored
  * automatically, whatever their size. Several members may share the returned object, and each member still has its own state.
- * Throws `NotKeptError` if the initial state contains a value that a snapshot could not store.
+ * Throws `OptionError`, and `NotKeptError` if the initial state contains a value that a snapshot could not store.
  */
 export function stateMachine<State extends object, Command, Result, Query = null, Answer = undefined>(
   parts: Parts<State, Command, Result, Query, Answer>,
 ): StateMachine<Command, Result, Query, Answer> {
+  checkCallbacks(parts);
   return new Simple(parts);
 }
 
@@ -85,6 +88,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
   #known: Fields;
   #foreign: Fields = noFields;
   #hasAddedFields = false;
+  #restoresWithoutFields = 0;
   #hashes: { readonly initialFields: number; readonly knownFields: number };
   #onFields: ((paths: readonly string[], areAdded: boolean) => void) | undefined;
   #state: State;
@@ -95,7 +99,8 @@ class Simple<State extends object, Command, Result, Query, Answer>
 
   constructor(parts: Parts<State, Command, Result, Query, Answer>) {
     this.#parts = parts;
-    const { version = 0, versionOf, urgencyOf, digest } = parts;
+    const { version = 0, versionOf, urgencyOf } = parts;
+    const digest = isAsync(parts.digest) ? undefined : parts.digest;
     this.version = version;
     if (versionOf) this.versionOf = versionOf;
     if (urgencyOf) this.urgencyOf = urgencyOf;
@@ -103,7 +108,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
     this.commands = parts.commands ?? values();
     this.results = parts.results ?? values();
     const { initial } = parts;
-    const state = typeof initial === "function" ? (initial as () => State)() : initial;
+    const state = atOnce("initial", typeof initial === "function" ? (initial as () => State)() : initial);
     if (typeof state !== "object" || state === null)
       throw new TypeError(
         `initial must be an object that apply can change, such as { total: 0 }, not ${String(state)}.`,
@@ -170,6 +175,10 @@ class Simple<State extends object, Command, Result, Query, Answer>
     return this.#hasAddedFields;
   }
 
+  restoresWithoutFields(): number {
+    return this.#restoresWithoutFields;
+  }
+
   fieldHashes(): { readonly initialFields: number; readonly knownFields: number } {
     return this.#hashes;
   }
@@ -195,6 +204,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
       ? addNewFields(state, initial, this.#fields, noted)
       : missingFields(state, this.#fields);
     this.#hasAddedFields = noted !== undefined && foreignFields(this.#fields, noted).size > 0;
+    if (!noted && isPlain(state)) this.#restoresWithoutFields++;
     this.#state = state;
     this.#known = unionOf(this.#fields, noted);
     this.#foreign = foreignFields(this.#known, this.#fields);

@@ -1,3 +1,5 @@
+import { atOnce } from "../callbacks.ts";
+import { OptionError } from "../errors.ts";
 import type { ByteCodec } from "../state-machine.ts";
 import { joined } from "../values/values.ts";
 
@@ -58,6 +60,10 @@ export async function* withHead(
 ): AsyncIterable<Uint8Array> {
   let isFirst = true;
   for await (const chunk of chunks) {
+    if (typeof chunk !== "object")
+      throw new OptionError(
+        "The state machine's snapshot must return chunks that are Uint8Arrays, as in [bytes].",
+      );
     if (isFirst) yield head;
     isFirst = false;
     yield chunk;
@@ -93,7 +99,7 @@ export function beginSnapshot(machine: {
   snapshot(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 }): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
   if (!Object.prototype.toString.call(machine.snapshot).endsWith("GeneratorFunction]"))
-    return machine.snapshot();
+    return atOnce("snapshot", machine.snapshot());
   const chunks = machine.snapshot() as Generator<Uint8Array, void> | AsyncGenerator<Uint8Array, void>;
   const first = Promise.resolve(chunks.next());
   // The reader gets the error.

@@ -1,17 +1,23 @@
 import {
   type Channel,
   type Chosen,
+  type Closable,
+  closable,
   type Driver,
   drive,
   type Host,
   LateAnswers,
+  refuseAsync,
+  syncResult,
   type Wait,
   Waiting,
+  warnOfUnknown,
 } from "@coterie/host";
+import { Checks } from "@coterie/log-engine";
 import { bytes as raw } from "@coterie/state-machine";
 import { openAtomicFile } from "@coterie/storage";
 import { type ChosenEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
-import { StoppedError, TimeoutError, ValueTooLargeError } from "../errors.ts";
+import { OptionError, StoppedError, TimeoutError, ValueTooLargeError } from "../errors.ts";
 import { SynodMessage, SynodRecord } from "../gen/paxos.ts";
 import { chooseSynodOptions, type SynodOptions } from "../options.ts";
 import { SynodFile } from "./synod-file.ts";
@@ -34,8 +40,13 @@ export interface Synod<Value> extends AsyncDisposable {
  * Takes part in an agreement on one value. The node's promises and accepted proposals are stored on the host's disk. Throws
  * `OptionError`, the disk's errors, and the transport's `ChannelInUseError` if this host already takes part.
  */
-export async function createSynod<Value>(host: Host, options: SynodOptions<Value>): Promise<Synod<Value>> {
+export async function createSynod<Value>(
+  host: Host,
+  options: SynodOptions<Value>,
+): Promise<Synod<Value> & Closable> {
+  new Checks({ OptionError }).host("createSynod", host);
   const chosen = chooseSynodOptions(options);
+  refuseAsync("values.encode", chosen.values.encode, OptionError);
   const { name, acceptors, quorums, distinguished, retryMs } = chosen;
   const channel = host.transport.open(`synod/${name}`, SynodMessage);
   try {
@@ -72,7 +83,7 @@ export async function createSynod<Value>(host: Host, options: SynodOptions<Value
       host.random.fork(`synod/${name}`),
       record,
     );
-    return new SynodNode(host, chosen, core, file, channel);
+    return closable(new SynodNode(host, chosen, core, file, channel));
   } catch (error) {
     channel[Symbol.dispose]();
     throw error;
@@ -129,7 +140,10 @@ class SynodNode<Value> implements Synod<Value> {
   }
 
   async propose(value: Value, wait: Wait = {}): Promise<Value> {
-    const bytes = copyOf(this.#options.values.encode(value));
+    const encoded = syncResult("values.encode", this.#options.values.encode(value), OptionError);
+    if (!ArrayBuffer.isView(encoded))
+      throw new OptionError(`values.encode must return a Uint8Array, not a value of type ${typeof encoded}.`);
+    const bytes = copyOf(encoded);
     if (bytes.length > valueBytesMax) throw new ValueTooLargeError(bytes.length, valueBytesMax);
     return this.#answer(wait, "A proposal", true, (now) => this.#core.propose(bytes, now));
   }
@@ -140,10 +154,13 @@ class SynodNode<Value> implements Synod<Value> {
 
   async #answer(wait: Wait, what: string, mayCommit: boolean, ask: (now: number) => void): Promise<Value> {
     if (this.#isClosed) throw this.#stopped(false);
+    warnOfUnknown(mayCommit ? "propose" : "learn", wait, ["signal", "timeoutMs"]);
     wait.signal?.throwIfAborted();
     const { values, timeoutMs, acceptors } = this.#options;
+    const { id, transport } = this.#host;
+    const lacksAddress = (peer: string): boolean => peer !== id && !!transport.link && !transport.link(peer);
     const timedOut = (_: number, afterMs: number): Error =>
-      new UndecidedError(what, afterMs, acceptors, mayCommit);
+      new UndecidedError(what, afterMs, acceptors, mayCommit, acceptors.filter(lacksAddress));
     ask(this.#host.clock.now());
     this.#driver.touch();
     const known = this.#core.chosen;
@@ -171,9 +188,17 @@ class SynodNode<Value> implements Synod<Value> {
 
 /** This node did not learn a chosen value in time. */
 class UndecidedError extends TimeoutError {
-  constructor(what: string, timeoutMs: number, acceptors: readonly string[], mayCommit: boolean) {
+  constructor(
+    what: string,
+    timeoutMs: number,
+    acceptors: readonly string[],
+    mayCommit: boolean,
+    missing: readonly string[],
+  ) {
     super(what, timeoutMs, null, mayCommit);
     const retry = mayCommit ? " The value may still be chosen: propose again to learn which one is." : "";
     this.message = `${what} was not answered within ${Math.round(timeoutMs)} ms: are most of the acceptors up, ${acceptors.join(", ")}?${retry}`;
+    if (missing.length > 0)
+      this.message += ` This host has no address for ${missing.join(", ")}: pass peers to createHost.`;
   }
 }

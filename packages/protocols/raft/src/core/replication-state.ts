@@ -85,7 +85,14 @@ export type LeaderEffect =
       readonly type: "stranger";
       readonly to: NodeId;
       /** Set if `to` is this member: its folder was restored, and too few other members have confirmed it. */
-      readonly waits?: { readonly silent: readonly NodeId[]; readonly unsure: readonly NodeId[] };
+      readonly waits?: {
+        readonly silent: readonly NodeId[];
+        readonly unsure: readonly NodeId[];
+        /** Set if the witness's log is ahead of the other voters' logs. `isAheadOfAll`: also of this member's. */
+        readonly witness?: { readonly id: NodeId; readonly isAheadOfAll: boolean };
+      };
+      /** Set if this member must stop: up to this index, it has committed other entries than the leader `to` has. */
+      readonly divergedAt?: number;
       /** Set if `to` knows this folder, but the log has lost entries that this member had acknowledged to it. */
       readonly wentBack?: true;
       /** Set if `to` is the one that does not belong: it is no member, and its log is from before the group's recovery. */

@@ -7,6 +7,7 @@ import {
   warnOfUnknown,
 } from "@coterie/host";
 import {
+  Checks,
   type Consensus,
   type ConsensusHandle,
   type GroupMember,
@@ -20,8 +21,8 @@ import { checkHeartbeats } from "../core/leader-options.ts";
 import type { LeaderMessage } from "../core/replication-state.ts";
 import { type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
 import { LeaderPlacement, type PlacementPolicy } from "./leader-placement.ts";
-import { openConsensus } from "./member.ts";
 import { EarlierGroups } from "./membership/earlier-groups.ts";
+import { openConsensus } from "./open-member.ts";
 import { weighMessage } from "./urgent-messages.ts";
 
 /** Many groups on one host. */
@@ -41,6 +42,10 @@ export interface ConsensusGroups
 
 /** Many groups on one host, as the library returns them. A release may add to a handle. */
 export interface ConsensusGroupsHandle extends ConsensusGroups {
+  /** Closes all groups and their journal, as `using` does. */
+  close(): Promise<void>;
+  /** Stops this host's member of a group, and keeps its data. Does nothing if the group is not open. */
+  close(group: string): Promise<void>;
   open<Command, Result, Query = never, Answer = never>(
     group: string,
     options: GroupOptions<Command, Result, Query, Answer>,
@@ -160,12 +165,13 @@ export async function openConsensusGroups<Body extends MessageBody>(
   protocol: ConsensusProtocol<Body>,
   options: ConsensusGroupsOptions = {},
 ): Promise<ConsensusGroupsHandle & GroupCopies> {
+  new Checks(protocol.errors).host(`${creatorOf(protocol)}Groups`, host);
   const settings = groupsSettings(options, protocol);
   const { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax, quiesceAfterMs } = settings;
   // Settings that all groups of a host share.
   const common = { electionTimeoutMs, heartbeatIntervalMs, clockDriftMax, commandBytesMax };
   const placement = new LeaderPlacement(host, protocol.name);
-  const earlier = new EarlierGroups(host, electionTimeoutMs);
+  const earlier: EarlierGroups = new EarlierGroups(host, electionTimeoutMs, () => groups.wakePeers());
   const groups: Groups<LeaderMessage<Body>, AnyOptions, GroupMember> = await openGroups(host, {
     ...settings,
     protocol,
@@ -191,7 +197,13 @@ export async function openConsensusGroups<Body extends MessageBody>(
       const quiescence = { afterMs: quiesceAfterMs, group, announcesCommits: settings.announcesCommits };
       const listensMs = (isFounder: boolean): number =>
         ofClusters.has(groups) ? 0 : earlier.opens(group, isFounder);
-      const shared = { open, placement, listensMs, destroy: (): Promise<void> => groups.destroy(group) };
+      const shared = {
+        open,
+        placement,
+        listensMs,
+        isOfCluster: ofClusters.has(groups),
+        destroy: groups.destroyerOf(group),
+      };
       const { leaderPlacement = settings.leaderPlacement } = groupOptions;
       return openConsensus(
         groupHost,

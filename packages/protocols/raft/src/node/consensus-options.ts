@@ -106,7 +106,7 @@ export class ConsensusChecks extends Checks {
       this.refuse(`voters names a node twice: ${voters.join(", ")}.`);
     if (voters.length > 0 && !voters.includes(id))
       this.refuse(
-        `voters (${voters.join(", ")}) does not name this node, ${id}. Leave it empty for a node that will be added as a member. Open a node that only uses the group with votes: false.`,
+        `voters (${voters.join(", ")}) does not name this node, ${id}. Leave it empty for a node that will be added as a member. The services, such as createStore, also have votes: false for a node that only uses the group.`,
       );
   }
 }

@@ -1,6 +1,5 @@
-import { Events, type Host, type NodeId, type Wait, warnOfUnknown } from "@coterie/host";
+import { Events, type Host, type NodeId, type Wait } from "@coterie/host";
 import {
-  bootstrap,
   type ChangeOptions,
   CommittedLog,
   type Configuration,
@@ -16,19 +15,18 @@ import {
   type MembersChange,
   majority,
   type Opened,
-  openLog,
   type Pause,
   type ProposeOptions,
   type ReadOptions,
   type Session,
   type WriteTimes,
 } from "@coterie/log-engine";
-import type { openJournal } from "@coterie/storage";
-import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
+import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
-import { defaultLeaderOptions, type LeaderOptions } from "../core/leader-options.ts";
+import { defaultLeaderOptions } from "../core/leader-options.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
-import { ConsensusChecks, type ConsensusOptions, consensusOptionNames, given } from "./consensus-options.ts";
+import { CallOptions, eventNames, noteMissingAddresses } from "./call-advice.ts";
+import { type ConsensusOptions, given } from "./consensus-options.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { MemberHealth } from "./member-health.ts";
@@ -36,6 +34,7 @@ import { AddVoterCalls } from "./membership/add-voter.ts";
 import { contactPeers, hasPeers } from "./membership/earlier-groups.ts";
 import { Membership, type MembershipParts } from "./membership/member-changes.ts";
 import { RemovalNotice } from "./membership/removal-notice.ts";
+import type { SharedParts } from "./open-member.ts";
 import {
   ElectionsWarning,
   joinWarning,
@@ -45,44 +44,6 @@ import {
   restoredFolderWarning,
 } from "./operator-warnings.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
-
-/** A journal that several groups share, and the function that deletes a member's records from the journal. */
-export interface SharedParts {
-  readonly open: typeof openJournal;
-  readonly destroy: () => Promise<void>;
-  readonly placement?: MemberPlacement;
-  /** How long a single founder listens for an earlier group of its own. Default: not at all. */
-  readonly listensMs?: (isFounder: boolean) => number;
-}
-
-/**
- * Starts this host's member of a group: reads its folder, restores the state machine and joins the group. Resolves before there
- * is a leader. Throws the protocol's `OptionError` and `GroupStateError`, and the disk's errors.
- */
-export async function openConsensus<Body extends MessageBody, Command, Result, Query, Answer>(
-  host: Host,
-  protocol: ConsensusProtocol<Body>,
-  options: ConsensusOptions<Command, Result, Query, Answer> & Partial<LeaderOptions>,
-  shared?: SharedParts,
-): Promise<ConsensusNode<Body, Command, Result, Query, Answer>> {
-  // For groups that share a host, the option names were already checked.
-  if (shared === undefined) warnOfUnknown(creatorOf(protocol), options, consensusOptionNames);
-  const checks = new ConsensusChecks(protocol.errors);
-  checks.firstMembers(host.id, options);
-  checks.leaderPlacement(options.leaderPlacement);
-  const { name, errors, termStep = 1, messages } = protocol;
-  return openLog(
-    host,
-    {
-      protocol: { name, errors, termStep, trustsMembers: true },
-      options,
-      messages,
-      bootstrap: bootstrap(host.id, options, drawGroupId(host, options.group)),
-      openJournal: shared?.open,
-    },
-    (opened) => new ConsensusNode(protocol, opened, options, shared),
-  );
-}
 
 /** The core ends a transfer that fails. This limit only ends the wait for news of the next leader. */
 const placingMsMax = 60_000;
@@ -95,11 +56,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #host: Omit<Host, "epoch">;
   readonly #protocol: ConsensusProtocol<Body>;
   readonly #group: string;
-  readonly #timeoutMs: number;
+  readonly #calls: CallOptions;
+  readonly #isWitness: boolean;
   readonly #electionTimeoutMs: number;
   readonly #core: LeaderCore<Body, never>;
   readonly #log: LogNode<LeaderMessage<Body>, LeaderEffect, Command, Result, Query, Answer>;
-  readonly #events: Events<ConsensusEvents> = new Events();
+  readonly #events: Events<ConsensusEvents> = new Events(eventNames);
   readonly #membership: Membership;
   readonly #addVoter: AddVoterCalls;
   readonly #transfers: LeadershipTransfers;
@@ -161,7 +123,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#host = host;
     this.#protocol = protocol;
     this.#group = group;
-    this.#timeoutMs = limits.timeoutMs;
+    const { listens, listensMs = electionTimeoutMs } = coreOptions.founding;
+    // Outside a cluster, the services pass an instance of their state machine.
+    const isDirect = !shared?.isOfCluster && "fresh" in Object(options.stateMachine);
+    const calls = new CallOptions(clock, limits.timeoutMs, isFounder && listens ? listensMs : 0, isDirect);
+    this.#calls = calls;
+    this.#isWitness = isWitness;
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#destroy =
       shared?.destroy ??
@@ -181,7 +148,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       connect: (peer, address) => host.transport.connect(peer, address),
       heartbeatIntervalMs,
       timeoutFor: (peer) => coreOptions.links.timeoutMs(peer, electionTimeoutMs, clock.now()),
-      timeoutMs: limits.timeoutMs,
+      get timeoutMs() {
+        return calls.timeoutMs;
+      },
     };
     this.#membership = new Membership(membership);
     this.#addVoter = new AddVoterCalls(membership, random.fork(`add-voter/${epoch}`));
@@ -229,28 +198,33 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#removeMetrics = host.measure?.(`${name}_${group}`, () => this.metrics());
   }
 
+  readonly #explain = (error: unknown): never => {
+    noteMissingAddresses(error, this.#host, this.inspect().members.voters);
+    return this.#removal.explain(error);
+  };
+
   propose(command: Command, options?: ProposeOptions): Promise<Result> {
-    return this.#log.propose(command, options).catch(this.#removal.explain);
+    return this.#log.propose(command, this.#calls.timed("propose", options)).catch(this.#explain);
   }
 
   read(query: Query, options?: ReadOptions): Promise<Answer> {
-    return this.#log.read(query, options).catch(this.#removal.explain);
+    return this.#log.read(query, this.#calls.timed("read", options)).catch(this.#explain);
   }
 
   barrier(wait?: Wait): Promise<void> {
-    return this.#log.barrier(wait).catch(this.#removal.explain);
+    return this.#log.barrier(this.#calls.timed("barrier", wait)).catch(this.#explain);
   }
 
   openSession(options?: ProposeOptions): Promise<Session<Command, Result>> {
-    return this.#log.openSession(options);
+    return this.#log.openSession(this.#calls.timed("openSession", options)).catch(this.#explain);
   }
 
   async takeSnapshot(wait: Wait = {}): Promise<{ readonly index: number }> {
-    return this.#log.snapshotRequests().take(wait);
+    return this.#log.snapshotRequests().take(this.#calls.timed("takeSnapshot", wait));
   }
 
   async *exportSnapshot(wait: Wait = {}): AsyncIterable<Uint8Array> {
-    yield* this.#log.snapshotRequests().export(wait);
+    yield* this.#log.snapshotRequests().export(this.#calls.timed("exportSnapshot", wait));
   }
 
   async verifyLeader(wait: Wait = {}): Promise<void> {
@@ -271,24 +245,24 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   async addVoter(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
     this.#log.demandOpen();
-    await this.#addVoter.add(id, address, wait).catch(this.#removal.explain);
+    await this.#addVoter.add(id, address, this.#calls.checked("addVoter", wait)).catch(this.#removal.explain);
   }
 
   addLearner(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.addLearner(id, address, wait);
+    return this.#membership.addLearner(id, address, this.#calls.checked("addLearner", wait));
   }
 
   addWitness(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.addWitness(id, address, wait);
+    return this.#membership.addWitness(id, address, this.#calls.checked("addWitness", wait));
   }
 
   promote(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.promote(id, wait);
+    return this.#membership.promote(id, this.#calls.checked("promote", wait));
   }
 
   async remove(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
     const { all } = this.inspect().members;
-    await this.#membership.remove(id, wait);
+    await this.#membership.remove(id, this.#calls.checked("remove", wait));
     // It is no error, because programs repeat a removal whose outcome they do not know.
     if (!all.includes(id))
       this.#host.warn?.(
@@ -297,13 +271,17 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   replace(leaving: NodeId, joining: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.replace(leaving, joining, address, wait);
+    return this.#membership.replace(leaving, joining, address, this.#calls.checked("replace", wait));
   }
 
   async transferLeadership(to?: NodeId, wait: Wait = {}): Promise<void> {
     this.#log.demandOpen();
     wait.signal?.throwIfAborted();
-    await this.#transfer(to, wait, wait.timeoutMs ?? this.#timeoutMs);
+    await this.#transfer(
+      to,
+      this.#calls.checked("transferLeadership", wait),
+      wait.timeoutMs ?? this.#calls.timeoutMs,
+    );
     this.#placement.drained();
   }
 
@@ -408,8 +386,13 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         return;
       }
       case "stranger":
+        if (effect.divergedAt !== undefined)
+          return this.#log.fail(
+            new this.#protocol.errors.DivergedError(this.#group, effect.divergedAt, [effect.to]),
+          );
         if (effect.isFromBeforeRecovery) return this.#warnOf(effect.to, oldNodeWarning);
-        if (effect.joins) return this.#host.warn?.(joinWarning(this.#group, this.#host.id, effect.to));
+        if (effect.joins)
+          return this.#host.warn?.(joinWarning(this.#group, this.#host.id, effect.to, this.#isWitness));
         if (effect.wentBack) return this.#health.wentBack(effect.to);
         if (effect.waits === undefined) return this.#reportLostDisk(effect.to);
         return this.#host.warn?.(restoredFolderWarning(this.#group, this.#host.id, effect.waits));
@@ -441,7 +424,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   /** Prints one line for the operator. `status` lists all members that know a different folder for this member. */
   #reportLostDisk(member: NodeId): void {
-    const error = new this.#protocol.errors.LostDiskError(this.#group, this.#host.id, member);
+    const error = new this.#protocol.errors.LostDiskError(
+      this.#group,
+      this.#host.id,
+      member,
+      this.#isWitness,
+    );
     this.#events.emit("lost-disk", { member, error });
     if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk)
       console.error(`${error.name}: ${error.message}`);
@@ -495,6 +483,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     } catch {
       // Without a successor, the group elects a leader as after a crash.
     }
+  }
+
+  close(): Promise<void> {
+    return this[Symbol.asyncDispose]();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

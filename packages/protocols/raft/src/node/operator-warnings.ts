@@ -1,4 +1,5 @@
 import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
+import type { LeaderEffect } from "../core/replication-state.ts";
 
 /** An election takes a few election timeouts. If there is no leader after this many timeouts, something is wrong. */
 const timeoutsMax = 10;
@@ -107,13 +108,17 @@ export class ElectionsWarning {
 export function restoredFolderWarning(
   group: string,
   id: NodeId,
-  { silent, unsure }: { readonly silent: readonly NodeId[]; readonly unsure: readonly NodeId[] },
+  { silent, unsure, witness }: NonNullable<Extract<LeaderEffect, { type: "stranger" }>["waits"]>,
 ): string {
   const why = `The folder of ${id} is a copy: it was restored from a backup, or moved. It may lack acknowledged writes of group "${group}", so ${id} neither votes nor counts until the other voters have confirmed it.`;
   if (silent.length > 0)
     return `${why} Start ${silent.join(", ")}. If a majority of the voters is lost for good, see your server's command recover, or recoverQuorum.`;
+  if (witness?.isAheadOfAll)
+    return `${why} They cannot: the witness ${witness.id} is ahead of all full members, and stores no commands. Stop all nodes, and call recoverQuorum (or recoverGroups) on the most recent full member. Then wipe the others, and add them with addVoter and addWitness.`;
   if (unsure.length > 0)
     return `${why} They cannot: the folder of ${unsure.join(", ")} is a copy as well. If the copies lack nothing, or to go on without what they lack, stop all nodes, run the command adopt (of coterie-server or coterie) or call adoptFolder for the folder of each, and start them.`;
+  if (witness)
+    return `${why} They cannot: the witness ${witness.id} is ahead of the other full members. If the copy lacks nothing, stop all nodes, and call adoptFolder for the folder of each. Otherwise, call recoverQuorum on ${id}.`;
   return `${why} They have not elected a leader yet.`;
 }
 
@@ -128,6 +133,7 @@ export function otherHistoryWarning(group: string, id: NodeId, other: NodeId): s
 }
 
 /** The warning when a node with a new folder finds that it is a member already. */
-export function joinWarning(group: string, id: NodeId, member: NodeId): string {
-  return `${id} has an empty folder, but does not begin group "${group}", because ${member} counts it as a member of that group already. Call addVoter for ${id} to let it vote. To begin again without the old data, empty the folders of all members.`;
+export function joinWarning(group: string, id: NodeId, member: NodeId, isWitness = false): string {
+  const calls = isWitness ? "remove and then addWitness" : "addVoter";
+  return `${id} has an empty folder, but does not begin group "${group}", because ${member} counts it as a member of that group already. Call ${calls} for ${id} to let it vote. To begin again without the old data, empty the folders of all members.`;
 }

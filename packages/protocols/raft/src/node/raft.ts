@@ -20,7 +20,7 @@ import {
   type GroupCopies,
   openConsensusGroups,
 } from "./consensus-groups.ts";
-import { openConsensus } from "./member.ts";
+import { openConsensus } from "./open-member.ts";
 import {
   type GroupsRecovery,
   type GroupsRecoveryReport as GroupsReport,

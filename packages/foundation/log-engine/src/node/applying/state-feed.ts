@@ -187,6 +187,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     const { repair, core, proposer, touch, policy, pausing } = this.#parts;
     this.#opened.durable.required.raise(this.#opened.replica.level);
     this.#parts.digests?.changed();
+    this.#parts.agreement.advanced();
     if (repair.isActive) return repair.applied();
     if (index >= this.#passedIndex) this.#slice = none;
     core.applied(index);

@@ -1,4 +1,5 @@
 import type { LoggedCommand, Outcome } from "@coterie/state-machine";
+import { checkedVersion, commandBytes } from "@coterie/state-machine/internal";
 import { Checks, type ProposeOptions } from "../../options.ts";
 import type { Opened } from "../open.ts";
 import type { Agreement } from "../repair/agreement.ts";
@@ -30,10 +31,17 @@ export class Commands<Command, Result> {
   propose(command: Command, options: ProposeOptions): Promise<Result> {
     try {
       const { stateMachine } = this.#opened.options;
-      return this.#propose(stateMachine.commands.encode(command), options, stateMachine.versionOf?.(command));
+      const bytes = this.#encode(command);
+      const { OptionError } = this.#opened.protocol.errors;
+      return this.#propose(bytes, options, checkedVersion(stateMachine.versionOf?.(command), OptionError));
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  #encode(command: Command): Uint8Array {
+    const { options, protocol } = this.#opened;
+    return commandBytes(options.stateMachine.commands, command, protocol.errors.OptionError);
   }
 
   /** `known` is the version of the command. Without it, the command must be decoded. */
@@ -80,7 +88,7 @@ export class Commands<Command, Result> {
     const { host, limits, replica } = this.#opened;
     const { proposer } = this.#parts;
     return new Session(outcome.session, {
-      encode: (command) => this.#opened.options.stateMachine.commands.encode(command),
+      encode: (command) => this.#encode(command),
       propose: (command, proposeOptions) => this.#propose(command, proposeOptions),
       close: async (session) => void (await this.#parts.submit({ kind: "close", session }, {})),
       clock: host.clock,

@@ -1,7 +1,9 @@
 import { type Clock, type NodeId, sleepUntil, type Wait } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
+import { TimeoutError } from "../../errors.ts";
 import type { MachineWord } from "../../gen/log.ts";
 import type { LogErrors } from "../../protocol.ts";
+import { VersionBarrier } from "./version-barrier.ts";
 
 export interface AgreementParts {
   readonly clock: Clock;
@@ -10,6 +12,8 @@ export interface AgreementParts {
   readonly stateMachine?: object;
   /** All other members except the witness, which has no state. */
   readonly others: () => readonly NodeId[];
+  /** Resolves once `others` is up to date. */
+  readonly barrier?: (wait: Wait) => Promise<void>;
   readonly send: (to: NodeId, report: MachineWord) => void;
   /** Whether that member's state has other fields than this member's, because their programs differ. */
   readonly hasOtherFields?: (report: MachineWord) => boolean;
@@ -59,38 +63,60 @@ export class Agreement {
   readonly #versions: Map<NodeId, { readonly version: number; readonly at: number }> = new Map();
   /** The members' digests after each of the latest entries, by index. This member's own digest has the key "". */
   readonly #digests: Map<number, Map<NodeId, string>> = new Map();
+  readonly #barrier: VersionBarrier | undefined;
   #askedAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: AgreementParts) {
     this.#parts = parts;
+    this.#barrier = parts.barrier && new VersionBarrier(parts.clock, parts.barrier);
   }
 
   /**
    * Resolves with the remaining time once every member can apply commands of that version. If the log already contains commands
-   * of that version, no member is asked. Throws `MembersBehindError`, or the signal's reason.
+   * of that version, no member is asked. Throws `MembersBehindError`, the errors of a barrier, or the signal's reason.
    */
   async allCan(version: number, { signal }: Wait, timeoutMs: number): Promise<number> {
     const { clock, errors, replica, others, stateMachine } = this.#parts;
-    const began = clock.now();
+    let began = clock.now();
     const deadline = began + timeoutMs;
     if (version > replica.version) throw new errors.MembersBehindError(version, ["this member"]);
     const checked = stateMachine && versionChecks.get(stateMachine)?.(version, { signal, timeoutMs });
     if (checked) await checked;
+    if (version > replica.level && this.#barrier?.isDue) {
+      this.#ask(clock.now());
+      try {
+        await this.#barrier.pass(version, { signal, timeoutMs: deadline - clock.now() });
+      } catch (error) {
+        if (!(error instanceof TimeoutError) || signal?.aborted) throw error;
+        const behind = this.#behind(version);
+        if (behind.length > 0) throw new errors.MembersBehindError(version, behind);
+        throw new errors.TimeoutError("A proposal", timeoutMs, error.leader, false);
+      }
+      began = clock.now();
+    }
     while (version > replica.level) {
-      const presumed = stateMachine && presumedVersions.get(stateMachine);
-      const behind = others().filter(
-        (id) => (this.#versions.get(id)?.version ?? presumed?.(id) ?? 0) < version,
-      );
+      const behind = this.#behind(version);
       const now = clock.now();
       if (now >= deadline && behind.length > 0) throw new errors.MembersBehindError(version, behind);
       this.#ask(now);
       // A member's version can fall, so an old report or a presumed version counts only if the member does not answer now.
       const isRecent = others().every((id) => this.#isRecent(id, now));
-      if (behind.length === 0 && (isRecent || now >= Math.min(began + silentMs, began + timeoutMs / 2)))
+      if (behind.length === 0 && (isRecent || now >= Math.min(began + silentMs, (began + deadline) / 2)))
         break;
       await sleepUntil(clock, Math.min(deadline, now + askEveryMs), signal);
     }
     return deadline - clock.now();
+  }
+
+  #behind(version: number): NodeId[] {
+    const { others, stateMachine } = this.#parts;
+    const presumed = stateMachine && presumedVersions.get(stateMachine);
+    return others().filter((id) => (this.#versions.get(id)?.version ?? presumed?.(id) ?? 0) < version);
+  }
+
+  /** Called after entries were applied. */
+  advanced(): void {
+    this.#barrier?.reached(this.#parts.replica.level);
   }
 
   /**

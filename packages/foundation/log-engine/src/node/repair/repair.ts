@@ -1,5 +1,6 @@
 import { type Cancel, errorText, type NodeId, type Wait, Waiting } from "@coterie/host";
 import type { FullDiskSteps, Replica } from "@coterie/state-machine";
+import { atOnce } from "@coterie/state-machine/internal";
 import { isDamage, JournalFailedError } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import { logStart, type Position } from "../../core/log.ts";
@@ -129,7 +130,8 @@ export class Repair {
     const { snapshots, journal } = durable;
     if (!fullDisk || !protocol.trustsMembers || index <= core.inspection.log.lastIndex) return false;
     const { latest } = snapshots;
-    const ownBytes = fullDisk.bytes() + ((await latest?.sum().catch(() => undefined))?.bytes ?? 0);
+    const ownBytes =
+      atOnce("fullDisk.bytes", fullDisk.bytes()) + ((await latest?.sum().catch(() => undefined))?.bytes ?? 0);
     // The disk must hold the snapshot and the state that is made from it, unless they are the same file.
     if (ownBytes === 0 || ownBytes + writtenBytes < (isInPlace ? 1 : 2) * bytes) return false;
     begin();

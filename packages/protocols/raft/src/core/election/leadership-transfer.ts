@@ -47,6 +47,12 @@ function answers(s: ReplicationState, peer: NodeId): boolean {
 
 /** How long a transfer may take. New commands would have to wait for the uncommitted entries anyway, so those get their time. */
 function transferMs(s: ReplicationState, to: NodeId): number {
+  const { match } = s.progress.get(to)!;
+  const lags =
+    match < s.log.base.index ||
+    (match < s.commit && s.log.bytesBetween(match, s.commit) > s.uncommittedBytes);
+  // Writes must not wait while a successor works off a backlog of its own.
+  if (lags) return s.options.electionTimeoutMs + transferRoundTrips * roundTripTo(s, to);
   const { bytesPerSecond, queuedBytes = 0 } = s.options.links?.status(to, s.now) ?? {};
   const backlogMs = bytesPerSecond ? (1_000 * (s.uncommittedBytes + queuedBytes)) / bytesPerSecond : 0;
   return s.options.electionTimeoutMs + transferRoundTrips * answerMs(s, to) + backlogMs;

@@ -147,10 +147,18 @@ function sendConfirmed(s: ReplicationState, to: NodeId, restored: number): void 
 
 function warnOperator(s: ReplicationState, restored: Restored): void {
   restored.warnAt = Number.POSITIVE_INFINITY;
-  const others = votersExcept(latestMembers(s, restored.reports), s.id);
+  const members = latestMembers(s, restored.reports);
+  const others = votersExcept(members, s.id);
   const silent = others.filter((id) => !restored.reports.has(id));
   const unsure = others.filter((id) => restored.reports.get(id)?.isUnsure);
-  s.ask({ type: "stranger", to: s.id, waits: { silent, unsure } });
+  const id = others.find((other) => members.isWitness(other));
+  const endOf = (voter: NodeId): LogEnd => restored.reports.get(voter)!.end;
+  const isAhead =
+    id !== undefined &&
+    silent.length === 0 &&
+    others.every((other) => other === id || !goesAsFar(endOf(other), endOf(id)));
+  const ahead = isAhead && { witness: { id, isAheadOfAll: !goesAsFar(s.log.last, endOf(id)) } };
+  s.ask({ type: "stranger", to: s.id, waits: { silent, unsure, ...ahead } });
 }
 
 /** Records that a voter takes part in quorums. Once all voters do, there is no need to compare their logs any more. */

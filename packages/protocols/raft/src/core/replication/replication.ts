@@ -231,6 +231,7 @@ export function advanceCommit(s: ReplicationState): void {
 export function onAppendRequest(s: ReplicationState, from: NodeId, request: AppendRequest): void {
   const { prevLogIndex, prevLogTerm, entries, leaderCommit, round } = request;
   if (!areValid(s, prevLogIndex, entries)) return;
+  if (contradictsCommit(s, request)) return s.ask({ type: "stranger", to: from, divergedAt: s.commit });
   const accept = (index: number): void =>
     s.sendOnceDurable(from, { $case: "appendResponse", value: accepted(index, round) }, index);
 
@@ -264,6 +265,18 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
   if (isUnconfirmed(s)) s.verified = { term: s.term, index: Math.max(verified, verifiedIndex(s)) };
   s.commitTo(Math.min(leaderCommit, verified));
   accept(verified);
+}
+
+/** Whether the leader lacks an entry that this member has committed. A forced recovery on another node can cause that. */
+function contradictsCommit(
+  { log, commit }: ReplicationState,
+  { prevLogIndex, prevLogTerm, entries }: AppendRequest,
+): boolean {
+  if (prevLogIndex > commit) return false;
+  const count = Math.min(entries.length, commit - prevLogIndex);
+  const theirs = count === 0 ? prevLogTerm : entries[count - 1]!.term;
+  const own = log.term(prevLogIndex + count);
+  return own === undefined ? theirs > log.base.term : theirs !== own;
 }
 
 function needsCommands({ log }: ReplicationState, { prevLogIndex, entries }: AppendRequest): boolean {

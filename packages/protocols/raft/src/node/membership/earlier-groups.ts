@@ -22,10 +22,12 @@ export class EarlierGroups {
   readonly #timeoutMs: number;
   /** The time of each group's last message, or null if its messages are ignored. */
   readonly #heardAt: Map<string, number | null> = new Map();
+  readonly #wakePeers: () => boolean;
   #since: number | undefined;
   #hasContacted = false;
 
-  constructor(host: Host, electionTimeoutMs: number) {
+  constructor(host: Host, electionTimeoutMs: number, wakePeers: () => boolean) {
+    this.#wakePeers = wakePeers;
     this.#host = host;
     this.#timeoutMs = electionTimeoutMs;
     if (hasPeers(host)) this.#since = host.clock.now();
@@ -44,7 +46,9 @@ export class EarlierGroups {
   /** Called when a group opens. Returns how long it listens if this host is about to found it alone. */
   opens(group: string, isFounder: boolean): number {
     const now = this.#host.clock.now();
-    const heardAt = this.#heardAt.get(group) ?? Number.NEGATIVE_INFINITY;
+    let heardAt = this.#heardAt.get(group) ?? Number.NEGATIVE_INFINITY;
+    // The group may be silent only because this host has let it rest.
+    if (Number.isFinite(heardAt) && this.#wakePeers()) heardAt = now;
     this.ignore(group);
     this.#since ??= now;
     if (isFounder && !this.#hasContacted && now < this.#since + reconnectedMs && hasPeers(this.#host)) {
@@ -60,8 +64,11 @@ export class EarlierGroups {
   }
 
   #note(group: string, at: number | null): void {
-    // The senders repeat their messages.
-    if (this.#heardAt.size >= namesMax) this.#heardAt.clear();
+    if (this.#heardAt.size >= namesMax) {
+      this.#heardAt.clear();
+      // The senders repeat their messages.
+      this.#wakePeers();
+    }
     this.#heardAt.set(group, at);
   }
 }

@@ -1,0 +1,80 @@
+// Checks of the functions of a state machine whose results are used at once.
+import { OptionError } from "./errors.ts";
+import type { ByteCodec } from "./state-machine.ts";
+
+type ErrorClass = new (message: string) => Error;
+
+const advice = (name: string): string =>
+  `The state machine's ${name} must return its result at once, and not a promise. Remove async.`;
+
+export const isAsync = (callback: unknown): boolean =>
+  Object.prototype.toString.call(callback) === "[object AsyncFunction]";
+
+/** Also handles the promise's rejection, which would end the process. */
+function isPromise(result: unknown): boolean {
+  if (typeof (result as Partial<PromiseLike<unknown>> | undefined)?.then !== "function") return false;
+  if (result instanceof Promise) result.catch(() => {});
+  return true;
+}
+
+/** Throws if the result of the function `name` is a promise. */
+export function atOnce<Result>(name: string, result: Result, Refusal: ErrorClass = OptionError): Result {
+  if (isPromise(result)) throw new Refusal(advice(name));
+  return result;
+}
+
+const warned: Set<string> = /* @__PURE__ */ new Set();
+
+export function warnOnce(text: string): void {
+  if (warned.has(text)) return;
+  warned.add(text);
+  if (globalThis.process?.emitWarning) globalThis.process.emitWarning(text, "CoterieStateMachineWarning");
+  else console.warn(text);
+}
+
+/** For a result that a member can do without: warns of a promise, and returns undefined in its place. */
+export function unlessPromise<Result>(name: string, result: Result): Result | undefined {
+  if (!isPromise(result)) return result;
+  warnOnce(`${advice(name)} Its result is ignored.`);
+  return undefined;
+}
+
+/** Refuses the `async` functions that would make results wrong, and warns of the others. Calls none of them. */
+export function checkCallbacks(machine: object, Refusal: ErrorClass = OptionError): void {
+  const at = (path: string): unknown =>
+    path.split(".").reduce<unknown>((owner, key) => (owner as Record<string, unknown>)?.[key], machine);
+  for (const name of ["fresh", "versionOf", "commands.encode", "commands.decode"])
+    if (isAsync(at(name))) throw new Refusal(advice(name));
+  for (const name of ["digest", "urgencyOf", "prepareApply", "snapshot", "results.encode"])
+    if (isAsync(at(name))) warnOnce(advice(name));
+}
+
+/** Throws unless the codec returns bytes. */
+export function commandBytes<Command>(
+  commands: ByteCodec<Command>,
+  command: Command,
+  Refusal: ErrorClass = OptionError,
+): Uint8Array {
+  if (commands?.encode === undefined)
+    throw new Refusal(
+      "The state machine has no codec in commands. Create it with stateMachine(), or set commands to values().",
+    );
+  const bytes: unknown = commands.encode(command);
+  if (bytes instanceof Uint8Array) return bytes;
+  atOnce("commands.encode", bytes, Refusal);
+  if (bytes instanceof ArrayBuffer || (typeof bytes === "object" && bytes !== null && "length" in bytes))
+    return new Uint8Array(bytes as ArrayLike<number>);
+  throw new Refusal(
+    `The state machine's commands.encode must return a Uint8Array, not a value of type ${typeof bytes}.`,
+  );
+}
+
+/** Checks the result of `versionOf` before its command gets into the log. */
+export function checkedVersion(
+  version: number | undefined,
+  Refusal: ErrorClass = OptionError,
+): number | undefined {
+  if (version && Number.isNaN(Number(atOnce("versionOf", version, Refusal))))
+    throw new Refusal(`The state machine's versionOf must return a number, not ${String(version)}.`);
+  return version;
+}

@@ -1,0 +1,77 @@
+import { type Host, type NodeId, TimeoutError, type Wait, warnOfUnknown } from "@coterie/host";
+import type { ConsensusEvents } from "@coterie/log-engine";
+
+export const eventNames: Readonly<Record<keyof ConsensusEvents, true>> = {
+  failed: true,
+  "lost-disk": true,
+  role: true,
+  members: true,
+  unreachable: true,
+  disagreement: true,
+  diverged: true,
+  snapshot: true,
+  restored: true,
+};
+
+/** One list for all calls, because programs pass one object to several of them. */
+const documented = [
+  "signal",
+  "timeoutMs",
+  "once",
+  "answerBytesMax",
+  "consistency",
+  "maxStalenessMs",
+  "force",
+];
+const known = new Set([...documented, "raisesTo", "endsAtSilence", "timeLimit", "caller"]);
+
+/** Prepares the options of a member's calls. */
+export class CallOptions {
+  readonly #clock: Host["clock"];
+  readonly #timeoutMs: number;
+  readonly #isStrict: boolean;
+  #listensUntil: number | undefined;
+
+  /** Without `isStrict`, only `timeout` gets a warning, because a service passes on its own callers' options. */
+  constructor(clock: Host["clock"], timeoutMs: number, listensMs: number, isStrict: boolean) {
+    this.#clock = clock;
+    this.#timeoutMs = timeoutMs;
+    this.#isStrict = isStrict;
+    if (listensMs > 0) this.#listensUntil = clock.now() + listensMs;
+  }
+
+  /** The default timeout. It does not run while a founder listens for an earlier group of its own. */
+  get timeoutMs(): number {
+    const listensMs = this.#listensUntil === undefined ? 0 : this.#listensUntil - this.#clock.now();
+    if (listensMs <= 0) this.#listensUntil = undefined;
+    return this.#timeoutMs + Math.max(0, listensMs);
+  }
+
+  /** Warns of unknown options. */
+  checked<Options extends Wait | undefined>(call: string, options: Options): Options {
+    if (typeof options !== "object" || options === null) return options;
+    if (!this.#isStrict && !("timeout" in options)) return options;
+    for (const name in options)
+      if (!known.has(name)) warnOfUnknown(call, { [name]: options[name as keyof Wait] }, documented);
+    return options;
+  }
+
+  /** Also sets the default timeout, while that is longer than usual. */
+  timed<Options extends Wait | undefined>(call: string, options: Options): Options {
+    this.checked(call, options);
+    if (this.#listensUntil === undefined || options?.timeoutMs !== undefined) return options;
+    return { ...options, signal: options?.signal, timeoutMs: this.timeoutMs };
+  }
+}
+
+/** Adds to the message of a timeout which of these nodes the host has no address for. */
+export function noteMissingAddresses(
+  error: unknown,
+  { id, transport }: Pick<Host, "id" | "transport">,
+  nodes: readonly NodeId[],
+): void {
+  if (!(error instanceof TimeoutError) || !transport.link) return;
+  const missing = nodes.filter((node) => node !== id && transport.link!(node) === undefined);
+  const text = ` This host has no address for ${missing.join(", ")}: pass peers to createHost.`;
+  if (missing.length > 0 && !error.message.endsWith(text)) error.message += text;
+}

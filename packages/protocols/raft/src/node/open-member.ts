@@ -1,0 +1,48 @@
+import { type Host, warnOfUnknown } from "@coterie/host";
+import { bootstrap, drawGroupId, openLog } from "@coterie/log-engine";
+import type { openJournal } from "@coterie/storage";
+import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
+import type { LeaderOptions } from "../core/leader-options.ts";
+import { ConsensusChecks, type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
+import type { MemberPlacement } from "./leader-placement.ts";
+import { ConsensusNode } from "./member.ts";
+
+/** A journal that several groups share, and the function that deletes a member's records from the journal. */
+export interface SharedParts {
+  readonly open: typeof openJournal;
+  readonly destroy: () => Promise<void>;
+  readonly placement?: MemberPlacement;
+  readonly isOfCluster?: boolean;
+  /** How long a single founder listens for an earlier group of its own. Default: not at all. */
+  readonly listensMs?: (isFounder: boolean) => number;
+}
+
+/**
+ * Starts this host's member of a group: reads its folder, restores the state machine and joins the group. Resolves before there
+ * is a leader. Throws the protocol's `OptionError` and `GroupStateError`, and the disk's errors.
+ */
+export async function openConsensus<Body extends MessageBody, Command, Result, Query, Answer>(
+  host: Host,
+  protocol: ConsensusProtocol<Body>,
+  options: ConsensusOptions<Command, Result, Query, Answer> & Partial<LeaderOptions>,
+  shared?: SharedParts,
+): Promise<ConsensusNode<Body, Command, Result, Query, Answer>> {
+  // For groups that share a host, the option names were already checked.
+  if (shared === undefined) warnOfUnknown(creatorOf(protocol), options, consensusOptionNames);
+  const checks = new ConsensusChecks(protocol.errors);
+  checks.host(creatorOf(protocol), host);
+  checks.firstMembers(host.id, options);
+  checks.leaderPlacement(options.leaderPlacement);
+  const { name, errors, termStep = 1, messages } = protocol;
+  return openLog(
+    host,
+    {
+      protocol: { name, errors, termStep, trustsMembers: true },
+      options,
+      messages,
+      bootstrap: bootstrap(host.id, options, drawGroupId(host, options.group)),
+      openJournal: shared?.open,
+    },
+    (opened) => new ConsensusNode(protocol, opened, options, shared),
+  );
+}

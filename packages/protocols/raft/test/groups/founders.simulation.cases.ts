@@ -1,0 +1,60 @@
+import { simulatedAddress, World } from "@coterie/simulation";
+import test from "ava";
+import { createRaftGroups } from "../../src/index.ts";
+import { list } from "../support/beginning.ts";
+import { smallJournal } from "../support/small-journal.ts";
+
+const worldOf = (options) =>
+  new World({
+    seed: 1,
+    nodes: 3,
+    start(host, ids) {
+      for (const id of ids) if (id !== host.id) host.transport.connect(id, simulatedAddress(id));
+      return createRaftGroups(host, { ...smallJournal, ...options });
+    },
+  });
+const open = (groups, voters = ["n1"], name = "g") => groups.open(name, { voters, stateMachine: list() });
+
+test("groups rest beside an empty host, and its founder still joins them later", async (t) => {
+  const world = worldOf({ electionTimeoutMs: 400 });
+  for (const id of ["n2", "n3"]) await world.call(id, (groups) => open(groups, []));
+  await world.call("n1", async (groups) => {
+    const member = await open(groups);
+    await member.propose("one");
+    for (const id of ["n2", "n3"]) await member.addVoter(id);
+  });
+  world.crash("n1");
+  world.wipe("n1");
+  world.start("n1");
+  await world.runFor(10_000);
+  t.is(world.node("n2").status().quiet, 1);
+  await world.call("n1", async (groups) => {
+    t.is(await (await open(groups, ["n1"], "new")).propose("x", { timeoutMs: 300 }), 1);
+    const member = await open(groups);
+    member.on("lost-disk", () => {});
+    t.is(await member.read(null), "one");
+  });
+});
+
+test("the default timeout begins once a founder has listened, and the caller's own at once", (t) =>
+  worldOf({ electionTimeoutMs: 10_000 }).call("n1", async (groups) => {
+    const member = await open(groups);
+    const first = member.propose("x");
+    await t.throwsAsync(member.barrier({ timeoutMs: 100 }), { name: "TimeoutError" });
+    t.is(await first, 1);
+  }));
+
+test("a handle destroys only its own group, and close without a name closes all", (t) =>
+  worldOf().call("n1", async (groups) => {
+    const old = await open(groups);
+    await groups.destroy("g");
+    const next = await open(groups);
+    await old.destroy();
+    await groups.close(undefined);
+    t.is(await next.propose("x"), 1);
+    await next.close();
+    await next.destroy();
+    t.deepEqual(groups.stored, []);
+    await groups.close();
+    await t.throwsAsync(open(groups), { name: "StoppedError" });
+  }));

@@ -1,0 +1,156 @@
+import { Registers } from "@coterie/log-engine/contract";
+import { World } from "@coterie/simulation";
+import { values } from "@coterie/state-machine";
+import test from "ava";
+import { createRaft, createRaftGroups, OptionError, recoverQuorum } from "../../src/index.ts";
+import { all, list, scene } from "../support/beginning.ts";
+import { smallJournal } from "../support/small-journal.ts";
+
+const onHost = (work) =>
+  new World({ seed: 1, nodes: 1, start: async (host) => ({ host }) }).call("n1", ({ host }) => work(host));
+const open = (host, more) =>
+  createRaft(host, { ...smallJournal, group: "g", voters: ["n1"], stateMachine: list(), ...more });
+/** Behaves like a class: it has one state, and its first snapshot lists no fields. */
+const instance = () =>
+  Object.assign(list(), { fresh: undefined, snapshot: () => [values().encode({ items: [] })] });
+
+test("first mistakes and async callbacks get an error that names them", (t) =>
+  onHost(async (host) => {
+    const propose = async (group, more) =>
+      (await open(host, { group, stateMachine: list([], more) })).propose("x");
+    for (const [message, use] of [
+      [/await createHost/, () => open(Promise.resolve(host))],
+      [/await createHost/, () => createRaftGroups(Promise.resolve(host))],
+      [/only a definition/, () => open(host, { stateMachine: { initial: {}, apply() {} } })],
+      [/isMember/, () => open(host, { isMember: async () => true })],
+      [/versionOf/, () => propose("a", { versionOf: () => Promise.resolve(1) })],
+      [/commands.encode/, () => propose("b", { commands: { encode: JSON.stringify } })],
+    ])
+      await t.throwsAsync(use, { instanceOf: OptionError, message });
+    const lone = await open(host, { voters: ["n1", "far"] });
+    await t.throwsAsync(lone.propose("x", { timeoutMs: 1 }), { message: /no address for far/ });
+    await lone.close();
+    await t.throwsAsync(lone.barrier(), { name: "StoppedError" });
+  }));
+
+test("isMember may return a truthy value, but no promise", async (t) => {
+  const guarded = (isMember) => scene(createRaft, { voters: () => all, options: { isMember } });
+  t.is(await guarded((id) => id).write("n1", "x"), 1);
+  const { world } = guarded(() => Promise.resolve(false));
+  await world.runFor(500);
+  t.regex(world.failures[0].error.message, /isMember/);
+});
+
+test("an instance may serve its group again, but a second group causes a warning", (t) =>
+  onHost(async (host) => {
+    const [stateMachine, warnings] = [instance(), []];
+    host.warn = (text) => warnings.push(text);
+    for (const group of ["g", "g", "h", "i"]) await (await open(host, { group, stateMachine })).close();
+    t.is(warnings.length, 1);
+    t.regex(warnings[0], /group h on n1 share one instance/);
+  }));
+
+test("a migration at the start waits for members that were added later", async (t) => {
+  const g = scene(createRaft);
+  await g.grow();
+  g.program.machine = () => list([], { version: 1, versionOf: () => 1 });
+  await g.restart(["n3"]);
+  await t.throwsAsync(
+    g.world.call("n3", (member) => member.propose("x", { timeoutMs: 2_000 })),
+    { name: "MembersBehindError" },
+  );
+  await g.restart(all);
+  t.deepEqual(
+    await g.world.call("n3", (member) => Promise.all(all.map((id) => member.propose(id)))),
+    [1, 2, 3],
+  );
+});
+
+test("after a recovery, a member with lost commands stops, and joins once it is wiped", async (t) => {
+  const g = scene(createRaft, { voters: () => all });
+  await g.write("n1", "one");
+  g.world.crash("n1");
+  await g.write("n2", "lost");
+  g.world.crash("n3");
+  g.program.voters = () => [];
+  g.program.before = ({ id, disk }) =>
+    id === "n1" && recoverQuorum(disk, { group: "g", id, acceptLoss: true });
+  g.world.start("n1");
+  const add = () => g.world.call("n1", (member) => member.addVoter("n2", "", { timeoutMs: 4_000 }));
+  await t.throwsAsync(add);
+  t.is(g.stops.n2.name, "DivergedError");
+  await g.write("n1", "two");
+  await g.wipe("n2");
+  await add();
+  t.is(await g.read("n2"), "one,two");
+});
+
+test("a wiped witness, and one that is ahead of all backups, get advice that works", async (t) => {
+  const g = scene(createRaft, { voters: () => all, options: { witness: "n3" } });
+  const copies = {};
+  for (const id of all) {
+    await g.write("n1", id);
+    await g.world.runFor(200);
+    copies[id] = g.world.backUp(id);
+  }
+  await g.wipe("n3");
+  const { error } = await g.world.call(
+    "n3",
+    (member) => new Promise((resolve) => member.on("lost-disk", resolve)),
+  );
+  t.regex(error.message, /addWitness/);
+  await g.restart(all, (id) => g.world.restore(id, copies[id]));
+  t.true(
+    await g.world.until(() => /witness n3 is ahead of all.*recoverQuorum/.test(g.warnings.join()), 60_000),
+  );
+});
+
+test("a state that a class has begun gains later fields, also on members that join", async (t) => {
+  const g = scene(createRaft, { machine: instance });
+  const later = () => list([], { initial: { items: [], fees: 7 }, query: (state) => state.fees });
+  for (const machine of [() => list(), later]) {
+    await g.write("n1", "x");
+    await g.world.runFor(500);
+    g.program.machine = machine;
+    await g.restart(all);
+  }
+  await g.grow();
+  t.deepEqual(await g.readAll(), [7, 7, 7]);
+});
+
+test("a transfer to a lagging member gives up before it has caught up [slow]", async (t) => {
+  const world = new World({
+    seed: 1,
+    nodes: 3,
+    network: { bytesPerMs: 200 },
+    start: (host, voters) => open(host, { voters }),
+  });
+  await world.call("n1", (member) => member.barrier());
+  const { leader } = world.node("n1").status();
+  const late = all.find((id) => id !== leader);
+  world.crash(late);
+  for (let i = 0; i < 10; i++) await world.call(leader, (member) => member.propose("x".repeat(100_000)));
+  world.start(late);
+  await world.runFor(1_500);
+  const transfer = () => world.call(leader, (member) => member.transferLeadership(late));
+  await t.throwsAsync(transfer, { name: "TransferFailedError" });
+  await world.runFor(10_000);
+  await transfer();
+});
+
+test.serial(
+  "an unknown event or option gets one warning, unless a service may have passed it on",
+  async (t) => {
+    const [warnings, { emitWarning }] = [[], process];
+    process.emitWarning = (text) => warnings.push(String(text));
+    t.teardown(() => Object.assign(process, { emitWarning }));
+    await onHost(async (host) => {
+      const member = await open(host);
+      for (const item of ["x", "y"]) await member.propose(item, { timeout: 1, timeoutMs: 5_000 });
+      member.on("leader", () => {});
+      await (await open(host, { group: "service", stateMachine: new Registers() })).barrier({ lease: 1 });
+    });
+    t.is(warnings.length, 2);
+    t.regex(warnings.join(), /Did you mean timeoutMs.*no event "leader"/);
+  },
+);
