@@ -123,7 +123,7 @@ test("a transfer to a lagging member gives up before it has caught up [slow]", a
     seed: 1,
     nodes: 3,
     network: { bytesPerMs: 200 },
-    start: (host, voters) => open(host, { voters }),
+    start: (host, voters) => open(host, { voters, commandBytesMax: 200_000 }),
   });
   await world.call("n1", (member) => member.barrier());
   const { leader } = world.node("n1").status();
