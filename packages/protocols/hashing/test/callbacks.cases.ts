@@ -1,3 +1,4 @@
+import { divertWarnings } from "@coterie/options";
 import test from "ava";
 import { HashRing, InvalidOptionError, murmur3 } from "../src/index.ts";
 
@@ -6,17 +7,7 @@ const hashWith = (method, callback) =>
   new HashRing(["a"], { hash: { ...murmur3, [method]: callback } }).hash(keys[method]);
 
 test("a hash that would give all keys to one node is refused", (t) => {
-  const results = [
-    Promise.resolve(1),
-    Buffer.from("abcd"),
-    "9f3a",
-    undefined,
-    null,
-    true,
-    1n,
-    0.5,
-    Number.NaN,
-  ];
+  const results = [Promise.resolve(1), Buffer.from("abcd"), "9f3a", true, 1n];
   for (const method of Object.keys(keys))
     for (const callback of [async () => 1, ...results.map((result) => () => result)])
       t.throws(() => hashWith(method, callback), {
@@ -31,4 +22,21 @@ test("a hash that converts to 32 bits keeps its value", (t) => {
       hashWith("bytes", () => result),
       result >>> 0,
     );
+});
+
+test("a hash that fails only for some keys still places them, with a warning", (t) => {
+  const polynomial = (text) => [...text].reduce((sum, one) => sum * 31 + one.charCodeAt(0), 0) % 4294967291;
+  const results = [polynomial("x".repeat(300)), undefined, null, 0.5];
+  const warnings = [];
+  const restore = divertWarnings((text) => warnings.push(/returned (.*), so/.exec(text)[1]));
+  try {
+    for (const result of results) {
+      const string = (text) => (text === "odd" ? result : polynomial(text));
+      const ring = new HashRing(["a"], { hash: { ...murmur3, string } });
+      t.deepEqual([ring.hash("abc"), ring.hash("odd")], [96354, 0]);
+    }
+  } finally {
+    restore();
+  }
+  t.deepEqual(warnings, ["NaN", "undefined", "null", "a fraction"]);
 });

@@ -96,20 +96,21 @@ export class KeyHash {
 /** From here on, the low 32 bits of a number are all 0. */
 const hashMax = 2 ** 84;
 
-/** Returns a hash function's result. Throws for one that would be read as 0, which gives all keys to one node. */
+/** Returns a hash function's result. Throws for a type that would be read as 0, which gives all keys to one node. */
 function checked(name: string, hash: number): number {
   if (Number.isSafeInteger(hash)) return hash;
-  const type = hash === null ? "null" : typeof syncResult(name, hash, InvalidOptionError);
+  const value = syncResult(name, hash, InvalidOptionError) ?? Number.NaN;
+  const type = typeof value;
   // Decimal text and large fractions spread keys well.
-  const size = ["number", "string", "object"].includes(type) ? Math.abs(hash) : Number.NaN;
-  if (size !== 0 && !(size >= 1))
+  const size = ["number", "string", "object"].includes(type) ? Math.abs(value) : Number.NaN;
+  if (type !== "number" && Number.isNaN(size))
     throw new InvalidOptionError(
-      `${name} must return an integer from 0 to 2^32 - 1, not ${type === "number" ? hash : `a value of the type ${type}`}. Convert a digest with readUInt32LE(0).`,
+      `${name} must return an integer from 0 to 2^32 - 1, not a value of the type ${type}. Convert a digest with readUInt32LE(0).`,
     );
-  // A function that overflows only for long keys still spreads the others.
-  if (size >= hashMax)
+  // A function that fails only for empty or long keys still spreads the others.
+  if (size !== 0 && !(size >= 1 && size < hashMax))
     warnOfSetting(
-      `${name} has returned far more than 32 bits, so all such keys have one owner. Return an integer from 0 to 2^32 - 1.`,
+      `${name} has returned ${size >= hashMax ? "far more than 32 bits" : size < 1 ? "a fraction" : hash}, so all such keys have one owner. Return an integer from 0 to 2^32 - 1.`,
     );
   return hash;
 }
