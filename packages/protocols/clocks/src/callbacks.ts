@@ -22,7 +22,8 @@ export function syncResult<Result>(name: string, result: Result): Result {
 /** Returns a result that is compared as a number. NaN only causes a warning, because `Infinity - Infinity` is a valid tie. */
 export function numberResult(name: string, result: number): number {
   if (!Number.isNaN(Number(result))) return result;
-  if (typeof syncResult(name, result) !== "number" && result !== undefined)
+  // The value of an invalid date is NaN too.
+  if (result !== undefined && typeof syncResult(name, result).valueOf() !== "number")
     throw new InvalidArgumentError(`${name} must return a number, not a value of the type ${typeof result}.`);
   warnOnce(`${name} has returned ${result}, which counts as a tie. It should return a number.`);
   return result;

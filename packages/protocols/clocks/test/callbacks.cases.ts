@@ -31,6 +31,12 @@ test("an order may return anything that compares as a number", (t) => {
   t.throws(() => set.last(() => "after"), { message: /^order must return a number/ });
 });
 
+test("a rank may be a date that is invalid for some replicas", (t) => {
+  const lastSeen = { a: 1 };
+  const policy = clocks.keepHighest(1, ({ id }) => new Date(lastSeen[id]));
+  t.deepEqual([...clocks.prune(set.join(), policy).vector], [{ id: "a", counter: 1 }]);
+});
+
 test("values that are promises and an order of NaN cause one warning each", (t) => {
   const { emitWarning } = process;
   const warnings = [];
