@@ -12,7 +12,7 @@ import {
   noFields,
   unionOf,
 } from "./fields.ts";
-import { notedFields, noteOf, writeState } from "./simple-snapshot.ts";
+import { isJson, notedFields, noteOf, writeState } from "./simple-snapshot.ts";
 import { hashFormat, StateHash, textHash } from "./state-hash.ts";
 
 /** The options of `stateMachine`. */
@@ -89,6 +89,8 @@ class Simple<State extends object, Command, Result, Query, Answer>
   #foreign: Fields = noFields;
   #hasAddedFields = false;
   #restoresWithoutFields = 0;
+  /** The snapshot after a class's JSON is taken at once, and must not prevent a rollback to that class. */
+  #prefersJson = false;
   #hashes: { readonly initialFields: number; readonly knownFields: number };
   #onFields: ((paths: readonly string[], areAdded: boolean) => void) | undefined;
   #state: State;
@@ -188,7 +190,9 @@ class Simple<State extends object, Command, Result, Query, Answer>
   }
 
   snapshot(): Uint8Array[] {
-    return writeState(this.#state, this.#known);
+    const pieces = writeState(this.#state, this.#known, this.#prefersJson);
+    this.#prefersJson = false;
+    return pieces;
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -205,6 +209,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
       : missingFields(state, this.#fields);
     this.#hasAddedFields = noted !== undefined && foreignFields(this.#fields, noted).size > 0;
     if (!noted && isPlain(state)) this.#restoresWithoutFields++;
+    this.#prefersJson = !noted && isJson(snapshot);
     this.#state = state;
     this.#known = unionOf(this.#fields, noted);
     this.#foreign = foreignFields(this.#known, this.#fields);

@@ -1,6 +1,6 @@
 import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
-import { values } from "@coterie/state-machine";
+import { json, values } from "@coterie/state-machine";
 import test from "ava";
 import { createRaft, createRaftGroups, OptionError, recoverQuorum } from "../../src/index.ts";
 import { all, list, scene } from "../support/beginning.ts";
@@ -116,6 +116,43 @@ test("a state that a class has begun gains later fields, also on members that jo
   }
   await g.grow();
   t.deepEqual(await g.readAll(), [7, 7, 7]);
+});
+
+test("a class with JSON snapshots can return after a release with stateMachine()", async (t) => {
+  const asClass = () => ({
+    commands: values(),
+    results: values(),
+    state: { items: [] },
+    apply(item) {
+      return this.state.items.push(item);
+    },
+    snapshot() {
+      return [json().encode(this.state)];
+    },
+    async restore(chunks) {
+      this.state = json().decode(Buffer.concat(await Array.fromAsync(chunks)));
+    },
+  });
+  const g = scene(createRaft, { machine: asClass });
+  for (const machine of [() => list(), asClass]) {
+    await g.write("n1", "x");
+    await g.world.runFor(500);
+    g.program.machine = machine;
+    await g.restart(["n1"]);
+  }
+  t.true(g.world.node("n1").status().snapshotIndex > 0);
+  t.is(await g.write("n1", "x"), 3);
+});
+
+test("the snapshot after a class's JSON lists the fields, and keeps what JSON would change", async (t) => {
+  const shared = {};
+  for (const item of ["} ", new Date(0), 1n, -0, undefined, [shared, shared]]) {
+    const [first, next] = [list(), list([], { initial: { items: [], fees: 7 }, query: (state) => state })];
+    await first.restore([json().encode({ items: [] })]);
+    first.apply(item, { index: 1, time: 0 });
+    await next.restore(first.snapshot());
+    t.deepEqual(values().encode(next.query(null)), values().encode({ items: [item], fees: 7 }));
+  }
 });
 
 test("a transfer to a lagging member gives up before it has caught up [slow]", async (t) => {
