@@ -10,3 +10,4 @@ import "./networks.simulation.cases.ts";
 import "./replaced.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
 import "./seeds/failing-ports.cases.ts";
+import "./mistakes.simulation.cases.ts";

@@ -1,6 +1,8 @@
 import { hybridStamp } from "@coterie/clocks";
 import {
   type Channel,
+  type Closable,
+  closable,
   type Driver,
   drive,
   Events,
@@ -10,9 +12,11 @@ import {
   journalExtent,
   nextOpening,
   type Opening,
+  requireHost,
   type Wait,
   type WaitFailures,
   Waiting,
+  warnOfUnknown,
 } from "@coterie/host";
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
 import { linksOf } from "../core/links.ts";
@@ -28,6 +32,7 @@ import {
 } from "../errors.ts";
 import { type Entry, ReplicaRecord } from "../gen/replica.ts";
 import { type MapSettings, mapSettings, type ReplicatedMapOptions } from "../options.ts";
+import { checkedCodec, checkedPeers } from "./callbacks.ts";
 import { mapCodec } from "./codecs.ts";
 import { sendLastMessages } from "./last-messages.ts";
 
@@ -86,8 +91,14 @@ export interface ReplicatedMap<Value> extends AsyncDisposable {
 export async function createReplicatedMap<Value>(
   host: Host,
   options: ReplicatedMapOptions<Value>,
-): Promise<ReplicatedMap<Value>> {
-  const settings = mapSettings(options);
+): Promise<ReplicatedMap<Value> & Closable> {
+  requireHost("createReplicatedMap", host);
+  const chosen = mapSettings(options);
+  const settings = {
+    ...chosen,
+    peers: checkedPeers("peers", chosen.peers),
+    codec: checkedCodec(chosen.codec),
+  };
   const wire = mapCodec({ keyLengthMax: settings.keyLengthMax, valueBytesMax: settings.valueBytesMax });
   // Open the channel first: it rejects a second map with this name, which would take over the journal of the first.
   const channel = host.transport.open(`gossip:${settings.name}`, wire, { droppable: true, lane: "bulk" });
@@ -95,7 +106,7 @@ export async function createReplicatedMap<Value>(
   try {
     const opened = settings.durable ? await openJournal(host, settings) : undefined;
     journal = opened?.journal;
-    return new MapNode(host, settings, channel, journal, opened?.found ?? []);
+    return closable(new MapNode(host, settings, channel, journal, opened?.found ?? []));
   } catch (error) {
     channel[Symbol.dispose]();
     await journal?.[Symbol.asyncDispose]();
@@ -223,6 +234,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     const { keyLengthMax } = this.#settings;
     if (typeof key !== "string" || key === "" || key.length > keyLengthMax)
       throw new OptionError(`A key has 1 to ${keyLengthMax} characters.`);
+    warnOfUnknown(value === null ? "delete" : "set", wait, ["timeoutMs", "signal"]);
     wait.signal?.throwIfAborted();
     if (this.#closed) throw new StoppedError({ cause: this.#host.failed.reason });
     const { replica } = this.#core;

@@ -1,4 +1,5 @@
-import type { NodeId } from "@coterie/host";
+import { type NodeId, refuseAsync, syncResult } from "@coterie/host";
+import { OptionError } from "../../errors.ts";
 
 /** One node's view of a cluster in which some members are unreachable. */
 export interface SplitView {
@@ -46,9 +47,17 @@ export function keepOldest(
   options: { readonly downIfAlone?: boolean } = {},
 ): SplitBrainResolver {
   const { downIfAlone = true } = options;
+  refuseAsync("ages", ages, OptionError);
   return ({ reachable, unreachable }) => {
+    const ageOf = (id: NodeId): number => {
+      const age = syncResult("ages", ages(id), OptionError);
+      // Without an order, each side would find another oldest member.
+      if (unreachable.length > 0 && (age === undefined || Number.isNaN(age)))
+        throw new OptionError(`ages must return when a member joined, but returns ${age} for "${id}".`);
+      return age;
+    };
     const older = (a: NodeId, b: NodeId): NodeId =>
-      ages(a) < ages(b) || (ages(a) === ages(b) && a < b) ? a : b;
+      ageOf(a) < ageOf(b) || (ageOf(a) === ageOf(b) && a < b) ? a : b;
     const oldest = [...reachable, ...unreachable].reduce(older);
     const mine = reachable.includes(oldest);
     const alone = (mine ? reachable : unreachable).length === 1;
@@ -60,10 +69,13 @@ export function keepOldest(
 
 /**
  * The side that holds a lease survives. `holdsLease` returns whether a member of this side holds it, in a store that grants it to
- * one member at a time. `leaseDelayMs` returns how long to wait before requesting it.
+ * one member at a time. `leaseDelayMs` returns how long to wait before requesting it. Request it before you call the resolver:
+ * a promise from `holdsLease` causes an `OptionError`.
  */
 export function leaseMajority(holdsLease: (side: readonly NodeId[]) => boolean): SplitBrainResolver {
-  return ({ reachable }) => (holdsLease(reachable) ? "survive" : "down");
+  refuseAsync("holdsLease", holdsLease, OptionError);
+  return ({ reachable }) =>
+    syncResult("holdsLease", holdsLease(reachable), OptionError) ? "survive" : "down";
 }
 
 /** How long a side should wait before it requests the lease. The majority does not wait. */

@@ -1,7 +1,9 @@
 import {
   type ChannelOptions,
+  type Closable,
   type Codec,
   chooseOptions,
+  closable,
   type Driver,
   drive,
   guarded,
@@ -9,6 +11,7 @@ import {
   type NodeId,
   nextOpening,
   processIdOf,
+  requireHost,
 } from "@coterie/host";
 import type { DisseminationCore, Heard, Item } from "../../core/dissemination/dissemination-core.ts";
 import { FloodingCore } from "../../core/dissemination/flooding-core.ts";
@@ -26,6 +29,7 @@ import {
   type RumorsOptions,
   rumorsTable,
 } from "../../options.ts";
+import { checkedCodec, checkedPeers } from "../callbacks.ts";
 import { floodCodec, idBytesMax, rumorsCodec, treeCodec } from "../codecs.ts";
 import { sendLastMessages } from "../last-messages.ts";
 import { HoldingChannel } from "./holding-channel.ts";
@@ -68,13 +72,18 @@ const bytesOf = ({ payload }: Item<unknown>): number => payload.length + idBytes
  * section 1.4). Reaches nearly all nodes, in a time that grows with the logarithm of their number. With `feedback` and `coin`,
  * a share s = e^-((k+1)(1-s)) of the nodes is missed. Throws `OptionError`, and `ChannelInUseError` if the name is in use.
  */
-export function createRumors<Message>(host: Host, options: RumorsOptions<Message>): GossipChannel<Message> {
+export function createRumors<Message>(
+  host: Host,
+  options: RumorsOptions<Message>,
+): GossipChannel<Message> & Closable {
+  requireHost("createRumors", host);
   const settings = chooseOptions("createRumors", options, rumorsTable, OptionError);
   checkLoss(settings);
   const random = host.random.fork(`gossip/rumors/${settings.name}`);
   const contactsMax = Math.ceil(64 * settings.k);
   const core = new RumorCore<Item<Message>>({
     ...settings,
+    peers: checkedPeers("peers", settings.peers),
     id: host.id,
     random,
     idOf,
@@ -83,7 +92,7 @@ export function createRumors<Message>(host: Host, options: RumorsOptions<Message
     queues: true,
     links: linksOf(host),
   });
-  return new GossipChannelNode(host, settings, core, rumorsCodec);
+  return closable(new GossipChannelNode(host, settings, core, rumorsCodec));
 }
 
 /**
@@ -93,11 +102,13 @@ export function createRumors<Message>(host: Host, options: RumorsOptions<Message
 export function createFlooding<Message>(
   host: Host,
   options: FloodingOptions<Message>,
-): GossipChannel<Message> {
+): GossipChannel<Message> & Closable {
+  requireHost("createFlooding", host);
   const settings = chooseOptions("createFlooding", options, floodingTable, OptionError);
   const random = host.random.fork(`gossip/flooding/${settings.name}`);
-  const core = new FloodingCore<Item<Message>>({ ...settings, id: host.id, random, idOf });
-  return new GossipChannelNode(host, settings, core, floodCodec);
+  const neighbours = checkedPeers("neighbours", settings.neighbours);
+  const core = new FloodingCore<Item<Message>>({ ...settings, neighbours, id: host.id, random, idOf });
+  return closable(new GossipChannelNode(host, settings, core, floodCodec));
 }
 
 /**
@@ -107,16 +118,18 @@ export function createFlooding<Message>(
 export function createBroadcast<Message>(
   host: Host,
   options: BroadcastOptions<Message>,
-): GossipChannel<Message> {
+): GossipChannel<Message> & Closable {
+  requireHost("createBroadcast", host);
   const settings = chooseOptions("createBroadcast", options, broadcastTable, OptionError);
   const core = new PlumtreeCore<Item<Message>>({
     ...settings,
+    neighbours: checkedPeers("neighbours", settings.neighbours, { acceptsSets: true }),
     id: host.id,
     idOf,
     bytesOf,
     links: linksOf(host),
   });
-  return new GossipChannelNode(host, settings, core, treeCodec, { lane: "bulk" });
+  return closable(new GossipChannelNode(host, settings, core, treeCodec, { lane: "bulk" }));
 }
 
 /** Runs the core of a dissemination protocol on a host. */
@@ -143,10 +156,10 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     this.#host = host;
     const opening = nextOpening(host, `gossip/channel/${settings.name}`);
     this.#process = `${host.id}#${host.epoch}.${(processIdOf(opening) + Math.floor(host.clock.now())).toString(36)}`;
-    this.#settings = settings;
+    this.#settings = { ...settings, codec: checkedCodec(settings.codec) };
     this.#core = core;
     const name = `gossip:${settings.name}`;
-    const wire = wireCodec(settings.codec, settings.payloadBytesMax);
+    const wire = wireCodec(this.#settings.codec, settings.payloadBytesMax);
     const channel = host.transport.open(name, wire, { droppable: true, ...options });
     this.#channel = new HoldingChannel(channel, wire, linksOf(host), host.clock);
     this.#driver = drive<Wire, never, Heard<Item<Message>>>(host, {

@@ -1,7 +1,9 @@
 import type { Placement } from "@coterie/hashing";
 import {
   type Cancel,
+  type Closable,
   chooseOptions,
+  closable,
   type Driver,
   drive,
   Events,
@@ -9,9 +11,11 @@ import {
   type Host,
   type NodeId,
   nextOpening,
+  requireHost,
   utf8Length,
   type Wait,
   Waiting,
+  warnOfUnknown,
 } from "@coterie/host";
 import { PhiDetector } from "../../core/failure-detector/phi-detector.ts";
 import { SwimDetector } from "../../core/failure-detector/swim-detector.ts";
@@ -57,7 +61,8 @@ const changesMax = 65_536;
  *
  * Throws `OptionError`, or `ChannelInUseError` if this host already has a membership.
  */
-export function createMembership(host: Host, options: MembershipOptions = {}): ManagedMembership {
+export function createMembership(host: Host, options: MembershipOptions = {}): ManagedMembership & Closable {
+  requireHost("createMembership", host);
   const { seeds, seedsAtOnce, cluster, preset, settings, metadata, detector } = chooseOptions(
     "createMembership",
     options,
@@ -84,7 +89,7 @@ export function createMembership(host: Host, options: MembershipOptions = {}): M
     },
     host.clock.now(),
   );
-  return new MembershipNode(host, core, chosen, seeds);
+  return closable(new MembershipNode(host, core, chosen, seeds));
 }
 
 class MembershipNode implements ManagedMembership {
@@ -93,7 +98,15 @@ class MembershipNode implements ManagedMembership {
   readonly #settings: MembershipSettings;
   readonly #driver: Driver;
   readonly #addressBook: AddressBook;
-  readonly #events: Events<MembershipEvents> = new Events();
+  readonly #events: Events<MembershipEvents> = new Events<MembershipEvents>({
+    joined: true,
+    suspected: true,
+    failed: true,
+    left: true,
+    updated: true,
+    conflict: true,
+    event: true,
+  });
   readonly #changeReaders = new Set<AsyncQueue<MemberChange>>();
   readonly #answerers = new Map<string, (query: ClusterEvent) => Uint8Array | undefined>();
   readonly #queries = new Map<number, Query>();
@@ -263,6 +276,7 @@ class MembershipNode implements ManagedMembership {
   }
 
   query(name: string, payload: Uint8Array = nothing, options: QueryOptions = {}): AsyncIterable<Answer> {
+    warnOfUnknown("query", options, ["timeoutMs", "signal", "answersMax"]);
     const { gossipIntervalMs } = this.#settings;
     // Serf's rule: several times the dissemination time.
     const { members, size } = this.#core.states;
@@ -379,6 +393,7 @@ class MembershipNode implements ManagedMembership {
   async ready(options: ReadyOptions = {}): Promise<void> {
     this.#assertOpen();
     options.signal?.throwIfAborted();
+    warnOfUnknown("ready", options, ["timeoutMs", "signal", "members", "includeFailed"]);
     const { members, includeFailed = false, timeoutMs = readyTimeoutMs } = options;
     if (typeof options !== "object")
       throw new OptionError(`ready takes an object, such as { members: 3 }, not ${String(options)}`);
@@ -409,7 +424,9 @@ class MembershipNode implements ManagedMembership {
     }
   }
 
-  async leave({ signal, timeoutMs = leaveTimeoutMs }: Wait = {}): Promise<void> {
+  async leave(wait: Wait = {}): Promise<void> {
+    warnOfUnknown("leave", wait, ["timeoutMs", "signal"]);
+    const { signal, timeoutMs = leaveTimeoutMs } = wait;
     if (this.#closing.signal.aborted) return;
     signal?.throwIfAborted();
     const { clock } = this.#host;

@@ -1,5 +1,13 @@
 import type { Placement } from "@coterie/hashing";
-import { chooseOptions, guarded, type NodeId, type OptionTable } from "@coterie/host";
+import {
+  chooseOptions,
+  guarded,
+  type NodeId,
+  type OptionTable,
+  refuseAsync,
+  syncResult,
+  warnOfSetting,
+} from "@coterie/host";
 import { OptionError } from "../../errors.ts";
 import type { FollowOptions, Member } from "./membership.ts";
 
@@ -25,6 +33,7 @@ export class PlacementFollower {
       throw new OptionError("follow takes a placement of @coterie/hashing, such as new HashRing()");
     this.#placement = placement;
     this.#options = chooseOptions("follow", options, followTable, OptionError);
+    refuseAsync("nodeOf", this.#options.nodeOf, OptionError);
     for (const { id } of placement.nodes().toReversed()) placement.remove(id);
     for (const member of members) this.update(member.id, member);
   }
@@ -38,7 +47,10 @@ export class PlacementFollower {
       this.#added.delete(id);
       try {
         if (member === undefined || !counts(member, includeFailed)) return;
-        const { weight, zone } = nodeOf(member);
+        const node = syncResult("nodeOf", nodeOf(member), OptionError);
+        if (typeof node === "number" || typeof node === "string")
+          warnOfSetting(`nodeOf returns a ${typeof node}, which is ignored. Return { weight, zone }.`);
+        const { weight, zone } = node;
         const now = `${weight}/${zone}`;
         if (now !== before) this.#remove(id);
         if (!this.#placement.has(id)) this.#placement.add({ id, weight, zone });

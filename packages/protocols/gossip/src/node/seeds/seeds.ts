@@ -1,4 +1,13 @@
-import { type Host, type NodeId, type Transport, type Wait, withHost, withTransport } from "@coterie/host";
+import {
+  type Closable,
+  type Host,
+  type NodeId,
+  requireHost,
+  type Transport,
+  type Wait,
+  withHost,
+  withTransport,
+} from "@coterie/host";
 import { addressesOfSeed } from "#node/node/seeds/seed-addresses";
 import { needsLookup } from "./seed-patterns.ts";
 
@@ -14,7 +23,10 @@ const warningsMax = 100;
  * so that nodes added later are found. `warn` is called once for each seed that cannot be looked up, and once for each entry
  * of a file that cannot be used.
  */
+export function withSeedLookup(host: Host & Closable, warn: (problem: string) => void): Host & Closable;
+export function withSeedLookup(host: Host, warn: (problem: string) => void): Host;
 export function withSeedLookup(host: Host, warn: (problem: string) => void): Host {
+  requireHost("withSeedLookup", host);
   const { transport } = host;
   const discovered = new Map<NodeId, string>();
   /** For each seed, the position in its list at which the next attempt begins. */

@@ -1,0 +1,99 @@
+import { HashRing } from "@coterie/hashing";
+import { divertWarnings } from "@coterie/host";
+import { jsonCodec, World } from "@coterie/simulation";
+import test from "ava";
+import {
+  createBroadcast,
+  createFlooding,
+  createMembership,
+  createReplicatedMap,
+  createRumors,
+  keepOldest,
+  leaseMajority,
+  OptionError,
+} from "../src/index.ts";
+
+const codec = jsonCodec();
+const promised = () => Promise.resolve([]);
+
+/** Tests that use this are serial, because the listener gets all warnings of the process. */
+function warningsOf(t) {
+  const warnings = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  return warnings;
+}
+
+async function onHost(act) {
+  const world = new World({ seed: 1, nodes: 1, start: (host) => ({ host }) });
+  await world.runFor(1);
+  return world.call("n1", async ({ host }) => act(host));
+}
+
+const view = { self: "a", reachable: ["a", "b"], unreachable: ["c", "d"] };
+
+test("mistakes: a callback's wrong result gets an error with its name", async (t) => {
+  const lists = [promised, () => [{ id: "n2" }], () => ["tcp://127.0.0.1:1"]];
+  const encoders = [promised, JSON.stringify];
+  for (const [name, use, wrong] of [
+    ["holdsLease", (_, holds) => leaseMajority(holds)(view), [promised]],
+    ["ages", (_, ages) => keepOldest(ages)(view), [promised, () => {}, () => Number.NaN]],
+    ["nodeOf", (host, nodeOf) => createMembership(host).follow(new HashRing(), { nodeOf }), []],
+    ["peers", (host, peers) => createReplicatedMap(host, { peers, codec }), []],
+    ["peers", (host, peers) => createRumors(host, { peers, codec }), []],
+    ["neighbours", (host, neighbours) => createFlooding(host, { neighbours, codec }).tell(1), lists],
+    ["neighbours", (host, neighbours) => createBroadcast(host, { neighbours, codec }).tell(1), lists],
+    [
+      "codec.encode",
+      (host, encode) => createRumors(host, { peers: [], codec: { encode } }).tell(1),
+      encoders,
+    ],
+    [
+      "codec.encode",
+      async (host, encode) => (await createReplicatedMap(host, { peers: [], codec: { encode } })).set("k", 1),
+      encoders,
+    ],
+  ])
+    for (const callback of [async () => t.fail(), ...wrong])
+      await t.throwsAsync(
+        onHost((host) => use(host, callback)),
+        { instanceOf: OptionError, message: new RegExp(`^${name} must`) },
+      );
+});
+
+test.serial("mistakes: programs that work go on, and ignored input gets a warning", async (t) => {
+  const warnings = warningsOf(t);
+  t.is(leaseMajority(() => "token")(view), "survive");
+  t.is(keepOldest((id) => `2020-${id}`)(view), "survive");
+  await onHost(async (host) => {
+    createBroadcast(host, { neighbours: () => new Set(["n1"]), codec }).tell(1);
+    t.deepEqual(warnings, []);
+    const members = createMembership(host);
+    members.on("join", () => {});
+    await members.ready({ timeout: 1 });
+    members.follow(new HashRing(), { nodeOf: () => 2 });
+    members.follow(new HashRing(), { nodeOf: promised });
+    const decode = async (bytes) => codec.decode(bytes);
+    const map = await createReplicatedMap(host, { peers: [], codec: { ...codec, decode } });
+    await map.set("k", 1);
+    t.is(await map.get("k"), 1);
+  });
+  t.regex(warnings.join(), /no event "join".*timeoutMs.*nodeOf returns.*nodeOf must.*codec.decode/s);
+});
+
+test("mistakes: each factory checks its host, and close() frees its name", async (t) => {
+  for (const [create, options] of [
+    [createMembership, {}],
+    [createRumors, { peers: [], codec }],
+    [createReplicatedMap, { peers: [], codec }],
+    [createFlooding, { neighbours: [], codec }],
+    [createBroadcast, { neighbours: [], codec }],
+  ]) {
+    await t.throwsAsync(async () => create(promised(), options), { message: /await createHost/ });
+    await onHost(async (host) => {
+      const first = await create(host, options);
+      await first.close();
+      await first.close();
+      await (await create(host, options)).close();
+    });
+  }
+});
