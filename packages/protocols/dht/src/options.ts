@@ -7,8 +7,10 @@ import {
   OptionError,
   type OptionRule,
   type OptionTable,
+  refuseAsync,
 } from "@coterie/host";
 import { values } from "@coterie/state-machine";
+import { checkedCodec } from "./callbacks.ts";
 import type { Chord, Ring } from "./node/dht.ts";
 
 /** Options of `createDht`. Durations are in milliseconds and sizes are in bytes. */
@@ -175,18 +177,19 @@ export const laterWins = <Value>(_one: Value, other: Value): Value => other;
 const isFunction = (value: unknown): boolean => typeof value === "function";
 
 /** Validates the options of a table. Throws `OptionError`. */
-export function tableSettings<Options extends { readonly merge?: unknown; readonly siblings?: boolean }>(
-  call: string,
-  options: Options,
-  table: OptionTable<Options>,
-): Chosen<Options> {
+export function tableSettings<
+  Options extends { readonly codec?: unknown; readonly merge?: unknown; readonly siblings?: boolean },
+>(call: string, options: Options, table: OptionTable<Options>): Chosen<Options> {
   // Anything that is not an object is left for `chooseOptions` to reject.
   const isObject = typeof options === "object" && options !== null;
   const given = isObject ? { codec: plainValues, merge: laterWins, ...options } : options;
   const chosen = chooseOptions(call, given, table);
   if (chosen.siblings && chosen.merge !== laterWins)
     throw new OptionError("merge and siblings exclude each other. Omit one of the two.");
-  return chosen;
+  const codec = chosen.codec as Codec<unknown>;
+  refuseAsync("merge", chosen.merge);
+  if (chosen.merge !== laterWins) refuseAsync("codec.decode", codec.decode);
+  return { ...chosen, codec: checkedCodec(codec) };
 }
 
 const name = (usual: string): OptionRule<string> => {
@@ -275,5 +278,10 @@ export function multicastSettingsOf<Message>(
   options: MulticastOptions<Message>,
 ): Chosen<MulticastOptions<Message>> {
   const given = typeof options === "object" && options ? { codec: plainValues, ...options } : options;
-  return chooseOptions("createMulticast", given, multicastTable as OptionTable<MulticastOptions<Message>>);
+  const chosen = chooseOptions(
+    "createMulticast",
+    given,
+    multicastTable as OptionTable<MulticastOptions<Message>>,
+  );
+  return { ...chosen, codec: checkedCodec(chosen.codec) };
 }

@@ -11,3 +11,4 @@ import "./rebalancing/recovery.simulation.cases.ts";
 import "./rebalancing/stand-in.simulation.cases.ts";
 import "./node/reopened.simulation.cases.ts";
 import "./calls/slow-links.simulation.cases.ts";
+import "./node/mistakes.simulation.cases.ts";

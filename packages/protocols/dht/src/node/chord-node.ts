@@ -1,7 +1,9 @@
 import {
   type Channel,
   type Chosen,
+  type Closable,
   chooseOptions,
+  closable,
   type Driver,
   drive,
   type Host,
@@ -10,6 +12,7 @@ import {
   nextOpening,
   OptionError,
   processIdOf,
+  requireHost,
   TimeoutError,
   type Wait,
   Waiting,
@@ -24,8 +27,9 @@ import { chordCodec, contactsIn } from "./codecs.ts";
 import type { Chord, Ring, Route } from "./dht.ts";
 
 /** Throws `OptionError`, and `ChannelInUseError` if the name is in use. */
-export function createChord(host: Host, options: ChordOptions): Chord {
-  return new ChordNode(host, chooseOptions("createChord", options, chordTable));
+export function createChord(host: Host, options: ChordOptions): Chord & Closable {
+  requireHost("createChord", host);
+  return closable(new ChordNode(host, chooseOptions("createChord", options, chordTable)));
 }
 
 /** Pause before a failed lookup is repeated, while the ring repairs itself. */

@@ -1,4 +1,14 @@
-import { type Host, OptionError, type OptionTable } from "@coterie/host";
+import {
+  type Closable,
+  closable,
+  type Host,
+  type NodeId,
+  OptionError,
+  type OptionTable,
+  refuseAsync,
+  requireHost,
+  syncResult,
+} from "@coterie/host";
 import { DhtCore, type DhtCoreOptions } from "../core/dht-core.ts";
 import type { Identifier } from "../core/identifiers.ts";
 import { placementByMembers } from "../core/placement/member-placement.ts";
@@ -21,12 +31,15 @@ const retryIntervalMs = 250;
 export async function createDht<Value = unknown>(
   host: Host,
   options: DhtOptions<Value>,
-): Promise<DhtNode<Value>> {
+): Promise<DhtNode<Value> & Closable> {
+  requireHost("createDht", host);
   const settings = tableSettings("createDht", options, optionTable as OptionTable<DhtOptions<Value>>);
   const members = settings.members as Ring | Exclude<typeof settings.members, Chord>;
   const ring = isRing(members) ? members : undefined;
   if (ring) checkRing(ring, options, settings.copies);
-  const about = { ...settings, self: host.id };
+  refuseAsync("zoneOf", settings.zoneOf);
+  const zoneOf = (id: NodeId): string => syncResult("zoneOf", settings.zoneOf(id));
+  const about = { ...settings, zoneOf, self: host.id };
   const currentPlacement: DhtCoreOptions["currentPlacement"] = isRing(members)
     ? placementByNeighbours(about, () => members.neighbours)
     : placementByMembers(about, membersOf(members));
@@ -49,7 +62,7 @@ export async function createDht<Value = unknown>(
       node.touch();
     },
   });
-  return node;
+  return closable(node);
 }
 
 function checkRing(

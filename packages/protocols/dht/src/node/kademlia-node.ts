@@ -1,4 +1,4 @@
-import { type Host, type OptionTable, sleep } from "@coterie/host";
+import { type Closable, closable, type Host, type OptionTable, requireHost, sleep } from "@coterie/host";
 import { KademliaCore } from "../core/kademlia/kademlia-core.ts";
 import type { KademliaMessage } from "../gen/dht.ts";
 import { type KademliaOptions, kademliaTable, tableSettings } from "../options.ts";
@@ -14,7 +14,8 @@ import { TableNode } from "./table-node.ts";
 export async function createKademlia<Value = unknown>(
   host: Host,
   options: KademliaOptions<Value>,
-): Promise<DhtNode<Value>> {
+): Promise<DhtNode<Value> & Closable> {
+  requireHost("createKademlia", host);
   const table = kademliaTable as OptionTable<KademliaOptions<Value>>;
   const settings = tableSettings("createKademlia", options, table);
   const { channel, journal, forCore } = await openTable(host, settings, {
@@ -31,7 +32,7 @@ export async function createKademlia<Value = unknown>(
   const closing = new AbortController();
   for (const seed of seeds) void contactSeed(host, core, node, seed, closing.signal);
   const stop = node[Symbol.asyncDispose].bind(node);
-  return Object.assign(node, {
+  return Object.assign(closable(node), {
     [Symbol.asyncDispose]: async (): Promise<void> => {
       closing.abort();
       await stop();

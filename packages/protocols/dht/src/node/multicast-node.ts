@@ -1,4 +1,6 @@
 import {
+  type Closable,
+  closable,
   type Driver,
   drive,
   Events,
@@ -7,7 +9,9 @@ import {
   nextOpening,
   OptionError,
   processIdOf,
+  requireHost,
 } from "@coterie/host";
+import { checkedDelay } from "../callbacks.ts";
 import { type Delivery, MulticastCore } from "../core/multicast/multicast-core.ts";
 import { ValueTooLargeError } from "../errors.ts";
 import type { MulticastMessage } from "../gen/dht.ts";
@@ -39,8 +43,9 @@ export interface Multicast<Message> extends AsyncDisposable {
 export function createMulticast<Message = unknown>(
   host: Host,
   options: MulticastOptions<Message>,
-): Multicast<Message> {
-  return new MulticastNode(host, options);
+): Multicast<Message> & Closable {
+  requireHost("createMulticast", host);
+  return closable(new MulticastNode(host, options));
 }
 
 const groupLengthMax = 256;
@@ -62,7 +67,7 @@ class MulticastNode<Message> implements Multicast<Message> {
       members: membersOf(members),
       processId: `${host.id}#${host.epoch}.${processIdOf(nextOpening(host, `multicast:${name}`))}`,
       refreshIntervalMs,
-      delay: options.delay,
+      delay: options.delay && checkedDelay(options.delay),
     });
     const channel = `multicast:${name}`;
     this.#driver = drive<MulticastMessage, never, Delivery>(host, {

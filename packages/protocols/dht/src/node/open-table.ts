@@ -10,7 +10,9 @@ import {
   LateAnswers,
   type NodeId,
   nextOpening,
+  OptionError,
   processIdOf,
+  syncResult,
 } from "@coterie/host";
 import { type CompactingJournal, diskRoomOf, openCompactingJournal } from "@coterie/storage";
 import type { Content, Merge } from "../core/storage/entry.ts";
@@ -117,7 +119,11 @@ function mergeOf<Value>(settings: TableSettings<Value>): Merge | undefined {
     if (siblings) merged = contentOf(join(siblingsIn(later), siblingsIn(earlier)));
     else
       guarded("The function given as merge", () => {
-        const value = merge(codec.decode(later.value), codec.decode(earlier.value));
+        const one = syncResult("codec.decode", codec.decode(later.value));
+        const other = syncResult("codec.decode", codec.decode(earlier.value));
+        const value = syncResult("merge", merge(one, other));
+        if (value === undefined && one !== undefined && other !== undefined)
+          throw new OptionError("merge must return the merged value, not undefined.");
         merged = { value: codec.encode(value).finish(), deleted: false };
       });
     return merged && merged.value.length <= bytesMax ? merged : undefined;

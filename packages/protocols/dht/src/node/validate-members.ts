@@ -1,16 +1,18 @@
-import { guarded, type NodeId, OptionError } from "@coterie/host";
+import { guarded, type NodeId, OptionError, refuseAsync, syncResult } from "@coterie/host";
 
 /**
  * Returns a function that returns the members. If the given function throws or returns an invalid value, the last valid members
- * are used. Throws `OptionError` if the first result is a list of anything but ids, such as `membership.alive()`.
+ * are used. Throws `OptionError` if the first result is a promise, or a list of anything but ids.
  */
 export function membersOf(members: readonly NodeId[] | (() => readonly NodeId[])): () => readonly NodeId[] {
   if (typeof members !== "function") return () => members;
-  assertIds(atFirst(members));
+  refuseAsync("members", members);
+  const first = syncResult("members", atFirst(members));
+  if (Array.isArray(first)) assertIds(first);
   let last: readonly NodeId[] = [];
   return () => {
     guarded("The function given as members", () => {
-      const now = members();
+      const now = syncResult("members", members());
       if (!Array.isArray(now)) throw new OptionError("members must return a list of node ids.");
       assertIds(now);
       last = now;
@@ -22,8 +24,7 @@ export function membersOf(members: readonly NodeId[] | (() => readonly NodeId[])
 /** Calls the function for the first time. Returns an empty list if it fails. */
 function atFirst(members: () => readonly NodeId[]): readonly NodeId[] {
   try {
-    const first = members();
-    return Array.isArray(first) ? first : [];
+    return members();
   } catch {
     return [];
   }

@@ -1,0 +1,34 @@
+// Checks the results of the application's functions.
+import { type Codec, type NodeId, OptionError, refuseAsync, syncResult, warnOfSetting } from "@coterie/host";
+
+/** Only warns of a promise from `decode`, because the application gets it unchanged and may await it. */
+export function checkedCodec<Value>(codec: Codec<Value>): Codec<Value> {
+  refuseAsync("codec.encode", codec.encode);
+  return {
+    encode(value) {
+      const writer = syncResult("codec.encode", codec.encode(value));
+      if (typeof writer?.finish === "function") return writer;
+      throw new OptionError("codec.encode must return a writer with finish(), as jsonCodec() does.");
+    },
+    decode(bytes) {
+      const value = codec.decode(bytes);
+      if (value instanceof Promise)
+        warnOfSetting(
+          "codec.decode returns a promise, which your code gets instead of the value. Remove async.",
+        );
+      return value;
+    },
+  };
+}
+
+/** Only warns, because messages also arrive over distant nodes. */
+export function checkedDelay(delay: (id: NodeId) => number): (id: NodeId) => number {
+  return (id) => {
+    const result: unknown = delay(id);
+    if (result instanceof Promise) {
+      result.catch(() => {});
+      warnOfSetting("delay returns a promise, so all nodes count as equally close. Remove async.");
+    }
+    return result as number;
+  };
+}

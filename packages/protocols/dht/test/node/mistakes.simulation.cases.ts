@@ -1,0 +1,98 @@
+import { divertWarnings } from "@coterie/host";
+import { jsonCodec, World } from "@coterie/simulation";
+import test from "ava";
+import { createChord, createDht, createKademlia, createMulticast, OptionError } from "../../src/index.ts";
+
+const codec = jsonCodec();
+const promised = () => Promise.resolve([]);
+
+/** Tests that use this are serial, because the listener gets all warnings of the process. */
+function warningsOf(t) {
+  const warnings = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  return warnings;
+}
+
+async function onHost(act) {
+  const world = new World({ seed: 1, nodes: 1, start: (host) => ({ host }) });
+  await world.runFor(1);
+  return world.call("n1", async ({ host }) => act(host));
+}
+
+const members = ["n1"];
+const put = async (host, options) => (await createDht(host, { members, ...options })).put("k", 1);
+
+test("mistakes: a callback's wrong result gets an error with its name", async (t) => {
+  for (const [name, use, wrong] of [
+    ["members", (host, members) => put(host, { members }), [promised]],
+    ["members", (host, members) => createMulticast(host, { members }), [promised]],
+    ["zoneOf", (host, zoneOf) => put(host, { zoneOf }), [promised]],
+    ["merge", (host, merge) => put(host, { merge }), []],
+    ["merge", (host, merge) => createKademlia(host, { seeds: [], merge }), []],
+    ["codec.decode", (host, decode) => put(host, { merge: Math.max, codec: { ...codec, decode } }), []],
+    [
+      "codec.encode",
+      (host, encode) => put(host, { codec: { ...codec, encode } }),
+      [promised, JSON.stringify],
+    ],
+    [
+      "codec.encode",
+      (host, encode) => createMulticast(host, { members, codec: { ...codec, encode } }).send("g", 1),
+      [promised],
+    ],
+  ])
+    for (const callback of [async () => t.fail(), ...wrong])
+      await t.throwsAsync(
+        onHost((host) => use(host, callback)),
+        { instanceOf: OptionError, message: new RegExp(`^${name} must`) },
+      );
+});
+
+test.serial("mistakes: a merge without a result fails the write, and keeps the value", async (t) => {
+  const warnings = warningsOf(t);
+  for (const merge of [promised, () => {}])
+    await onHost(async (host) => {
+      const table = await createDht(host, { members, codec, merge, timeoutMs: 500 });
+      await table.put("k", 1);
+      await t.throwsAsync(table.put("k", 2));
+      t.is((await table.get("k")).value, 1);
+      t.regex(warnings.splice(0).join(), /merge must/);
+    });
+});
+
+test.serial("mistakes: a promise from decode or delay only warns", async (t) => {
+  const warnings = warningsOf(t);
+  await onHost(async (host) => {
+    const decode = async (bytes) => codec.decode(bytes);
+    const table = await createDht(host, { members, codec: { ...codec, decode } });
+    await table.put("k", 1);
+    t.is(await (await table.get("k")).value, 1);
+    const many = Array.from({ length: 40 }, (_, i) => `n${i + 1}`);
+    createMulticast(host, { members: many, delay: promised }).join("g", () => {});
+  });
+  t.regex(warnings.join(), /codec.decode.*delay returns/);
+});
+
+test("mistakes: a timeout names the members without an address", async (t) => {
+  await t.throwsAsync(
+    onHost((host) => put(host, { members: ["n1", "b"], timeoutMs: 500 })),
+    { message: /no address for b:/ },
+  );
+});
+
+test("mistakes: each factory checks its host, and close() frees its name", async (t) => {
+  for (const [create, options] of [
+    [createDht, { members }],
+    [createKademlia, { seeds: [] }],
+    [createChord, {}],
+    [createMulticast, { members }],
+  ]) {
+    await t.throwsAsync(async () => create(promised(), options), { message: /await createHost/ });
+    await onHost(async (host) => {
+      const first = await create(host, options);
+      await first.close();
+      await first.close();
+      await (await create(host, options)).close();
+    });
+  }
+});
