@@ -38,4 +38,4 @@ await rpc
   .call("server", divide, { by: -1 }, { timeoutMs: 50 })
   .catch((error: { code: string }) => console.log(error.code));
 
-for (const transport of [client, server]) await transport[Symbol.asyncDispose]();
+for (const transport of [client, server]) await transport.close();

@@ -22,4 +22,4 @@ const ids = replicas.map(({ id }) => id);
 const { answers } = await callGroup(rpc, ids, read, "user:42", { need: "majority", timeoutMs: 10_000 });
 console.log(answers);
 
-for (const transport of [client, ...replicas]) await transport[Symbol.asyncDispose]();
+for (const transport of [client, ...replicas]) await transport.close();

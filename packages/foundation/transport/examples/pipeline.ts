@@ -26,8 +26,8 @@ await Promise.all(Array.from({ length: 200 }, (_, i) => pusher.push(i)));
 console.log(done);
 
 for (const { transport, worker } of workers) {
-  worker[Symbol.dispose]();
-  await transport[Symbol.asyncDispose]();
+  await worker.close();
+  await transport.close();
 }
-await pusher[Symbol.asyncDispose]();
-await source[Symbol.asyncDispose]();
+await pusher.close();
+await source.close();

@@ -19,7 +19,7 @@ radio.subscribe("station", "temperature/", (degrees, { topic }) => {
 });
 await rome.promise;
 
-radio[Symbol.dispose]();
-weather[Symbol.dispose]();
-await listener[Symbol.asyncDispose]();
-await station[Symbol.asyncDispose]();
+await radio.close();
+await weather.close();
+await listener.close();
+await station.close();

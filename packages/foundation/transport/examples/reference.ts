@@ -52,7 +52,7 @@ const progress = exportObject(asking, "client", Progress, {
 });
 console.log(await asking.call("worker", work, { steps: 10, progress: progress.reference }));
 
-asking[Symbol.dispose]();
-working[Symbol.dispose]();
-await client[Symbol.asyncDispose]();
-await worker[Symbol.asyncDispose]();
+await asking.close();
+await working.close();
+await client.close();
+await worker.close();

@@ -18,7 +18,7 @@ let bytes = 0;
 for await (const chunk of streams.fetch("writer", "snapshot-17")) bytes += chunk.length;
 console.log(`${bytes} bytes, ${Math.round(process.memoryUsage().rss / 1024 ** 2)} MiB resident`);
 
-streams[Symbol.dispose]();
-offered[Symbol.dispose]();
-await reader[Symbol.asyncDispose]();
-await writer[Symbol.asyncDispose]();
+await streams.close();
+await offered.close();
+await reader.close();
+await writer.close();

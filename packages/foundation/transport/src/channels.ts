@@ -1,7 +1,7 @@
-import { emitWarning, errorText, withoutContext } from "@coterie/node-kit";
-import { channelId, decodeNext, FrameReader, release } from "@coterie/node-kit/wire";
+import { emitWarning, errorText, refuseAsync, withoutContext } from "@coterie/node-kit";
+import { channelId, checkDecoded, decodeNext, FrameReader, release } from "@coterie/node-kit/wire";
 import type { Channel, ChannelOptions, Codec, NodeId, Receiver, SendOptions } from "@coterie/ports";
-import { ChannelInUseError } from "./errors.ts";
+import { ChannelInUseError, InvalidOptionError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
 import { frameHeaderBytes, lentFlag, magic, readUint32, recordHeaderBytes, version } from "./wire/frame.ts";
 import { lentTableBytes, readLentTable } from "./wire/lent.ts";
@@ -50,6 +50,7 @@ export class Channels {
   }
 
   open<Message>(name: string, codec: Codec<Message>, options: ChannelOptions = {}): Channel<Message> {
+    refuseAsync("codec.encode", codec?.encode, InvalidOptionError);
     const id = channelId(name);
     const holder = this.#byId.get(id);
     if (holder !== undefined) throw new ChannelInUseError(name, holder.name);
@@ -154,7 +155,7 @@ export class Channels {
     const { shared } = reader;
     let message: unknown;
     try {
-      message = decodeNext(channel.codec, reader, length);
+      message = checkDecoded(decodeNext(channel.codec, reader, length));
     } catch {
       this.#counters.malformed++;
       return;

@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/node-kit";
+import { errorText, refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 import { InvalidOptionError } from "./errors.ts";
 
@@ -22,9 +22,17 @@ export interface Greeting {
 
 const greetingBytesMax = 1_024;
 
+/** Throws `InvalidOptionError`. */
+export function refuseAsyncGreeting(greeting: Greeting | undefined): void {
+  refuseAsync("greeting.say", greeting?.say, InvalidOptionError);
+  refuseAsync("greeting.judge", greeting?.judge, InvalidOptionError);
+}
+
 /** Returns this node's greeting. Throws `InvalidOptionError` if the greeting is too long. */
 export function greetingOf(greeting: Greeting | undefined): Uint8Array | undefined {
-  const said = greeting?.say();
+  const said = syncResult("greeting.say", greeting?.say(), InvalidOptionError);
+  if (typeof said === "string")
+    warnOfSetting("greeting.say must return bytes. Convert text with new TextEncoder().encode(text).");
   if (said !== undefined && said.length > greetingBytesMax)
     throw new InvalidOptionError(
       `greeting.say() returned ${said.length} bytes: return at most ${greetingBytesMax}`,
@@ -40,7 +48,9 @@ export function judge(
   how: Encounter,
 ): string | undefined {
   try {
-    return greeting?.judge(peer, said, how);
+    const reason = syncResult("greeting.judge", greeting?.judge(peer, said, how), InvalidOptionError);
+    if (typeof reason !== "boolean" && reason !== null) return reason;
+    return `greeting.judge returned ${reason}: return undefined to admit a peer, or the reason for refusing it`;
   } catch (error) {
     return `its greeting cannot be checked: ${errorText(error)}`;
   }

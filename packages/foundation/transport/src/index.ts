@@ -1,4 +1,10 @@
-export { bytesCodec, type SystemClockOptions, systemClock } from "@coterie/node-kit";
+export {
+  bytesCodec,
+  type Closable,
+  NodeOnlyError,
+  type SystemClockOptions,
+  systemClock,
+} from "@coterie/node-kit";
 export {
   type CallOptions,
   createRpc,

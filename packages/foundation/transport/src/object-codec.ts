@@ -1,5 +1,7 @@
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { refuseAsync } from "@coterie/node-kit";
 import { InvalidOptionError, UnencodableMessageError } from "@coterie/node-kit/rpc";
+import { checkDecoded, encodeInto } from "@coterie/node-kit/wire";
 import type { Codec } from "@coterie/ports";
 
 const nothing = new Uint8Array(0);
@@ -18,12 +20,13 @@ export function objectCodec<Message extends object>(
   for (const [name, codec] of codecs)
     if (typeof codec?.encode !== "function" || typeof codec.decode !== "function")
       throw new InvalidOptionError(`the field "${name}" needs a codec, such as jsonCodec() or bytesCodec`);
+  for (const [name, codec] of codecs) refuseAsync(`${name}.encode`, codec.encode, InvalidOptionError);
   return {
     encode(message, writer = new BinaryWriter()) {
       for (const [index, [name, codec]] of codecs.entries()) {
         const value = message?.[name];
         if (value === undefined) throw new UnencodableMessageError(`its field "${name}" is undefined`);
-        codec.encode(value, writer.uint32(((index + 1) << 3) | WireType.LengthDelimited).fork());
+        encodeInto(codec, value, writer.uint32(((index + 1) << 3) | WireType.LengthDelimited).fork());
         writer.join();
       }
       return writer;
@@ -36,7 +39,7 @@ export function objectCodec<Message extends object>(
         const [number, type] = reader.tag();
         const codec = type === WireType.LengthDelimited ? codecs[number - 1]?.[1] : undefined;
         if (codec === undefined) reader.skip(type);
-        else values[number - 1] = codec.decode(reader, reader.uint32());
+        else values[number - 1] = checkDecoded(codec.decode(reader, reader.uint32()));
       }
       return Object.fromEntries(
         codecs.map(([name, codec], index) => [name, index in values ? values[index] : codec.decode(nothing)]),

@@ -44,3 +44,4 @@ import "./rpc/stream-endings.cases.ts";
 import "./rpc/stream.cases.ts";
 import "./publish/topics.cases.ts";
 import "./publish/topics.model.cases.ts";
+import "./all-patterns/mistakes.cases.ts";

@@ -1,5 +1,6 @@
 import type { Cancel, Channel, Clock, Codec, NodeId, SendOptions } from "@coterie/ports";
 import { waitForRoom } from "../network/outbox-room.ts";
+import { encodeInto } from "../wire/checks.ts";
 import { FastWriter } from "../wire/writer.ts";
 import { type Envelope, envelope, kinds, type Outgoing } from "./envelope.ts";
 import { excessText } from "./sending.ts";
@@ -179,6 +180,6 @@ const verbatim = { encode: (bytes, writer) => writer!.raw(bytes as Uint8Array) }
 
 function encoded({ codec, message }: Outgoing): Outgoing & { readonly message: Uint8Array } {
   const writer = new FastWriter(overheadBytes);
-  codec.encode(message, writer);
+  encodeInto(codec, message, writer);
   return { codec: verbatim, message: writer.finish() };
 }

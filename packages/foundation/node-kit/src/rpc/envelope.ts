@@ -1,5 +1,6 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { Codec } from "@coterie/ports";
+import { encodeInto } from "../wire/checks.ts";
 import { decodeNext } from "../wire/decode.ts";
 import { FrameReader } from "../wire/reader.ts";
 
@@ -95,7 +96,7 @@ export const envelopeCodec: Codec<Envelope> = {
     if (body === undefined) return writer;
     if (body instanceof Incoming) throw new TypeError("a received envelope cannot be forwarded");
     writer.uint32(122).fork();
-    body.codec.encode(body.message, writer);
+    encodeInto(body.codec, body.message, writer);
     return writer.join();
   },
 

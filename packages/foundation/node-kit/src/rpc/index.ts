@@ -2,6 +2,7 @@
 
 export * from "../transport-errors.ts";
 export type { CallOptions } from "./calls.ts";
+export { requireDependencies } from "./dependencies.ts";
 export { failureOf } from "./failure.ts";
 export type { CleanupMethod, Handler, IncomingCall, Method, ServeOptions } from "./method.ts";
 export { createRpc, type Rpc, type RpcDependencies, type RpcOptions } from "./rpc.ts";

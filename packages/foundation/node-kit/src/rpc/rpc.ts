@@ -1,7 +1,10 @@
+import { refuseAsync, warnOfUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
+import { type Closable, closable } from "../closable.ts";
 import { LateAnswers } from "../network/late-answers.ts";
 import { InvalidOptionError } from "../transport-errors.ts";
 import { type CallOptions, Calls } from "./calls.ts";
+import { requireDependencies } from "./dependencies.ts";
 import { envelopeCodec, kinds } from "./envelope.ts";
 import type { Handler, Method, ServeOptions } from "./method.ts";
 import { Server } from "./server.ts";
@@ -51,8 +54,22 @@ export interface Rpc extends Disposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
+const callOptions = ["timeoutMs", "signal", "trace", "retryMs", "silenceMs"];
+/** `callGroup` passes its options on. */
+const accepted = [...callOptions, "need", "remaining"];
+
+function warnOfCallOptions(options: CallOptions, isStrict: boolean): void {
+  for (const name in options)
+    if (isStrict ? !accepted.includes(name) : name === "timeout")
+      warnOfUnknown("call", { [name]: options[name as keyof CallOptions] }, callOptions);
+}
+
 /** Opens the channel for calls. A transport can open each channel name only once at a time. */
-export function createRpc({ transport, clock }: RpcDependencies, options: RpcOptions = {}): Rpc {
+export function createRpc(dependencies: RpcDependencies, options: RpcOptions = {}): Rpc & Closable {
+  const { transport, clock } = requireDependencies("createRpc", dependencies);
+  warnOfUnknown("createRpc", options, ["channel", "timeoutMs", "callsMax", "servingMax", "answersMax"]);
+  // Services have channels of their own, and pass on their callers' options. There, only `timeout` is surely a mistake.
+  const isStrict = options.channel === undefined;
   const { timeoutMs = 10_000, callsMax = 65_536, servingMax = 65_536, answersMax = 16_384 } = options;
   for (const [name, value] of Object.entries({ timeoutMs, callsMax, servingMax, answersMax }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
@@ -75,15 +92,22 @@ export function createRpc({ transport, clock }: RpcDependencies, options: RpcOpt
     else if (envelope.kind === kinds.probe) server.probe(from, envelope);
     else if (envelope.kind === kinds.unknown) calls.unknown(from, envelope);
   });
-  return {
+  return closable<Rpc>({
     life: Math.floor(clock.wall()),
-    serve: (method, handler, how) => server.serve(method, handler, how),
-    call: (to, method, request, how) => calls.call(to, method, request, how),
+    serve(method, handler, how) {
+      refuseAsync("response.encode", method.response?.encode, InvalidOptionError);
+      warnOfUnknown("serve", how, ["once"]);
+      return server.serve(method, handler, how);
+    },
+    call(to, method, request, how) {
+      if (how !== undefined) warnOfCallOptions(how, isStrict);
+      return calls.call(to, method, request, how);
+    },
     metrics: () => ({ calls: calls.size, serving: server.size, roundTripMs: calls.roundTripMs }),
     [Symbol.dispose]() {
       calls.close();
       server.close();
       channel[Symbol.dispose]();
     },
-  };
+  });
 }

@@ -1,6 +1,7 @@
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { MethodInUseError, UnencodableMessageError } from "../transport-errors.ts";
+import { checkDecoded } from "../wire/checks.ts";
 import { Answers } from "./answers.ts";
 import { type Envelope, envelope, kinds, nothing, readBody } from "./envelope.ts";
 import { failureOf } from "./failure.ts";
@@ -127,7 +128,7 @@ export class Server {
     }
     let message: unknown;
     try {
-      message = readBody(request, served.method.request);
+      message = checkDecoded(readBody(request, served.method.request));
     } catch (error) {
       this.#fail(from, request, "ERR_BAD_REQUEST", failureOf(error).message);
       return;

@@ -1,3 +1,4 @@
+import { type Closable, closable } from "@coterie/node-kit";
 import type { Channel, ChannelOptions, Codec, NodeId, SendOptions, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
@@ -8,7 +9,7 @@ import {
   PeerRefusedError,
   TransportClosedError,
 } from "../errors.ts";
-import { type Encounter, type Greeting, greetingOf, judge } from "../greeting.ts";
+import { type Encounter, type Greeting, greetingOf, judge, refuseAsyncGreeting } from "../greeting.ts";
 import { Counters } from "../metrics.ts";
 import type { ZmqTransportOptions } from "../options.ts";
 import { FlushQueue } from "../outbox/flush-queue.ts";
@@ -31,16 +32,19 @@ export interface MemoryNetwork {
 }
 
 /** Creates a network. Transports of different networks cannot reach each other. */
-export function memoryNetwork(): MemoryNetwork {
+export function memoryNetwork(): {
+  transport(id: NodeId, options?: MemoryTransportOptions): Transport & Closable;
+} {
   const listening = new Map<string, MemoryTransport>();
   return {
     transport(id, options = {}) {
       if (!isNodeId(id)) throw new InvalidNodeIdError(id);
+      refuseAsyncGreeting(options.greeting);
       const address = options.listen ?? `memory://${id}`;
       if (listening.has(address)) throw new AddressInUseError(address);
       const transport = new MemoryTransport(id, address, listening, options);
       listening.set(address, transport);
-      return transport;
+      return closable(transport);
     },
   };
 }

@@ -1,4 +1,4 @@
-import { FastWriter } from "@coterie/node-kit/wire";
+import { checkEncoded, FastWriter } from "@coterie/node-kit/wire";
 import type { SendOptions } from "@coterie/ports";
 import type { OpenChannel } from "../channels.ts";
 import { InvalidOptionError } from "../errors.ts";
@@ -169,7 +169,8 @@ export class Outbox {
     const position = writer.reserve32();
     writer.lendFrom(channel.lend ? lentBytesMin : Number.POSITIVE_INFINITY);
     try {
-      channel.codec.encode(message, writer);
+      const result = channel.codec.encode(message, writer);
+      if (result !== writer) checkEncoded(result, writer.length > position + 4);
     } catch (error) {
       writer.rewind(before);
       throw error;

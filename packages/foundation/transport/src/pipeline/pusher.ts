@@ -1,9 +1,11 @@
-import { Sending } from "@coterie/node-kit/rpc";
+import { type Closable, closable, refuseAsync, warnOfUnknown } from "@coterie/node-kit";
+import { requireDependencies, Sending } from "@coterie/node-kit/rpc";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError, QueueFullError, TaskFailedError, TransportClosedError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";
 import { encodeAlone } from "../wire/encode-alone.ts";
+import { optionNames } from "./option-names.ts";
 
 export interface PusherOptions {
   /** The name of the channel for tasks. Workers must use the same name. Default: `pipeline`. */
@@ -63,10 +65,13 @@ const empty = PipelineMessage.decode(new Uint8Array(0));
 
 /** Opens the channel for tasks. A transport can open each channel name only once at a time. */
 export function createPusher<Task>(
-  { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
+  dependencies: { readonly transport: Transport; readonly clock: Clock },
   codec: Codec<Task>,
   options: PusherOptions = {},
-): Pusher<Task> {
+): Pusher<Task> & Closable {
+  const { transport, clock } = requireDependencies("createPusher", dependencies);
+  warnOfUnknown("createPusher", options, optionNames);
+  refuseAsync("codec.encode", codec?.encode, InvalidOptionError);
   const { policy = "least-loaded", attemptsMax = 1, leaseMs = 15_000, queueMax = 10_000 } = options;
   for (const [name, value] of Object.entries({ attemptsMax, leaseMs, queueMax }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
@@ -197,7 +202,7 @@ export function createPusher<Task>(
   });
   check();
 
-  return {
+  return closable<Pusher<Task>>({
     push(task) {
       if (closed) return Promise.reject(new TransportClosedError(transport.id));
       if (queue.length >= queueMax) return Promise.reject(new QueueFullError(queueMax));
@@ -232,5 +237,5 @@ export function createPusher<Task>(
       for (const { jobs } of workers.values()) for (const job of jobs.values()) end(job);
       channel[Symbol.dispose]();
     },
-  };
+  });
 }

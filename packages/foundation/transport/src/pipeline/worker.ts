@@ -1,10 +1,12 @@
-import { withoutContext } from "@coterie/node-kit";
+import { type Closable, closable, warnOfUnknown, withoutContext } from "@coterie/node-kit";
 import { sendWhenRoom } from "@coterie/node-kit/internal";
-import { failureOf } from "@coterie/node-kit/rpc";
+import { failureOf, requireDependencies } from "@coterie/node-kit/rpc";
+import { checkDecoded } from "@coterie/node-kit/wire";
 import type { Cancel, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";
 import { atOnce } from "../outbox/flush-queue.ts";
+import { optionNames } from "./option-names.ts";
 import { Starts } from "./starts.ts";
 
 export interface WorkerOptions {
@@ -45,12 +47,14 @@ interface Held {
  * throws, the pusher gets a `TaskFailedError`. A transport can open each channel name only once at a time.
  */
 export function createWorker<Task>(
-  { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
+  dependencies: { readonly transport: Transport; readonly clock: Clock },
   codec: Codec<Task>,
   pushers: readonly NodeId[],
   handler: (task: Task, from: NodeId) => void | Promise<void>,
   options: WorkerOptions = {},
-): PipelineWorker {
+): PipelineWorker & Closable {
+  const { transport, clock } = requireDependencies("createWorker", dependencies);
+  warnOfUnknown("createWorker", options, optionNames);
   const { credit = 16, leaseMs = 15_000 } = options;
   for (const [name, value] of Object.entries({ credit, leaseMs }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
@@ -109,7 +113,7 @@ export function createWorker<Task>(
       answer(code, message);
     };
     try {
-      const result = withoutContext(() => handler(codec.decode(body), from));
+      const result = withoutContext(() => handler(checkDecoded(codec.decode(body)), from));
       if (typeof result?.then === "function") {
         Promise.resolve(result).then(() => answer("", ""), fail);
         watch(tasks, id, watchedMicrotasks);
@@ -139,7 +143,9 @@ export function createWorker<Task>(
   const isBusyFor = (pusher: NodeId): boolean =>
     Boolean(held.get(pusher)?.tasks.size || channel.isTransferring?.(pusher));
 
-  const drain = async ({ signal, timeoutMs = leaseMs }: Wait = {}): Promise<void> => {
+  const drain = async (wait: Wait = {}): Promise<void> => {
+    warnOfUnknown("drain", wait, ["timeoutMs", "signal"]);
+    const { signal, timeoutMs = leaseMs } = wait;
     if (!(timeoutMs >= 0))
       throw new InvalidOptionError(`timeoutMs is ${timeoutMs}: use a number of at least 0`);
     const deadline = clock.now() + timeoutMs;
@@ -154,5 +160,5 @@ export function createWorker<Task>(
   };
 
   ready();
-  return { drain, [Symbol.dispose]: close };
+  return closable({ drain, [Symbol.dispose]: close });
 }

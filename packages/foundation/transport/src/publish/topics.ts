@@ -1,4 +1,6 @@
-import { withoutContext } from "@coterie/node-kit";
+import { type Closable, closable, refuseAsync, warnOfUnknown, withoutContext } from "@coterie/node-kit";
+import { requireDependencies } from "@coterie/node-kit/rpc";
+import { checkDecoded } from "@coterie/node-kit/wire";
 import type { Cancel, Clock, Codec, NodeId, SendOptions, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PublishKind, PublishMessage } from "../gen/publish.ts";
@@ -66,10 +68,20 @@ function isFor({ topic, subscription, prefixes }: PublishMessage, number: number
 
 /** Opens the channel for publications. A transport can open each channel name only once at a time. */
 export function createTopics<Message>(
-  { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
+  dependencies: { readonly transport: Transport; readonly clock: Clock },
   codec: Codec<Message>,
   options: TopicsOptions = {},
-): Topics<Message> {
+): Topics<Message> & Closable {
+  const { transport, clock } = requireDependencies("createTopics", dependencies);
+  warnOfUnknown("createTopics", options, [
+    "channel",
+    "lane",
+    "leaseMs",
+    "retainedMax",
+    "subscribersMax",
+    "prefixesMax",
+  ]);
+  refuseAsync("codec.encode", codec?.encode, InvalidOptionError);
   const { leaseMs = 15_000, retainedMax = 0, subscribersMax = 4_096, prefixesMax = 256 } = options;
   if (!(leaseMs > 0)) throw new InvalidOptionError(`leaseMs is ${leaseMs}: use a number above 0`);
   const lane = options.lane ?? "control";
@@ -119,7 +131,7 @@ export function createTopics<Message>(
     heard.sequence = sequence;
     // Receivers that compute keep the timer from running.
     if (clock.now() > renewsAt) renew(atOnce);
-    const content = codec.decode(message.body);
+    const content = checkDecoded(codec.decode(message.body));
     const errors: unknown[] = [];
     const running: Promise<unknown>[] = [];
     for (const { number, prefix, receiver } of [...heard.subscriptions]) {
@@ -138,7 +150,7 @@ export function createTopics<Message>(
   });
   renew();
 
-  return {
+  return closable<Topics<Message>>({
     publish: (topic, message) => (closed ? 0 : publisher.publish(topic, message)),
     subscribe(node, prefix, receiver) {
       const heard = wanted.get(node) ?? { subscriptions: new Set(), incarnation: 0, sequence: 0 };
@@ -164,7 +176,7 @@ export function createTopics<Message>(
       stopHints?.();
       channel[Symbol.dispose]();
     },
-  };
+  });
 }
 
 function throwAny(errors: readonly unknown[], topic: string): void {

@@ -1,4 +1,5 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+import { type Closable, closable } from "@coterie/node-kit";
 import type { CleanupMethod, Rpc } from "@coterie/node-kit/rpc";
 import type { Codec, NodeId } from "@coterie/ports";
 import {
@@ -45,7 +46,7 @@ export function exportObject<Service extends ServiceDefinition>(
   node: NodeId,
   service: Service,
   implementation: Implementation<Service>,
-): ExportedObject {
+): ExportedObject & Closable {
   const count = (exported.get(rpc) ?? 0) + 1;
   exported.set(rpc, count);
   // The name contains the start time, so an old reference never matches an object of a later process.
@@ -59,7 +60,7 @@ export function exportObject<Service extends ServiceDefinition>(
     served[Symbol.dispose]();
     released[Symbol.dispose]();
   };
-  return { reference: { node, object }, [Symbol.dispose]: dispose };
+  return closable({ reference: { node, object }, [Symbol.dispose]: dispose });
 }
 
 /** Creates a stub for an object of another node. Disposing of the stub releases the object. */

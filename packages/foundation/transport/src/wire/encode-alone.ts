@@ -1,4 +1,4 @@
-import type { FastWriter } from "@coterie/node-kit/wire";
+import { encodeInto, type FastWriter } from "@coterie/node-kit/wire";
 import type { Codec } from "@coterie/ports";
 
 /**
@@ -11,7 +11,7 @@ export function encodeAlone<Message>(
   writer: FastWriter,
 ): Uint8Array {
   try {
-    codec.encode(message, writer);
+    encodeInto(codec, message, writer);
     return writer.finish();
   } catch (error) {
     writer.rewind(0);

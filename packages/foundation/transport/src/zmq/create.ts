@@ -1,5 +1,6 @@
-import { checkNode } from "@coterie/node-kit";
+import { type Closable, checkNode, closable } from "@coterie/node-kit";
 import type { Transport } from "@coterie/ports";
+import { refuseAsyncGreeting } from "../greeting.ts";
 import { type ZmqTransportOptions, zmqSettings } from "../options.ts";
 
 /** Loads the addon of libzmq, without opening a socket. Throws `InvalidOptionError` if the addon cannot run here. */
@@ -12,9 +13,10 @@ export async function checkLibzmq(): Promise<void> {
  *
  * Throws `AddressInUseError`, `InvalidAddressError`, `InvalidNodeIdError`, `InvalidOptionError`, `UnsupportedNodeError`.
  */
-export async function createZmqTransport(options: ZmqTransportOptions): Promise<Transport> {
+export async function createZmqTransport(options: ZmqTransportOptions): Promise<Transport & Closable> {
   checkNode();
   const settings = zmqSettings(options);
+  refuseAsyncGreeting(settings.greeting);
   const { openZmqTransport } = await import("./transport.ts");
-  return openZmqTransport(settings);
+  return closable(await openZmqTransport(settings));
 }

@@ -1,9 +1,11 @@
-import { emitWarning } from "@coterie/options";
+import { emitWarning, warnOfUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { withoutContext } from "#context";
+import { type Closable, closable } from "../../closable.ts";
 import { StreamKind, StreamMessage } from "../../gen/stream.ts";
 import { LateAnswers } from "../../network/late-answers.ts";
 import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../../transport-errors.ts";
+import { requireDependencies } from "../dependencies.ts";
 import { Sending } from "../sending.ts";
 import { type IncomingBounds, IncomingStream } from "./incoming.ts";
 import { emptyMessage, OutgoingStream } from "./outgoing.ts";
@@ -51,9 +53,18 @@ const urgent = { urgent: true } as const;
 
 /** Opens the channel for streams. A transport can open each channel name only once at a time. */
 export function createStreams(
-  { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
+  dependencies: { readonly transport: Transport; readonly clock: Clock },
   options: StreamsOptions = {},
-): Streams {
+): Streams & Closable {
+  const { transport, clock } = requireDependencies("createStreams", dependencies);
+  warnOfUnknown("createStreams", options, [
+    "channel",
+    "windowBytes",
+    "chunkBytes",
+    "silenceMs",
+    "resumesMax",
+    "outgoingMax",
+  ]);
   const {
     windowBytes = 1024 * 1024,
     chunkBytes = 64 * 1024,
@@ -115,11 +126,9 @@ export function createStreams(
     }
   });
 
-  async function* fetch(
-    from: NodeId,
-    name: string,
-    { offset = 0, signal, borrow = false }: FetchOptions = {},
-  ) {
+  async function* fetch(from: NodeId, name: string, how: FetchOptions = {}) {
+    warnOfUnknown("fetch", how, ["offset", "signal", "borrow"]);
+    const { offset = 0, signal, borrow = false } = how;
     if (closed) throw new TransportClosedError(transport.id);
     signal?.throwIfAborted();
     const say = (fields: Partial<StreamMessage>): void =>
@@ -164,7 +173,7 @@ export function createStreams(
     }
   }
 
-  return {
+  return closable<Streams>({
     offer(name, source) {
       if (sources.has(name)) throw new StreamInUseError(name);
       sources.set(name, source);
@@ -179,5 +188,5 @@ export function createStreams(
       sources.clear();
       channel[Symbol.dispose]();
     },
-  };
+  });
 }
