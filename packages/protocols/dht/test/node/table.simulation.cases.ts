@@ -194,7 +194,7 @@ test("a misspelled option of a call causes a warning, and an invalid one is reje
 });
 
 test("members that are not ids are rejected at once", async (t) => {
-  const host = { id: "a", epoch: 1 } as Host;
+  const host = { id: "a", epoch: 1, clock: {} } as Host;
   const members = () => [{ id: "a" }] as never;
   const wanted = { code: "COTERIE_OPTION", message: /\.map\(\(\{ id \}\) => id\)/ };
   await t.throwsAsync(createDht(host, { members }), wanted);
