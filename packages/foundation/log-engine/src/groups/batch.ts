@@ -12,15 +12,17 @@ export interface Batch<Message> {
   beat?: true;
   /** Sent with heartbeats: a random id of the sender's start, because a new disk repeats epochs. Earlier releases do not set it. */
   start?: number;
+  /** Sent with heartbeats while the sender counts the receiver as alive. Earlier releases do not set it. */
+  hears?: true;
 }
 
 /*
  * Batches are encoded like the protocol's own messages. In protobuf:
  *
- *   message Batch { uint64 epoch = 1; repeated GroupMessage messages = 2; bool beat = 3; uint32 start = 4; }
+ *   message Batch { uint64 epoch = 1; repeated GroupMessage messages = 2; bool beat = 3; uint32 start = 4; bool hears = 5; }
  *   message GroupMessage { string group = 1; Message message = 2; }
  */
-const [first, second, third, fourth, firstText] = [0x08, 0x12, 0x18, 0x20, 0x0a];
+const [first, second, third, fourth, fifth, firstText] = [0x08, 0x12, 0x18, 0x20, 0x28, 0x0a];
 
 export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Message>> {
   return {
@@ -34,6 +36,7 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
       }
       if (batch.beat) writer.uint32(third).bool(true);
       if (batch.start) writer.uint32(fourth).uint32(batch.start);
+      if (batch.hears) writer.uint32(fifth).bool(true);
       return writer;
     },
     decode(input, length) {
@@ -43,8 +46,8 @@ export function batchesOf<Message>(messages: Codec<Message>): Codec<Batch<Messag
         if (tag === first) batch.epoch = counter(reader.uint64());
         else if (tag === second) batch.messages.push(one(reader, messages));
         else if (tag === fourth) batch.start = reader.uint32();
-        else if (tag !== third) return false;
-        else if (reader.bool()) batch.beat = true;
+        else if (tag !== third && tag !== fifth) return false;
+        else if (reader.bool()) batch[tag === third ? "beat" : "hears"] = true;
         return true;
       });
       return batch;

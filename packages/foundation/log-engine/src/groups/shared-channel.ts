@@ -17,8 +17,9 @@ const resolved: Promise<void> = Promise.resolve();
 export interface SharedChannelParts<Message> {
   readonly errors: LogErrors;
   readonly channel: Channel<Batch<Message>>;
-  /** Called for each heartbeat of another host. */
-  readonly beatArrived?: (from: NodeId) => void;
+  /** Called for each heartbeat of another host. `isHeard`: that host says that it counts this one as alive. */
+  readonly beatArrived?: (from: NodeId, isHeard: boolean) => void;
+  readonly isAlive?: (peer: NodeId) => boolean;
   /** This host's epoch, which every batch contains. */
   readonly epoch: number;
   /** A random id of this start, which heartbeats contain. */
@@ -107,7 +108,9 @@ export class SharedChannel<Message> implements Disposable {
       name: "heartbeats",
       send: (to) => {
         this.announce(to);
-        this.#batchFor(this.#urgent, to).batch.beat = true;
+        const { batch } = this.#batchFor(this.#urgent, to);
+        batch.beat = true;
+        if (this.#parts.isAlive?.(to)) batch.hears = true;
         return true;
       },
       receive: (receiver) => {
@@ -160,8 +163,8 @@ export class SharedChannel<Message> implements Disposable {
     return this.#parts.channel.send(to, batch, options);
   }
 
-  #receive(from: NodeId, { epoch, messages, beat, start }: Batch<Message>): void {
-    if (beat) this.#parts.beatArrived?.(from);
+  #receive(from: NodeId, { epoch, messages, beat, start, hears }: Batch<Message>): void {
+    if (beat) this.#parts.beatArrived?.(from, hears === true);
     this.#counters.batchesReceived++;
     this.#counters.messagesReceived += messages.length;
     this.#onHeartbeat(from, start === undefined ? { epoch } : { epoch, start });

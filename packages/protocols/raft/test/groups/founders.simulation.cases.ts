@@ -15,7 +15,7 @@ const worldOf = (options) =>
   });
 const open = (groups, voters = ["n1"], name = "g") => groups.open(name, { voters, stateMachine: list() });
 
-test("groups rest beside an empty host, and its founder still joins them later", async (t) => {
+async function withWipedFounder() {
   const world = worldOf({ electionTimeoutMs: 400 });
   for (const id of ["n2", "n3"]) await world.call(id, (groups) => open(groups, []));
   await world.call("n1", async (groups) => {
@@ -25,6 +25,27 @@ test("groups rest beside an empty host, and its founder still joins them later",
   });
   world.crash("n1");
   world.wipe("n1");
+  return world;
+}
+
+test("a wiped founder joins its idle group although its first answers were lost", async (t) => {
+  const world = await withWipedFounder();
+  await world.runFor(6_000);
+  const heal = world.cut(["n2", "n3"].map((id) => ["n1", id]));
+  world.start("n1");
+  await world.runFor(6_000);
+  t.is(world.node("n1").metrics().messages_received_total, 0);
+  heal();
+  await world.runFor(1_000);
+  await world.call("n1", async (groups) => {
+    const member = await open(groups);
+    member.on("lost-disk", () => {});
+    t.is(await member.read(null), "one");
+  });
+});
+
+test("groups rest beside an empty host, and its founder still joins them later", async (t) => {
+  const world = await withWipedFounder();
   world.start("n1");
   await world.runFor(10_000);
   t.is(world.node("n2").status().quiet, 1);
