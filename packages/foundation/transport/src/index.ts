@@ -21,7 +21,7 @@ export {
   type Streams,
   type StreamsOptions,
 } from "@coterie/node-kit/rpc";
-export { FastWriter, jsonCodec } from "@coterie/node-kit/wire";
+export { encodeInto, FastWriter, jsonCodec } from "@coterie/node-kit/wire";
 export {
   type Cancel,
   type Channel,

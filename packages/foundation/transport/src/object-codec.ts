@@ -1,5 +1,4 @@
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import { refuseAsync } from "@coterie/node-kit";
 import { InvalidOptionError, UnencodableMessageError } from "@coterie/node-kit/rpc";
 import { checkDecoded, encodeInto } from "@coterie/node-kit/wire";
 import type { Codec } from "@coterie/ports";
@@ -20,7 +19,6 @@ export function objectCodec<Message extends object>(
   for (const [name, codec] of codecs)
     if (typeof codec?.encode !== "function" || typeof codec.decode !== "function")
       throw new InvalidOptionError(`the field "${name}" needs a codec, such as jsonCodec() or bytesCodec`);
-  for (const [name, codec] of codecs) refuseAsync(`${name}.encode`, codec.encode, InvalidOptionError);
   return {
     encode(message, writer = new BinaryWriter()) {
       for (const [index, [name, codec]] of codecs.entries()) {

@@ -36,7 +36,7 @@ test("mistakes: a callback's wrong result gets an error with its name", async (t
   const encoders = [promised, JSON.stringify];
   for (const [name, use, wrong] of [
     ["holdsLease", (_, holds) => leaseMajority(holds)(view), [promised]],
-    ["ages", (_, ages) => keepOldest(ages)(view), [promised, () => {}, () => Number.NaN]],
+    ["ages", (_, ages) => keepOldest(ages)(view), [promised, (id) => ({ a: 1 })[id], () => Number.NaN]],
     ["nodeOf", (host, nodeOf) => createMembership(host).follow(new HashRing(), { nodeOf }), []],
     ["peers", (host, peers) => createReplicatedMap(host, { peers, codec }), []],
     ["peers", (host, peers) => createRumors(host, { peers, codec }), []],
@@ -67,6 +67,8 @@ test.serial("mistakes: programs that work go on, and ignored input gets a warnin
   await onHost(async (host) => {
     createBroadcast(host, { neighbours: () => new Set(["n1"]), codec }).tell(1);
     t.deepEqual(warnings, []);
+    t.is(keepOldest(() => {})(view), "survive");
+    t.regex(warnings.join(), /lowest id/);
     const members = createMembership(host);
     members.on("join", () => {});
     await members.ready({ timeout: 1 });
@@ -78,6 +80,14 @@ test.serial("mistakes: programs that work go on, and ignored input gets a warnin
     t.is(await map.get("k"), 1);
   });
   t.regex(warnings.join(), /no event "join".*timeoutMs.*nodeOf returns.*nodeOf must.*codec.decode/s);
+});
+
+test("mistakes: a simulated channel refuses an encode that would lose the message", async (t) => {
+  for (const encode of [async (value, writer) => codec.encode(await value, writer), JSON.stringify])
+    await t.throwsAsync(
+      onHost((host) => host.transport.open("raw", { encode }).send("n1", 1)),
+      { name: "InvalidOptionError" },
+    );
 });
 
 test("mistakes: each factory checks its host, and close() frees its name", async (t) => {

@@ -1,4 +1,4 @@
-import { refuseAsync, warnOfUnknown } from "@coterie/options";
+import { warnOfUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { type Closable, closable } from "../closable.ts";
 import { LateAnswers } from "../network/late-answers.ts";
@@ -95,7 +95,6 @@ export function createRpc(dependencies: RpcDependencies, options: RpcOptions = {
   return closable<Rpc>({
     life: Math.floor(clock.wall()),
     serve(method, handler, how) {
-      refuseAsync("response.encode", method.response?.encode, InvalidOptionError);
       warnOfUnknown("serve", how, ["once"]);
       return server.serve(method, handler, how);
     },

@@ -3,13 +3,19 @@ import type { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { refuseAsync, syncResult, warnOfSetting } from "@coterie/options";
 import type { Codec } from "@coterie/ports";
 import { InvalidOptionError } from "../transport-errors.ts";
+import { FastWriter } from "./writer.ts";
 
-/**
- * Call if `encode` has returned anything but its writer. Throws `InvalidOptionError` if the message would be lost.
- * @internal
- */
-export function checkEncoded(result: unknown, hasWritten: boolean): void {
-  syncResult("codec.encode", result, InvalidOptionError);
+/** The async functions that have written after their message had left. */
+const lateEncoders = new WeakSet<object>();
+
+/** Call if `encode` has returned anything but its writer. Throws `InvalidOptionError` if the message would be lost. */
+function checkEncoded(result: unknown, hasWritten: boolean): void {
+  if (typeof (result as Partial<PromiseLike<unknown>> | undefined)?.then === "function") {
+    if (!hasWritten && !isEmptyMessage(result)) syncResult("codec.encode", result, InvalidOptionError);
+    warnOfSetting(
+      "codec.encode returns a promise, so anything that it writes after an await is lost. Remove async.",
+    );
+  }
   if (hasWritten) return;
   const bytes =
     (result as Partial<BinaryWriter> | undefined)?.finish?.() ?? (result as Uint8Array | undefined);
@@ -17,6 +23,25 @@ export function checkEncoded(result: unknown, hasWritten: boolean): void {
     throw new InvalidOptionError(
       "codec.encode must write to its second argument, as in (message, writer) => Message.encode(message, writer)",
     );
+}
+
+/** Whether the promise is already fulfilled, with our writer or with nothing. Only Node.js can tell that at once. */
+function isEmptyMessage(promise: unknown): boolean {
+  const text = globalThis.process
+    ?.getBuiltinModule?.("node:util")
+    .inspect(promise, { depth: 0, colors: false });
+  const value = text?.match(/\{\s*\[?([<\w$]+)/)?.[1];
+  return value === "undefined" || value === FastWriter.name;
+}
+
+/** An async function gets a writer of its own, because it could later write into other messages. */
+function encodeAsync<Message>(codec: Codec<Message>, message: Message): Uint8Array {
+  if (lateEncoders.has(codec.encode)) refuseAsync("codec.encode", codec.encode, InvalidOptionError);
+  const writer = new FastWriter();
+  const result = codec.encode(message, writer);
+  checkEncoded(result, writer.length > 0);
+  void Promise.resolve(result).finally(() => writer.length > 0 && lateEncoders.add(codec.encode));
+  return writer.cut();
 }
 
 /**
@@ -28,8 +53,11 @@ export function encodeInto<Message>(
   message: Message,
   writer: BinaryWriter & { readonly length?: number },
 ): void {
-  // An async function must not start, because it would later write into other messages. A plain function has no tag.
-  if (Symbol.toStringTag in codec.encode) refuseAsync("codec.encode", codec.encode, InvalidOptionError);
+  // A plain function has no tag.
+  if (Symbol.toStringTag in codec.encode) {
+    writer.raw(encodeAsync(codec, message));
+    return;
+  }
   const before = writer.length;
   const result = codec.encode(message, writer);
   if (result !== writer) checkEncoded(result, before === undefined || writer.length !== before);

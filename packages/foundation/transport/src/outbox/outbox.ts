@@ -1,4 +1,4 @@
-import { checkEncoded, FastWriter } from "@coterie/node-kit/wire";
+import { encodeInto, FastWriter } from "@coterie/node-kit/wire";
 import type { SendOptions } from "@coterie/ports";
 import type { OpenChannel } from "../channels.ts";
 import { InvalidOptionError } from "../errors.ts";
@@ -169,8 +169,7 @@ export class Outbox {
     const position = writer.reserve32();
     writer.lendFrom(channel.lend ? lentBytesMin : Number.POSITIVE_INFINITY);
     try {
-      const result = channel.codec.encode(message, writer);
-      if (result !== writer) checkEncoded(result, writer.length > position + 4);
+      encodeInto(channel.codec, message, writer);
     } catch (error) {
       writer.rewind(before);
       throw error;

@@ -1,4 +1,4 @@
-import { type Closable, closable, refuseAsync, warnOfUnknown } from "@coterie/node-kit";
+import { type Closable, closable, warnOfUnknown } from "@coterie/node-kit";
 import { requireDependencies, Sending } from "@coterie/node-kit/rpc";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
@@ -71,7 +71,6 @@ export function createPusher<Task>(
 ): Pusher<Task> & Closable {
   const { transport, clock } = requireDependencies("createPusher", dependencies);
   warnOfUnknown("createPusher", options, optionNames);
-  refuseAsync("codec.encode", codec?.encode, InvalidOptionError);
   const { policy = "least-loaded", attemptsMax = 1, leaseMs = 15_000, queueMax = 10_000 } = options;
   for (const [name, value] of Object.entries({ attemptsMax, leaseMs, queueMax }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);

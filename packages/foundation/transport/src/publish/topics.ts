@@ -1,4 +1,4 @@
-import { type Closable, closable, refuseAsync, warnOfUnknown, withoutContext } from "@coterie/node-kit";
+import { type Closable, closable, warnOfUnknown, withoutContext } from "@coterie/node-kit";
 import { requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded } from "@coterie/node-kit/wire";
 import type { Cancel, Clock, Codec, NodeId, SendOptions, Transport } from "@coterie/ports";
@@ -81,7 +81,6 @@ export function createTopics<Message>(
     "subscribersMax",
     "prefixesMax",
   ]);
-  refuseAsync("codec.encode", codec?.encode, InvalidOptionError);
   const { leaseMs = 15_000, retainedMax = 0, subscribersMax = 4_096, prefixesMax = 256 } = options;
   if (!(leaseMs > 0)) throw new InvalidOptionError(`leaseMs is ${leaseMs}: use a number above 0`);
   const lane = options.lane ?? "control";

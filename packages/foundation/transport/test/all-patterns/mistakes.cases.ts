@@ -46,8 +46,9 @@ test("mistakes: each pattern refuses an encode that would lose the message", asy
     (host, codec) => closing(t, createPusher(host, codec)).push(1),
   ];
   for (const encode of [
-    async () => t.fail(),
-    () => Promise.resolve(),
+    async (value, writer) => json.encode(await value, writer),
+    async (value) => json.encode(value),
+    () => Promise.resolve().then(() => {}),
     (value) => json.encode(value),
     JSON.stringify,
   ]) {
@@ -62,6 +63,21 @@ test("mistakes: each pattern refuses an encode that would lose the message", asy
       { message: /encode must/ },
     );
   }
+});
+
+test.serial("mistakes: an async encode only warns, unless it writes too late", async (t) => {
+  const warnings = warningsOf(t);
+  const rpc = closing(t, createRpc(hostOf(t)));
+  rpc.serve(echo, (value) => value);
+  const call = (encode) => rpc.call("a", { ...echo, request: { ...json, encode } }, 7);
+  t.is(await call(async (value, writer) => json.encode(value, writer)), 7);
+  t.is(await call(async (value, writer) => await json.encode(value, writer)), 7);
+  t.is(await call((value, writer) => Promise.resolve(json.encode(value, writer))), 7);
+  t.is(await call(async (_, writer) => writer), await call((_, writer) => writer));
+  const late = async (value, writer) => (await json.encode(value, writer)).uint32(1);
+  t.is(await call(late), 7);
+  await t.throwsAsync(async () => call(late), refusal(/encode must/));
+  t.is(warnings.length, 1);
 });
 
 test("mistakes: a greeting's wrong result is named", async (t) => {

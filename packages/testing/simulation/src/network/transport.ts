@@ -4,6 +4,7 @@ import {
   ChannelInUseError,
   type ChannelOptions,
   type Codec,
+  encodeInto,
   FastWriter,
   InvalidNodeIdError,
   isNodeId,
@@ -222,7 +223,7 @@ export class SimulatedTransport implements Transport {
   /** Each message gets its own bytes, because the writer may reuse its buffer. */
   #encode<Message>(codec: Codec<Message>, message: Message): Uint8Array {
     try {
-      codec.encode(message, this.#writer);
+      encodeInto(codec, message, this.#writer);
     } catch (error) {
       this.#writer.rewind(0);
       throw error;

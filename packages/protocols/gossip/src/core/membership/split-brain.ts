@@ -1,4 +1,4 @@
-import { type NodeId, refuseAsync, syncResult } from "@coterie/host";
+import { type NodeId, refuseAsync, syncResult, warnOfSetting } from "@coterie/host";
 import { OptionError } from "../../errors.ts";
 
 /** One node's view of a cluster in which some members are unreachable. */
@@ -49,10 +49,15 @@ export function keepOldest(
   const { downIfAlone = true } = options;
   refuseAsync("ages", ages, OptionError);
   return ({ reachable, unreachable }) => {
+    const hasAges =
+      unreachable.length > 0 &&
+      [...reachable, ...unreachable].some((id) => syncResult("ages", ages(id), OptionError) !== undefined);
+    if (!hasAges && unreachable.length > 0)
+      warnOfSetting("ages returns undefined for all members, so the lowest id counts as the oldest.");
     const ageOf = (id: NodeId): number => {
       const age = syncResult("ages", ages(id), OptionError);
       // Without an order, each side would find another oldest member.
-      if (unreachable.length > 0 && (age === undefined || Number.isNaN(age)))
+      if (hasAges && (age === undefined || Number.isNaN(age)))
         throw new OptionError(`ages must return when a member joined, but returns ${age} for "${id}".`);
       return age;
     };
