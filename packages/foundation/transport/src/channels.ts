@@ -1,7 +1,7 @@
 import { emitWarning, errorText, withoutContext } from "@coterie/node-kit";
 import { channelId, checkDecoded, decodeNext, FrameReader, release } from "@coterie/node-kit/wire";
 import type { Channel, ChannelOptions, Codec, NodeId, Receiver, SendOptions } from "@coterie/ports";
-import { ChannelInUseError } from "./errors.ts";
+import { ChannelInUseError, InvalidOptionError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
 import { frameHeaderBytes, lentFlag, magic, readUint32, recordHeaderBytes, version } from "./wire/frame.ts";
 import { lentTableBytes, readLentTable } from "./wire/lent.ts";
@@ -50,6 +50,8 @@ export class Channels {
   }
 
   open<Message>(name: string, codec: Codec<Message>, options: ChannelOptions = {}): Channel<Message> {
+    if (typeof codec === "function" && !("encode" in codec || "decode" in codec))
+      throw new InvalidOptionError("the codec is a function: call it, as in jsonCodec()");
     const id = channelId(name);
     const holder = this.#byId.get(id);
     if (holder !== undefined) throw new ChannelInUseError(name, holder.name);

@@ -54,3 +54,8 @@ test("values that are promises and an order of NaN cause one warning each", (t) 
   }
   t.deepEqual(warnings, ["The function passed to map", "decodeValue", "order"]);
 });
+
+test("a timestamp that is still encoded gets advice", (t) => {
+  const bytes = clocks.encodeVersionVector(clocks.createVectorClock("a").send());
+  t.throws(() => clocks.createVectorClock("b").receive(bytes), { message: /decodeVersionVector/ });
+});

@@ -39,6 +39,7 @@ test("mistakes: a callback's wrong result gets an error with its name", async (t
     ["ages", (_, ages) => keepOldest(ages)(view), [promised, (id) => ({ a: 1 })[id], () => Number.NaN]],
     ["nodeOf", (host, nodeOf) => createMembership(host).follow(new HashRing(), { nodeOf }), []],
     ["peers", (host, peers) => createReplicatedMap(host, { peers, codec }), []],
+    ["A key", async (host, key) => (await createReplicatedMap(host, { peers: [], codec })).set(key, 1), [1]],
     ["peers", (host, peers) => createRumors(host, { peers, codec }), []],
     ["neighbours", (host, neighbours) => createFlooding(host, { neighbours, codec }).tell(1), lists],
     ["neighbours", (host, neighbours) => createBroadcast(host, { neighbours, codec }).tell(1), lists],

@@ -57,7 +57,11 @@ export class UnknownNodeError extends HashingError {
   readonly id: string;
 
   constructor(id: string) {
-    super(`The placement has no node "${id}": check has(id) before you remove a node.`);
+    super(
+      typeof id === "string"
+        ? `The placement has no node "${id}": check has(id) before you remove a node.`
+        : "Pass the id of the node as a string, as in remove(node.id).",
+    );
     this.id = id;
   }
 

@@ -40,3 +40,7 @@ test("a hash that fails only for some keys still places them, with a warning", (
   }
   t.deepEqual(warnings, ["NaN", "undefined", "null", "a fraction"]);
 });
+
+test("a node in place of its id gets advice", (t) => {
+  t.throws(() => new HashRing(["a"]).remove({ id: "a" }), { message: /node\.id/ });
+});

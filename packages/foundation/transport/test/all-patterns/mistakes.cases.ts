@@ -138,3 +138,7 @@ test("mistakes: each pattern checks its host, and close() frees its channel", as
     await create(host, ...rest).close();
   }
 });
+
+test("mistakes: a codec's factory in place of the codec is named", (t) => {
+  t.throws(() => hostOf(t).transport.open("c", jsonCodec), refusal(/call it/));
+});

@@ -23,7 +23,9 @@ export interface HasCells {
 export function cellsOf(vector: HasCells): Cells {
   const found = vector?.cells;
   if (found === undefined)
-    throw new InvalidArgumentError("The argument must be a version vector. Create one with versionVector().");
+    throw new InvalidArgumentError(
+      "The argument must be a version vector. Create one with versionVector(), or from bytes with decodeVersionVector().",
+    );
   return found;
 }
 

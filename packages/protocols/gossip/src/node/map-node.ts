@@ -233,7 +233,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   async #write(key: string, value: Uint8Array | null, wait: Wait): Promise<void> {
     const { keyLengthMax } = this.#settings;
     if (typeof key !== "string" || key === "" || key.length > keyLengthMax)
-      throw new OptionError(`A key has 1 to ${keyLengthMax} characters.`);
+      throw new OptionError(`A key must be a string of 1 to ${keyLengthMax} characters.`);
     warnOfUnknown(value === null ? "delete" : "set", wait, ["timeoutMs", "signal"]);
     wait.signal?.throwIfAborted();
     if (this.#closed) throw new StoppedError({ cause: this.#host.failed.reason });
