@@ -235,7 +235,7 @@ export class CoordinatorNode implements Coordinator {
       // After a timeout, `ending` is the outcome that was known at that time. If it is undefined, the node has stopped.
       ending ??= coordinator.giveUp(id, "stopped", error);
     }
-    running.end();
+    running.end(ending?.status === "committed" ? this.#host : undefined);
     ending ??= { status: "in-doubt", transaction: id, reason: "The transaction was being decided." };
     return withResult(ending, ending.status === "committed" ? await result : undefined);
   }

@@ -2,7 +2,8 @@ import { type Clock, OptionError } from "@coterie/host";
 import type { TransactionId } from "../core/transaction-id.ts";
 import { EndedError } from "../errors.ts";
 import { withBeforeVote } from "../participants/before-vote.ts";
-import type { Perform, Target } from "../participants/participant.ts";
+import type { ParticipantHost, Perform, Target } from "../participants/participant.ts";
+import { warnOnce } from "../participants/warn-once.ts";
 
 /** The argument of the work function. */
 export interface Transaction {
@@ -32,6 +33,9 @@ export function sessionOf<Session>(target: Target<Session>, perform: Perform): S
 /** Carries out one operation at a participant, and counts it. */
 export type Operate = (target: Target<unknown>, operation: unknown) => Promise<unknown>;
 
+const tooLate =
+  "A transaction has committed without an operation that began after its function had returned. Await all work in the function: use for...of instead of forEach(async ...).";
+
 /** A transaction while its work function runs. */
 export class RunningTransaction implements Transaction {
   readonly id: TransactionId;
@@ -39,6 +43,8 @@ export class RunningTransaction implements Transaction {
   /** Created on first use, because aborting a signal takes about a tenth of a transaction's time. */
   #controller: AbortController | undefined;
   #ended = false;
+  /** Set once the transaction has committed. An operation that fails then was too late, and its caller may not notice. */
+  #committedOn: ParticipantHost | undefined;
   readonly #pending: Set<Promise<unknown>> = new Set();
   /** An operation has started since the last wait for a turn of the event loop began. */
   #wasActive = false;
@@ -87,6 +93,7 @@ export class RunningTransaction implements Transaction {
       (error: unknown) => {
         this.#pending.delete(result);
         this.failure ??= { target, error };
+        warnOnce(this.#committedOn, tooLate);
       },
     );
     return result;
@@ -115,7 +122,10 @@ export class RunningTransaction implements Transaction {
     conclude();
   }
 
-  end(): void {
+  /** `committedOn` is the node's host, if the transaction has committed. */
+  end(committedOn?: ParticipantHost): void {
+    this.#committedOn = committedOn;
+    if (this.failure !== undefined) warnOnce(committedOn, tooLate);
     this.#ended = true;
     this.#controller?.abort(new EndedError(this.id));
   }

@@ -100,6 +100,18 @@ test("a transaction that spans a restart is refused, even if another has met the
   t.like(outcome, { reason: "refused", error: { code: "COMMIT_UNAVAILABLE" } });
 });
 
+test("an operation that is too late for a commit causes a warning, and one after an abort does not", async (t) => {
+  for (const moment of ["voting", "committed", "aborted"]) {
+    const { world, run, warnings } = await shop();
+    await run(async (tx) => {
+      world.node("n1").coordinator.on("step", ({ state }) => state === moment && void tx.on(remote).put("bo", 2));
+      await tx.on(remote).put("ada", 1);
+      if (moment === "aborted") throw new Error("No.");
+    });
+    t.is(/forEach/.test(warnings.join()), moment !== "aborted");
+  }
+});
+
 test("tx.on refuses another node's participant, and accepts other handles of its own", async (t) => {
   const { world, run, performed, warnings } = await shop();
   const put = (target) => run((tx) => tx.on(target).put("ada", 1));
