@@ -104,7 +104,9 @@ test("an operation that is too late for a commit causes a warning, and one after
   for (const moment of ["voting", "committed", "aborted"]) {
     const { world, run, warnings } = await shop();
     await run(async (tx) => {
-      world.node("n1").coordinator.on("step", ({ state }) => state === moment && void tx.on(remote).put("bo", 2));
+      world
+        .node("n1")
+        .coordinator.on("step", ({ state }) => state === moment && void tx.on(remote).put("bo", 2));
       await tx.on(remote).put("ada", 1);
       if (moment === "aborted") throw new Error("No.");
     });
