@@ -75,7 +75,7 @@ function createRing({ note, isUp }: Context<Pointers>): Model<Ring, Pointers> {
         stabilizeIntervalMs: refreshMs,
         requestTimeoutMs: 1_000,
         timeoutMs: 20_000,
-      }) as Ring,
+      }) as Chord as Ring,
     observe({ neighbours: { before, after } }, id) {
       const lastLookup = lookups.findLast(({ path }) => path[0] === id) ?? null;
       return { state: { predecessor: before[0] ?? null, successors: after, lastLookup } };

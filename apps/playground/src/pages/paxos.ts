@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Closable, Host } from "@coterie/host";
 import { createSynod, type Synod } from "@coterie/paxos";
 import type { Color, Verdict } from "../recording.ts";
 import {
@@ -23,7 +23,7 @@ interface Proposal {
 }
 
 /** A synod also has `inspect`, for checks of invariants. */
-interface Inspected extends Synod<Color> {
+interface Inspected extends Synod<Color>, Closable {
   inspect(): { readonly acceptor: { readonly promised: Ballot; readonly accepted: Proposal | undefined } };
 }
 

@@ -1,6 +1,6 @@
+import { all, scene } from "@coterie/raft/test/beginning";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { all, scene } from "../../raft/test/support/beginning.ts";
 import { createPaxos, createSynod, OptionError } from "../src/index.ts";
 
 test("an agreement names its user's mistakes", (t) =>

@@ -1,9 +1,8 @@
 // Carries the queries of libraries such as Drizzle to a participant, and the driver's complete results back.
-import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 import { OptionError } from "@coterie/host";
-import { values } from "@coterie/state-machine";
 import { beforeVoteOf } from "./before-vote.ts";
 import type { Perform } from "./participant.ts";
+import { pack, unpack } from "./portable-query.ts";
 import type { PostgresOperation } from "./postgres/postgres-session.ts";
 
 export type DriverOptions = Readonly<Record<string, unknown>>;
@@ -30,10 +29,6 @@ const nested =
 const unreleased =
   "The work function has returned while a connection is still in use. Await every statement, and release every connection.";
 const beginning = /^\s*(?:BEGIN\b(?!\s+NOT\s+ATOMIC\b)|START\s+TRANSACTION\b)/i;
-
-// JSON would change dates and buffers, and cannot represent a bigint.
-export const pack = (value: unknown): string => base64Encode(values().encode(value));
-export const unpack = (text: string): unknown => values().decode(base64Decode(text));
 
 /** Fails an operation, so that the transaction aborts even if the library or the user catches the returned error. */
 export function refuse(perform: Perform, refusal: string): OptionError {

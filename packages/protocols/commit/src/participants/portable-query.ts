@@ -1,6 +1,11 @@
 // Carries the values of a query that JSON would change to another node: bytes, NaN and the infinities.
+import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 import { OptionError } from "@coterie/host";
-import { pack, unpack } from "./driver-query.ts";
+import { values as valueCodec } from "@coterie/state-machine";
+
+// JSON would change dates and buffers, and cannot represent a bigint.
+export const pack = (value: unknown): string => base64Encode(valueCodec().encode(value));
+export const unpack = (text: string): unknown => valueCodec().decode(base64Decode(text));
 
 interface Query {
   readonly text?: string | undefined;

@@ -21,6 +21,7 @@ import {
   type Session,
   type WriteTimes,
 } from "@coterie/log-engine";
+import type { openJournal } from "@coterie/storage";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 import { defaultLeaderOptions } from "../core/leader-options.ts";
@@ -34,7 +35,6 @@ import { AddVoterCalls } from "./membership/add-voter.ts";
 import { contactPeers, hasPeers } from "./membership/earlier-groups.ts";
 import { Membership, type MembershipParts } from "./membership/member-changes.ts";
 import { RemovalNotice } from "./membership/removal-notice.ts";
-import type { SharedParts } from "./open-member.ts";
 import {
   ElectionsWarning,
   joinWarning,
@@ -44,6 +44,16 @@ import {
   restoredFolderWarning,
 } from "./operator-warnings.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
+
+/** A journal that several groups share, and the function that deletes a member's records from the journal. */
+export interface SharedParts {
+  readonly open: typeof openJournal;
+  readonly destroy: () => Promise<void>;
+  readonly placement?: MemberPlacement;
+  readonly isOfCluster?: boolean;
+  /** How long a single founder listens for an earlier group of its own. Default: not at all. */
+  readonly listensMs?: (isFounder: boolean) => number;
+}
 
 /** The core ends a transfer that fails. This limit only ends the wait for news of the next leader. */
 const placingMsMax = 60_000;

@@ -1,21 +1,9 @@
 import { type Host, warnOfUnknown } from "@coterie/host";
 import { bootstrap, drawGroupId, openLog } from "@coterie/log-engine";
-import type { openJournal } from "@coterie/storage";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import type { LeaderOptions } from "../core/leader-options.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
-import type { MemberPlacement } from "./leader-placement.ts";
-import { ConsensusNode } from "./member.ts";
-
-/** A journal that several groups share, and the function that deletes a member's records from the journal. */
-export interface SharedParts {
-  readonly open: typeof openJournal;
-  readonly destroy: () => Promise<void>;
-  readonly placement?: MemberPlacement;
-  readonly isOfCluster?: boolean;
-  /** How long a single founder listens for an earlier group of its own. Default: not at all. */
-  readonly listensMs?: (isFounder: boolean) => number;
-}
+import { ConsensusNode, type SharedParts } from "./member.ts";
 
 /**
  * Starts this host's member of a group: reads its folder, restores the state machine and joins the group. Resolves before there
