@@ -29,7 +29,8 @@ test("single messages can be listed, inspected, rescheduled, retried and deleted
     const bad = await queue.put("bad", { priority: -1 });
     await queue.get();
     await (await queue.get()).reject({ reason: "no such address" });
-    await sleep(2_000);
+    // The estimate of the log time lags by the duration of the last commit.
+    await sleep(2_100);
     t.like(await a.inspect(held), { state: "held", heldBy: a.log.status().id, body: "k1" });
     const { dueInMs, ...info } = await a.inspect(bad);
     t.like(info, { state: "delayed", failures: 1, reason: "no such address" });

@@ -61,6 +61,8 @@ test("a node that joins uses its replica once that has caught up, and its calls 
   const { world, log, plan, write, events } = scene;
   t.deepEqual(events.splice(0), ["open", "destroy"]);
   await write();
+  // The new replica counts as behind only once its node has heard of the write.
+  await world.runFor(100);
   const answer = Promise.withResolvers();
   log.after = () => answer.promise;
   let result = null;
