@@ -2,11 +2,17 @@
 
 #define PACKED_MARKS(n) (MARK(n, 0) + (MARK(n, 1) << 6) + (MARK(n, 2) << 12) + (MARK(n, 3) << 18))
 
+byte recoveredLog, lastCommitted[NODES];
+
+/* A member that was not wiped stops when it hears from the recovered group, if that group lacks an entry that it has committed. */
+#define DIVERGES(m, unused) (term[m] >= latestRecovery && !CURRENT(last[m]) && !HOLDS(recoveredLog, lastCommitted[m]))
+
 /* What the real node says about itself. A restored node may remember a vote that the specification has dropped. */
 inline state(n, t, itsRole, log, itsStatus, config, itsMarks, members, itsCommit, voted, floor) {
   expect(term[n] == t && role[n] == itsRole && last[n] == log && status[n] == itsStatus && applied[n] == config &&
          PACKED_MARKS(n) == itsMarks && VOTERS(n, CONFIG(n)) + (outgoing[CONFIG(n)] << 4) == members &&
-         (COMMITTED(itsCommit) || isExcused) && (voted || !hasVoted[n]) && (itsStatus != COMPARED || furthest[n] == floor))
+         (COMMITTED(itsCommit) || isExcused) && (voted || !hasVoted[n]) && (itsStatus != COMPARED || furthest[n] == floor));
+  lastCommitted[n] = itsCommit
 }
 
 init {
@@ -34,8 +40,8 @@ init {
        :: kind == 17 -> compare(arg[0])
        :: kind == 18 -> catchUp(arg[0])
        :: kind == 19 -> restart(arg[0])
-       :: kind == 20 -> recover(arg[0], arg[1])
-       :: kind == 21 -> when(isExcused)  /* A node has stopped with an error. */
+       :: kind == 20 -> recover(arg[0], arg[1]); recoveredLog = entries
+       :: kind == 21 -> when(isExcused || SOME(DIVERGES, 0))  /* A node has stopped with an error. */
        fi
     od;
     skip
