@@ -101,7 +101,13 @@ test("a coordinator's log keeps each kind of record through compactions, repairs
       },
       membership(transaction, step) {
         const standing = { elected: step, attempt: 1, commit: true };
-        const value = { transaction, members: ["a", "b"], standing, decided: isLikely(0.5) };
+        const value = {
+          transaction,
+          members: ["a", "b"],
+          standing,
+          decided: isLikely(0.5),
+          unsure: step % 2 === 0,
+        };
         model.memberships.set(transaction, value);
         return value;
       },

@@ -31,8 +31,9 @@ test.serial(
     });
     await world.until(() => ended === 3 * count, 60_000);
     await world.runFor(5_000);
-    // Each of the two participants remembers recent outcomes and responses, to answer repeated requests.
-    t.true(mapsOf(count) - before <= 4);
+    // Each of the two participants remembers recent outcomes and responses, to answer repeated requests. The coordinator
+    // remembers its latest commits.
+    t.true(mapsOf(count) - before <= 5);
     t.is(world.node("n2").store.peek("x"), 3 * count - 2);
   },
 );
