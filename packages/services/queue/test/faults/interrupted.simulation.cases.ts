@@ -104,7 +104,7 @@ const others = {
   names: ({ queues }, wait) => queues.names(wait),
 };
 test("other interrupted calls leave nothing behind [slow]", async (t) => {
-  const world = await open("others");
+  const world = await open("other calls");
   for (const [i, [name, check]] of Object.entries(others).entries()) {
     const settled = { at: "n1", settleMs: 300, interruptions: [i % 2 ? "abort" : "timeout"] };
     const { call, prepare = fill } = typeof check === "function" ? { call: check } : check;
