@@ -4,6 +4,7 @@ export { DocumentCopyError, DocumentDeletedError, DocumentsFullError, RequestErr
 export type { DocumentHistory, SavedVersion, VersionRef } from "./history/interface.ts";
 export type { DocumentChange, Grant, HistoryOptions, ListOptions, ServeOptions, Visit } from "./options.ts";
 export { type DocumentServer, serveDocuments } from "./serve.ts";
+export type { DocumentHandle, DocumentOpener } from "./server/documents/handles.ts";
 export type {
   DocumentChanges,
   DocumentInfo,

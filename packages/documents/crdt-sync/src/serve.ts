@@ -9,6 +9,7 @@ import { chooseServeOptions, type ListOptions, type ServeOptions } from "./optio
 import type { Handlers } from "./server/connections/requests.ts";
 import { ClientSockets } from "./server/connections/upgrade.ts";
 import { Documents, otherServers } from "./server/documents/documents.ts";
+import { type ContentOf, type DocumentOpener, Handles } from "./server/documents/handles.ts";
 import {
   type DocumentChanges,
   type DocumentsPage,
@@ -75,7 +76,10 @@ export interface DocumentServer extends AsyncDisposable {
  * host's transport. Rejects with `OptionError`, with `ChannelInUseError` if this host already serves documents, and with disk
  * errors.
  */
-export async function serveDocuments(host: Host, options: ServeOptions = {}): Promise<DocumentServer> {
+export async function serveDocuments<Option extends ServeOptions["content"] = "text">(
+  host: Host,
+  options: ServeOptions & { readonly content?: Option } = {},
+): Promise<DocumentServer & DocumentOpener<ContentOf<Option>>> {
   const chosen = chooseServeOptions(options);
   // This channel carries no messages. It only reserves the name, so that no second server writes to the same journal.
   const claim = host.transport.open("crdt-sync/journal", bytesCodec);
@@ -97,8 +101,10 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
   const copier =
     documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll, reauthorize);
   const inventory = new Inventory(host.clock, documents);
+  const handles = new Handles(host, documents);
 
-  const server: DocumentServer = {
+  const server: DocumentServer & DocumentOpener<ContentOf<Option>> = {
+    open: (document, wait) => handles.open(document, wait),
     upgrade: (request, socket, head) => clients.upgrade(request, socket, head),
     // The program may keep the content, for example to listen to its changes.
     use: async (document, act) =>
@@ -134,6 +140,7 @@ export async function serveDocuments(host: Host, options: ServeOptions = {}): Pr
     async [Symbol.asyncDispose]() {
       stop?.();
       clients.close();
+      handles.close();
       await histories.close();
       copier?.close();
       await documents.close().finally(() => claim[Symbol.dispose]());

@@ -248,7 +248,7 @@ export class Documents {
     if (isImport) this.repairs.imports.set(name, update);
     try {
       await this.visit(name, async (shared) => {
-        const { applied, held } = shared.applyFromServer(update);
+        const { applied, held } = this.#peers.merge(shared, update);
         if (held > 0)
           throw new InvalidUpdateError(
             `it depends on changes that ${name} lacks, or has fields that cannot be skipped`,
@@ -289,7 +289,7 @@ export class Documents {
   async describe(name: string): Promise<{ name: string; bytes: number; clients: number }> {
     const { bytes } = await this.#summary(name);
     const shared = await this.#open.get(name)?.shared.catch(() => undefined);
-    return { name, bytes: bytes + this.#store.unsaved.bytes(name), clients: shared?.members ?? 0 };
+    return { name, bytes: bytes + this.#store.unsaved.bytes(name), clients: shared?.clients ?? 0 };
   }
 
   /** Logs a warning for the server's operator. */
@@ -349,7 +349,7 @@ export class Documents {
       },
       changedLate: () =>
         this.#host.warn?.(
-          `The document ${name} was changed after it was closed, so the change is not stored. Change it inside documents.use.`,
+          `The document ${name} was changed after it was closed, so the change is not stored. Change it inside documents.use, or inside change of a handle.`,
         ),
       presenceChanged: (replica) => this.#peers.presenceChanged(shared, replica),
       membersChanged: () => {
@@ -378,6 +378,7 @@ export class Documents {
     // The state of the disk is unknown until the process restarts and reads it.
     if (error instanceof JournalFailedError) this.#host.fail(error);
     this.loader.failures++;
+    shared.failure = error;
     if (!this.#drop(shared.name)) return;
     this.#host.warn?.(`The document ${shared.name} could not be stored: ${String(error)}`);
     this.#peers.remove(shared);

@@ -42,6 +42,9 @@ export class Loader {
   readonly #process: string;
   readonly #warned = new Set<string>();
   #openings = 0;
+  #usesWallClock = false;
+  readonly #nowMs = (): number =>
+    this.#usesWallClock ? Math.max(0, Math.floor(this.#host.clock.wall())) : 0;
 
   constructor(host: Host, store: DocumentStore, content: Chosen<ServeOptions>["content"], repairs: Repairs) {
     this.#host = host;
@@ -51,6 +54,17 @@ export class Loader {
     const { random } = nextOpening(host, "crdt-sync/replicas");
     this.#process = `${host.id}.${host.epoch}.${random.fork("crdt-sync/replicas").uint32().toString(36)}`;
     this.#packer = new Packer(host.clock);
+  }
+
+  /** Gives the time to the writes that `edit` makes to last-writer-wins registers. The server's other writes have no time. */
+  withWallClock<T>(edit: () => T): T {
+    const before = this.#usesWallClock;
+    this.#usesWallClock = true;
+    try {
+      return edit();
+    } finally {
+      this.#usesWallClock = before;
+    }
   }
 
   /** The content is not packed while `isHeld` returns true. */
@@ -64,6 +78,7 @@ export class Loader {
     const options = {
       replica: `${this.#process}.${opening}`,
       history: record !== undefined,
+      ...(kind !== "text" && { nowMs: this.#nowMs }),
     };
     let content: Content;
     try {

@@ -18,6 +18,12 @@ export interface Member {
   refuse(isFinal: boolean, code: string, reason: string): void;
 }
 
+/** A handle of the server's own program. It keeps the document open like a client, but has no copy and no replica id. */
+export interface Observer {
+  changed(): void;
+  closed(): void;
+}
+
 export interface Presence {
   readonly state: string;
   readonly user: string;
@@ -44,8 +50,11 @@ export class SharedDocument {
   /** Undefined if the server keeps no history of this document. */
   readonly recorder: Recorder | undefined;
   isClosed = false;
+  /** The error of the write that has closed the document. */
+  failure: unknown;
   readonly #hooks: DocumentHooks;
   readonly #members = new Map<string, Member>();
+  readonly #observers = new Set<Observer>();
   /** The members that read the compact encoding. */
   readonly #compact = new WeakSet<Sender>();
   /** Presence states by replica, of members here and on other servers. */
@@ -65,8 +74,22 @@ export class SharedDocument {
     return this.source.content;
   }
 
+  /** The number of clients and observers. */
   get members(): number {
+    return this.#members.size + this.#observers.size;
+  }
+
+  get clients(): number {
     return this.#members.size;
+  }
+
+  addObserver(observer: Observer): void {
+    this.#observers.add(observer);
+    if (this.members === 1) this.#hooks.membersChanged();
+  }
+
+  removeObserver(observer: Observer): void {
+    if (this.#observers.delete(observer) && this.members === 0) this.#hooks.membersChanged();
   }
 
   hasMember(replica: string): boolean {
@@ -93,7 +116,7 @@ export class SharedDocument {
     this.#members.set(replica, member);
     for (const [other, { state, user }] of this.#presences)
       if (other !== replica) member.presence(other, state, user);
-    if (this.#members.size === 1) this.#hooks.membersChanged();
+    if (this.members === 1) this.#hooks.membersChanged();
     return missing;
   }
 
@@ -101,7 +124,7 @@ export class SharedDocument {
     if (this.#members.get(member.replica) !== member) return;
     this.setMemberPresence(member, "");
     this.#members.delete(member.replica);
-    if (this.#members.size === 0) this.#hooks.membersChanged();
+    if (this.members === 0) this.#hooks.membersChanged();
   }
 
   /**
@@ -145,7 +168,10 @@ export class SharedDocument {
     this.source.close(this.#hooks.changedLate);
     this.recorder?.close();
     const members = [...this.#members.values()];
+    const observers = [...this.#observers];
     this.#members.clear();
+    this.#observers.clear();
+    for (const observer of observers) observer.closed();
     for (const member of members) member.refuse(isFinal, code, reason);
   }
 
@@ -198,5 +224,6 @@ export class SharedDocument {
   #broadcast(update: Uint8Array, portable: Uint8Array, from?: Sender): void {
     for (const member of this.#members.values())
       if (member !== from) member.update(this.#compact.has(member) ? update : portable);
+    for (const observer of this.#observers) observer.changed();
   }
 }

@@ -1,6 +1,7 @@
-import { type AntiEntropy, createAntiEntropy, Reader, type SyncSource, Writer } from "@coterie/crdt";
+import { type AntiEntropy, type ApplyReport, createAntiEntropy, Reader, Writer } from "@coterie/crdt";
 import { bytesCodec, type Channel, type Host } from "@coterie/node-kit";
 import type { Presence, SharedDocument } from "../documents/shared-document.ts";
+import { PushSource } from "./push-source.ts";
 
 const EXCHANGE = 0;
 const PRESENT = 1;
@@ -12,8 +13,9 @@ const NO_PRESENCE: Presence = { state: "", user: "" };
 interface SyncedDocument {
   readonly shared: SharedDocument;
   readonly exchange: AntiEntropy;
-  /** The update with all changes since the last push; null if there were several. */
-  unpushed?: Uint8Array | null | undefined;
+  readonly source: PushSource;
+  /** The exchange goes on until then, so that a handle's last change reaches the peers after the handle is closed. */
+  lingersUntilMs: number;
   receive: (from: string, message: Uint8Array) => void;
   /** Clients on other servers, and when they were last announced. An empty replica id stands for the server itself. */
   readonly remoteClients: Map<string, { readonly replica: string; readonly heardMs: number }>;
@@ -48,7 +50,14 @@ export class Peers {
 
   add(shared: SharedDocument): void {
     if (this.#channel === undefined) return;
-    const synced: Omit<SyncedDocument, "exchange"> = { shared, receive: () => {}, remoteClients: new Map() };
+    const source: PushSource = new PushSource(shared, () => exchange.changed());
+    const synced: Omit<SyncedDocument, "exchange"> = {
+      shared,
+      source,
+      lingersUntilMs: Number.NEGATIVE_INFINITY,
+      receive: () => {},
+      remoteClients: new Map(),
+    };
     const exchange = createAntiEntropy(this.#host, {
       channel: {
         send: (to, message) => this.#send(to, EXCHANGE, shared.name, (writer) => writer.raw(message)),
@@ -57,7 +66,7 @@ export class Peers {
           synced.receive = receiver;
         },
       },
-      source: sinceLastTaken(synced),
+      source,
       peers: [],
     });
     this.#documents.set(shared.name, Object.assign(synced, { exchange }));
@@ -68,11 +77,21 @@ export class Peers {
     this.#documents.delete(name);
   }
 
-  changed({ name }: SharedDocument, update: Uint8Array): void {
-    const synced = this.#documents.get(name);
+  changed(shared: SharedDocument, update: Uint8Array): void {
+    const synced = this.#documents.get(shared.name);
     if (synced === undefined) return;
-    synced.unpushed = synced.unpushed === undefined ? update : null;
-    synced.exchange.changed();
+    if (shared.members > shared.clients) {
+      synced.lingersUntilMs = this.#host.clock.now() + ANNOUNCE_MS;
+      // Gossip may have found a peer since the last announcement.
+      if (!synced.source.hasUnpushed) this.#updatePeers(synced);
+    }
+    synced.source.changed(update);
+  }
+
+  /** Applies an update that was copied from a peer or from a backup. */
+  merge(shared: SharedDocument, update: Uint8Array): ApplyReport {
+    const synced = this.#documents.get(shared.name);
+    return synced?.shared === shared ? synced.source.receive(update, true) : shared.applyFromServer(update);
   }
 
   /** Called when the first client has joined, or the last client has left. */
@@ -100,8 +119,9 @@ export class Peers {
     this.#channel?.[Symbol.dispose]();
   }
 
-  #updatePeers({ shared, exchange, remoteClients }: SyncedDocument): void {
-    exchange.peers = shared.members > 0 || remoteClients.size > 0 ? this.#servers() : [];
+  #updatePeers({ shared, exchange, remoteClients, lingersUntilMs }: SyncedDocument): void {
+    const isInUse = shared.members > 0 || remoteClients.size > 0 || this.#host.clock.now() < lingersUntilMs;
+    exchange.peers = isInUse ? this.#servers() : [];
   }
 
   #scheduleAnnouncement(): void {
@@ -142,6 +162,7 @@ export class Peers {
     const reader = new Reader(message);
     const [kind, name] = [reader.byte(), reader.text()];
     const synced = this.#documents.get(name);
+    if (kind === EXCHANGE && synced?.exchange.peers.includes(from) === false) this.#updatePeers(synced);
     // If the document is not open here, the other server's next announcement will open it.
     if (kind === EXCHANGE) synced?.receive(from, new Uint8Array(reader.raw(reader.left)));
     else if (kind === PRESENT) {
@@ -174,27 +195,4 @@ export class Peers {
     }
     this.#updatePeers(synced);
   }
-}
-
-/** Returns a source that treats changes by this server's clients as its own, so that other servers get them at once. */
-function sinceLastTaken(synced: Omit<SyncedDocument, "exchange">): SyncSource {
-  const { shared } = synced;
-  const { source } = shared;
-  let taken = source.version();
-  return {
-    version: () => source.version(),
-    take() {
-      // After a client has caught up without deltas, `since` returns all lattices.
-      const update = synced.unpushed ?? source.since(taken);
-      synced.unpushed = undefined;
-      taken = source.version();
-      return update;
-    },
-    since: (version) => source.since(version),
-    lacks: (version) => source.lacks(version),
-    apply: (update) => shared.applyFromServer(update).applied,
-    get pendingBytes() {
-      return source.pendingBytes;
-    },
-  };
 }
