@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
+import type { Text } from "@coterie/crdt";
 import { bytesCodec, type Host, OptionError, type Wait } from "@coterie/node-kit";
 import { Attachments, type ServerAttachments } from "./attachments/server.ts";
 import type { Content } from "./content.ts";
@@ -76,10 +77,19 @@ export interface DocumentServer extends AsyncDisposable {
  * host's transport. Rejects with `OptionError`, with `ChannelInUseError` if this host already serves documents, and with disk
  * errors.
  */
-export async function serveDocuments<Option extends ServeOptions["content"] = "text">(
+export function serveDocuments(
   host: Host,
-  options: ServeOptions & { readonly content?: Option } = {},
-): Promise<DocumentServer & DocumentOpener<ContentOf<Option>>> {
+  options?: ServeOptions & { readonly content?: "text" },
+): Promise<DocumentServer & DocumentOpener<Text>>;
+/** Serves documents with a schema. Their handles get their type from the option `content`. */
+export function serveDocuments<Option extends ServeOptions["content"]>(
+  host: Host,
+  options?: ServeOptions & { readonly content?: Option },
+): Promise<DocumentServer & DocumentOpener<ContentOf<Option>>>;
+export async function serveDocuments(
+  host: Host,
+  options: ServeOptions = {},
+): Promise<DocumentServer & DocumentOpener> {
   const chosen = chooseServeOptions(options);
   // This channel carries no messages. It only reserves the name, so that no second server writes to the same journal.
   const claim = host.transport.open("crdt-sync/journal", bytesCodec);
@@ -103,7 +113,7 @@ export async function serveDocuments<Option extends ServeOptions["content"] = "t
   const inventory = new Inventory(host.clock, documents);
   const handles = new Handles(host, documents);
 
-  const server: DocumentServer & DocumentOpener<ContentOf<Option>> = {
+  const server: DocumentServer & DocumentOpener = {
     open: (document, wait) => handles.open(document, wait),
     upgrade: (request, socket, head) => clients.upgrade(request, socket, head),
     // The program may keep the content, for example to listen to its changes.

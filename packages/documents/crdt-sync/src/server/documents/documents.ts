@@ -95,7 +95,7 @@ export class Documents {
     this.#vacancies = new Vacancies(host.clock);
     this.#peers = new Peers(host, this.servers, async (name, server) => {
       if (this.isDeleted(name)) this.tellDeleted(server, name);
-      else await this.use(name, () => {});
+      else await this.useOrFail(name, () => {});
     });
     this.deletion = new Deletion(host, this);
     this.deletion.resume();
@@ -123,7 +123,21 @@ export class Documents {
   }
 
   /** Opens a document and passes it to `act`. The document stays open while `act` runs or clients use it. */
-  async use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>, isClient = false): Promise<T> {
+  use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>, isClient = false): Promise<T> {
+    return this.#use(name, act, isClient, true);
+  }
+
+  /** Like `use`, but throws if the peers' changes cannot be stored, where `use` fetches them again and again. */
+  useOrFail(name: string, act: (shared: SharedDocument) => void): Promise<void> {
+    return this.#use(name, act, false, false);
+  }
+
+  async #use<T>(
+    name: string,
+    act: (shared: SharedDocument) => T | Promise<T>,
+    isClient: boolean,
+    retries: boolean,
+  ): Promise<T> {
     if (this.loss.error) await this.repairs.whenComplete();
     const open = await this.#hold(name, isClient);
     try {
@@ -131,7 +145,8 @@ export class Documents {
       // The server may have stopped, or a write may have failed, while the peers were asked.
       if (this.#isClosed) throw new DocumentsFullError();
       const shared = await open.shared;
-      return await (this.#isCurrent(name, open) ? act(shared) : this.use(name, act, isClient));
+      if (shared.failure !== undefined && !retries) throw shared.failure;
+      return await (this.#isCurrent(name, open) ? act(shared) : this.#use(name, act, isClient, retries));
     } finally {
       open.holders--;
       void this.#released(name, open);

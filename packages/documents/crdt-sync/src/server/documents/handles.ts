@@ -74,7 +74,7 @@ export class Handles {
     this.#open.add(handle);
     try {
       await timedCall(this.#host.clock, wait, `The opening of ${name}`, () =>
-        this.#documents.use(name, (shared) => handle.attach(shared)),
+        this.#documents.useOrFail(name, (shared) => handle.attach(shared)),
       );
     } catch (error) {
       close();
@@ -137,6 +137,8 @@ class Handle implements Observer {
     checkSynchronous("The callback of change", edit);
     if (this.#current().isClosed || this.#reopening) await this.#reopen();
     const shared = this.#current();
+    // A deletion closes the document only once the tombstone is on disk.
+    if (this.#documents.isDeleted(this.#name)) throw new DocumentDeletedError(this.#name);
     if (shared.isClosed) throw this.#notStored(shared);
     const { content } = shared;
     try {
