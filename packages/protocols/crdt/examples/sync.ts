@@ -1,5 +1,5 @@
-// Three documents on hosts of a simulated network that loses a third of all messages. Real hosts from
-// `createHost` work the same.
+// Three documents in memory discard their history, on a simulated network that loses a third of all messages.
+// To store and share a document, use `open` of @coterie/crdt-sync instead.
 import { createAntiEntropy, createDocument, documentSource, schema } from "@coterie/crdt";
 import { World } from "@coterie/simulation";
 import { bytesCodec } from "@coterie/transport";
@@ -12,11 +12,13 @@ const world = new World({
   nodes: ids,
   network: { loss: 0.33 },
   start(host) {
-    const document = createDocument(notes, { replica: host.id, members: ids });
+    const peers = ids.filter((id) => id !== host.id);
+    const replica = `${host.id} ${host.epoch}.${host.random.uint32()}`; // new at each start, even on an empty disk
+    const document = createDocument(notes, { replica, members: peers });
     const exchange = createAntiEntropy(host, {
       channel: host.transport.open("notes", bytesCodec, { lane: "bulk" }),
       source: documentSource(document, { forget: true }),
-      peers: ids.filter((id) => id !== host.id),
+      peers,
     });
     document.onChange(({ origin }) => origin === "local" && exchange.changed());
     return document;

@@ -1,6 +1,6 @@
 import { checkDuration, checkOptions } from "../arguments.ts";
 import { refuseAsync, syncResult } from "../callbacks.ts";
-import { CrdtError, HistoryForgottenError } from "../errors.ts";
+import { CrdtError, HistoryForgottenError, ReplicaReusedError } from "../errors.ts";
 import { type BytesChannel, type Closable, requireHost, type SyncHost } from "./channel.ts";
 import { createLongMessages, type LongMessages } from "./long/long-messages.ts";
 import type { SyncSource } from "./source.ts";
@@ -53,6 +53,8 @@ interface Peer {
   overdueMs: number | undefined;
   /** Requests without a reply since the peer's last message arrived. */
   unanswered: number;
+  /** Whether a reused replica id in its updates has been reported. The peer sends them again and again. */
+  isReported?: boolean;
 }
 
 const OPTIONS = [
@@ -244,6 +246,10 @@ class Exchange implements AntiEntropy {
       // Invalid bytes are the fault of the peer or the network, so count and drop them. Other errors are bugs.
       if (!(error instanceof CrdtError)) throw error;
       this.#counts.refused++;
+      if (error instanceof ReplicaReusedError && !peer.isReported) {
+        peer.isReported = true;
+        this.#host.warn?.(`An update from ${from} was rejected, so the replicas differ. ${error.message}`);
+      }
     }
     peer.unanswered = 0;
     if (kind !== ASK && peer.overdueMs !== undefined) {

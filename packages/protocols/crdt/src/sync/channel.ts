@@ -22,6 +22,8 @@ export interface SyncHost {
     /** From 0 to 1, exclusive. */
     float(): number;
   };
+  /** Shows a warning to the operator. */
+  warn?(text: string): void;
 }
 
 /** A handle that a program without `using` can close. */

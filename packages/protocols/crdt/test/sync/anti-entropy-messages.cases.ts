@@ -32,6 +32,28 @@ function exchanging(overrides = {}, options = {}) {
   };
 }
 
+test("a reused replica id gets one warning, and other rejected updates get none", (t) => {
+  const [first, second] = ["Hello", "Good morning"].map((title) => {
+    const document = createDocument(schema.map({ title: schema.text() }), { replica: "a 1" });
+    document.root.title.insert(0, title);
+    return document;
+  });
+  const reused = second.takeUpdate();
+  for (const [update, count] of [
+    [reused, 1],
+    [Uint8Array.of(7), 0],
+  ]) {
+    const { host, say, exchange } = exchanging({ apply: () => first.apply(update) });
+    const warnings = [];
+    host.warn = (text) => warnings.push(text);
+    say("update");
+    say("update");
+    t.is(exchange.metrics().refused, 2);
+    t.is(warnings.length, count);
+    for (const text of warnings) t.regex(text, /from a .*"a 1" was used by two writers/);
+  }
+});
+
 test("a request always gets a reply, and a reply never gets a version", (t) => {
   for (const [kind, hasNews, lacks, wanted] of [
     ["ask", false, false, ["tell"]],
