@@ -615,6 +615,9 @@ importers:
       '@coterie/crdt':
         specifier: workspace:^
         version: link:../../packages/protocols/crdt
+      '@coterie/crdt-sync':
+        specifier: workspace:^
+        version: link:../../packages/documents/crdt-sync
       '@coterie/dht':
         specifier: workspace:^
         version: link:../../packages/protocols/dht

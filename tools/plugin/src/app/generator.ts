@@ -14,7 +14,7 @@ export interface AppOptions {
 const catalog: Readonly<Record<string, { readonly does: string; readonly imports?: readonly string[] }>> = {
   transport: { does: "calls a method on another node" },
   clocks: { does: "orders a call and its answer with vector clocks" },
-  crdt: { does: "replicates a set without coordination", imports: ["storage"] },
+  crdt: { does: "replicates a set without coordination", imports: ["crdt-sync"] },
   gossip: { does: "finds out which nodes are alive" },
   hashing: { does: "picks the node that owns a key" },
   commit: { does: "moves money between the nodes' accounts with two-phase commit" },
