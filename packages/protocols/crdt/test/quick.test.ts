@@ -36,3 +36,4 @@ import "./kernel/state-codec.cases.ts";
 import "./document/exchange/costs.cases.ts";
 import "./document/schema/schema-changes.cases.ts";
 import "./callbacks.cases.ts";
+import "./kernel/several-mutators.cases.ts";

@@ -2,6 +2,7 @@ import { checkCount } from "../arguments.ts";
 import { getOrCreate } from "../collections.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { readEntries, text, writeEntries } from "../kernel/codec.ts";
+import { reported } from "../kernel/collect.ts";
 import { type Lattice, productOf } from "../kernel/lattice.ts";
 import { count, sum, type Tally, tally } from "../kernel/tally.ts";
 import { checkReplicaId } from "../sequence/replicas.ts";
@@ -55,7 +56,7 @@ export const boundedCounter: BoundedCounterType = {
   increment: (state, replica, by = 1) => give(state, replica, replica, by),
   decrement(state, replica, by = 1) {
     checkRights(replica, by, rights(state, replica));
-    return { given: new Map(), spent: count(state.spent, replica, by) };
+    return reported(state, { given: new Map(), spent: count(state.spent, replica, by) });
   },
   transfer(state, from, to, amount) {
     if (from === to) throw new InvalidArgumentError("Rights can only be transferred to another replica.");
@@ -91,5 +92,5 @@ export function checkRights(replica: string, amount: number, rights: number): vo
 
 function give(state: BoundedCounter, from: string, to: string, amount: number): BoundedCounter {
   const row = getOrCreate(state.given, from, tally.bottom);
-  return { given: new Map([[from, count(row, to, amount)]]), spent: new Map() };
+  return reported(state, { given: new Map([[from, count(row, to, amount)]]), spent: new Map() });
 }

@@ -1,3 +1,4 @@
+import { reported } from "../kernel/collect.ts";
 import type { Lattice } from "../kernel/lattice.ts";
 import { count, sum, type Tally, tally } from "../kernel/tally.ts";
 
@@ -11,6 +12,6 @@ export interface GCounterType extends Lattice<Tally> {
 export const gCounter: GCounterType = {
   ...tally,
   name: "g-counter",
-  increment: (state, replica, by = 1) => count(state, replica, by),
+  increment: (state, replica, by = 1) => reported(state, count(state, replica, by)),
   value: sum,
 };

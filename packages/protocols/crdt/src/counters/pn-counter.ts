@@ -1,3 +1,4 @@
+import { reported } from "../kernel/collect.ts";
 import { type Lattice, productOf } from "../kernel/lattice.ts";
 import { count, sum, type Tally, tally } from "../kernel/tally.ts";
 
@@ -20,7 +21,9 @@ export interface PNCounterType extends Lattice<PNCounter> {
  */
 export const pnCounter: PNCounterType = {
   ...productOf<PNCounter>("pn-counter", { up: tally, down: tally }),
-  increment: (state, replica, by = 1) => ({ up: count(state.up, replica, by), down: new Map() }),
-  decrement: (state, replica, by = 1) => ({ up: new Map(), down: count(state.down, replica, by) }),
+  increment: (state, replica, by = 1) =>
+    reported(state, { up: count(state.up, replica, by), down: new Map() }),
+  decrement: (state, replica, by = 1) =>
+    reported(state, { up: new Map(), down: count(state.down, replica, by) }),
   value: (state) => sum(state.up) - sum(state.down),
 };

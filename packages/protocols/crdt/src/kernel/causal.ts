@@ -10,6 +10,7 @@ import {
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError, LimitExceededError } from "../errors.ts";
+import { reported } from "./collect.ts";
 import { checkContext, decodeCausalContext, encodeCausalContext } from "./context.ts";
 import { DotColumns } from "./dot-columns.ts";
 import type { Lattice } from "./lattice.ts";
@@ -108,6 +109,7 @@ export function causal<Store>(name: string, dots: DotStore<Store>): CausalLattic
       const known = state.context.snapshot();
       mergeContext(state, context);
       state.store = dots.join(state.store, known, store, context);
+      if ("sharesContext" in state) reported<Causal<Store>>(state, other);
     },
     readToMerge(state, reader) {
       const context = readContext(reader);
@@ -180,7 +182,7 @@ export function replace<Store>(
 ): Causal<Store> {
   state.store = store;
   for (const { id, counter } of events) state.context.add(id, counter);
-  return new Delta(delta, events);
+  return reported(state, new Delta(delta, events));
 }
 
 /** Merges a delta with these events into the state, and returns it. */
@@ -190,8 +192,29 @@ export function apply<Store>(
   store: Store,
   events: readonly Dot[],
 ): Causal<Store> {
-  const delta = new Delta(store, events);
-  return replace(state, dots.join(state.store, state.context, store, delta.context), events, store);
+  let joined = state.store;
+  for (const { context } of slicesOf(dots, new Delta(store, events)))
+    joined = dots.join(joined, state.context, store, context);
+  return replace(state, joined, events, store);
+}
+
+/** A context has room for this number of events, however scattered they are. */
+const SLICE_EVENTS = 16_384;
+
+/** Splits a removal whose events have too many gaps for one context. Any other delta stays whole. */
+export function slicesOf<Store>(dots: DotStore<Store>, delta: Causal<Store>): Causal<Store>[] {
+  const events = eventsOf(delta);
+  if (!Array.isArray(events) || events.length <= SLICE_EVENTS || !dots.isBottom(delta.store)) return [delta];
+  try {
+    contextWith(events);
+    return [delta];
+  } catch (error) {
+    if (!(error instanceof TooLargeError)) throw error;
+    return Array.from(
+      { length: Math.ceil(events.length / SLICE_EVENTS) },
+      (_, at) => new Delta(dots.bottom(), events.slice(at * SLICE_EVENTS, (at + 1) * SLICE_EVENTS)),
+    );
+  }
 }
 
 /** A delta that creates its context on demand, because most deltas of local changes are never read. */

@@ -47,7 +47,7 @@ export function normalizeKey<K extends Key>(codec: Codec<K>, key: K): K {
   if (key === undefined)
     throw new InvalidArgumentError(
       "The set element or map key is missing. Outside documents, the replica's id comes first, " +
-        'as in add(state, "ann", "draft").',
+        'as in add(state, "ann", "draft"), but only for orSet.add, removeWinsSet and lwwMap.',
     );
   const taken = normalizeValue(codec, key);
   if (!["string", "number", "boolean"].includes(typeof taken))

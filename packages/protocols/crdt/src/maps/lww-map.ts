@@ -9,6 +9,7 @@ import {
   readWith,
   writeEntries,
 } from "../kernel/codec.ts";
+import { reported } from "../kernel/collect.ts";
 import type { Lattice } from "../kernel/lattice.ts";
 import { normalizeKey, normalizeValue } from "../kernel/normalize.ts";
 import { OrderedLookup } from "../kernel/ordered-lookup.ts";
@@ -39,7 +40,7 @@ export function lwwMap<K extends Key, V>(key: Codec<K>, value: Codec<V>): LWWMap
     const stamp = stampAfter(state.get(taken), replica, time);
     const entry = { time: stamp.time, replica, value: written };
     state.set(taken, entry);
-    return new Map([[taken, entry]]);
+    return reported(state, new Map([[taken, entry]]));
   };
   const readEntry = (reader: Reader): Stamped<V | undefined> => {
     const { time, replica } = readStamp(reader);

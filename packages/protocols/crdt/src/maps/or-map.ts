@@ -3,6 +3,7 @@ import { refuseAsync, syncResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { type Causal, type CausalType, causal, Delta, eventsOf, replace } from "../kernel/causal.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
+import { collect, joinDeltas, reported } from "../kernel/collect.ts";
 import { type DotMap, dotMap } from "../kernel/dot-map.ts";
 import { copy } from "../kernel/lattice.ts";
 import { normalizeKey } from "../kernel/normalize.ts";
@@ -11,7 +12,8 @@ export type ORMap<K extends Key, Store> = Causal<DotMap<K, Store>>;
 
 export interface ORMapType<K extends Key, Store> extends CausalType<DotMap<K, Store>> {
   /**
-   * Changes the value under a key with a mutator of the value's type; returns the delta. Creates the value if there is none.
+   * Changes the value under a key with mutators of the value's type; returns one delta for all of them. Creates the value if
+   * there is none. `change` returns the last mutator's delta, or the value.
    * Example: `map.update(state, "votes", (votes) => counter.add(votes, replica, 1))`.
    */
   update(state: ORMap<K, Store>, key: K, change: (value: Causal<Store>) => Causal<Store>): ORMap<K, Store>;
@@ -52,6 +54,34 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
       return "sharesContext" in state ? new Delta(store, [...eventsOf(change)]) : copy(lattice, state);
     }
   };
+  /** The delta for all changes to a value. The value itself is no delta: its context would remove all other keys. */
+  const joined = (
+    state: ORMap<K, Store>,
+    name: K,
+    value: Causal<Store>,
+    deltas: readonly Causal<Store>[],
+  ): ORMap<K, Store> => {
+    const delta = joinDeltas(values, value, deltas);
+    if (delta === value) return "sharesContext" in state ? state : copy(lattice, state);
+    const { store } = delta;
+    return deltaOf(state, values.dots.isBottom(store) ? new Map() : new Map([[name, store]]), delta);
+  };
+  /** Whether the function passed to `update` has returned a delta, rather than the value. Throws if it is neither. */
+  const isDelta = (returned: Causal<Store>, value: Causal<Store>, hasOtherKeys: boolean): boolean => {
+    if (returned instanceof Delta) return true;
+    if (syncResult("The function passed to update", returned)?.context === undefined)
+      throw new InvalidArgumentError(
+        "The function passed to update must return the delta of the value's mutator. Its changes were kept here.",
+      );
+    if (returned.context === value.context && returned.store === value.store) return false;
+    if (!returned.context.includes(value.context)) return true;
+    if (values.dots.equals(returned.store, value.store)) return false;
+    if (!hasOtherKeys) return true;
+    throw new InvalidArgumentError(
+      "The function passed to update returned another state, which would remove all other keys. Apply the mutators to the " +
+        "value that the function receives, and return the last delta.",
+    );
+  };
   return {
     ...lattice,
     dots,
@@ -60,25 +90,32 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
       const taken = normalizeKey(key, name);
       // The flag tells mutators that the context also has the events of other keys.
       const value = { store: get(state, taken).store, context: state.context, sharesContext: true };
-      const delta = change(value);
-      if (values.dots.isBottom(value.store)) state.store.delete(taken);
-      else state.store.set(taken, value.store);
-      if (
-        !(delta instanceof Delta) &&
-        syncResult("The function passed to update", delta)?.context === undefined
-      )
-        throw new InvalidArgumentError(
-          "The function passed to update must return the delta of the value's mutator. Its changes were kept here.",
-        );
-      const { store } = delta;
-      return deltaOf(state, values.dots.isBottom(store) ? new Map() : new Map([[taken, store]]), delta);
+      const deltas: Causal<Store>[] = [];
+      let isStored = false;
+      const store = (): void => {
+        isStored = true;
+        if (values.dots.isBottom(value.store)) state.store.delete(taken);
+        else state.store.set(taken, value.store);
+      };
+      try {
+        const returned = collect<Causal<Store>>(value, deltas, change);
+        store();
+        const hasOtherKeys = state.store.size > (state.store.has(taken) ? 1 : 0);
+        if (isDelta(returned, value, hasOtherKeys) && !deltas.includes(returned)) deltas.push(returned);
+      } catch (error) {
+        // Sets, maps and trees change in place, so their changes remain, and the peers need them.
+        if (state.store.get(taken) === value.store) store();
+        if (isStored && deltas.length > 0) reported(state, joined(state, taken, value, deltas));
+        throw error;
+      }
+      return reported(state, joined(state, taken, value, deltas));
     },
     remove(state, name) {
       const before = state.store.get(name);
       if (before === undefined) return replace(state, state.store, [], new Map());
       state.store.delete(name);
       const removal = new Delta(values.dots.bottom(), [...values.dots.dots(before)]);
-      return deltaOf(state, new Map([[name, removal.store]]), removal);
+      return reported(state, deltaOf(state, new Map([[name, removal.store]]), removal));
     },
     has: (state, name) => state.store.has(name),
     keys: (state) => [...state.store.keys()],

@@ -3,6 +3,7 @@ import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { CorruptBytesError, InvalidArgumentError } from "../errors.ts";
 import { boolean, type Codec, checkedCodec, readWith } from "../kernel/codec.ts";
+import { reported } from "../kernel/collect.ts";
 import type { Lattice } from "../kernel/lattice.ts";
 import { normalizeValue } from "../kernel/normalize.ts";
 import { checkReplicaId } from "../sequence/replicas.ts";
@@ -57,7 +58,7 @@ export function lwwRegister<T>(codec: Codec<T>): LWWRegisterType<T> {
     set(state, replica, value, time) {
       const entry = { ...stampAfter(state.entry, replica, time), value: normalizeValue(codec, value) };
       state.entry = entry;
-      return { entry };
+      return reported(state, { entry });
     },
     value: (state) => state.entry?.value,
   };

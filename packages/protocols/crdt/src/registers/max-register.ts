@@ -1,4 +1,5 @@
 import { number } from "../kernel/codec.ts";
+import { reported } from "../kernel/collect.ts";
 import type { Lattice } from "../kernel/lattice.ts";
 import { normalizeValue } from "../kernel/normalize.ts";
 
@@ -45,7 +46,7 @@ function extremeRegister(
     set(state, value) {
       const taken = normalizeValue(number, value);
       state.value = pick(state.value, taken);
-      return { value: taken };
+      return reported(state, { value: taken });
     },
   };
 }

@@ -1,4 +1,5 @@
 import { type Codec, checkedCodec, type Key, readEach, writeEntries } from "../kernel/codec.ts";
+import { reported } from "../kernel/collect.ts";
 import type { Lattice } from "../kernel/lattice.ts";
 import { normalizeKey } from "../kernel/normalize.ts";
 
@@ -38,7 +39,7 @@ export function gSet<T extends Key>(codec: Codec<T>): GSetType<T> {
     add(state, element) {
       const taken = normalizeKey(codec, element);
       state.add(taken);
-      return new Set([taken]);
+      return reported(state, new Set([taken]));
     },
   };
 }

@@ -1,5 +1,6 @@
 import { type Causal, type CausalType, causal, replace } from "../kernel/causal.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
+import { reported } from "../kernel/collect.ts";
 import { nextDot } from "../kernel/context.ts";
 import { type DotMap, dotMap } from "../kernel/dot-map.ts";
 import { type DotSet, dotSet } from "../kernel/dot-set.ts";
@@ -45,7 +46,7 @@ export function orSet<T extends Key>(codec: Codec<T>): ORSetType<T> {
         return replace(state, dots.bottom(), [...dots.dots(state.store)], dots.bottom());
       // All events seen so far are removed, so the delta is the whole context. It is small, because it has few ranges.
       state.store = dots.bottom();
-      return { store: dots.bottom(), context: state.context.snapshot().toMutable() };
+      return reported(state, { store: dots.bottom(), context: state.context.snapshot().toMutable() });
     },
     has,
     values: (state) => [...state.store.keys()].filter((element) => has(state, element)),

@@ -1,4 +1,4 @@
-import { type Causal, type CausalType, causal, replace } from "../kernel/causal.ts";
+import { type Causal, type CausalType, causal, type DotStore, replace } from "../kernel/causal.ts";
 import { boolean, type Codec, type Key } from "../kernel/codec.ts";
 import { nextDot } from "../kernel/context.ts";
 import { type DotMap, dotMap } from "../kernel/dot-map.ts";
@@ -16,12 +16,23 @@ export interface RemoveWinsSetType<T extends Key> extends CausalType<DotMap<T, M
   values(state: RemoveWinsSet<T>): T[];
 }
 
+/** The general join of maps compares the contexts, which would cost O(gaps) for each element of the set. */
+const joinMarks: DotStore<Marks>["join"] = (store, context, other, otherContext) => {
+  for (const added of [false, true]) {
+    if (!store.has(added) && !other.has(added)) continue;
+    const joined = dotSet.join(store.get(added) ?? [], context, other.get(added) ?? [], otherContext);
+    if (joined.length > 0) store.set(added, joined);
+    else store.delete(added);
+  }
+  return store;
+};
+
 /**
  * A set in which a removal wins over a concurrent addition. Use it for permissions and deny lists. A removal is an event that
  * remains until a later addition has seen it (Almeida et al. 2018, section 7.3).
  */
 export function removeWinsSet<T extends Key>(codec: Codec<T>): RemoveWinsSetType<T> {
-  const marks = dotMap(boolean, dotSet);
+  const marks: DotStore<Marks> = { ...dotMap(boolean, dotSet), join: joinMarks };
   const dots = dotMap(codec, marks);
   const mark = (state: RemoveWinsSet<T>, replica: string, element: T, added: boolean): RemoveWinsSet<T> => {
     const taken = normalizeKey(codec, element);

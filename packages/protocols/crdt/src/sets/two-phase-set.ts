@@ -1,4 +1,5 @@
 import type { Codec, Key } from "../kernel/codec.ts";
+import { reported } from "../kernel/collect.ts";
 import { type Lattice, productOf } from "../kernel/lattice.ts";
 import { gSet } from "./g-set.ts";
 
@@ -23,8 +24,9 @@ export function twoPhaseSet<T extends Key>(codec: Codec<T>): TwoPhaseSetType<T> 
   const half = gSet(codec);
   return {
     ...productOf<TwoPhaseSet<T>>("two-phase-set", { added: half, removed: half }),
-    add: (state, element) => ({ added: half.add(state.added, element), removed: new Set() }),
-    remove: (state, element) => ({ added: new Set(), removed: half.add(state.removed, element) }),
+    add: (state, element) => reported(state, { added: half.add(state.added, element), removed: new Set() }),
+    remove: (state, element) =>
+      reported(state, { added: new Set(), removed: half.add(state.removed, element) }),
     has: (state, element) => state.added.has(element) && !state.removed.has(element),
     values: (state) => [...state.added].filter((element) => !state.removed.has(element)),
   };

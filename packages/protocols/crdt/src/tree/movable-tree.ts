@@ -1,7 +1,8 @@
 import { describe } from "../arguments.ts";
 import { InvalidArgumentError } from "../errors.ts";
-import { apply, type Causal, type CausalType, causal, replace } from "../kernel/causal.ts";
+import { apply, type Causal, type CausalType, causal, replace, slicesOf } from "../kernel/causal.ts";
 import { nextDot } from "../kernel/context.ts";
+import { copy } from "../kernel/lattice.ts";
 import { stampAfter } from "../registers/lww-register.ts";
 import { positionAt, type TreePlace } from "./chosen-place.ts";
 import { type Destination, type Move, MoveLog, treeRoot } from "./move-log.ts";
@@ -82,7 +83,8 @@ export const movableTree: MovableTreeType = {
       throw new InvalidArgumentError(`A time must be an integer of at least 0, not ${upTo}.`);
     // Always keep the latest move. Its time ensures that new moves are later.
     const idle = state.store.idle(upTo).filter(({ time }) => time < state.store.time);
-    return apply(moves, state, new MoveLog(), idle);
+    const delta = apply(moves, state, new MoveLog(), idle);
+    return "sharesContext" in state || slicesOf(moves, delta).length === 1 ? delta : copy(movableTree, state);
   },
   time: (state) => state.store.time,
   moves: (state) =>

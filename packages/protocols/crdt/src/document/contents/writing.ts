@@ -52,6 +52,8 @@ export class Writing extends UndoSteps<Step> {
   #edited: SequencePart[] = [];
   #changed: [Entry, Causal<unknown>][] = [];
   #inverses: (() => void)[] = [];
+  /** The earlier batches of deltas in a long transaction. */
+  #batches: Deltas[] = [];
   #ids = 0;
   /** Whether the transaction that is ending joins the previous undo step. */
   #joinsLast = false;
@@ -227,16 +229,17 @@ export class Writing extends UndoSteps<Step> {
     inverse: (() => void) | undefined,
   ): void {
     const delta = mutate(opened(entry));
+    if (entry.delta !== undefined && !this.contents.lattices.addToBatch(entry, delta)) this.#endBatch();
     if (entry.delta === undefined) {
       entry.delta = delta;
       this.#changed.push([entry, delta]);
-    } else entry.shape.leaf!.type.merge(entry.delta, delta);
+    }
     this.#events.touch(entry);
     if (this.stepsMax > 0 && inverse !== undefined) this.#inverses.push(inverse);
   }
 
   #commit(): void {
-    const [edited, deltas, inverses] = [this.#edited, this.#takeDeltas(), this.#inverses];
+    const [edited, changes, inverses] = [this.#edited, this.#takeChanges(), this.#inverses];
     this.#edited = [];
     this.#inverses = [];
     this.#ids = 0;
@@ -247,11 +250,11 @@ export class Writing extends UndoSteps<Step> {
       this.#joinsLast = !this.#isIgnored && this.joinsLast();
     } finally {
       // The content has already changed, so the history must follow even if one of these callbacks throws.
-      this.#record(edited, deltas, inverses);
+      this.#record(edited, changes, inverses);
     }
   }
 
-  #record(edited: readonly SequencePart[], deltas: Deltas, inverses: Step["inverses"]): void {
+  #record(edited: readonly SequencePart[], changes: readonly Deltas[], inverses: Step["inverses"]): void {
     const sequences = new Set<SequencePart>();
     for (const part of edited) {
       const before = part.editedFrom;
@@ -264,7 +267,7 @@ export class Writing extends UndoSteps<Step> {
       if (part.isFilling) this.#events.filled(part);
       part.isFilling = part.isCollecting = false;
     }
-    if (deltas.length > 0) this.#history().addLatticeChanges(this.replica, 1, Change.of(deltas));
+    for (const deltas of changes) this.#history().addLatticeChanges(this.replica, 1, Change.of(deltas));
     // An undo without effect is still recorded, so that it can be redone.
     if (this.isTracked && !this.#isIgnored && (sequences.size + inverses.length > 0 || this.mode !== "edit"))
       this.addStep({ sequences, inverses }, this.#joinsLast ? joined : undefined);
@@ -274,11 +277,18 @@ export class Writing extends UndoSteps<Step> {
     this.#events.raise("local");
   }
 
-  #takeDeltas(): Deltas {
-    const deltas = this.#changed;
-    for (const [entry] of deltas) entry.delta = undefined;
+  #endBatch(): void {
+    for (const [entry] of this.#changed) entry.delta = undefined;
+    this.#batches.push(this.#changed);
     this.#changed = [];
-    return deltas;
+  }
+
+  #takeChanges(): Deltas[] {
+    if (this.#changed.length === 0) return [];
+    this.#endBatch();
+    const batches = this.#batches;
+    this.#batches = [];
+    return this.contents.lattices.changesOf(batches);
   }
 }
 

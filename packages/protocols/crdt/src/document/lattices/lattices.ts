@@ -9,11 +9,12 @@ import { Writer } from "../../bytes/writer.ts";
 import { CorruptBytesError } from "../../errors.ts";
 import { type Causal, Delta, eventsOf } from "../../kernel/causal.ts";
 import { decodeCausalContext } from "../../kernel/context.ts";
-import { readDot } from "../../kernel/dots.ts";
+import { compareDots, readDot } from "../../kernel/dots.ts";
 import { Entry, visit, visitInOrder } from "../entries/entry.ts";
 import { UnknownPartError } from "../entries/key-lookup.ts";
 import { KeyReader } from "../entries/key-reader.ts";
 import type { Shape } from "../schema/shape.ts";
+import { addToBatch, changesOf } from "./batches.ts";
 import { SharedContext } from "./shared-context.ts";
 
 /** Maximum number of events that are compared one by one. */
@@ -46,7 +47,17 @@ export class Lattices {
     this.top = new Entry(undefined, "", shape, this.#context);
   }
 
+  /** Transactions reach this function and the next through this class, so that bundles without lattices omit them. */
+  addToBatch(entry: Entry, delta: Causal<unknown>): boolean {
+    return addToBatch(entry, delta);
+  }
+
+  changesOf(batches: readonly Deltas[]): Deltas[] {
+    return changesOf(batches);
+  }
+
   apply(deltas: Deltas): void {
+    const seen: Dot[] = [];
     for (const [at, delta] of deltas) {
       const entry = opened(at.attached());
       const dots = entry.shape.dots!;
@@ -55,8 +66,10 @@ export class Lattices {
         dots.joinFew !== undefined && events.length <= FEW
           ? dots.joinFew(entry.store, this.#context, delta.store, events)
           : dots.join(entry.store, this.#context, delta.store, delta.context);
-      for (const { id, counter } of events) this.#context.add(id, counter);
+      for (const event of events) seen.push(event);
     }
+    // In the order of their entries, the events of a long transaction would leave too many gaps on the way.
+    for (const { id, counter } of seen.sort(compareDots)) this.#context.add(id, counter);
   }
 
   /** Reads a complete state into an empty document. If this throws, discard the document. */

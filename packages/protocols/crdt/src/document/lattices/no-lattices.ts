@@ -22,6 +22,14 @@ export class NoLattices implements AnyLattices {
     this.top = new Entry(undefined, "", shape, { isEmpty: true } as MutableCausalContext);
   }
 
+  addToBatch(): boolean {
+    return false;
+  }
+
+  changesOf(): never[] {
+    return [];
+  }
+
   apply(): void {}
 
   merge(): Entry[] {

@@ -1,3 +1,4 @@
+import { CrdtError } from "../../errors.ts";
 import { apply, type Causal } from "../../kernel/causal.ts";
 import { type Codec, compareKeys, type Key } from "../../kernel/codec.ts";
 import { normalizeKey } from "../../kernel/normalize.ts";
@@ -119,8 +120,8 @@ export function strictSetLeaf<T extends Key>(set: RemoveWinsSetType<T>): Leaf<Se
       const isFree = (value: T): boolean => isOwn(state.store.get(value)?.get(false) ?? [], replica);
       addMissing(view, values.filter(isFree));
     },
-    view: (cell: Cell<RemoveWinsSet<T>>) =>
-      setView(cell, {
+    view(cell: Cell<RemoveWinsSet<T>>) {
+      const view = setView<RemoveWinsSet<T>, T>(cell, {
         add: (state, element, replica) => set.add(state, replica, element),
         remove: (state, element, replica) => set.remove(state, replica, element),
         forget: (state, element) =>
@@ -129,8 +130,45 @@ export function strictSetLeaf<T extends Key>(set: RemoveWinsSetType<T>): Leaf<Se
         has: set.has,
         values: set.values,
         isOwn: (state, element, replica) => isOwn(state.store.get(element)?.get(true) ?? [], replica),
-      }),
+      });
+      const remove = view.delete;
+      view.delete = (element) => (view.has(element) ? remove(element) : removeAbsent(cell, set, element));
+      return view;
+    },
   };
+}
+
+/** Records a removal that must win over additions that have not arrived. Undo withdraws a first removal, and adds nothing. */
+function removeAbsent<T extends Key>(
+  cell: Cell<RemoveWinsSet<T>>,
+  set: RemoveWinsSetType<T>,
+  element: T,
+): void {
+  const withdraw = (): void => {
+    const own =
+      cell.state.store
+        .get(element)
+        ?.get(false)
+        ?.filter(({ id }) => id === cell.replica) ?? [];
+    if (own.length === 0) return;
+    cell.change(
+      (state) => apply(set.dots, state, new Map([[element, new Map()]]), own),
+      () => removeAbsent(cell, set, element),
+    );
+  };
+  let delta: RemoveWinsSet<T> | undefined;
+  try {
+    cell.change(
+      (state) => {
+        delta = set.remove(state, cell.replica, element);
+        return delta;
+      },
+      cell.state.store.has(element) ? undefined : withdraw,
+    );
+  } catch (error) {
+    // As in an `orSet`, there is nothing to remove if the element is invalid, or if the set's item is missing.
+    if (delta !== undefined || !(error instanceof CrdtError)) throw error;
+  }
 }
 
 function addMissing<T extends Key>(view: GrowingSetView<T>, values: readonly T[]): void {
