@@ -2,6 +2,8 @@ import { canonicalJson } from "../../kernel/codec.ts";
 import { formattingOf, marksAt } from "../../rich/formatting-at.ts";
 import type { Anchor, Mark } from "../../rich/mark.ts";
 import type { AppliedMark, RichUnits } from "../../rich/rich-units.ts";
+import type { ElementId } from "../../sequence/content.ts";
+import type { ElementPosition } from "../../sequence/history/elements-at.ts";
 import { BASE } from "../version.ts";
 import { type Parent, Rebase, underRoot } from "./rebase.ts";
 
@@ -49,15 +51,29 @@ export class RichTextRebase extends Rebase {
   }
 
   #rebased({ name, value, start, end, time }: AppliedMark): Mark {
-    const anchor = ({ side, element }: Anchor): Anchor =>
-      element === undefined ? { side } : { side, element: this.idOf(element) };
     return {
       name,
       value,
-      start: anchor(start),
-      end: anchor(end),
+      start: this.#anchor(start, end, false),
+      end: this.#anchor(end, start, true),
       time: Math.max(1, time - this.#latest) + 1,
     };
+  }
+
+  /** An anchor at a discarded character moves to an edge of that character's gap. */
+  #anchor({ side, element }: Anchor, other: Anchor, isEnd: boolean): Anchor {
+    if (element === undefined) return { side };
+    const position = this.#positionOf(element);
+    if (position === undefined || position.visible) return { side, element: this.idOf(element) };
+    // If the other anchor is at later text, that text may be in this gap, and must stay inside the mark.
+    const coversGap = other.element !== undefined && this.#positionOf(other.element) === undefined;
+    const isRight = coversGap ? isEnd : side === "before";
+    // No character precedes the first gap, and an end without a character is the end of the text.
+    return isRight || (isEnd && position.rank === 0) ? before(position.rank) : behind(position.rank - 1);
+  }
+
+  #positionOf({ replica, seq }: ElementId): ElementPosition | undefined {
+    return this.elements.find(this.old.sequence.replicas.find(replica)!, seq);
   }
 
   #put(author: number, mark: Mark): void {

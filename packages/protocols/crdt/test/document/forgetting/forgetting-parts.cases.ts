@@ -1,7 +1,7 @@
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
-import { decodeDocument } from "../../../src/index.ts";
+import { createDocument, decodeDocument, schema } from "../../../src/index.ts";
 import {
   documents,
   Editor,
@@ -176,4 +176,32 @@ test("discarding history repeatedly does not grow the document", (t) => {
     meet(world);
   }
   t.true(lengths.size <= 2);
+});
+
+test("an offline mark covers the same characters, whichever passage was discarded", (t) => {
+  const ranges = [
+    [0, 1],
+    [0, 2],
+    [0, 3],
+    [1, 1],
+    [1, 2],
+    [2, 1],
+  ];
+  const marks = { after: "after", before: "before", both: "both", none: "none" };
+  const shape = schema.richText(marks);
+  for (const marked of ranges)
+    for (const removed of ranges) {
+      const [server, page] = ["server", "page"].map((replica) => createDocument(shape, { replica }));
+      server.root.insert(0, "abc");
+      page.apply(server.encode());
+      page.root.format(...marked, marks);
+      server.root.remove(...removed);
+      page.apply(server.forgetForAll());
+      const expected = page.value();
+      page.apply(server.updateSince(page.version()));
+      server.apply(page.updateSince(server.version()));
+      t.deepEqual([page.version().epoch, page.value(), server.value()], [1, expected, expected]);
+      server.forgetForAll();
+      t.deepEqual(server.value(), expected);
+    }
 });
