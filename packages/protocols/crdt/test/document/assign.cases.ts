@@ -10,6 +10,7 @@ import {
   schema,
   type TreeNode,
 } from "../../src/index.ts";
+import "./schema/moved-rows.cases.ts";
 import { everything, fill } from "../support/everything.ts";
 
 const { map, record, listOf, text, lwwRegister } = schema;

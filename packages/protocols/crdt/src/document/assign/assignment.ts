@@ -15,4 +15,13 @@ export interface Assignment {
   readonly value: unknown;
   /** Set by `restore`: flags, counters, registers, sets and trees that cannot take their value stay as they are. */
   readonly skipsRefused?: boolean;
+  readonly moves?: Moves;
+}
+
+/** Lets hidden fields follow a value from one `listOf` to another. */
+export interface Moves {
+  /** The removed values that may have hidden fields, by their summaries. */
+  readonly removed: Map<string, Entry[]>;
+  /** One for each new value. They run when everything is planned, and nothing is written. */
+  readonly claims: (() => void)[];
 }

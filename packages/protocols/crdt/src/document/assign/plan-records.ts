@@ -1,17 +1,17 @@
 import { describe } from "../../arguments.ts";
-import { isBytes } from "../../bytes/is-bytes.ts";
-import { hunksBetween } from "../../diff/hunks.ts";
+import { getOrCreate } from "../../collections.ts";
 import { InvalidArgumentError, InvalidValueError } from "../../errors.ts";
-import { idsOf, isThere, keysOf, needsMark } from "../contents/reading.ts";
-import type { Target } from "../contents/writing.ts";
+import { isThere, keysOf, needsMark } from "../contents/reading.ts";
+import type { Target, Writing } from "../contents/writing.ts";
 import { Entry } from "../entries/entry.ts";
-import type { ListOfView, RecordView } from "../schema/schema.ts";
+import type { FlagView } from "../leaves/flag.ts";
+import type { ListOfView, ListView, RecordView } from "../schema/schema.ts";
 import { checkedKey } from "../views/record-views.ts";
-import type { Write } from "./assignment.ts";
+import { viewOf } from "../views/views.ts";
+import type { ValuePath, Write } from "./assignment.ts";
+import { type Copy, hasHiddenFields, hiddenContentOf, itemsOf } from "./hidden-content.ts";
+import { identitiesOf, sourcesOf, summaryOf, withMoved } from "./pairing.ts";
 import { all, arrayOf, planBelow, propertiesOf } from "./plan.ts";
-
-/** The most pairs of old and new values that are compared in one hunk. Larger hunks are paired in order. */
-const PAIRS_MAX = 40_000;
 
 export function planRecord(target: Target): Write<RecordView<never>> {
   const { entry, rest } = target;
@@ -44,7 +44,7 @@ export function planRecord(target: Target): Write<RecordView<never>> {
 export function planListOf(target: Target): Write<ListOfView<never>> {
   const { writing, entry, rest, value } = target;
   const items = entry.field(entry.shape.numberOf("items")!);
-  const olds = idsOf(entry).map((id) => items.under(id));
+  const olds = itemsOf(entry);
   if (rest.length > 0) {
     const at = rest[0] as number;
     if (typeof at !== "number" || olds[at] === undefined)
@@ -55,23 +55,38 @@ export function planListOf(target: Target): Write<ListOfView<never>> {
     return write && ((list) => write(list.at(at)!));
   }
   const values = arrayOf(value);
-  const sources = sourcesOf(
-    olds.map((old) => summaryOf(writing.contents.value(old))),
-    values.map(summaryOf),
-  );
+  const { skipsUnknown } = writing.contents.lattices;
+  const hasHidden = skipsUnknown || hasHiddenFields(items.shape);
+  const shown = olds.map((old) => writing.contents.value(old));
+  const [before, after] = hasHidden
+    ? identitiesOf(shown, values)
+    : [shown.map(summaryOf), values.map(summaryOf)];
+  const sources = sourcesOf(before, after);
+  const origins = hasHidden ? withMoved(sources, before, after) : sources;
   const writes: Write<ListOfView<never>>[] = [];
+  /** The old values that move with their ids, because fields that cannot be decoded cannot be copied either. */
+  const relisted = new Set<Entry["name"]>();
   let next = 0;
   const removeUpTo = (source: number, at: number): void => {
-    const count = source - next;
-    if (count > 0) writes.push((list) => list.remove(at, count));
+    const first = next;
     next = source + 1;
+    if (first === source) return;
+    writes.push((list) => {
+      if (relisted.size === 0) return list.remove(at, source - first);
+      for (let old = first; old < source; old++)
+        (relisted.has(olds[old]!.name) ? orderOf(target) : list).remove(at);
+    });
   };
   for (const [at, one] of values.entries()) {
-    const source = sources.get(at);
+    const source = (skipsUnknown ? origins : sources).get(at);
     try {
       if (source !== undefined) {
         const write = planBelow(target, at, olds[source]!, one);
-        removeUpTo(source, at);
+        if (sources.has(at)) removeUpTo(source, at);
+        else {
+          relisted.add(olds[source]!.name);
+          writes.push(() => relist(target, at, olds[source]!));
+        }
         if (write !== undefined) writes.push((list) => write(list.at(at)!));
         continue;
       }
@@ -79,82 +94,60 @@ export function planListOf(target: Target): Write<ListOfView<never>> {
       // The old value cannot become the new one, for example because it has a set that only grows. A new value may fit.
       if (!(error instanceof InvalidValueError)) throw error;
     }
-    const write = planBelow(target, at, new Entry(items, "", items.shape.values!), one);
-    writes.push((list) => {
-      const made = list.insert(at);
-      write?.(made);
-    });
+    const origin = origins.get(at) ?? -1;
+    writes.push(
+      planInsertion(target, at, one, hasHidden && before[origin] === after[at] ? olds[origin] : undefined),
+    );
   }
   removeUpTo(olds.length, values.length);
+  if (hasHidden && target.moves) {
+    const kept = new Set(origins.values());
+    for (let at = olds.length - 1; at >= 0; at--)
+      if (!kept.has(at)) getOrCreate(target.moves.removed, summaryOf(shown[at]), () => []).push(olds[at]!);
+  }
   return all(writes);
 }
 
-/** A text by which a value is recognised. It only selects which values are compared, so it need not be exact. */
-function summaryOf(value: unknown): string {
-  const sorted = (_: string, inner: unknown): unknown => {
-    if (isBytes(inner)) return `${inner.length} ${inner.subarray(0, 64).join("")}`;
-    if (inner === null || typeof inner !== "object" || Array.isArray(inner)) return inner;
-    return Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)));
+/** A new value gets the hidden fields of its `origin`, or else of an equal value that leaves another list. */
+function planInsertion(
+  target: Target,
+  at: number,
+  value: unknown,
+  origin: Entry | undefined,
+): Write<ListOfView<never>> {
+  const { writing, entry, moves } = target;
+  const items = entry.field(entry.shape.numberOf("items")!);
+  const write = planBelow(target, at, new Entry(items, "", items.shape.values!), value);
+  let copy: Copy | undefined = origin && hiddenContentOf(writing, origin);
+  if (origin === undefined)
+    moves?.claims.push(() => {
+      const from = moves.removed.get(summaryOf(value))?.pop();
+      copy = from && hiddenContentOf(writing, from);
+    });
+  return (list) => {
+    const made = list.insert(at);
+    write?.(made);
+    // Within a new value, `entry` is a placeholder.
+    copy?.(entryAt(writing, [...target.path, at]));
   };
-  try {
-    return JSON.stringify(value, sorted) ?? "";
-  } catch {
-    return "";
-  }
 }
 
-/** For each new index, the old index of an equal or similar value. The old indexes ascend. */
-function sourcesOf(before: readonly string[], after: readonly string[]): Map<number, number> {
-  const sources = new Map<number, number>();
-  const hunks = hunksBetween(before, after);
-  // A value that only changed its place is not edited into another value.
-  const [olds, news] = [new Set(before), new Set(after)];
-  let [source, at] = [0, 0];
-  for (const [from, to, start, end] of hunks) {
-    while (at < start) sources.set(at++, source++);
-    const lefts = indexes(from, to).filter((index) => !news.has(before[index]!));
-    const rights = indexes(start, end).filter((index) => !olds.has(after[index]!));
-    const pairs = similarPairs(
-      lefts.map((index) => before[index]!),
-      rights.map((index) => after[index]!),
-    );
-    for (const [left, right] of pairs) sources.set(rights[right]!, lefts[left]!);
-    [source, at] = [to, end];
-  }
-  while (at < after.length) sources.set(at++, source++);
-  return sources;
+/** The entry at a path. While an assignment writes there, all earlier values of each list have their new indexes. */
+function entryAt(writing: Writing, path: ValuePath): Entry {
+  return path.reduce((entry, name) => {
+    const { shape } = entry;
+    if (shape.values) return entry.under(name as string);
+    if (!shape.isList) return entry.field(shape.numberOf(name as string)!);
+    return entry.field(shape.numberOf("items")!).under(orderOf({ writing, entry }).get(name as number)!);
+  }, writing.contents.top);
 }
 
-function indexes(from: number, to: number): number[] {
-  return Array.from({ length: to - from }, (_, at) => from + at);
+/** Lists an old value at another index. Its new mark protects the content if a concurrent move lists it twice. */
+function relist(target: Target, at: number, { name, mark }: Entry): void {
+  orderOf(target).insert(at, name as string);
+  (viewOf(target.writing, mark) as FlagView).enable();
 }
 
-/** Pairs summaries in order, so that the pairs have the largest share of their words in common. */
-function similarPairs(before: readonly string[], after: readonly string[]): [number, number][] {
-  if (before.length * after.length > PAIRS_MAX)
-    return indexes(0, Math.min(before.length, after.length)).map((at) => [at, at]);
-  // Field names are left out, because all values have them.
-  const wordsOf = (summary: string): Set<string> =>
-    new Set(
-      summary
-        .replace(/"\w*":/g, "")
-        .match(/[\p{L}\p{N}]+/gu)
-        ?.slice(0, 128),
-    );
-  const [lefts, rights] = [before.map(wordsOf), after.map(wordsOf)];
-  const scores = indexes(0, lefts.length + 1).map(() => new Float64Array(rights.length + 1));
-  for (let left = lefts.length - 1; left >= 0; left--)
-    for (let right = rights.length - 1; right >= 0; right--) {
-      let shared = 0.01;
-      for (const word of lefts[left]!) if (rights[right]!.has(word)) shared++;
-      const paired =
-        (shared / (1 + lefts[left]!.size + rights[right]!.size)) ** 2 + scores[left + 1]![right + 1]!;
-      scores[left]![right] = Math.max(paired, scores[left + 1]![right]!, scores[left]![right + 1]!);
-    }
-  const pairs: [number, number][] = [];
-  for (let [left, right] = [0, 0]; left < lefts.length && right < rights.length; )
-    if (scores[left]![right] === scores[left]![right + 1]) right++;
-    else if (scores[left]![right] === scores[left + 1]![right]) left++;
-    else pairs.push([left++, right++]);
-  return pairs;
+function orderOf({ writing, entry }: Pick<Target, "writing" | "entry">): ListView<string> {
+  return viewOf(writing, entry.field(entry.shape.numberOf("order")!)) as ListView<string>;
 }

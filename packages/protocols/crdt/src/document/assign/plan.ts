@@ -6,12 +6,22 @@ import { latticeAccess, type Target, type Writing } from "../contents/writing.ts
 import type { Entry } from "../entries/entry.ts";
 import type { TextView } from "../schema/schema.ts";
 import { viewOf } from "../views/views.ts";
-import type { Assignment, ValuePath, Write } from "./assignment.ts";
+import type { Assignment, Moves, ValuePath, Write } from "./assignment.ts";
 
 /** Validates a whole value first, and then writes the difference in one transaction. */
 export function assign(writing: Writing, rest: ValuePath, value: unknown, skipsRefused = false): void {
   const entry = writing.contents.top;
-  const write = plan({ writing, entry, path: [], rest: arrayOf(rest) as ValuePath, value, skipsRefused });
+  const moves: Moves = { removed: new Map(), claims: [] };
+  const write = plan({
+    writing,
+    entry,
+    path: [],
+    rest: arrayOf(rest) as ValuePath,
+    value,
+    skipsRefused,
+    moves,
+  });
+  if (moves.removed.size > 0) for (const claim of moves.claims) claim();
   if (write !== undefined) writing.transact(() => write(viewOf(writing, entry) as never));
 }
 

@@ -1,0 +1,110 @@
+// A program with an earlier schema moves values of a `listOf` with `assign`.
+import test from "ava";
+import { createDocument, schema as s } from "../../../src/index.ts";
+
+function pair(earlier, later, value) {
+  const [tab, page] = [
+    createDocument(earlier, { replica: "tab" }),
+    createDocument(later, { replica: "page" }),
+  ];
+  const sync = () => {
+    for (const [to, from] of [
+      [tab, page],
+      [tab, page],
+      [page, tab],
+    ])
+      to.apply(from.updateSince(to.version()));
+    return page.value();
+  };
+  page.assign(value);
+  sync();
+  return { tab, page, sync };
+}
+
+const byte = { write: (writer, value) => writer.byte(value), read: (reader) => reader.byte() };
+const fields = {
+  text: [s.text(), (n) => `${n}`],
+  richText: [s.richText(), (n) => [{ insert: `${n}`, attributes: { bold: true } }]],
+  movableList: [s.movableList(), (n) => [n]],
+  counter: [s.counter(), (n) => n],
+  boundedCounter: [s.boundedCounter(), (n) => n],
+  maxRegister: [s.maxRegister(), (n) => n],
+  gSet: [s.gSet(), (n) => [n]],
+  tree: [s.movableTree(), (n) => ({ node: "", children: [{ node: `${n}`, children: [] }] })],
+  listOf: [s.listOf(s.map({ a: s.text() })), (n) => [{ a: `${n}` }, { a: "" }]],
+  record: [s.removeWinsRecord(s.record(s.lwwRegister())), (n) => ({ a: { b: n }, empty: {} })],
+  "custom codec": [s.lwwRegister(byte), (n) => 200 + n],
+};
+for (const [name, [field, make]] of Object.entries(fields))
+  test(`a moved row keeps its hidden ${name} at any depth, also through undo and redo`, (t) => {
+    const rows = (more) => {
+      const inner = s.map({ title: s.text(), ...more });
+      return s.listOf(s.map({ title: s.text(), list: s.listOf(inner), keys: s.record(inner), ...more }));
+    };
+    const inner = (n) => ({ title: `Row ${n}`, more: make(n) });
+    const value = [1, 2, 3].map((n) => ({ ...inner(n), list: [inner(n + 3)], keys: { a: inner(n + 6) } }));
+    const { tab, sync } = pair(rows({}), rows({ more: field }), value);
+    const undo = tab.trackUndo();
+    tab.assign(tab.value().toReversed());
+    t.deepEqual(sync(), value.toReversed());
+    undo.undo();
+    t.deepEqual(sync(), value);
+    undo.redo();
+    t.deepEqual(sync(), value.toReversed());
+  });
+
+const columns = (more) => {
+  const cards = s.listOf(s.map({ title: s.text(), rank: s.lwwRegister(), ...more }));
+  return s.map({ open: cards, done: cards });
+};
+const cards = ["a", "b", "c"].map((title, rank) => ({ title, rank, note: title }));
+const board = () => pair(columns({}), columns({ note: s.text() }), { open: cards, done: [] });
+
+for (const [name, change] of Object.entries({
+  "is edited too": ({ open }) => ({
+    open: open.toReversed().map((card, rank) => ({ ...card, rank })),
+    done: [],
+  }),
+  "goes to another list": ({ open }) => ({ open: open.slice(1), done: [open[0]] }),
+}))
+  test(`a moved row that ${name} keeps its hidden field`, (t) => {
+    const { tab, sync } = board();
+    tab.assign(change(tab.value()));
+    t.deepEqual(sync(), change({ open: cards }));
+  });
+
+test("a new row gets no hidden field of a row that is removed elsewhere", (t) => {
+  const { tab, sync } = board();
+  tab.assignAt(["open"], [...tab.value().open.slice(1), { title: "d", rank: 0 }]);
+  t.deepEqual(
+    sync().open.map(({ note }) => note),
+    ["b", "c", ""],
+  );
+});
+
+test("a move brings back no removed key of a hidden record", (t) => {
+  const later = columns({ keys: s.removeWinsRecord(s.text()) });
+  const open = cards.map(({ title, rank }) => ({ title, rank, keys: { a: "" } }));
+  const { tab, page, sync } = pair(columns({}), later, { open, done: [] });
+  const other = createDocument(later, { replica: "other" });
+  other.apply(page.encode());
+  for (const card of other.root.open) card.keys.at("a").insert(0, "late");
+  for (const card of page.root.open) card.keys.delete("a");
+  page.apply(other.takeUpdate());
+  const before = sync().open;
+  tab.assignAt(["open"], tab.value().open.toReversed());
+  t.deepEqual(sync().open, before.toReversed());
+});
+
+test("a row that two tabs have moved stays whole when one of its places is removed", (t) => {
+  const open = cards.slice(0, 2).map((card) => ({ ...card, note: 200 + card.rank }));
+  const { tab, page, sync } = pair(columns({}), columns({ note: s.lwwRegister(byte) }), { open, done: [] });
+  const other = createDocument(columns({}), { replica: "other" });
+  other.apply(page.encode());
+  const shown = tab.value().open;
+  for (const one of [tab, other]) one.assignAt(["open"], shown.toReversed());
+  page.apply(other.takeUpdate());
+  t.is(sync().open.length, 3);
+  tab.assignAt(["open"], shown);
+  t.deepEqual(sync().open, open);
+});
