@@ -1,8 +1,10 @@
 // What a board costs on the wire and on disk, and how it fares with several schemas and releases.
-import { createDocument, createText, documentSource, schema } from "@coterie/crdt";
+import { createDocument, createText, documentSource, json, schema } from "@coterie/crdt";
 import { raiseFormat } from "@coterie/host";
 import test from "ava";
+import { summaryOf } from "../src/catch-up.ts";
 import { Histories } from "../src/history/server.ts";
+import { PackedContent } from "../src/server/documents/packing.ts";
 import { Pages, Server } from "./support/pages.ts";
 
 const { record, map, text, lwwRegister, enableWinsFlag } = schema;
@@ -115,6 +117,26 @@ for (const history of [false, true])
     t.true((await come(other)).down < max);
     t.deepEqual(other.value(), mine.value());
   });
+
+test("a server with history decodes a copy for a return only if that leaves out much", (t) => {
+  const shape = map({
+    body: schema.richText(),
+    x: lwwRegister({ ...json, read: (reader) => ++reads && json.read(reader) }),
+  });
+  let reads = 0;
+  const [content, page] = [fresh(shape, { history: true }), fresh(shape)];
+  content.root.x.set(1);
+  page.apply(content.encode());
+  const other = { version: documentSource(page).version(), summary: summaryOf(page) };
+  const packed = new PackedContent({ used() {} }, content, {});
+  content.root.body.insert(0, "a".repeat(20_000));
+  reads = 0;
+  t.true(packed.missingIn(other, true).length > 20_000);
+  t.is(reads, 0);
+  content.root.body.remove(0, 20_000);
+  t.true(packed.missingIn(other, true).length < 1_000);
+  t.true(reads > 0);
+});
 
 test.serial("the browser's copy of a large document is combined when its updates outgrow it", async (t) => {
   using world = new Pages();

@@ -7,6 +7,7 @@ import {
   mayKeepHistory,
   missingIn,
   type OtherCopy,
+  readsCompact,
   summaryOf,
 } from "../../catch-up.ts";
 import { type Content, onChange, sourceOf } from "../../content.ts";
@@ -86,12 +87,18 @@ export class PackedContent {
     if (this.#isPackedAt(other.version)) return undefined;
     const { content, source } = this.#use();
     if (!source.keepsHistory?.() || mayKeepHistory(other)) return missingIn(other, content, isPage);
-    if (!isEmptyCopy(other, content)) {
-      const update = source.since(other.version, other.summary);
-      if (update === undefined || isShort(update, other)) return update;
+    const isFirst = isEmptyCopy(other, content);
+    const update = isFirst ? undefined : source.since(other.version, other.summary);
+    if (!isFirst && (update === undefined || isShort(update, other))) return update;
+    const bytes = "root" in content ? content.encode({ compact: true }) : content.encode();
+    if (update !== undefined && "root" in content) {
+      // Decoding a document takes long, and saves much only if most of the answer is removed content.
+      if (2 * update.length < bytes.length) return update;
+      const answer =
+        isPage && readsCompact(source, other) && bytes.length < 0.8 * update.length ? bytes : update;
+      if (answer.length < 2 * sizeOf((content as unknown as { value(): unknown }).value())) return answer;
     }
     // A copy without history answers, because updates, rich texts and movable lists would include removed content.
-    const bytes = "root" in content ? content.encode({ compact: true }) : content.encode();
     return missingIn(other, decodeLike(content, bytes, { replica: content.replica }), isPage);
   }
 
@@ -163,6 +170,19 @@ export class PackedContent {
     this.#packed = undefined;
     if (this.#mayPack) this.#packer.used(this);
   }
+}
+
+/** About the number of bytes in plain data. */
+function sizeOf(value: unknown): number {
+  let size = 0;
+  const objects = new Set<object>([[value]]);
+  for (const object of objects)
+    for (const [key, inner] of Object.entries(object)) {
+      size += key.length + (typeof inner === "string" ? inner.length : 8);
+      if (ArrayBuffer.isView(inner)) size += inner.byteLength;
+      else if (typeof inner === "object" && inner !== null) objects.add(inner);
+    }
+  return size;
 }
 
 /** Packs the documents that have been quiet the longest. */
