@@ -74,17 +74,20 @@ export function missingIn(other: OtherCopy, content: Content, isPage = false): U
   return isShort(update, other) ? update : snapshotOr(update, content, 0.8);
 }
 
-/** Returns the discarded history from the other copy's epoch on. A copy begins an epoch only once it has all earlier ones. */
+/** The range of discarded history from the other copy's epoch on. A copy begins an epoch only once it has all earlier ones. */
 export function missedHistory(
   { version }: OtherCopy,
   content: Content | undefined,
   history: readonly Uint8Array[],
-): readonly Uint8Array[] {
-  if (content === undefined || !("root" in content)) return history;
+): [from: number, to: number] {
+  if (content === undefined || !("root" in content)) return [0, history.length];
   const { epoch } = decodeDocumentVersion(version);
   // A document of release 0.4.0 or earlier lacks this method.
   const document = content as { epochOf?(update: Uint8Array): number | undefined };
-  return history.slice(history.findLastIndex((update) => (document.epochOf?.(update) ?? epoch) < epoch) + 1);
+  const from = history.findLastIndex((update) => (document.epochOf?.(update) ?? epoch) < epoch) + 1;
+  // After an import, the copy's own epoch may be missing. If the next one does not fit, later ones would only fill its buffer.
+  const hasGap = from < history.length && (document.epochOf?.(history[from]!) ?? epoch) > epoch;
+  return [from, hasGap ? from + 1 : history.length];
 }
 
 /** Replaces a long update, such as an import of many cards, by a compact snapshot if that is much shorter. */

@@ -31,12 +31,12 @@ export class UnsentChanges {
   }
 
   /** Applies an update without counting it as unsent. With `isLocal`, it does count if it has to wait for another update. */
-  receive(update: Uint8Array, isLocal = false): ApplyReport {
+  receive(update: Uint8Array, isLocal = false, apply?: (update: Uint8Array) => ApplyReport): ApplyReport {
     const content = this.#content;
     const { pendingBytes } = content;
     this.#isReceiving = true;
     try {
-      const report = content.apply(update);
+      const report = apply ? apply(update) : content.apply(update);
       const left = content.pendingBytes;
       const areKnown = !isLocal && pendingBytes === this.#pendingBytes;
       if (areKnown || left === 0) this.#pendingBytes = left;

@@ -1,4 +1,4 @@
-import type { SyncSource } from "@coterie/crdt";
+import type { ApplyReport, SyncSource } from "@coterie/crdt";
 import { addListener, reportListenerError } from "@coterie/node-kit/web-client";
 import { missingIn, readsCompact, SNAPSHOT_OPERATIONS_MIN, summaryOf } from "../catch-up.ts";
 import { type Content, onChange, sourceOf, totalOf } from "../content.ts";
@@ -12,6 +12,7 @@ import { Joiner } from "./joiner.ts";
 import type { Link } from "./link.ts";
 import type { LocalCopy } from "./local-copy.ts";
 import { type Applied, type LocalParts, LocalSync } from "./local-sync.ts";
+import { emptyVersion, isIncluded, mayReload, type Reloadable } from "./outdated.ts";
 import { RemotePresences } from "./presences.ts";
 import { StatusCell } from "./status.ts";
 import { UnstoredUpdates } from "./unstored.ts";
@@ -75,6 +76,8 @@ export class OpenRoom implements RetryableRoom {
   /** The epoch to which the updates of the server, the copy and the tabs have led. */
   #epoch: number;
   #isAccessQuery = false;
+  /** The refusal of an outdated copy, while the client asks for the whole document. */
+  #outdated: RefusedError | undefined;
   /** Whether the user may not see this document. */
   #isForbidden = false;
   #isClosed = false;
@@ -176,6 +179,7 @@ export class OpenRoom implements RetryableRoom {
       // An earlier server's refusal may have overtaken a long reply.
       if (this.#phase === "refused") return;
       if (this.#isAccessQuery) this.#accessGranted();
+      else if (this.#outdated) this.#reload(message, this.#outdated);
       else this.#joined(message);
     } else if (message.kind === "update") this.#receiveUpdate(message.update, "server");
     else if (message.kind === "stored") {
@@ -259,8 +263,13 @@ export class OpenRoom implements RetryableRoom {
     this.#leave();
     this.#phase = "joining";
     this.#isAccessQuery = copy?.isWithheld === true;
-    const version = this.#isAccessQuery ? ACCESS_QUERY : this.#source.version();
-    const summary = link.readsSummaries && !this.#isAccessQuery ? summaryOf(content) : undefined;
+    const version = this.#isAccessQuery
+      ? ACCESS_QUERY
+      : this.#outdated
+        ? emptyVersion()
+        : this.#source.version();
+    const summary =
+      link.readsSummaries && !this.#isAccessQuery && !this.#outdated ? summaryOf(content) : undefined;
     try {
       link.send({
         kind: "join",
@@ -286,6 +295,16 @@ export class OpenRoom implements RetryableRoom {
   #accessGranted(): void {
     this.#isAccessQuery = false;
     this.local?.showOwn();
+    this.join();
+  }
+
+  /** Replaces an outdated copy with the server's document, unless that would lose a change. */
+  #reload({ version, update }: ToClient & { readonly kind: "joined" }, refusal: RefusedError): void {
+    const content = this.content as Content & Reloadable;
+    if (!isIncluded(content, version)) return this.fail(refusal);
+    if (this.#apply(update, false, (bytes) => content.reload(bytes)) === "changed")
+      this.local?.writer.writeAll();
+    this.#outdated = undefined;
     this.join();
   }
 
@@ -415,11 +434,11 @@ export class OpenRoom implements RetryableRoom {
     return applied;
   }
 
-  #apply(update: Uint8Array, isLocal = true): Applied {
+  #apply(update: Uint8Array, isLocal = true, apply?: (update: Uint8Array) => ApplyReport): Applied {
     const { content } = this.#parts;
     const epoch = epochOf(content);
     try {
-      const { applied, held } = this.#unsent.receive(update, isLocal);
+      const { applied, held } = this.#unsent.receive(update, isLocal, apply);
       // A document does not buffer an update whose abbreviated replica ids are ambiguous.
       if (held > 0 && content.pendingBytes === 0) this.#markBehind();
       else if (held > 0) this.#scheduleRejoin();
@@ -467,7 +486,12 @@ export class OpenRoom implements RetryableRoom {
   #refused({ isFinal, code, reason }: ToClient & { readonly kind: "refused" }): void {
     // Servers of earlier versions reject an access query.
     if (this.#isAccessQuery && code === "invalid") return this.#accessGranted();
-    // They also close the room because of a large presence state. The client joins again without that state.
+    if (!this.#outdated && mayReload(this.content, code, reason)) {
+      this.#outdated = new RefusedError("invalid", reason);
+      this.#suspend("joining");
+      return this.join();
+    }
+    // Earlier servers also close the room because of a large presence state. The client joins again without that state.
     const presenceMax = /presence state may have at most (\d+)/.exec(code === "too-large" ? reason : "")?.[1];
     if (presenceMax !== undefined) this.#parts.link.presenceBytesMax = Number(presenceMax);
     const mayBeOwnJoin = code === "replaced" && this.#lostJoins > 0;
@@ -495,6 +519,7 @@ export class OpenRoom implements RetryableRoom {
   /** Called when the document becomes unavailable. */
   #suspend(phase: "idle" | "joining" | "refused"): void {
     this.#phase = phase;
+    if (phase !== "joining") this.#outdated = undefined;
     this.#isConnected = false;
     this.#isBehind ||= !this.#unstored.isEmpty;
     this.updateStatus();

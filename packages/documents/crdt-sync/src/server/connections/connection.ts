@@ -304,11 +304,13 @@ export class Connection {
       if (!(error instanceof HistoryForgottenError)) return this.#refuseJoin(room, document, error);
       const content = asked?.content;
       await documents.discardedHistory(document).then(
-        (history) =>
-          isOpen() &&
-          (history.length > (this.#sentHistory.get(room) ?? 0)
-            ? this.#sendDiscardedHistory(room, history.length, missedHistory(message, content, history))
-            : this.#refuseJoin(room, document, error)),
+        (history) => {
+          if (!isOpen()) return;
+          const [from, to] = missedHistory(message, content, history);
+          if (to > (this.#sentHistory.get(room) ?? 0))
+            this.#sendDiscardedHistory(room, to, history.slice(from, to));
+          else this.#refuseJoin(room, document, error);
+        },
         (failure: unknown) => isOpen() && this.#refuseJoin(room, document, failure),
       );
     }
@@ -424,6 +426,8 @@ export class Connection {
 /** Explains why a document could not be read. Usually, the client, the server and the stored data disagree on the schema. */
 function contentMismatch(error: CrdtError): string {
   const { message } = error;
+  if (error instanceof HistoryForgottenError)
+    return `The server lacks the discarded history that it needs to merge this page's copy, as after an import. Save the page's changes elsewhere, call deleteKept(name), and open the document with new content. (${message})`;
   if (error instanceof LimitExceededError)
     return `The document has reached a limit on the server. ${message} Split it into several documents.`;
   return `The server cannot read this page's data or the stored document. Check that the server's option content matches what this page has opened. If it does, the data on the server or in this browser may have been stored with an incompatible schema. (${message})`;

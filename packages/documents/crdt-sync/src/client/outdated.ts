@@ -1,0 +1,24 @@
+/** A server that was restored from an export lacks the discarded history that leads from an old copy to its document. */
+import { type ApplyReport, decodeDocumentVersion, encodeDocumentVersion } from "@coterie/crdt";
+import { type Content, seenIn } from "../content.ts";
+
+/** Texts, and documents of release 0.5.0 or earlier, lack this method. */
+export interface Reloadable {
+  reload(document: Uint8Array): ApplyReport;
+}
+
+/** Whether the whole document may help after a refusal. Servers of all releases quote the error in their reason. */
+export function mayReload(content: Content, code: string, reason: string): boolean {
+  return "reload" in content && code === "invalid" && reason.includes("lacks discarded history");
+}
+
+/** The version with which a client asks for the whole document. */
+export function emptyVersion(): Uint8Array {
+  return encodeDocumentVersion({ epoch: 0, mark: 0, seen: new Map() });
+}
+
+/** Whether the server's version has all changes of the content. */
+export function isIncluded(content: Content, version: Uint8Array): boolean {
+  const { seen } = decodeDocumentVersion(version);
+  return [...seenIn(content.version())].every(([replica, count]) => count <= (seen.get(replica) ?? 0));
+}
