@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { Bench, Contender } from "@coterie/bench";
 import { createText, decodeText } from "@coterie/crdt";
+import { agedCases } from "./aged.ts";
 import { counterCases } from "./counters.ts";
 import { documentCases } from "./documents.ts";
 import { inProcess } from "./process.ts";
@@ -84,6 +85,7 @@ export async function run(bench: Bench): Promise<void> {
     await setCases(bench, { cache, only, rounds: Math.min(rounds, 3), size });
     await counterCases(bench, { cache, only, rounds: Math.min(rounds, 3), size });
     await documentCases(bench, { cache, only, rounds: Math.min(rounds, 3), size: entries });
+    await agedCases(bench, { cache, only, rounds, size: 1_200 });
     if (folder === undefined) return;
     for (const { name, task, trace, unit, against, target } of isSummary ? [summary] : cases) {
       const title = `${trace}: ${name}`;

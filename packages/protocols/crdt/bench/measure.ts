@@ -20,6 +20,15 @@ export function elapsed(run: () => void): number {
   return performance.now() - start;
 }
 
+/** The CPU time of the main thread, in milliseconds. */
+export function cpuMs(run: () => void): number {
+  clean();
+  const before = process.threadCpuUsage();
+  run();
+  const { user, system } = process.threadCpuUsage(before);
+  return (user + system) / 1_000;
+}
+
 /** The memory used by the result of `load`, on and outside the heap, in bytes. */
 export async function memory(load: () => object): Promise<number> {
   const used = async (): Promise<number> => {

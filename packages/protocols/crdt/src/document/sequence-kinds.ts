@@ -1,9 +1,13 @@
 import { getOrCreate } from "../collections.ts";
 import { createList, decodeList } from "../list/list.ts";
 import { createMovableList, decodeMovableList } from "../list/movable-list.ts";
+import { Slots } from "../list/slots.ts";
+import { Values } from "../list/values.ts";
 import { createRichText, decodeRichText } from "../rich/rich-text.ts";
+import { RichUnits } from "../rich/rich-units.ts";
 import type { SequenceOptions } from "../sequence/options.ts";
 import { TextFactory } from "../text/text.ts";
+import { Units } from "../text/units.ts";
 import { planText } from "./assign/plan.ts";
 import { planList, planMovableList } from "./assign/plan-lists.ts";
 import { planRichText } from "./assign/plan-rich-text.ts";
@@ -25,6 +29,7 @@ export const plainText: SequenceKind<TextSchema> = {
   factory: factoryFor,
   empty: (_, options) => factoryFor(options).empty(),
   decoded: (_, bytes, options) => factoryFor(options).decoded(bytes),
+  content: () => new Units(),
   View: PlainTextView,
   plan: planText,
   Rebase,
@@ -34,6 +39,7 @@ export const formattedText: SequenceKind<RichTextSchema> = {
   name: "richText",
   empty: ({ marks }, options) => createRichText({ ...options, marks }),
   decoded: ({ marks }, bytes, options) => decodeRichText(bytes, { ...options, marks }),
+  content: () => new RichUnits(),
   View: FormattedTextView,
   plan: planRichText,
   Rebase: RichTextRebase,
@@ -43,6 +49,7 @@ export const values: SequenceKind<ListSchema<unknown>> = {
   name: "list",
   empty: ({ codec }, options) => createList(codec, options),
   decoded: ({ codec }, bytes, options) => decodeList(codec, bytes, options),
+  content: ({ codec }) => new Values(codec),
   View: ValuesView,
   plan: planList,
   Rebase,
@@ -52,6 +59,7 @@ export const movableValues: SequenceKind<MovableListSchema<unknown>> = {
   name: "movableList",
   empty: ({ codec }, options) => createMovableList(codec, { ...options, records: true }),
   decoded: ({ codec }, bytes, options) => decodeMovableList(codec, bytes, { ...options, records: true }),
+  content: ({ codec }) => new Slots(codec),
   View: ItemsView,
   plan: planMovableList,
   Rebase: MovableListRebase,

@@ -1,8 +1,10 @@
+import type { Writer } from "../../bytes/writer.ts";
 import { InvalidUpdateError } from "../../errors.ts";
 import type { List } from "../../list/list.ts";
 import type { MovableList } from "../../list/movable-list.ts";
 import type { FormattedText, RichText } from "../../rich/rich-text.ts";
 import type { FormattedRange } from "../../rich/runs.ts";
+import type { Content } from "../../sequence/content.ts";
 import type { Engine } from "../../sequence/engine.ts";
 import type { Changes, Joinable, Step } from "../../sequence/events/changes.ts";
 import { type EncodeOptions, isWritten } from "../../sequence/formats/body.ts";
@@ -19,6 +21,17 @@ import { notIncluded } from "../feature.ts";
 import type { Path, SequenceSchema } from "../schema/schema.ts";
 
 export type AnySequence = Text | RichText | List<unknown> | MovableList<unknown>;
+
+/** A valid text or list without visible elements, which has not been decoded. */
+export interface Emptied {
+  /** The writers, and the next sequence number of each. */
+  readonly ids: readonly string[];
+  readonly nexts: readonly number[];
+  decode(): AnySequence;
+  encode(history: boolean): Uint8Array;
+  /** Writes it as a part of a compact document. */
+  write(writer: Writer): void;
+}
 
 /**
  * A text or list of a document. Most texts consist of a single insertion, and only this insertion is stored until an engine is
@@ -41,6 +54,7 @@ export class SequencePart {
   readonly #texts: TextFactory | undefined;
   #first: FirstInsertion | undefined;
   #loaded: LoadedText | undefined;
+  #emptied: Emptied | undefined;
   #sequence: AnySequence | undefined;
   #key: string | undefined = undefined;
   #path: Path | undefined = undefined;
@@ -63,8 +77,22 @@ export class SequencePart {
     this.#loaded = loaded;
   }
 
+  static emptied(entry: Entry, schema: SequenceSchema, emptied: Emptied): SequencePart {
+    const part = new SequencePart(entry, schema, undefined);
+    part.#emptied = emptied;
+    return part;
+  }
+
+  /** The encoded form of a deleted item's text or list, until something needs its `sequence`. */
+  get emptied(): Emptied | undefined {
+    return this.#emptied;
+  }
+
   get sequence(): AnySequence {
-    if (this.#sequence === undefined) {
+    if (this.#emptied !== undefined) {
+      this.#sequence = this.#emptied.decode();
+      this.#emptied = undefined;
+    } else if (this.#sequence === undefined) {
       this.#sequence = this.#loaded
         ? this.#texts!.decoded(this.#loaded.bytes, this.#loaded)
         : this.#texts!.open(this.#first!);
@@ -110,11 +138,16 @@ export class SequencePart {
   }
 
   get length(): number {
+    if (this.#emptied !== undefined) return 0;
     return (this.#first ?? this.#loaded)?.text.length ?? this.sequence.length;
   }
 
   /** The next sequence number of a replica. */
   next(replica: string): number {
+    if (this.#emptied !== undefined) {
+      const at = this.#emptied.ids.indexOf(replica);
+      return at < 0 ? 0 : this.#emptied.nexts[at]!;
+    }
     const first = this.#first;
     if (first !== undefined) return first.writer === replica ? first.text.length : 0;
     if (this.#loaded !== undefined) return this.#loaded.version.get(replica) ?? 0;
@@ -122,12 +155,14 @@ export class SequencePart {
   }
 
   get writers(): number {
+    if (this.#emptied !== undefined) return this.#emptied.ids.length;
     if (this.#first !== undefined) return this.#first.text === "" ? 0 : 1;
     if (this.#loaded !== undefined) return this.#loaded.version.size;
     return (this.sequence as unknown as EngineReplica<Joinable>).writers;
   }
 
   encode(options: EncodeOptions): Uint8Array {
+    if (this.#emptied && !options.compression) return this.#emptied.encode(options.history === true);
     if (this.#loaded && isWritten(this.#loaded.bytes, options)) return this.#loaded.bytes.slice();
     const isWhole = this.#first !== undefined && options.history !== true;
     return isWhole ? this.#texts!.encoded(this.#first!) : this.sequence.encode(options);
@@ -217,6 +252,8 @@ export interface SequenceKind<S extends SequenceSchema = SequenceSchema> {
   readonly factory?: (options: SequenceOptions) => TextFactory;
   empty(schema: S, options: SequenceOptions): AnySequence;
   decoded(schema: S, bytes: Uint8Array, options: SequenceOptions): AnySequence;
+  /** An empty store for the elements, to validate them without an engine. */
+  content(schema: S): Content;
   readonly View: new (cell: SequenceCell) => unknown;
   /** Compares a text or list with a value that is assigned to it. */
   plan(target: Assignment): Write;

@@ -20,6 +20,7 @@ import { UnknownPartError } from "../entries/key-lookup.ts";
 import { localName } from "../schema/hidden-fields.ts";
 import type { Kinds } from "../schema/kinds.ts";
 import { BASE, checkReceivedReplica } from "../version.ts";
+import { DeletedParts } from "./deleted-parts.ts";
 
 /** Also the encoding of every empty store. */
 const ABSENT = 0;
@@ -66,6 +67,11 @@ export function writeParts(
 }
 
 function writeSequence(writer: Writer, part: SequencePart): void {
+  if (part.emptied !== undefined) {
+    writer.byte(ENCODED);
+    part.emptied.write(writer);
+    return;
+  }
   const stored = part.stored();
   if ("text" in stored) {
     writer.uint(FIRST + writer.numberOf!(stored.writer));
@@ -98,6 +104,7 @@ export function readParts(
   reader.hasOwnDots = reader.ids.length > 0;
   for (const id of reader.ids) if (id !== BASE) checkReceivedReplica(id);
   const keys: string[] = [];
+  const deleted = new DeletedParts(options);
   let nonEmpty = 0;
   const slots = new Map<Kinds, { readonly slot: number; readonly inner: Kinds }[]>();
   const readMap = (entry: Entry, kinds: Kinds): void => {
@@ -125,7 +132,7 @@ export function readParts(
       if (!dots.isIn(entry.store, entry.context))
         throw new CorruptBytesError("an entry is newer than its context");
     } else {
-      const part = readSequence(reader, entry, options);
+      const part = readSequence(reader, entry, options, deleted);
       contents.admitParts(1, 0);
       if (part.length > 0) contents.admitNonEmpty(++nonEmpty);
       contents.adopt(part, part.key);
@@ -144,7 +151,12 @@ function slotsOf({ shape, key }: Entry, { fields }: Kinds): { slot: number; inne
   });
 }
 
-function readSequence(reader: Reader, entry: Entry, options: SequenceOptions): SequencePart {
+function readSequence(
+  reader: Reader,
+  entry: Entry,
+  options: SequenceOptions,
+  deleted: DeletedParts,
+): SequencePart {
   const head = reader.uint();
   if (head !== ENCODED) {
     const writer = reader.ids![head - FIRST];
@@ -152,6 +164,8 @@ function readSequence(reader: Reader, entry: Entry, options: SequenceOptions): S
     if (part) return part;
     throw new CorruptBytesError(`the text at ${entry.key} is invalid`);
   }
+  const emptied = deleted.compact(entry, reader);
+  if (emptied !== undefined) return emptied;
   const writer = new Writer();
   writer.byte(DOCUMENT);
   writer.byte(DOCUMENT_FORMAT);

@@ -20,6 +20,7 @@ import { decodeKinds, encodeKinds, type Kinds, kindsOf } from "../schema/kinds.t
 import { isCustom } from "../schema/signature.ts";
 import { BASE, readVersion } from "../version.ts";
 import { readParts, writeParts } from "./compact-parts.ts";
+import { DeletedParts } from "./deleted-parts.ts";
 import { documentWithLengths } from "./lengths.ts";
 import {
   adoptStored,
@@ -39,11 +40,19 @@ const latticeFormat = new Feature<{
   loadCompact: typeof loadCompact;
   pastLattices: typeof pastLattices;
   checkHistory: typeof checkHistory;
+  DeletedParts: typeof DeletedParts;
 }>();
 
-/** Provides the code for compact documents and for the stored history of lattices. */
+/** Provides the code for compact documents, deleted items and the stored history of lattices. */
 export function includeLatticeFormat(): void {
-  latticeFormat.provided ??= { hasCustomCodec, writeParts, loadCompact, pastLattices, checkHistory };
+  latticeFormat.provided ??= {
+    hasCustomCodec,
+    writeParts,
+    loadCompact,
+    pastLattices,
+    checkHistory,
+    DeletedParts,
+  };
 }
 
 /**
@@ -168,13 +177,15 @@ function loadKeyed(contents: Contents, bytes: Uint8Array, options: DecodeOptions
   const partOptions = sequenceOptionsOf(options);
   const places = new KeyLookup(contents.top, true);
   const unknown = new Set<string>();
+  const deleted = latticeFormat.provided && new latticeFormat.provided.DeletedParts(partOptions);
   let nonEmpty = 0;
   for (const [at, key] of keys.entries()) {
     if (contents.lattices.skipsUnknown && !contents.has(key)) {
       unknown.add(key);
       continue;
     }
-    const part = decodedPart(places.at(key), parts[at]!, partOptions);
+    const entry = places.at(key);
+    const part = deleted?.sealed(entry, parts[at]!) ?? decodedPart(entry, parts[at]!, partOptions);
     if (part.length > 0) contents.admitNonEmpty(++nonEmpty);
     contents.adopt(part, key);
   }
