@@ -1,4 +1,6 @@
 // Runs these tests in one process.
 import "./document/views/remove-wins-record.cases.ts";
 import "./document/forgetting/forgetting-moves.cases.ts";
+import "./document/deleted-items.cases.ts";
 import "./document/views/proxies.cases.ts";
+import "./undo/whole-items.cases.ts";

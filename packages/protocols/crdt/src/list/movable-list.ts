@@ -279,12 +279,13 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
     this.#append([{ kind: "replaced", item: this.#idOf(item), time, value }]);
     this.engine.sequence.insertUnder(this.engine.self, 1, INSERT_RIGHT, ROOT, 0, true);
     const after = this.#items.valueOf(item);
+    const inverse = (replacementOf: ReplacementOf): void => {
+      const replacement = this.#replacement(item, replacementOf);
+      const index = this.#indexOf(replacement);
+      if (index !== undefined && this.holds(index, after)) this.#replace(replacement, before);
+    };
     for (const recorder of this.changes.recorders)
-      recorder.addInverse((replacementOf) => {
-        const replacement = this.#replacement(item, replacementOf);
-        const index = this.#indexOf(replacement);
-        if (index !== undefined && this.holds(index, after)) this.#replace(replacement, before);
-      });
+      recorder.addInverse(Object.assign(inverse, { replaced: { ...item, value: after } }));
     this.changes.flush("local");
   }
 

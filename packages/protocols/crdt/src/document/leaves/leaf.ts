@@ -30,6 +30,8 @@ export interface Leaf<View, Value> {
   isEmpty?(state: unknown): boolean;
   /** The value to keep for `restore`, if that needs more than readers see. */
   saved?(state: unknown): Value;
+  /** Called before a state is removed with its item. Returns a function that tells what a later state lacks of its value. */
+  missing?(state: unknown, replica: string, isHidden: boolean): (later: object) => Value;
   /** Restores a value that a reset removed, without overwriting later writes by other replicas. */
   restore(view: View, value: Value, cell?: Cell<Causal<unknown>>, wasHidden?: boolean): void;
   /** Discards data that is no longer needed once the writers of all later changes have seen `operations` operations. */

@@ -120,13 +120,16 @@ function change(
       after = locate(state, node);
       return delta;
     },
-    () => {
-      const fits =
-        before.parent === undefined
-          ? !hasOtherChildren(cell.state, node, new Set(children))
-          : !cell.state.store.places.isBelow(before.parent, node);
-      if (fits && isSame(locate(cell.state, node), after)) send(cell, node, before);
-    },
+    Object.assign(
+      () => {
+        const fits =
+          before.parent === undefined
+            ? !hasOtherChildren(cell.state, node, new Set(children))
+            : !cell.state.store.places.isBelow(before.parent, node);
+        if (fits && isSame(locate(cell.state, node), after)) send(cell, node, before);
+      },
+      { node },
+    ),
   );
 }
 

@@ -6,7 +6,8 @@ import type { Entry } from "../entries/entry.ts";
 import type { Epoch } from "../epoch.ts";
 import { isBottom, opened } from "../lattices/lattices.ts";
 import type { Cell } from "../leaves/leaf.ts";
-import { keyAbove, markKeysAbove } from "./presence-marks.ts";
+import { markKeysAbove } from "./presence-marks.ts";
+import type { Inverse } from "./whole-items.ts";
 
 export class PartCell implements SequenceCell {
   readonly #writing: Writing;
@@ -70,16 +71,14 @@ export class LatticeCell implements Cell<Causal<unknown>> {
     else this.#writing.transact(() => this.#change(mutate, inverse));
   }
 
-  #change(mutate: (state: Causal<unknown>) => Causal<unknown>, inverse: (() => void) | undefined): void {
+  #change(mutate: (state: Causal<unknown>) => Causal<unknown>, inverse: Inverse | undefined): void {
     const writing = this.#writing;
     this.#checkNotRemoved();
     const entry = this.#entry.attached();
-    const marks = entry.name === 0 || !isBottom(entry) ? [] : marksOf(entry);
-    const { kind } = entry.shape.schema;
-    const isRegister = kind === "lwwRegister" || kind === "mvRegister";
-    const ofItem = isRegister ? writing.newItems?.get(keyAbove(entry)!) : undefined;
-    writing.change(entry, mutate, this.#isUndone && !ofItem ? inverse : undefined);
-    if (this.#isUndone && inverse) ofItem?.push(inverse);
+    // An undo that restores a value restores the presence marks separately.
+    const marks = entry.name === 0 || !this.#isUndone || !isBottom(entry) ? [] : marksOf(entry);
+    if (inverse && this.isUndone) inverse.entry = entry;
+    writing.change(entry, mutate, this.#isUndone ? inverse : undefined);
     if (!isBottom(entry)) markKeysAbove(writing, marks);
   }
 }

@@ -1,21 +1,19 @@
-import { isThere, partsOf } from "../contents/reading.ts";
+import type { UndoHistory } from "../../sequence/undo/undo.ts";
+import { isThere } from "../contents/reading.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import type { Entry } from "../entries/entry.ts";
 import { isEmpty, opened } from "../lattices/lattices.ts";
 import { restoredForOthers } from "../leaves/leaf.ts";
 import { latest } from "../leaves/register-undo.ts";
 
-/** Returns a function that tells whether a new item shows anything that another replica has written since. */
+/** Returns a function that tells whether an item shows anything that another replica has written. */
 export function watchForOthers(item: Entry, self: string): () => boolean {
-  // A key that is added again still has the removed elements of its texts and lists.
-  const before = new Map<string, number>();
-  for (const entry of partsOf(item.current())) if (entry.part) before.set(entry.key, othersElements(entry));
   const shows = (entry: Entry | undefined): boolean => {
     if (entry === undefined) return false;
     const { shape, part, keys, fields } = entry;
     if (shape.leaf !== undefined) return hasOthersEvents(entry, self);
     if (shape.isList) return shows(fields?.[shape.numberOf("items")!]);
-    if (part !== undefined) return part.length > 0 && othersElements(entry) > (before.get(entry.key) ?? 0);
+    if (part !== undefined) return part.length > 0 && showsOthersElements(part as SequencePart);
     for (const below of keys?.values() ?? [])
       if (isThere(below) && (shows(below.madeMark) || shows(below))) return true;
     return fields?.some(shows) === true;
@@ -34,8 +32,10 @@ export function hasOthersEvents(entry: Entry, self: string): boolean {
   return [...dots!.dots(state.store)].some(({ id }) => id !== self);
 }
 
-/** The number of elements that other replicas have ever inserted into a text or list. */
-function othersElements({ part }: Entry): number {
-  const { sequence, self } = (part as SequencePart).engine;
-  return sequence.log.elements - sequence.log.inserted(self);
+function showsOthersElements({ engine: { sequence, self }, undo }: SequencePart): boolean {
+  let found = false;
+  sequence.tree.visit(0, sequence.tree.length, (replica) => {
+    found ||= replica !== self;
+  });
+  return found || (undo as UndoHistory<never> | undefined)?.showsRestoredForOthers() === true;
 }

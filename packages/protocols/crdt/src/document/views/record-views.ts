@@ -5,13 +5,14 @@ import { idsOf, isThere, keysOf, marksOf, needsMark, partsOf } from "../contents
 import type { SequencePart } from "../contents/sequences.ts";
 import type { Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
-import { isBottom } from "../lattices/lattices.ts";
+import { isBottom, opened } from "../lattices/lattices.ts";
 import { restoredForOthers } from "../leaves/leaf.ts";
 import type { ListOfView, ListView, RecordView } from "../schema/schema.ts";
 import { LatticeCell } from "./cells.ts";
-import { hasOthersEvents } from "./others-content.ts";
-import { isItem, keyAbove, markKey, markKeysAbove } from "./presence-marks.ts";
+import { hasOthersEvents, watchForOthers } from "./others-content.ts";
+import { isItem, markKey, markKeysAbove } from "./presence-marks.ts";
 import { mapView, viewOf } from "./views.ts";
+import { describedAs } from "./whole-items.ts";
 
 export function recordView(writing: Writing, record: Entry): RecordView<unknown> {
   const under = (key: string): Entry => record.current().under(checkedKey(key));
@@ -27,9 +28,16 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
         // Changes that lost against a removal are still stored, and must not appear in the new value.
         const hidden = isNew ? partsOf(entry) : [];
         const above = isNew ? marksOf(record.current()) : [];
-        markKey(writing, entry.mark);
+        markKey(
+          writing,
+          entry.mark,
+          writing.isTracked &&
+            entry.shape.schema.kind === "map" &&
+            entry.shape.names.length > 1 &&
+            !isThere(entry),
+        );
         markKeysAbove(writing, above);
-        for (const part of hidden) reset(writing, part, true);
+        for (const part of hidden) reset(writing, part, entry, true);
       });
       return viewOf(writing, entry);
     },
@@ -39,59 +47,75 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
       const entry = under(key);
       if (!isThere(entry) && !needsMark(entry)) return;
       writing.transact(() => {
-        for (const part of [...partsOf(entry), entry.mark]) reset(writing, part);
+        if (writing.isTracked) noteRemovals(writing, entry);
+        for (const part of [...partsOf(entry), entry.mark]) reset(writing, part, entry);
       });
     },
   };
 }
 
-/** Removes everything that this replica has seen of a part. */
-function reset(writing: Writing, entry: Entry, isHidden = false): void {
+/** Tells the undo history about the keys at and below an entry, before they are removed. */
+function noteRemovals(writing: Writing, entry: Entry): void {
+  if (entry.isKey) {
+    if (!isThere(entry)) return;
+    const [value, isShared] = [writing.contents.value(entry), watchForOthers(entry, writing.replica)];
+    writing.addInverse(describedAs({ removed: { entry, isItem: isItem(entry), isShared, value } }));
+  }
+  for (const below of entry.keys?.values() ?? entry.fields ?? []) if (below) noteRemovals(writing, below);
+}
+
+/** Removes everything that this replica has seen of a part below a key. */
+function reset(writing: Writing, entry: Entry, key: Entry, isHidden = false): void {
   const { leaf } = entry.shape;
   if (leaf === undefined) {
     const part = entry.part as SequencePart | undefined;
     if (part !== undefined && part.length > 0) writing.edit(entry, () => part.clear());
-  } else if (!isBottom(entry))
-    removeEvents(writing, entry, leaf.saved?.(entry) ?? leaf.value(entry), () => true, isHidden);
+  } else if (!isBottom(entry)) {
+    const value = leaf.saved?.(entry) ?? leaf.value(entry);
+    const goesWithItem = leaf.missing && itemsAbove(entry).length > itemsAbove(key.above!).length;
+    const missing = goesWithItem
+      ? leaf.missing!(entry, writing.replica, isHidden || (needsMark(key) && !isThere(key)))
+      : () => value;
+    removeEvents(writing, entry, missing, () => true, isHidden);
+  }
 }
 
-/** Removes events of a lattice; undo restores the value. */
+/** Removes events of a lattice; undo restores the value that is `missing` by then. */
 function removeEvents(
   writing: Writing,
   entry: Entry,
-  value: unknown,
+  missing: (state: object) => unknown,
   which: (event: Dot) => boolean,
   isHidden: boolean,
 ): void {
   const dots = entry.shape.dots!;
   const isOthers = writing.isTracked && !isHidden && hasOthersEvents(entry.current(), writing.replica);
   restoredForOthers.delete(entry.current());
-  // Later writes must be reverted before this value is restored.
-  writing.newItems?.delete(keyAbove(entry.current())!);
   writing.change(
     entry.attached(),
     (state) => apply(dots, state, dots.bottom(), [...dots.dots(state.store)].filter(which)),
-    () => {
-      restore(writing, entry, value, isHidden);
+    describedAs({ entry }, () => {
+      restore(writing, entry, missing(opened(entry.attached())), isHidden);
       if (isOthers) restoredForOthers.add(entry.current());
-    },
+    }),
   );
 }
 
 /** Restores a removed value. Undoing the restoration removes only what this replica has written there since. */
 function restore(writing: Writing, entry: Entry, value: unknown, isHidden: boolean): void {
-  const { replica, addedItems } = writing;
-  // If the step has added the key again, that is reverted first, so that its registers are empty.
-  const mark = keyAbove(entry.current())!.madeMark!;
-  addedItems?.get(mark)?.(false);
-  addedItems?.delete(mark);
+  const { replica } = writing;
   const leaf = entry.shape.leaf!;
   const cell = new LatticeCell(writing, entry, false);
   const first = entry.context.next(replica).counter;
   leaf.restore(leaf.view(cell), value, cell, isHidden);
-  writing.addInverse(() =>
-    removeEvents(writing, entry, value, ({ id, counter }) => id === replica && counter >= first, isHidden),
-  );
+  const isRestored = ({ id, counter }: Dot): boolean => id === replica && counter >= first;
+  const redo = (): void => {
+    // A counter keeps all additions of a replica in one event, which may hold more than the restored value.
+    const shares = leaf.missing && (cell.state.store as readonly Dot[]).filter(isRestored);
+    const removed = shares ? leaf.value({ store: shares }) : value;
+    removeEvents(writing, entry, () => removed, isRestored, isHidden);
+  };
+  writing.addInverse(describedAs({ entry }, redo));
 }
 
 export function listOfView(writing: Writing, list: Entry): ListOfView<unknown> {

@@ -107,6 +107,7 @@ function undoOf<S extends Schema>(
   if (isShown !== undefined) checkFunction("isShown", isShown);
   refuseAsync("isShown", isShown);
   const history = getOrCreate(histories, document, () => document.trackUndo({ stepsMax }) as Writing);
+  history.removesInserted = options.removesInserted ?? history.removesInserted;
   history.editors ??= new Set();
   const editors = history.editors as Set<EditorUndoOptions & { readonly key: string }>;
   const own = { ...options, key };

@@ -1,9 +1,21 @@
-import { checkCount, checkFunction } from "../../arguments.ts";
+import { checkCount, checkFunction, describe } from "../../arguments.ts";
 import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { firstIndex, getOrCreate } from "../../collections.ts";
-import type { Joinable, Recorder, ReplacementOf } from "../events/changes.ts";
+import { InvalidArgumentError } from "../../errors.ts";
+import type { Joinable, Recorder } from "../events/changes.ts";
 import { type Log, REMOVE_FORWARD } from "../log.ts";
 import type { Sequence } from "../sequence.ts";
+import { findMoves } from "./moves.ts";
+import {
+  addPiece,
+  elementsOf,
+  type Inverse,
+  joined,
+  type Piece,
+  type Step,
+  type StepElements,
+  without,
+} from "./step.ts";
 import { firstRemoved, placeOf } from "./tombstones.ts";
 
 /** An undo history for local changes. It never reverts changes by other replicas. */
@@ -41,6 +53,15 @@ export interface UndoOptions {
   readonly joins?: () => boolean;
   /** Called for each local transaction. Return true to leave it out of the history, like a change by another replica. */
   readonly ignores?: () => boolean;
+  /** Whether undo removes the items that its step inserted even if other replicas have edited them. Default false. */
+  readonly removesInserted?: boolean;
+}
+
+/** Chooses the changes of a step that an undo or redo reverts. */
+export interface StepFilter<Step> {
+  /** Called for each transaction, with the step that it has started or joined. */
+  record(transaction: Step, step: Step): void;
+  filter(step: Step, turn: "undo" | "redo"): Step;
 }
 
 /** The default of `joins` and `ignores`. */
@@ -48,18 +69,24 @@ export const never = (): boolean => false;
 
 /** Returns the options with defaults. Throws if an option is invalid. */
 export function undoOptions(options: UndoOptions): Required<UndoOptions> {
-  const { stepsMax = 256, joins = never, ignores = never } = options;
+  const { stepsMax = 256, joins = never, ignores = never, removesInserted = false } = options;
+  if (typeof removesInserted !== "boolean")
+    throw new InvalidArgumentError(
+      `removesInserted must be true or false, not ${describe(removesInserted)}.`,
+    );
   checkFunction("joins", joins);
   checkFunction("ignores", ignores);
   refuseAsync("joins", joins);
   refuseAsync("ignores", ignores);
-  return { stepsMax: checkCount("stepsMax", stepsMax), joins, ignores };
+  return { stepsMax: checkCount("stepsMax", stepsMax), joins, ignores, removesInserted };
 }
 
 /** The steps that can be undone and redone. Subclasses record and revert them. */
 export abstract class UndoSteps<Step> implements GroupingUndo {
   /** The rules of a document's editors, which apply in addition to `joins` and `ignores`. */
   editors: Set<UndoOptions> | undefined;
+  removesInserted = false;
+  stepFilter: StepFilter<Step> | undefined;
   /** What the current transaction does. */
   protected mode: "edit" | "undo" | "redo" = "edit";
   /** 0 if transactions are not recorded. */
@@ -120,7 +147,7 @@ export abstract class UndoSteps<Step> implements GroupingUndo {
     if (step === undefined) return false;
     this.mode = mode;
     try {
-      this.revert(step);
+      this.revert(this.stepFilter?.filter(step, mode) ?? step);
     } finally {
       this.mode = "edit";
     }
@@ -148,6 +175,7 @@ export abstract class UndoSteps<Step> implements GroupingUndo {
     this.#isStepClosed = this.mode !== "edit";
     if (this.mode === "edit") this.redoable = [];
     steps.push(join === undefined ? step : join(steps.pop()!, step));
+    this.stepFilter?.record(step, steps.at(-1)!);
     if (steps.length > this.stepsMax) steps.shift();
   }
 
@@ -165,6 +193,8 @@ export interface Undoable<Content> {
   remove(index: number, count: number): void;
   /** The index of an element; undefined if it is not visible. */
   indexOfElement(replica: number, seq: number): number | undefined;
+  /** The value at an index. Only for lists. */
+  get?(index: number): unknown;
   /** Whether the element at an index has this value. Only for lists whose values can be replaced. */
   holds?(index: number, value: unknown): boolean;
 }
@@ -175,20 +205,6 @@ const CONTINUATIONS_MAX = 256;
 interface Hiding {
   hides(replica: number, at: number): boolean;
 }
-
-interface Piece<Content> {
-  readonly replica: number;
-  readonly seq: number;
-  readonly size: number;
-  /** The removed content; undefined for an insertion. */
-  readonly removed: Content | undefined;
-  /** The inserted values, if they can be replaced. An element whose value was replaced since stays at an undo. */
-  readonly values?: unknown[] | undefined;
-}
-
-type Inverse = (replacementOf: ReplacementOf) => void;
-
-type Step<Content> = (Piece<Content> | Inverse)[];
 
 /** Elements that an undo inserted to replace removed ones. */
 interface Replacement {
@@ -217,6 +233,8 @@ export class UndoHistory<Content extends Joinable>
   readonly #stop: () => void;
   /** Whether the element at an index stays when its insertion is reverted. */
   spares: ((index: number) => boolean) | undefined;
+  /** What a document leaves out of the next undo or redo: the ids of some elements, or true for the whole step. */
+  held: ReadonlySet<string> | true | undefined;
   #current: Step<Content> = [];
   /** Sorted by replica and seq. An element is replaced at most once. */
   #replacements: Replacement[] = [];
@@ -258,6 +276,7 @@ export class UndoHistory<Content extends Joinable>
     if (this.#current.length > 0 && this.mode === "edit" && syncResult("ignores", this.ignores()))
       this.#current = [];
     if (this.#current.length > 0) {
+      if (this.#target.get) this.#current = this.#current.map((piece) => this.#withValues(piece));
       this.addStep(this.#current, this.joinsLast() ? joined : undefined);
       this.#current = [];
       const isFirst = this.undoable.length + this.redoable.length === 1;
@@ -267,7 +286,48 @@ export class UndoHistory<Content extends Joinable>
     this.mode = "edit";
   }
 
-  protected override revert(step: Step<Content>): void {
+  /** Keeps the values that were inserted into a list, because their removal by another replica erases them. */
+  #withValues(piece: Piece<Content> | Inverse): Piece<Content> | Inverse {
+    if (typeof piece === "function" || piece.removed !== undefined || piece.values) return piece;
+    const valueAt = (_: unknown, at: number): unknown =>
+      this.#target.get!(this.#target.indexOfElement(piece.replica, piece.seq + at) ?? -1);
+    return { ...piece, values: Array.from({ length: piece.size }, valueAt) };
+  }
+
+  /** The elements of a list that a step has added and removed. A text has none. */
+  elementsOf(step: Step<Content>): StepElements {
+    const target = this.#target;
+    const elements = elementsOf(target.get ? step : []);
+    for (const one of elements.added) {
+      const index = target.indexOfElement(...this.#replacementOf(this.#self, one.seq));
+      one.isReplaced = index !== undefined && this.#isReplaced(index, one.value);
+      one.isStuck = index === undefined || one.isReplaced;
+    }
+    return elements;
+  }
+
+  #isReplaced(index: number, value: unknown): boolean {
+    return !this.removesInserted && this.#target.holds?.(index, value) === false;
+  }
+
+  /** Whether an element is visible that an undo has inserted in place of another replica's. */
+  showsRestoredForOthers(): boolean {
+    for (const { replica, seq, size } of this.#replacements)
+      for (let at = seq; replica !== this.#self && at < seq + size; at++)
+        if (this.#target.indexOfElement(...this.#replacementOf(replica, at)) !== undefined) return true;
+    return false;
+  }
+
+  /** The ids of both ends of each move that cannot be taken back. */
+  #stuckMoves(step: Step<Content>): Set<string> {
+    const { added, removed } = this.elementsOf(step);
+    const moves = added.some((one) => one.isStuck) ? [...findMoves(added, removed)] : [];
+    return new Set(moves.flatMap(([copy, original]) => (copy.isStuck ? [copy.id, original.id] : [])));
+  }
+
+  protected override revert(whole: Step<Content>): void {
+    const step = this.held === true ? [] : without(whole, this.held ?? this.#stuckMoves(whole));
+    this.held = undefined;
     const opposite = this.mode === "undo" ? this.redoable : this.undoable;
     const before = opposite.at(-1);
     this.#target.transact(() => {
@@ -341,7 +401,7 @@ export class UndoHistory<Content extends Joinable>
       const [newReplica, newSeq] = this.#replacementOf(replica, seq + i);
       const index = this.#target.indexOfElement(newReplica, newSeq);
       if (index !== undefined && this.spares?.(index)) continue;
-      if (index !== undefined && values && !this.#target.holds!(index, values[i])) continue;
+      if (index !== undefined && values && this.#isReplaced(index, values[i])) continue;
       if (index !== undefined) indexes.push(index);
       else if (newReplica === this.#self) gone.push(newSeq);
     }
@@ -382,25 +442,6 @@ export class UndoHistory<Content extends Joinable>
 
 function isLowSurrogate(unit: number): boolean {
   return (unit & 0xfc00) === 0xdc00;
-}
-
-function joined<Content>(first: Step<Content>, second: Step<Content>): Step<Content> {
-  for (const piece of second) addPiece(first, piece);
-  return first;
-}
-
-/** Appends a piece to a step, joining consecutive insertions. */
-function addPiece<Content>(step: Step<Content>, piece: Piece<Content> | Inverse): void {
-  const last = step[step.length - 1];
-  const joinsLast =
-    typeof last === "object" &&
-    typeof piece === "object" &&
-    last.removed === undefined &&
-    piece.removed === undefined &&
-    last.seq + last.size === piece.seq;
-  if (joinsLast && piece.values) for (const value of piece.values) last.values!.push(value);
-  if (joinsLast) step[step.length - 1] = { ...last, size: last.size + piece.size };
-  else step.push(piece);
 }
 
 /** For each of a replica's elements, whether the replica itself removed it. O(runs of the replica). */

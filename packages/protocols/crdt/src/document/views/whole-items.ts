@@ -1,0 +1,233 @@
+// Decides before an undo or redo which parts of its step stay, so that no item is left in half or doubled.
+import type { Dot } from "@coterie/clocks";
+import { getOrCreate } from "../../collections.ts";
+import { findMoves, type Movable, textOf } from "../../sequence/undo/moves.ts";
+import type { StepFilter, UndoHistory } from "../../sequence/undo/undo.ts";
+import { idsOf, isThere, partsOf } from "../contents/reading.ts";
+import type { Writing } from "../contents/writing.ts";
+import type { Entry } from "../entries/entry.ts";
+
+type Step = Writing["undoable"][number];
+type Turn = "undo" | "redo";
+
+/** A record key, or an item of a `listOf`, that a step has added or removed. */
+interface KeyChange {
+  readonly entry: Entry;
+  /** Whether its parts belong together, unlike the independent values of a plain record. */
+  readonly isItem: boolean;
+  /** Whether it shows content by another replica. */
+  readonly isShared: () => boolean;
+  /** Its value before the removal, or after the step that added it. */
+  value?: unknown;
+}
+
+/** A function that reverts a change, with a description of that change. */
+export interface Inverse {
+  (): void;
+  entry?: Entry;
+  /** The node of a tree that was moved. */
+  node?: string;
+  added?: KeyChange;
+  removed?: KeyChange;
+}
+
+/** The net effect of a step, by the keys of the entries. */
+interface KeyChanges {
+  readonly added: Map<string, KeyChange>;
+  readonly removed: Map<string, KeyChange>;
+  /** The added keys whose `value` is outdated. */
+  readonly stale: Set<KeyChange>;
+}
+
+/** An added or removed key, or an element of the list at `entry`. */
+interface Candidate extends Movable {
+  readonly entry: Entry;
+  readonly below: this[];
+  /** Whether a move to this place cannot be taken back. */
+  isStuck?: boolean;
+  hold(): void;
+}
+
+export function describedAs(change: Pick<Inverse, keyof Inverse>, inverse: () => void = () => {}): Inverse {
+  return Object.assign(inverse, change);
+}
+
+export class WholeItems implements StepFilter<Step> {
+  readonly #writing: Writing;
+  /** By the inverses of a step, which keep their identity when an editor reverts its texts. */
+  readonly #changes = new WeakMap<object, KeyChanges>();
+  /** The effect of the undo or redo that is running. */
+  #reverting: KeyChanges | undefined;
+
+  constructor(writing: Writing) {
+    this.#writing = writing;
+  }
+
+  record(transaction: Step, step: Step): void {
+    const { isEdited, contents } = this.#writing;
+    const inverses: readonly Inverse[] = transaction.inverses;
+    let changes = isEdited ? this.#changes.get(step.inverses) : this.#reverting;
+    for (const { added, removed } of inverses) {
+      const key = (added ?? removed)?.entry.key;
+      if (key === undefined) continue;
+      changes ??= noChanges();
+      if (added) changes.added.set(key, added);
+      else if (!changes.added.delete(key) && !changes.removed.has(key)) changes.removed.set(key, removed!);
+    }
+    if (changes === undefined) return;
+    this.#changes.set(step.inverses, changes);
+    for (const { entry } of [...inverses, ...transaction.sequences])
+      for (const key of keysUpFrom(entry))
+        if (changes.added.has(key)) changes.stale.add(changes.added.get(key)!);
+    // Only moves need the values.
+    if (changes.removed.size === 0) return;
+    for (const one of changes.stale) one.value = contents.value(one.entry);
+    changes.stale.clear();
+  }
+
+  filter(step: Step, turn: Turn): Step {
+    const changes = this.#changes.get(step.inverses) ?? noChanges();
+    const plan = new Plan(this.#writing, step, changes, turn);
+    const reverted = (all: Map<string, KeyChange>): Map<string, KeyChange> =>
+      new Map([...all].filter(([, { entry }]) => !plan.holds(entry)));
+    this.#reverting = {
+      added: reverted(changes.removed),
+      removed: reverted(changes.added),
+      stale: new Set(),
+    };
+    const isReverted = ({ entry, node }: Inverse): boolean => !plan.holds(entry) && !plan.ids.has(node);
+    return { ...step, inverses: step.inverses.filter(isReverted) };
+  }
+}
+
+/** Finds what stays of a step, and tells the histories of its texts and lists. */
+class Plan {
+  /** The names of the keys that stay as they are. So do their places in lists and trees of ids. */
+  readonly ids = new Set<unknown>();
+  readonly #held = new Set<string>();
+  readonly #lists = new Map<string, Set<unknown>>();
+  readonly #added: Candidate[] = [];
+  readonly #removed: Candidate[] = [];
+
+  constructor(writing: Writing, step: Step, changes: KeyChanges, turn: Turn) {
+    const histories = [...step.sequences].flatMap(({ entry, undo }) =>
+      undo ? [{ entry, history: undo as UndoHistory<never> }] : [],
+    );
+    const withReplacedValue = new Set<string>();
+    for (const { entry, history } of histories) {
+      const held = new Set<string>();
+      history.held = held;
+      history.removesInserted = writing.removesInserted;
+      const { added, removed } = history.elementsOf(history[`${turn}able`].at(-1) ?? []);
+      for (const [all, to] of [
+        [added, this.#added],
+        [removed, this.#removed],
+      ] as const)
+        for (const one of all) to.push({ ...one, entry, below: [], hold: () => held.add(one.id) });
+      if (added.some((one) => one.isReplaced))
+        for (const key of keysUpFrom(entry)) withReplacedValue.add(key);
+    }
+    const elements = [...this.#added, ...this.#removed];
+    if (turn === "undo") this.#holdRestored(changes);
+    for (const [key, change] of changes.added) {
+      const { entry, isItem, isShared, value } = change;
+      const one = this.#candidate(change);
+      this.#added.push(one);
+      // The step has replaced the key's value, so reverting it leaves a whole item there.
+      if (changes.removed.has(key)) continue;
+      const marks = (entry.current().madeMark?.store ?? []) as readonly Dot[];
+      // If another replica has removed the item, or removed and restored it, a redo must not add it once more.
+      const isRestored = isItem && marks.length > 0 && marks.every(({ id }) => id !== writing.replica);
+      one.isStuck = isRestored || !this.#isShown(entry);
+      if (isRestored) one.hold();
+      else if (one.isStuck && isItem) this.#held.add(key);
+      if (one.isStuck || writing.removesInserted || !(withReplacedValue.has(key) || isShared())) continue;
+      // A redo removes a restored item, whose content may have been another user's all along.
+      one.isStuck = turn === "undo" || textOf(value) !== textOf(writing.contents.value(entry));
+      if (turn === "undo" && isItem) one.hold();
+    }
+    for (const change of changes.removed.values()) this.#removed.push(this.#candidate(change));
+    if (this.#added.some((one) => one.isStuck)) this.#holdMoves();
+    for (const one of elements) if (this.ids.has(idOf(one.value))) one.hold();
+    for (const { entry, history } of histories) if (this.holds(entry)) history.held = true;
+  }
+
+  holds(entry: Entry | undefined): boolean {
+    if (entry === undefined || this.#held.size === 0) return false;
+    return this.#held.has(entry.key) || this.holds(entry.above);
+  }
+
+  #candidate({ entry, value }: KeyChange): Candidate {
+    const hold = (): void => {
+      this.#held.add(entry.key);
+      this.ids.add(entry.name);
+    };
+    return { entry, value, name: entry.name as string, below: [], hold };
+  }
+
+  #holdMoves(): void {
+    const moves = findMoves(nested(this.#added), nested(this.#removed));
+    // A move that stays may contain the destination of another one.
+    for (let size = -1; size !== moves.size; ) {
+      size = moves.size;
+      for (const [copy, original] of moves) {
+        if (!copy.isStuck && !this.holds(copy.entry)) continue;
+        copy.hold();
+        original.hold();
+        moves.delete(copy);
+      }
+    }
+  }
+
+  /** If a removed item is back already, restoring it would double its place, texts, lists and counts. */
+  #holdRestored({ added, removed }: KeyChanges): void {
+    const names = new Set<unknown>();
+    for (const [key, { entry, isItem }] of removed) {
+      if (!isItem || added.has(key) || !this.#isShown(entry)) continue;
+      names.add(entry.name);
+      for (const { key, part, shape, store } of partsOf(entry.current())) {
+        const isCount = shape.schema.kind === "counter" || shape.schema.kind === "boundedCounter";
+        if (isCount ? (store as unknown[] | undefined)?.length : part?.length) this.#held.add(key);
+      }
+    }
+    for (const { entry, value, hold } of this.#removed)
+      if (names.has(idOf(value)) && this.#isListed(entry, idOf(value))) hold();
+  }
+
+  #isShown(key: Entry): boolean {
+    const list = key.above!.above;
+    return list?.shape.isList ? this.#isListed(list, key.name) : isThere(key.current());
+  }
+
+  #isListed(list: Entry, id: unknown): boolean {
+    const read = (at: Entry): unknown[] => (at.shape.isList ? idsOf(at) : (at.part!.value() as unknown[]));
+    return getOrCreate(this.#lists, list.key, () => new Set(read(list.current()).map(idOf))).has(id);
+  }
+}
+
+/** Puts each candidate below the nearest one that contains it, and returns the outermost ones. */
+function nested(all: readonly Candidate[]): Candidate[] {
+  const keys = new Map(all.filter(({ name }) => name !== undefined).map((one) => [one.entry.key, one]));
+  const top: Candidate[] = [];
+  for (const one of all) {
+    const above = keysUpFrom(one.name === undefined ? one.entry : one.entry.above).find((key) =>
+      keys.has(key),
+    );
+    (above === undefined ? top : keys.get(above)!.below).push(one);
+  }
+  return top;
+}
+
+function keysUpFrom(entry: Entry | undefined): string[] {
+  const keys: string[] = [];
+  for (let at = entry; at !== undefined; at = at.above) if (at.isKey) keys.push(at.key);
+  return keys;
+}
+
+function idOf(value: unknown): unknown {
+  return typeof value === "number" ? String(value) : value;
+}
+
+function noChanges(): KeyChanges {
+  return { added: new Map(), removed: new Map(), stale: new Set() };
+}

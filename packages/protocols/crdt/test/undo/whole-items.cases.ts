@@ -1,0 +1,191 @@
+// One user's undo leaves no half item and doubles nothing, under both rules.
+import assert from "node:assert/strict";
+import { depth } from "@coterie/test-support";
+import test from "ava";
+import fc from "fast-check";
+import { createDocument, schema, textIn } from "../../src/index.ts";
+
+const { map, listOf, list, movableList, record, removeWinsRecord, lwwRegister, counter, text, richText } =
+  schema;
+const card = map({
+  id: lwwRegister(),
+  body: richText(),
+  count: counter(),
+  steps: listOf(text()),
+  note: lwwRegister(),
+});
+const cardOf = (id) => ({
+  id,
+  body: [{ insert: id, attributes: { bold: true } }],
+  count: 5,
+  steps: [id, "call"],
+  note: undefined,
+});
+
+function pair(type, value, options = {}) {
+  const [ann, bob] = ["ann", "bob"].map((replica) => createDocument(type, { replica }));
+  const sync = () => {
+    ann.apply(bob.updateSince(ann.version()));
+    bob.apply(ann.updateSince(bob.version()));
+  };
+  const byBob = (edit) => {
+    sync();
+    bob.transact(edit);
+    sync();
+  };
+  byBob(() => bob.assign(value));
+  return { ann, bob, sync, byBob, undo: ann.trackUndo(options) };
+}
+
+const board = map({ a: listOf(card), b: listOf(card), keyed: removeWinsRecord(card), ids: movableList() });
+const cardsOf = ({ a, b, keyed }) => [...a, ...b, ...Object.values(keyed)];
+const places = ({ a, b, keyed, ids }) => [
+  ...[a, b].flatMap((all) => [...all].map((view, at) => ({ view, remove: () => all.remove(at) }))),
+  ...keyed.keys().map((key) => ({
+    view: keyed.at(key),
+    remove() {
+      keyed.delete(key);
+      ids.remove(ids.toArray().indexOf(key));
+    },
+  })),
+];
+
+for (const removesInserted of [false, true])
+  test(`random undos leave each item whole and single, with removesInserted: ${removesInserted}`, (t) => {
+    const verbs = fc.constantFrom(
+      ..."add move drag remove note note bobMoves undo undo undo redo".split(" "),
+    );
+    const scripts = fc.array(fc.tuple(verbs, fc.nat(5), fc.nat(2)), { minLength: 8, maxLength: 20 });
+    let hiddenNotes = 0;
+    const run = (script) => {
+      const { ann, bob, byBob, sync, undo } = pair(
+        board,
+        { a: [cardOf("first")], b: [], keyed: {}, ids: [] },
+        { removesInserted },
+      );
+      let next = 100;
+      const put = (who, value, to) => {
+        const [name, key] = [["a", "b"][to], `k${next++}`];
+        if (name) who.root[name].insert(0);
+        else who.root.ids.push(key);
+        who.assignAt(name ? [name, 0] : ["keyed", key], value);
+      };
+      for (const [verb, pick, to] of script) {
+        const before = cardsOf(ann.value());
+        const at = pick % before.length;
+        const move = (who) => {
+          places(who.root)
+            .find(({ view }) => view.id.value === before[at].id)
+            .remove();
+          put(who, before[at], to);
+        };
+        undo.beginStep();
+        if (verb === "undo" || verb === "redo") undo[verb]();
+        else if (verb === "add" || before.length === 0) put(ann, cardOf(`c${next++}`), to);
+        else if (verb === "remove") places(ann.root)[at].remove();
+        else if (verb === "note") byBob((root) => places(root)[at].view.note.set(next++));
+        else if (verb === "bobMoves") byBob(() => move(bob));
+        else for (const _ of verb === "drag" ? [1, 2] : [1]) move(ann);
+        sync();
+        const value = bob.value();
+        const after = cardsOf(value);
+        assert.deepEqual(ann.value(), value);
+        assert.deepEqual(value.ids.toSorted(), Object.keys(value.keyed));
+        assert.equal(new Set(after.map(({ id }) => id)).size, after.length);
+        for (const one of after) assert.deepEqual({ ...one, note: undefined }, cardOf(one.id));
+        if (verb !== "undo" || before.every(({ note }) => !note || after.some((one) => one.note === note)))
+          continue;
+        assert(removesInserted, "the undo has hidden a note");
+        hiddenNotes++;
+      }
+    };
+    const examples = ["add", "move"].map((verb) => [
+      [verb, "note", "undo", "redo"].map((one) => [one, 0, 0]),
+    ]);
+    fc.assert(fc.property(scripts, run), { numRuns: depth(40), examples, includeErrorInReport: true });
+    t.is(hiddenNotes > 0, removesInserted);
+  });
+
+test("undo reverts the rest of a step whose move stays, even if the move has edited the item", (t) => {
+  const [a, b, c, d, e] = [..."abcde"].map(cardOf);
+  const { ann, byBob, undo } = pair(map({ from: listOf(card), to: listOf(card) }), {
+    from: [a, b, c],
+    to: [],
+  });
+  ann.assign({ from: [], to: [{ ...a, count: 6 }, b, d, e] });
+  byBob(({ to }) => [0, 2].map((at) => to.at(at).note.set(1)));
+  const last = ann.value();
+  for (const _ of [1, 2]) {
+    undo.undo();
+    t.deepEqual(ann.value(), { from: [b, c], to: [last.to[0], last.to[2]] });
+    undo.redo();
+    t.deepEqual(ann.value(), last);
+  }
+});
+
+test("a move stays if another user has edited the item or moved it on, and is reverted otherwise", (t) => {
+  const one = cardOf("x");
+  const lists = [
+    { a: [1], b: [] },
+    { a: [], b: [1] },
+  ];
+  for (const [type, first, moved, edit] of [
+    [record(card), { a: one }, { b: one }, (root) => root.at("b").steps.at(0).insert(0, "!")],
+    [
+      record(listOf(card)),
+      { a: [one] },
+      { a: [], b: [one] },
+      (root) => root.at("b").at(0).body.insert(0, "!"),
+    ],
+    [record(movableList()), ...lists, (root) => root.at("b").set(0, 2)],
+    [record(list()), ...lists, (root) => [root.at("b").remove(0), root.at("c").push(1)]],
+  ])
+    for (const isEdited of [true, false]) {
+      const { ann, byBob, undo } = pair(type, first);
+      ann.assign(moved);
+      if (isEdited) byBob(edit);
+      const expected = isEdited ? ann.value() : first;
+      undo.undo();
+      t.deepEqual(ann.value(), expected);
+    }
+});
+
+test("undoing a deletion counts each addition once", (t) => {
+  for (const detour of ["none", "added again", "restored by Bob"]) {
+    const { ann, bob, sync, undo } = pair(removeWinsRecord(card), { k: cardOf("x") });
+    bob.root.at("k").count.add(1);
+    ann.root.delete("k");
+    if (detour === "restored by Bob") {
+      const bobUndo = bob.trackUndo();
+      bob.root.delete("k");
+      bobUndo.undo();
+    }
+    sync();
+    if (detour === "added again") ann.root.add("k");
+    for (const _ of [1, 2]) {
+      while (undo.undo());
+      t.deepEqual(ann.value(), { k: { ...cardOf("x"), count: 6 } }, detour);
+      undo.redo();
+    }
+  }
+});
+
+test("an editor can choose removesInserted, and a later trackUndo keeps it", (t) => {
+  const { ann, byBob } = pair(map({ title: text(), rows: movableList() }), { title: "", rows: [] });
+  textIn(ann, ann.root.title).trackUndo({ removesInserted: true });
+  ann.root.rows.push(1);
+  byBob(({ rows }) => rows.set(0, 2));
+  ann.trackUndo().undo();
+  t.deepEqual(ann.value().rows, []);
+  t.throws(() => ann.trackUndo({ removesInserted: "yes" }), { code: "CRDT_INVALID_ARGUMENT" });
+});
+
+test("undoing a step that adds a nested key and deletes the outer one leaves no key", (t) => {
+  const { ann, undo } = pair(record(record(counter())), {});
+  ann.transact((root) => {
+    root.at("outer").add("inner").add(1);
+    root.delete("outer");
+  });
+  undo.undo();
+  t.deepEqual(ann.value(), {});
+});
