@@ -13,6 +13,7 @@ import { missingCause, ownUpdate, updateFrom, updateSince } from "./exchange/exc
 import { applyWaiting, openState, receiveUpdate } from "./exchange/receive-update.ts";
 import { epochOf } from "./forgetting/epoch-of.ts";
 import { beginEpoch, beginEpochForAll } from "./forgetting/new-epoch.ts";
+import { reload } from "./forgetting/reload.ts";
 import { encodeDocument } from "./formats/document.ts";
 import { decodeShort } from "./formats/short-update.ts";
 import { DOCUMENT } from "./formats/stored-document.ts";
@@ -184,6 +185,16 @@ export class DocumentReplica {
     const report = { applied: total, held, missing: pending.missing };
     events.notify();
     return report;
+  }
+
+  /** For @coterie/crdt-sync: replaces the content with a document of a later epoch that has all of its changes. */
+  reload(bytes: Uint8Array): ApplyReport {
+    this.#assertClosed();
+    const state = this.#state;
+    const applied = reload(state, bytes) + applyWaiting(state);
+    this.#beforeRemote = undefined;
+    state.events.notify();
+    return { applied, held: 0, missing: state.pending.missing };
   }
 
   version(): DocumentVersion {
