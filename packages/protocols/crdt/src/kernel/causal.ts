@@ -24,6 +24,16 @@ export interface Causal<Store> {
   readonly context: MutableCausalContext;
 }
 
+/** The additional fields of a map's value during an update. */
+export interface InMap {
+  /** Tells mutators that the context also has the events of other keys. */
+  readonly sharesContext: true;
+  /** Whether this map or a map above it has another key. */
+  readonly hasOtherKeys: boolean;
+  /** The contexts of all that was merged into the value. */
+  readonly merged: ReadonlyCausalContext[];
+}
+
 /**
  * The stores that causal types are built from: DotSet, DotFun, DotMap. `join` may change and return the first store, and never
  * changes the second.
@@ -109,7 +119,6 @@ export function causal<Store>(name: string, dots: DotStore<Store>): CausalLattic
       const known = state.context.snapshot();
       mergeContext(state, context);
       state.store = dots.join(state.store, known, store, context);
-      if ("sharesContext" in state) reported<Causal<Store>>(state, other);
     },
     readToMerge(state, reader) {
       const context = readContext(reader);
@@ -143,9 +152,10 @@ export function causal<Store>(name: string, dots: DotStore<Store>): CausalLattic
 }
 
 /** Call this before joining the store: if it throws, nothing has changed yet. */
-function mergeContext(state: Causal<unknown>, context: ReadonlyCausalContext): void {
+function mergeContext(state: Causal<unknown> & Partial<InMap>, context: ReadonlyCausalContext): void {
   try {
     state.context.merge(context);
+    state.merged?.push(context);
   } catch (cause) {
     if (!(cause instanceof TooLargeError)) throw cause;
     const what = "The causal context would have too many gaps: fetch the missing changes first.";

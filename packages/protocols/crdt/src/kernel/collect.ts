@@ -6,16 +6,25 @@ import { copy, type Lattice } from "./lattice.ts";
 interface Collector {
   readonly state: unknown;
   readonly deltas: unknown[];
+  readonly elsewhere: unknown[] | undefined;
   readonly outer: Collector | undefined;
 }
 
 /** Is set only during a call of `collect`, which is synchronous. */
 let innermost: Collector | undefined;
 
-/** Calls `change`, and appends to `deltas` the delta of each mutator that it applies to the state. */
-export function collect<State>(state: State, deltas: State[], change: (state: State) => State): State {
+/**
+ * Calls `change`, and appends to `deltas` the delta of each mutator that it applies to the state. Other states that it changes
+ * are appended to `elsewhere`, with their deltas.
+ */
+export function collect<State>(
+  state: State,
+  deltas: State[],
+  change: (state: State) => State,
+  elsewhere?: unknown[],
+): State {
   const outer = innermost;
-  innermost = { state, deltas, outer };
+  innermost = { state, deltas, elsewhere, outer };
   try {
     return change(state);
   } finally {
@@ -27,7 +36,8 @@ export function collect<State>(state: State, deltas: State[], change: (state: St
 export function reported<State>(state: State, delta: State): State {
   let collector = innermost;
   while (collector !== undefined && collector.state !== state) collector = collector.outer;
-  collector?.deltas.push(delta);
+  if (collector !== undefined) collector.deltas.push(delta);
+  else innermost?.elsewhere?.push(state, delta);
   return delta;
 }
 

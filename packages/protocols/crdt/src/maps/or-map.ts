@@ -1,7 +1,15 @@
 import { TooLargeError } from "@coterie/clocks";
 import { refuseAsync, syncResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
-import { type Causal, type CausalType, causal, Delta, eventsOf, replace } from "../kernel/causal.ts";
+import {
+  type Causal,
+  type CausalType,
+  causal,
+  Delta,
+  eventsOf,
+  type InMap,
+  replace,
+} from "../kernel/causal.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
 import { collect, joinDeltas, reported } from "../kernel/collect.ts";
 import { type DotMap, dotMap } from "../kernel/dot-map.ts";
@@ -67,7 +75,7 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
     return deltaOf(state, values.dots.isBottom(store) ? new Map() : new Map([[name, store]]), delta);
   };
   /** Whether the function passed to `update` has returned a delta, rather than the value. Throws if it is neither. */
-  const isDelta = (returned: Causal<Store>, value: Causal<Store>, hasOtherKeys: boolean): boolean => {
+  const isDelta = (returned: Causal<Store>, value: Causal<Store> & InMap): boolean => {
     if (returned instanceof Delta) return true;
     if (syncResult("The function passed to update", returned)?.context === undefined)
       throw new InvalidArgumentError(
@@ -76,7 +84,7 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
     if (returned.context === value.context && returned.store === value.store) return false;
     if (!returned.context.includes(value.context)) return true;
     if (values.dots.equals(returned.store, value.store)) return false;
-    if (!hasOtherKeys) return true;
+    if (!value.hasOtherKeys) return true;
     throw new InvalidArgumentError(
       "The function passed to update returned another state, which would remove all other keys. Apply the mutators to the " +
         "value that the function receives, and return the last delta.",
@@ -85,11 +93,16 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
   return {
     ...lattice,
     dots,
-    update(state, name, change) {
+    update(state: ORMap<K, Store> & Partial<InMap>, name, change) {
       refuseAsync("The function passed to update", change);
       const taken = normalizeKey(key, name);
-      // The flag tells mutators that the context also has the events of other keys.
-      const value = { store: get(state, taken).store, context: state.context, sharesContext: true };
+      const value: Causal<Store> & InMap = {
+        store: get(state, taken).store,
+        context: state.context,
+        sharesContext: true,
+        hasOtherKeys: state.hasOtherKeys || state.store.size > (state.store.has(taken) ? 1 : 0),
+        merged: [],
+      };
       const deltas: Causal<Store>[] = [];
       let isStored = false;
       const store = (): void => {
@@ -100,9 +113,13 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
       try {
         const returned = collect<Causal<Store>>(value, deltas, change);
         store();
-        const hasOtherKeys = state.store.size > (state.store.has(taken) ? 1 : 0);
-        if (isDelta(returned, value, hasOtherKeys) && !deltas.includes(returned)) deltas.push(returned);
+        const hasDelta = isDelta(returned, value);
+        if (hasDelta && !deltas.includes(returned)) deltas.push(returned);
+        // What was merged cannot serve as a delta: a copy of the value has the events of other keys.
+        if (!value.merged.every((context) => hasDelta && returned.context.includes(context)))
+          deltas.push(value);
       } catch (error) {
+        if (value.merged.length > 0) deltas.push(value);
         // Sets, maps and trees change in place, so their changes remain, and the peers need them.
         if (state.store.get(taken) === value.store) store();
         if (isStored && deltas.length > 0) reported(state, joined(state, taken, value, deltas));

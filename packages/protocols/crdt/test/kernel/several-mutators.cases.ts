@@ -76,6 +76,52 @@ test("update keeps other keys if its function returns the unchanged value, or a 
   t.true(shops.equals(ann, bob));
 });
 
+test("update keeps other keys if its function merges a draft into the value", (t) => {
+  for (const returnsValue of [false, true]) {
+    const edit = (cart: Cart): Cart => {
+      const draft = copy(set, cart);
+      const delta = set.add(draft, "a", "tea");
+      set.merge(cart, draft);
+      return returnsValue ? cart : delta;
+    };
+    const [ann, bob] = [filled(), filled()];
+    const delta = shops.update(ann, "s", (all) => carts.update(all, "u", edit));
+    shops.merge(bob, delta);
+    t.true(shops.equals(ann, bob));
+  }
+});
+
+test("update returns only the delta that its function has merged and returned", (t) => {
+  const edit = (cart: Cart): Cart => {
+    const delta = set.add(copy(set, cart), "a", "tea");
+    set.merge(cart, delta);
+    return delta;
+  };
+  t.is(shops.update(filled(), "s", (all) => carts.update(all, "u", edit)).context.size, 1);
+});
+
+test("change does not send a changed copy that would remove the keys of an outer map", (t) => {
+  const reducer = (cart: Cart): Cart => {
+    const next = copy(set, cart);
+    return set.add(next, "a", "tea") && next;
+  };
+  const change = (state: ReturnType<typeof filled>) =>
+    shops.update(state, "s", (all) => carts.remove(all, "v") && carts.update(all, "u", reducer));
+  t.true(converges(shops, (sync) => t.throws(() => sync.change(change)), filled()));
+});
+
+test("change does not merge a custom mutator's delta again, which can scan the whole state", (t) => {
+  const grown = crdt.gSet(text);
+  const targets: unknown[] = [];
+  const merge: typeof grown.merge = (state, other) => {
+    targets.push(state);
+    grown.merge(state, other);
+  };
+  const sync = createDeltaSync({ ...grown, merge }, { incarnation: 1 });
+  sync.change((state) => state.add("tea") && new Set(["tea"]));
+  t.false(targets.includes(sync.state));
+});
+
 test("change sends the deltas of all mutators", (t) => {
   const check = <State>(
     type: crdt.Lattice<State>,
