@@ -85,8 +85,9 @@ export function identitiesOf(olds: readonly unknown[], news: readonly unknown[])
   const [was, is] = [placesOf(before), placesOf(after)];
   const keys = Object.keys(typeof olds[0] === "object" ? (olds[0] ?? {}) : {}).flatMap((name) => {
     const [old, fresh] = [keysIn(olds, name), keysIn(news, name)];
-    return old && fresh ? [{ places: placesOf(old), fresh }] : [];
+    return old && fresh ? [{ name, places: placesOf(old), fresh }] : [];
   });
+  const id = keys.find(({ name }) => name === "id");
   for (const [summary, places] of is) {
     const equals = was.get(summary);
     if (equals?.length === places.length)
@@ -96,18 +97,20 @@ export function identitiesOf(olds: readonly unknown[], news: readonly unknown[])
   for (const [summary, [at]] of is) {
     if (was.has(summary)) continue;
     const found = keys.flatMap(({ places, fresh }) => places.get(fresh[at!]!) ?? []);
-    const isClear = 2 * found.length >= keys.length && new Set(found).size === 1;
+    // A new value may share some keys with a removed one, such as its owner.
+    const isKnown = id ? id.places.has(id.fresh[at!]!) : found.length === keys.length;
+    const isClear = isKnown && new Set(found).size === 1;
     if (isClear && unmatched.delete(found[0]!)) after[at!] = before[found[0]!]!;
   }
   return [before, after];
 }
 
-/** A field is a key if each value has another string there, such as an id or a title. */
+/** A field is a key if each value has another string there, such as a title. An `id` may also be a number. */
 function keysIn(values: readonly unknown[], name: string): string[] | undefined {
   const keys = values.map((value) => (value as Record<string, string> | undefined)?.[name] as string);
-  return new Set(keys.filter((key) => typeof key === "string" && key !== "")).size === keys.length
-    ? keys
-    : undefined;
+  const isKey = (key: unknown): boolean =>
+    typeof key === "string" ? key !== "" : name === "id" && typeof key === "number";
+  return new Set(keys.filter(isKey)).size === keys.length ? keys : undefined;
 }
 
 function placesOf(texts: readonly string[]): Map<string, number[]> {

@@ -145,7 +145,9 @@ function entryAt(writing: Writing, path: ValuePath): Entry {
 /** Lists an old value at another index. Its new mark protects the content if a concurrent move lists it twice. */
 function relist(target: Target, at: number, { name, mark }: Entry): void {
   orderOf(target).insert(at, name as string);
-  (viewOf(target.writing, mark) as FlagView).enable();
+  // The creator's mark protects nothing, and would replace the marks that do.
+  const creator = (name as string).slice(0, (name as string).lastIndexOf(" "));
+  if (creator !== target.writing.replica) (viewOf(target.writing, mark) as FlagView).enable();
 }
 
 function orderOf({ writing, entry }: Pick<Target, "writing" | "entry">): ListView<string> {

@@ -108,3 +108,31 @@ test("a row that two tabs have moved stays whole when one of its places is remov
   tab.assignAt(["open"], shown);
   t.deepEqual(sync().open, open);
 });
+
+for (const [key, [a, b, c]] of Object.entries({ title: ["a", "b", "c"], id: [1, 2, 3] }))
+  test(`a row with a new ${key} gets no hidden field of its owner's removed row`, (t) => {
+    const rows = (more) => s.listOf(s.map({ [key]: s.lwwRegister(), owner: s.lwwRegister(), ...more }));
+    const row = (name, owner, more = {}) => ({ [key]: name, owner, ...more });
+    const value = [row(a, "Ann", { note: "paid" }), row(b, "Bob", { note: "due" })];
+    const { tab, sync } = pair(rows({}), rows({ note: s.text() }), value);
+    tab.assign([row(b, "Bob"), row(c, "Ann")]);
+    t.deepEqual(sync(), [value[1], row(c, "Ann", { note: "" })]);
+    if (key !== "id") return;
+    tab.assign([row(c, "Ann"), row(b, "Cid")]);
+    t.is(sync()[1].note, "due");
+  });
+
+test("a row that is listed twice stays whole when its creator moves one place and removes the other", (t) => {
+  const rows = s.listOf(s.text());
+  const later = s.map({ rows, more: s.lwwRegister(byte) });
+  const { tab, page, sync } = pair(s.map({ rows }), later, { rows: [], more: 200 });
+  tab.assign({ rows: [..."abcd"] });
+  sync();
+  const other = createDocument(s.map({ rows }), { replica: "other" });
+  other.apply(page.encode());
+  for (const one of [tab, other]) one.assign({ rows: [..."bcda"] });
+  tab.apply(other.takeUpdate());
+  tab.assign({ rows: [..."abcda"] });
+  tab.root.rows.remove(4);
+  t.deepEqual(sync().rows, [..."abcd"]);
+});
