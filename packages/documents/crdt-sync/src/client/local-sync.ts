@@ -100,7 +100,7 @@ export class LocalSync {
     this.#copy.forgetKeys();
     this.writer.copyLost();
     // Entries that have survived are read again, so that the whole document replaces them.
-    void (this.#copy.isWithheld ? Promise.resolve() : this.#loadMore()).then(
+    void (this.#copy.isWithheld ? Promise.resolve() : this.loadMore()).then(
       () => this.#isClosed || this.writer.writeAll(),
     );
   }
@@ -150,7 +150,8 @@ export class LocalSync {
     else setTimeout(() => this.serverUnreachable(), COPY_TIMEOUT_MS);
   }
 
-  async #loadMore(): Promise<void> {
+  /** Applies the updates that were stored since the last reading. */
+  async loadMore(): Promise<void> {
     const updates = await this.#copy.load().catch(() => undefined);
     if (updates !== undefined && !this.#isClosed) this.#applyStored(updates);
   }
@@ -185,6 +186,6 @@ export class LocalSync {
     // Tabs lack each other's earlier changes, so this tab sends the whole document if it has written anything.
     const written = this.#hasWritten ? encodeAll(this.#parts.content) : undefined;
     if (written !== undefined) this.#tabs.send(written);
-    void this.#loadMore();
+    void this.loadMore();
   }
 }

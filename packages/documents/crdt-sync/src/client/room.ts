@@ -489,7 +489,8 @@ export class OpenRoom implements RetryableRoom {
     if (!this.#outdated && mayReload(this.content, code, reason)) {
       this.#outdated = new RefusedError("invalid", reason);
       this.#suspend("joining");
-      return this.join();
+      // Another tab's stored changes could not be read once the copy is replaced.
+      return void Promise.resolve(this.local?.loadMore()).then(() => this.join());
     }
     // Earlier servers also close the room because of a large presence state. The client joins again without that state.
     const presenceMax = /presence state may have at most (\d+)/.exec(code === "too-large" ? reason : "")?.[1];

@@ -124,3 +124,26 @@ test.serial("an outdated copy with unsent changes is kept, like a new page that 
     t.regex(room.status.error.message, /deleteKept/);
   }
 });
+
+test.serial("an outdated copy is kept if only the browser's store has another tab's change", async (t) => {
+  using world = new Pages();
+  const page = await outdatedPage(world);
+  // The page misses the tab's messages.
+  BroadcastChannel.prototype.postMessage = () => {};
+  world.isOffline = true;
+  const tab = openBoard(world, "tab");
+  await world.runFor(50);
+  tab.do((content) => content.assign(boardOf("unsent")));
+  await world.runFor(50);
+  tab.kill();
+  t.deepEqual(page.content.value(), boardOf("old"));
+  world.isOffline = false;
+  page.setOffline(false);
+  world.online();
+  await world.runFor(10_000);
+  page.kill();
+  const next = openBoard(world, "next");
+  await world.runFor(10_000);
+  t.deepEqual(next.content.value(), boardOf("unsent"));
+  t.like(next.room.status, { isStored: false, error: { code: "invalid" } });
+});
