@@ -1,6 +1,5 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Text } from "@coterie/crdt";
 import { bytesCodec, type Host, OptionError, type Wait } from "@coterie/node-kit";
 import { Attachments, type ServerAttachments } from "./attachments/server.ts";
 import type { Content } from "./content.ts";
@@ -77,14 +76,10 @@ export interface DocumentServer extends AsyncDisposable {
  * host's transport. Rejects with `OptionError`, with `ChannelInUseError` if this host already serves documents, and with disk
  * errors.
  */
-export function serveDocuments(
+export function serveDocuments<Option extends ServeOptions["content"] = "text">(
   host: Host,
-  options?: ServeOptions & { readonly content?: "text" },
-): Promise<DocumentServer & DocumentOpener<Text>>;
-/** Serves documents with a schema. Their handles get their type from the option `content`. */
-export function serveDocuments<Option extends ServeOptions["content"]>(
-  host: Host,
-  options?: ServeOptions & { readonly content?: Option },
+  // TypeScript checks a function against the default before it infers `Option` from it.
+  options?: ServeOptions & { readonly content?: Option | ((document: string) => never) },
 ): Promise<DocumentServer & DocumentOpener<ContentOf<Option>>>;
 export async function serveDocuments(
   host: Host,

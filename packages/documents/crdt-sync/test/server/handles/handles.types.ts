@@ -33,3 +33,11 @@ await serveDocuments(host, {
   authorize: async ({ token }) => (token ? { rights: "write" } : undefined),
   onChange: ({ document }) => void document.length,
 });
+
+// A wrapper has the function's type.
+export const wrapped: typeof serveDocuments = (host, options) => serveDocuments(host, options);
+declare const given: Parameters<typeof serveDocuments>[1];
+[await serveDocuments(host)].push(await serveDocuments(host, given), mixed);
+(await (await serveDocuments(host, { peers: [] })).open("notes")) satisfies DocumentHandle<Text>;
+const chosen = await (await serveDocuments(host, { content: (_name) => content })).open("site");
+chosen.read((root) => root.hits.value) satisfies number;
