@@ -25,7 +25,6 @@ import type { DocumentEncodeOptions } from "./options.ts";
 import type { Schema } from "./schema/schema.ts";
 import { checkDocumentVersion, type DocumentVersion, isLengthsNeeded, needsLengths } from "./version.ts";
 import { viewOf } from "./views/views.ts";
-import { WholeItems } from "./views/whole-items.ts";
 
 export class DocumentReplica {
   readonly replica: string;
@@ -86,7 +85,6 @@ export class DocumentReplica {
     const chosen = undoOptions(options);
     // A toolbar that asks for the history later must not change the rule.
     writing.removesInserted = options.removesInserted ?? (writing.isTracked && writing.removesInserted);
-    writing.stepFilter ??= new WholeItems(writing);
     writing.trackUndo(chosen);
     return writing;
   }

@@ -32,6 +32,7 @@ import type {
 import { checkSchema } from "./schema/shape.ts";
 import { includeCodecs, type Maker, makers } from "./schema/signature.ts";
 import { formattedText, movableValues, plainText, values } from "./sequence-kinds.ts";
+import { includeItems } from "./views/whole-items.ts";
 import { includeLattices } from "./with-lattices.ts";
 
 /** A map with fixed fields. */
@@ -75,11 +76,15 @@ export const text: SchemaParts["text"] = () => sequence(text, plainText, { kind:
 export const richText: SchemaParts["richText"] = (marks = {}) =>
   sequence(richText, formattedText, { kind: "richText", marks: checkedRules(marks) });
 
-export const list: SchemaParts["list"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  sequence(list, values, { kind: "list", codec: listCodec(codec) });
+export const list: SchemaParts["list"] = <T>(codec: Codec<T> = json as Codec<T>) => {
+  includeItems();
+  return sequence(list, values, { kind: "list", codec: listCodec(codec) });
+};
 
-export const movableList: SchemaParts["movableList"] = <T>(codec: Codec<T> = json as Codec<T>) =>
-  sequence(movableList, movableValues, { kind: "movableList", codec: listCodec(codec) });
+export const movableList: SchemaParts["movableList"] = <T>(codec: Codec<T> = json as Codec<T>) => {
+  includeItems();
+  return sequence(movableList, movableValues, { kind: "movableList", codec: listCodec(codec) });
+};
 
 export const gSet: SchemaParts["gSet"] = <T extends Key>(codec: Codec<T> = anyKey as Codec<T>) =>
   leafSchema(gSet, "gSet", growingSetLeaf(checkedCodec(codec)), codec);

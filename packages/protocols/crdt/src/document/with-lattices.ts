@@ -20,6 +20,7 @@ import { includeCodecs } from "./schema/signature.ts";
 import { LatticeCell } from "./views/cells.ts";
 import { markKeysAbove } from "./views/presence-marks.ts";
 import { listOfView, recordView, removalCheck } from "./views/record-views.ts";
+import { includeItems } from "./views/whole-items.ts";
 
 /** The presence mark of a record key, which keeps the key even if its value is empty. */
 const presence: LeafSchema<"presence", FlagView, boolean> = {
@@ -30,6 +31,7 @@ const presence: LeafSchema<"presence", FlagView, boolean> = {
 /** Provides the code that documents need for lattices and records. */
 export function includeLattices(): void {
   includeCodecs();
+  includeItems();
   markShape.provided = shapeOf(presence);
   includeLatticeFormat();
   deltaWriter.provided = writeDeltas;

@@ -4,6 +4,8 @@ import { Engine } from "../sequence/engine.ts";
 import type { Compression } from "../sequence/formats/body.ts";
 import { type SequenceOptions, sequenceOptions } from "../sequence/options.ts";
 import { type Editable, EngineSequence, type Replicated, type TimeTravel } from "../sequence/replicated.ts";
+import { ListUndoHistory } from "../sequence/undo/list-undo.ts";
+import type { GroupingUndo, UndoOptions } from "../sequence/undo/undo.ts";
 import { Values } from "./values.ts";
 
 export type ListOptions = SequenceOptions;
@@ -113,5 +115,9 @@ class EngineList<T> extends EngineSequence<T[]> implements List<T>, InsertsAll {
   #append(values: readonly T[]): void {
     this.engine.admitInsertions(values.length);
     this.#values.append(this.engine.self, values);
+  }
+
+  override trackUndo(options: UndoOptions = {}): GroupingUndo {
+    return new ListUndoHistory(this, this.engine, options, (recorder) => this.changes.record(recorder));
   }
 }

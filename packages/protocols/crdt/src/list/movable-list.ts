@@ -12,7 +12,9 @@ import { pastOf } from "../sequence/history/time-travel.ts";
 import { INSERT_RIGHT, REMOVE_FORWARD, ROOT } from "../sequence/log.ts";
 import { sequenceOptions } from "../sequence/options.ts";
 import { type Editable, EngineReplica, type Replicated } from "../sequence/replicated.ts";
+import { ListUndoHistory } from "../sequence/undo/list-undo.ts";
 import { placeOf } from "../sequence/undo/tombstones.ts";
+import type { GroupingUndo, UndoOptions } from "../sequence/undo/undo.ts";
 import type { Version } from "../sequence/version.ts";
 import { type Element, Items, type Retention } from "./items.ts";
 import { ItemsAt, stepsBetween, valuesAt } from "./items-at.ts";
@@ -332,5 +334,9 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
 
   #idOf({ replica, seq }: Element): ElementId {
     return { replica: this.engine.sequence.replicas.id(replica), seq };
+  }
+
+  override trackUndo(options: UndoOptions = {}): GroupingUndo {
+    return new ListUndoHistory(this, this.engine, options, (recorder) => this.changes.record(recorder));
   }
 }

@@ -189,3 +189,46 @@ test("undoing a step that adds a nested key and deletes the outer one leaves no 
   undo.undo();
   t.deepEqual(ann.value(), {});
 });
+
+test("undo restores what only resembles an item that stays", (t) => {
+  const task = map({ title: lwwRegister(), day: lwwRegister() });
+  const [rent, milk] = ["rent", "milk"].map((title) => ({ title, day: 1 }));
+  const tasks = removeWinsRecord(task);
+  for (const [from, to, old, fresh, path] of [
+    [listOf(task), listOf(task), [rent], [milk], [0, "day"]],
+    [tasks, tasks, { k: rent }, { k: milk }, ["k", "day"]],
+    [record(counter()), record(counter()), { apples: 1 }, { pears: 1 }, ["pears"]],
+    [list(), tasks, [3], { 3: milk }, ["3", "day"]],
+  ]) {
+    const { ann, bob, byBob, undo } = pair(map({ from, to }), { from: old, to: fresh.constructor() });
+    ann.assign({ from: old.constructor(), to: fresh });
+    byBob(() => bob.assignAt(["to", ...path], 2));
+    undo.undo();
+    t.deepEqual(ann.value().from, old);
+  }
+});
+
+test("undo reverts independent values under a new key of a plain record", (t) => {
+  const { ann, byBob, undo } = pair(record(map({ up: counter(), down: counter() })), {});
+  ann.transact((root) => root.add("post").up.add(1));
+  byBob((root) => root.at("post").down.add(1));
+  undo.undo();
+  t.deepEqual(ann.value(), { post: { up: 0, down: 1 } });
+});
+
+test("listeners that delete an absent element come to rest, and add no undo step or key", (t) => {
+  const first = { title: "", rights: { k: [] } };
+  const { ann, bob, sync, undo } = pair(
+    map({ title: text(), rights: record(schema.removeWinsSet()) }),
+    first,
+  );
+  for (const one of [ann, bob])
+    for (const key of ["k", "missing"]) one.onChange(() => one.root.rights.at(key).delete("guest"));
+  ann.root.title.insert(0, "a");
+  sync();
+  t.deepEqual(ann.version(), bob.version());
+  undo.undo();
+  t.deepEqual(ann.value(), first);
+  ann.root.rights.at("k").add("guest");
+  t.deepEqual(ann.value().rights, { k: [] });
+});

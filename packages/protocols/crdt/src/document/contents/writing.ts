@@ -1,7 +1,7 @@
 import { syncResult } from "../../callbacks.ts";
 import type { Causal } from "../../kernel/causal.ts";
 import { runThenNotify } from "../../sequence/events/listeners.ts";
-import { never, type UndoHistory, type UndoOptions, UndoSteps } from "../../sequence/undo/undo.ts";
+import { never, type StepFilter, type UndoOptions, UndoSteps } from "../../sequence/undo/undo.ts";
 import type { Assignment, Write } from "../assign/assignment.ts";
 import type { Entry } from "../entries/entry.ts";
 import type { Events } from "../events.ts";
@@ -34,6 +34,9 @@ export interface LatticeAccess {
 
 export const latticeAccess: Feature<LatticeAccess> = new Feature();
 
+/** Keeps items whole at an undo. Only records and lists have items. */
+export const itemFilter: Feature<new (writing: Writing) => StepFilter<Step>> = new Feature();
+
 /** An undo step: the texts and lists that a transaction edited, and functions that revert its other changes. */
 interface Step {
   readonly sequences: Set<SequencePart>;
@@ -59,13 +62,6 @@ export class Writing extends UndoSteps<Step> {
   #joinsLast = false;
   /** Whether the transaction that is ending stays out of the undo history. */
   #isIgnored = false;
-  /**
-   * While a step is reverted: the presence marks of the items that it has added. Each function removes its item and returns true,
-   * unless the item may stay and has content by another replica.
-   */
-  addedItems: Map<Entry, (mayStay: boolean) => boolean> | undefined;
-  /** For each item that the current transaction has added: the inverses of the writes to its registers. */
-  newItems: Map<Entry, (() => void)[]> | undefined;
 
   constructor(
     replica: string,
@@ -84,6 +80,10 @@ export class Writing extends UndoSteps<Step> {
 
   get isOpen(): boolean {
     return this.#isOpen;
+  }
+
+  get isNotifying(): boolean {
+    return this.#events.isNotifying;
   }
 
   transact<T>(edits: () => T): T {
@@ -167,6 +167,7 @@ export class Writing extends UndoSteps<Step> {
     if (joins !== never || !this.isTracked) this.joins = joins;
     if (ignores !== never || !this.isTracked) this.ignores = ignores;
     this.stepsMax = stepsMax;
+    if (itemFilter.provided) this.stepFilter ??= new itemFilter.provided(this);
     for (const part of this.contents.sequences.values()) this.follow(part);
   }
 
@@ -202,23 +203,12 @@ export class Writing extends UndoSteps<Step> {
   protected override revert({ sequences, inverses }: Step): void {
     const turn = this.mode === "undo" ? "undo" : "redo";
     this.transact(() => {
-      this.addedItems = new Map();
       for (const inverse of inverses.toReversed()) inverse();
       const orders: Entry[] = [];
       for (const { entry } of sequences)
         if (entry.above?.shape.isList) orders.push(entry);
         else this.edit(entry, ({ undo }) => undo?.[turn]());
-      // Only now is it known what remains in each item. An item of a `listOf` that stays also keeps its place.
-      const kept = new Set<unknown>();
-      for (const [mark, remove] of this.addedItems) if (!remove(true)) kept.add(mark.above!.name);
-      this.addedItems = undefined;
-      for (const entry of orders)
-        this.edit(entry, ({ undo, sequence }) => {
-          if (undo === undefined) return;
-          const ids = sequence as unknown as { get(index: number): string };
-          (undo as UndoHistory<never>).spares = (index) => kept.has(ids.get(index));
-          undo[turn]();
-        });
+      for (const entry of orders) this.edit(entry, ({ undo }) => undo?.[turn]());
     });
   }
 
@@ -243,7 +233,6 @@ export class Writing extends UndoSteps<Step> {
     this.#edited = [];
     this.#inverses = [];
     this.#ids = 0;
-    this.newItems = undefined;
     this.#joinsLast = false;
     try {
       this.#isIgnored = this.mode === "edit" && this.asks("ignores");

@@ -14,6 +14,10 @@ export interface Cell<State> {
   readonly operations: number;
   /** Whether changes are recorded for undo. */
   readonly isUndone: boolean;
+  /** Whether a listener of the document is running. */
+  readonly isNotifying?: boolean;
+  /** Whether a write would create a record key. */
+  readonly lacksKey?: boolean;
   /** Changes the state with a mutator that returns the delta. To undo the change, `inverse` is called. */
   change(mutate: (state: State) => State, inverse?: () => void): void;
 }

@@ -144,6 +144,9 @@ function removeAbsent<T extends Key>(
   set: RemoveWinsSetType<T>,
   element: T,
 ): void {
+  const isRepeated = cell.state.store.has(element);
+  // A listener would answer its own write, that of a peer's listener, or the undo of it, without end.
+  if (cell.isNotifying && (isRepeated || cell.lacksKey)) return;
   const withdraw = (): void => {
     const own =
       cell.state.store
@@ -163,7 +166,7 @@ function removeAbsent<T extends Key>(
         delta = set.remove(state, cell.replica, element);
         return delta;
       },
-      cell.state.store.has(element) ? undefined : withdraw,
+      isRepeated || cell.isNotifying ? undefined : withdraw,
     );
   } catch (error) {
     // As in an `orSet`, there is nothing to remove if the element is invalid, or if the set's item is missing.

@@ -62,6 +62,14 @@ export class LatticeCell implements Cell<Causal<unknown>> {
     return this.#writing.operations;
   }
 
+  get isNotifying(): boolean {
+    return this.#writing.isNotifying;
+  }
+
+  get lacksKey(): boolean {
+    return marksOf(this.#entry.current()).length > 0;
+  }
+
   get isUndone(): boolean {
     return this.#isUndone && this.#writing.isTracked;
   }

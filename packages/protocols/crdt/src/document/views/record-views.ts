@@ -28,14 +28,7 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
         // Changes that lost against a removal are still stored, and must not appear in the new value.
         const hidden = isNew ? partsOf(entry) : [];
         const above = isNew ? marksOf(record.current()) : [];
-        markKey(
-          writing,
-          entry.mark,
-          writing.isTracked &&
-            entry.shape.schema.kind === "map" &&
-            entry.shape.names.length > 1 &&
-            !isThere(entry),
-        );
+        markKey(writing, entry.mark, writing.isTracked && canBeHalf(entry) && !isThere(entry));
         markKeysAbove(writing, above);
         for (const part of hidden) reset(writing, part, entry, true);
       });
@@ -52,6 +45,15 @@ export function recordView(writing: Writing, record: Entry): RecordView<unknown>
       });
     },
   };
+}
+
+/** Whether a value is a map whose fields belong together. Counters, sets and flags are complete without a user's changes. */
+function canBeHalf({ shape: { schema, names, fields } }: Entry): boolean {
+  return (
+    schema.kind === "map" &&
+    names.length > 1 &&
+    fields.some((field) => !/(counter|set|flag)$/i.test(field.schema.kind))
+  );
 }
 
 /** Tells the undo history about the keys at and below an entry, before they are removed. */

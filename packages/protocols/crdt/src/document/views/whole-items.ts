@@ -1,10 +1,12 @@
 // Decides before an undo or redo which parts of its step stay, so that no item is left in half or doubled.
+
 import type { Dot } from "@coterie/clocks";
 import { getOrCreate } from "../../collections.ts";
+import { ListUndoHistory } from "../../sequence/undo/list-undo.ts";
 import { findMoves, type Movable, textOf } from "../../sequence/undo/moves.ts";
 import type { StepFilter, UndoHistory } from "../../sequence/undo/undo.ts";
 import { idsOf, isThere, partsOf } from "../contents/reading.ts";
-import type { Writing } from "../contents/writing.ts";
+import { itemFilter, type Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
 
 type Step = Writing["undoable"][number];
@@ -52,7 +54,11 @@ export function describedAs(change: Pick<Inverse, keyof Inverse>, inverse: () =>
   return Object.assign(inverse, change);
 }
 
-export class WholeItems implements StepFilter<Step> {
+export function includeItems(): void {
+  itemFilter.provided = WholeItems;
+}
+
+class WholeItems implements StepFilter<Step> {
   readonly #writing: Writing;
   /** By the inverses of a step, which keep their identity when an editor reverts its texts. */
   readonly #changes = new WeakMap<object, KeyChanges>();
@@ -115,6 +121,7 @@ class Plan {
     );
     const withReplacedValue = new Set<string>();
     for (const { entry, history } of histories) {
+      if (!(history instanceof ListUndoHistory)) continue;
       const held = new Set<string>();
       history.held = held;
       history.removesInserted = writing.removesInserted;
@@ -127,7 +134,7 @@ class Plan {
       if (added.some((one) => one.isReplaced))
         for (const key of keysUpFrom(entry)) withReplacedValue.add(key);
     }
-    const elements = [...this.#added, ...this.#removed];
+    const [inserted, deleted] = [[...this.#added], [...this.#removed]];
     if (turn === "undo") this.#holdRestored(changes);
     for (const [key, change] of changes.added) {
       const { entry, isItem, isShared, value } = change;
@@ -148,7 +155,12 @@ class Plan {
     }
     for (const change of changes.removed.values()) this.#removed.push(this.#candidate(change));
     if (this.#added.some((one) => one.isStuck)) this.#holdMoves();
-    for (const one of elements) if (this.ids.has(idOf(one.value))) one.hold();
+    // A removed element that only equals the key of a new item must return.
+    const moved = new Set<unknown>();
+    for (const { entry } of changes.removed.values()) moved.add(entry.name);
+    for (const { value } of inserted) moved.add(idOf(value));
+    for (const { value, hold } of [...inserted, ...deleted])
+      if (this.ids.has(idOf(value)) && moved.has(idOf(value))) hold();
     for (const { entry, history } of histories) if (this.holds(entry)) history.held = true;
   }
 
@@ -162,7 +174,10 @@ class Plan {
       this.#held.add(entry.key);
       this.ids.add(entry.name);
     };
-    return { entry, value, name: entry.name as string, below: [], hold };
+    // A single value, such as a quantity, means nothing without its key.
+    const { leaf, names } = entry.shape;
+    const needsKey = (leaf !== undefined || names.length === 1) && !entry.above!.above?.shape.isList;
+    return { entry, value: needsKey ? [entry.name, value] : value, path: entry.key, below: [], hold };
   }
 
   #holdMoves(): void {
@@ -207,10 +222,10 @@ class Plan {
 
 /** Puts each candidate below the nearest one that contains it, and returns the outermost ones. */
 function nested(all: readonly Candidate[]): Candidate[] {
-  const keys = new Map(all.filter(({ name }) => name !== undefined).map((one) => [one.entry.key, one]));
+  const keys = new Map(all.filter(({ path }) => path !== undefined).map((one) => [one.entry.key, one]));
   const top: Candidate[] = [];
   for (const one of all) {
-    const above = keysUpFrom(one.name === undefined ? one.entry : one.entry.above).find((key) =>
+    const above = keysUpFrom(one.path === undefined ? one.entry : one.entry.above).find((key) =>
       keys.has(key),
     );
     (above === undefined ? top : keys.get(above)!.below).push(one);

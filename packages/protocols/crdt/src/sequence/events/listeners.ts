@@ -24,6 +24,10 @@ export class Listeners<Event> {
     return this.#listeners.length;
   }
 
+  get isNotifying(): boolean {
+    return this.#isNotifying;
+  }
+
   /** Returns a function that removes the listener. */
   add(listener: (event: Event) => void): () => void {
     checkFunction("onChange", listener);

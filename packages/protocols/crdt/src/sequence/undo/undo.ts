@@ -5,17 +5,7 @@ import { InvalidArgumentError } from "../../errors.ts";
 import type { Joinable, Recorder } from "../events/changes.ts";
 import { type Log, REMOVE_FORWARD } from "../log.ts";
 import type { Sequence } from "../sequence.ts";
-import { findMoves } from "./moves.ts";
-import {
-  addPiece,
-  elementsOf,
-  type Inverse,
-  joined,
-  type Piece,
-  type Step,
-  type StepElements,
-  without,
-} from "./step.ts";
+import { addPiece, type Inverse, joined, type Piece, type Step } from "./step.ts";
 import { firstRemoved, placeOf } from "./tombstones.ts";
 
 /** An undo history for local changes. It never reverts changes by other replicas. */
@@ -226,13 +216,11 @@ export class UndoHistory<Content extends Joinable>
   extends UndoSteps<Step<Content>>
   implements Recorder<Content>
 {
-  readonly #target: Undoable<Content>;
+  protected readonly target: Undoable<Content>;
   readonly #sequence: Sequence;
   readonly #content: Hiding;
-  readonly #self: number;
+  protected readonly self: number;
   readonly #stop: () => void;
-  /** Whether the element at an index stays when its insertion is reverted. */
-  spares: ((index: number) => boolean) | undefined;
   /** What a document leaves out of the next undo or redo: the ids of some elements, or true for the whole step. */
   held: ReadonlySet<string> | true | undefined;
   #current: Step<Content> = [];
@@ -246,10 +234,10 @@ export class UndoHistory<Content extends Joinable>
     follow: (recorder: Recorder<Content>) => () => void,
   ) {
     super();
-    this.#target = target;
+    this.target = target;
     this.#sequence = sequence;
     this.#content = content;
-    this.#self = self;
+    this.self = self;
     Object.assign(this, undoOptions(options));
     this.#stop = follow(this);
   }
@@ -276,7 +264,6 @@ export class UndoHistory<Content extends Joinable>
     if (this.#current.length > 0 && this.mode === "edit" && syncResult("ignores", this.ignores()))
       this.#current = [];
     if (this.#current.length > 0) {
-      if (this.#target.get) this.#current = this.#current.map((piece) => this.#withValues(piece));
       this.addStep(this.#current, this.joinsLast() ? joined : undefined);
       this.#current = [];
       const isFirst = this.undoable.length + this.redoable.length === 1;
@@ -286,54 +273,27 @@ export class UndoHistory<Content extends Joinable>
     this.mode = "edit";
   }
 
-  /** Keeps the values that were inserted into a list, because their removal by another replica erases them. */
-  #withValues(piece: Piece<Content> | Inverse): Piece<Content> | Inverse {
-    if (typeof piece === "function" || piece.removed !== undefined || piece.values) return piece;
-    const valueAt = (_: unknown, at: number): unknown =>
-      this.#target.get!(this.#target.indexOfElement(piece.replica, piece.seq + at) ?? -1);
-    return { ...piece, values: Array.from({ length: piece.size }, valueAt) };
-  }
-
-  /** The elements of a list that a step has added and removed. A text has none. */
-  elementsOf(step: Step<Content>): StepElements {
-    const target = this.#target;
-    const elements = elementsOf(target.get ? step : []);
-    for (const one of elements.added) {
-      const index = target.indexOfElement(...this.#replacementOf(this.#self, one.seq));
-      one.isReplaced = index !== undefined && this.#isReplaced(index, one.value);
-      one.isStuck = index === undefined || one.isReplaced;
-    }
-    return elements;
-  }
-
-  #isReplaced(index: number, value: unknown): boolean {
-    return !this.removesInserted && this.#target.holds?.(index, value) === false;
+  protected isReplaced(index: number, value: unknown): boolean {
+    return !this.removesInserted && this.target.holds?.(index, value) === false;
   }
 
   /** Whether an element is visible that an undo has inserted in place of another replica's. */
   showsRestoredForOthers(): boolean {
     for (const { replica, seq, size } of this.#replacements)
-      for (let at = seq; replica !== this.#self && at < seq + size; at++)
-        if (this.#target.indexOfElement(...this.#replacementOf(replica, at)) !== undefined) return true;
+      for (let at = seq; replica !== this.self && at < seq + size; at++)
+        if (this.target.indexOfElement(...this.replacementOf(replica, at)) !== undefined) return true;
     return false;
   }
 
-  /** The ids of both ends of each move that cannot be taken back. */
-  #stuckMoves(step: Step<Content>): Set<string> {
-    const { added, removed } = this.elementsOf(step);
-    const moves = added.some((one) => one.isStuck) ? [...findMoves(added, removed)] : [];
-    return new Set(moves.flatMap(([copy, original]) => (copy.isStuck ? [copy.id, original.id] : [])));
-  }
-
   protected override revert(whole: Step<Content>): void {
-    const step = this.held === true ? [] : without(whole, this.held ?? this.#stuckMoves(whole));
+    const step = this.held === true ? [] : whole;
     this.held = undefined;
     const opposite = this.mode === "undo" ? this.redoable : this.undoable;
     const before = opposite.at(-1);
-    this.#target.transact(() => {
+    this.target.transact(() => {
       const continuations = this.#continuations(step);
       for (const piece of step.toReversed())
-        if (typeof piece === "function") piece((replica, seq) => this.#replacementOf(replica, seq));
+        if (typeof piece === "function") piece((replica, seq) => this.replacementOf(replica, seq));
         else if (piece.removed === undefined) this.#removeAgain(piece);
         else this.#insertAgain(piece, piece.removed, continuations.has(piece));
     });
@@ -363,20 +323,20 @@ export class UndoHistory<Content extends Joinable>
   /** Restores elements, except those that their writer has removed. Insertions by other replicas split them into parts. */
   #insertAgain({ replica, seq, size }: Piece<Content>, removed: Content, continues: boolean): void {
     const { log, tree } = this.#sequence;
-    const gone = replica === this.#self ? [] : removedByWriter(log, replica, seq, size);
+    const gone = replica === this.self ? [] : removedByWriter(log, replica, seq, size);
     for (let from = 0, to = 1; from < size; from = to, to++) {
       if (gone[from] === true) continue;
       while (to < size && gone[to] !== true) to++;
       to = this.#endOfStretch(replica, seq, from, to, removed);
       const isInFront = continues && from === 0;
       if (isInFront) to = Math.min(to, /^\S*\s?/.exec(String(removed))![0].length);
-      const own = log.next(this.#self);
+      const own = log.next(this.self);
       const before = isInFront ? firstRemoved(tree, [{ replica, seq: seq + from }])[1] : undefined;
       // Nothing may be inserted behind a hidden element, such as a mark.
       const isUsable =
         before && !this.#content.hides(before.replica, log.contentOf(before.replica, before.seq));
       const anchor = isUsable ? before : { replica, seq: seq + to - 1 };
-      this.#target.insertBehind(anchor.replica, anchor.seq, removed.slice(from, to) as Content);
+      this.target.insertBehind(anchor.replica, anchor.seq, removed.slice(from, to) as Content);
       const replacement = { replica, seq: seq + from, size: to - from, own };
       this.#replacements.splice(this.#replacementsUpTo(replica, seq + from), 0, replacement);
     }
@@ -398,19 +358,18 @@ export class UndoHistory<Content extends Joinable>
     const indexes: number[] = [];
     const gone: number[] = [];
     for (let i = 0; i < size; i++) {
-      const [newReplica, newSeq] = this.#replacementOf(replica, seq + i);
-      const index = this.#target.indexOfElement(newReplica, newSeq);
-      if (index !== undefined && this.spares?.(index)) continue;
-      if (index !== undefined && values && this.#isReplaced(index, values[i])) continue;
+      const [newReplica, newSeq] = this.replacementOf(replica, seq + i);
+      const index = this.target.indexOfElement(newReplica, newSeq);
+      if (index !== undefined && values && this.isReplaced(index, values[i])) continue;
       if (index !== undefined) indexes.push(index);
-      else if (newReplica === this.#self) gone.push(newSeq);
+      else if (newReplica === this.self) gone.push(newSeq);
     }
     this.#removeGone(gone);
     indexes.sort((a, b) => b - a);
     for (let i = 0; i < indexes.length; ) {
       let count = 1;
       while (indexes[i + count] === indexes[i]! - count) count++;
-      this.#target.remove(indexes[i]! - count + 1, count);
+      this.target.remove(indexes[i]! - count + 1, count);
       i += count;
     }
   }
@@ -421,16 +380,16 @@ export class UndoHistory<Content extends Joinable>
     const sequence = this.#sequence;
     const ordered = seqs.toSorted((a, b) => a - b);
     const first = ordered[0]!;
-    const removed = removedByWriter(sequence.log, this.#self, first, ordered.at(-1)! - first + 1);
+    const removed = removedByWriter(sequence.log, this.self, first, ordered.at(-1)! - first + 1);
     for (const seq of ordered)
-      if (removed[seq - first] !== true) sequence.removeRun(this.#self, 1, REMOVE_FORWARD, this.#self, seq);
+      if (removed[seq - first] !== true) sequence.removeRun(this.self, 1, REMOVE_FORWARD, this.self, seq);
   }
 
-  #replacementOf(replica: number, seq: number): readonly [replica: number, seq: number] {
+  protected replacementOf(replica: number, seq: number): readonly [replica: number, seq: number] {
     for (;;) {
       const next = this.#replacements[this.#replacementsUpTo(replica, seq) - 1];
       if (next?.replica !== replica || seq >= next.seq + next.size) return [replica, seq];
-      [replica, seq] = [this.#self, next.own + seq - next.seq];
+      [replica, seq] = [this.self, next.own + seq - next.seq];
     }
   }
 
