@@ -374,7 +374,7 @@ test("a missing element, value or delta is reported, not replaced by the next ar
       sync.change(anything((state: ReturnType<typeof tags.bottom>) => void tags.add(state, "a", "draft"))),
     refused(/must return a delta.*not undefined/),
   );
-  t.is(sync.buffered, 0);
+  t.is(sync.buffered, 1, "the peers still get the change");
 });
 
 test("invalid arguments of sets, maps and synchronisation are reported", (t) => {

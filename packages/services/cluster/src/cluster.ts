@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Coordination } from "@coterie/coordination";
-import type { DocumentServer } from "@coterie/crdt-sync";
+import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import type { Host, NodeId, Wait } from "@coterie/host";
 import type { Definitions, Objects, ObjectsOptions } from "@coterie/objects";
@@ -30,6 +30,7 @@ export interface ClusterServices {
 /** The services of a `ClusterHandle`. */
 export interface HandleServices extends ClusterServices {
   readonly tasks: TasksHandle;
+  readonly documents: DocumentServer & DocumentOpener;
 }
 
 /** One node, as this node sees it. */
@@ -266,6 +267,8 @@ export interface ClusterHandle extends Cluster {
   readonly inspector: Inspector;
   /** Background jobs, on the queues. */
   tasks(wait?: Wait): Promise<TasksHandle>;
+  /** Collaborative documents, for browsers and for this program. */
+  documents(wait?: Wait): Promise<DocumentServer & DocumentOpener>;
   /** Opens several services at once: `const { store, tasks } = await cluster.services(["store", "tasks"])`. */
   services<Name extends keyof ClusterServices>(
     names: readonly Name[],

@@ -1,6 +1,6 @@
 import { Link } from "@coterie/client-protocol/internal";
 import type { Coordination } from "@coterie/coordination";
-import type { DocumentServer } from "@coterie/crdt-sync";
+import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { type Deadline, endsWithin, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
@@ -190,7 +190,7 @@ export class ClusterClient implements ClusterHandle {
     return this.#node("membership").membership;
   }
 
-  async documents(wait: Wait = {}): Promise<DocumentServer> {
+  async documents(wait: Wait = {}): Promise<DocumentServer & DocumentOpener> {
     return this.#node("documents").documents(this.#begin(wait).rest());
   }
 

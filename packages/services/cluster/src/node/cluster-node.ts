@@ -1,5 +1,5 @@
 import type { Coordination } from "@coterie/coordination";
-import type { DocumentServer } from "@coterie/crdt-sync";
+import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
 import { allowingForLinks, type Host, type NodeId, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
@@ -115,7 +115,7 @@ export class ClusterNode implements ClusterHandle {
     return this.#parts.used.use("queues", wait);
   }
 
-  documents(wait: Wait = {}): Promise<DocumentServer> {
+  documents(wait: Wait = {}): Promise<DocumentServer & DocumentOpener> {
     return this.#parts.used.use("documents", wait);
   }
 

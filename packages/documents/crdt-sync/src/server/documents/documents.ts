@@ -1,5 +1,5 @@
 import { InvalidUpdateError } from "@coterie/crdt";
-import type { Chosen, Host } from "@coterie/node-kit";
+import { type Chosen, type Host, warnOfSetting } from "@coterie/node-kit";
 import { formatOf } from "@coterie/node-kit/internal";
 import { isDamage, JournalFailedError } from "@coterie/storage";
 import { DocumentDeletedError, DocumentsFullError } from "../../errors.ts";
@@ -450,7 +450,13 @@ export class Documents {
 
 /** Returns a function that lists the other servers; undefined if there will never be any. */
 export function otherServers(id: string, peers: Settings["peers"]): (() => readonly string[]) | undefined {
-  const others = (servers: readonly string[]): string[] => servers.filter((server) => server !== id);
+  const others = (servers: readonly string[]): string[] => {
+    if (servers.some((server) => typeof server !== "string"))
+      warnOfSetting(
+        "The option peers must give the ids of nodes, as in members.alive().map(({ id }) => id).",
+      );
+    return servers.filter((server) => server !== id);
+  };
   if (typeof peers === "function") return () => others(peers());
   const fixed = others(peers);
   return fixed.length === 0 ? undefined : () => fixed;
