@@ -16,6 +16,7 @@ import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
 import { outcomeAt } from "./replay/history.ts";
+import { repeatsWork, warnOfRefusal } from "./retention/repeated-work.ts";
 import { idFreeAt } from "./retention/retention.ts";
 import { asRunMethod, asRunMethods } from "./search/run-index.ts";
 import {
@@ -140,7 +141,7 @@ function publicMethods(driver: Driver): Omit<RunControls<unknown, unknown>, "ret
       if (object.name === limiterName) throw new OptionError("This id is reserved. Choose another one.");
       const { input } = driver;
       const value = input ? await validateInput(input, given, `The input of ${object.type}`) : given;
-      return start(object, driver, { value, ...labels, isChecked: input !== null });
+      return start(object, driver, { value, passed: given, ...labels, isChecked: input !== null });
     },
     async send(object, name, value) {
       checkName(name, "The name of an event");
@@ -268,10 +269,16 @@ export async function start(
 }
 
 /** Whether this start replaces the existing run. */
-async function givesWay(object: RunObject, driver: Driver, { value, isChecked }: Start): Promise<boolean> {
+async function givesWay(object: RunObject, driver: Driver, given: Start): Promise<boolean> {
+  const { value, isChecked } = given;
   const run = object.state.run!;
   if (run.outbox.length > 0 || run.hook) return false;
-  if (run.status === "failed") return object.now >= idFreeAt(run, driver.keepMs);
+  if (run.status === "failed") {
+    if (object.now < idFreeAt(run, driver.keepMs)) return false;
+    if ((driver.keepMs ?? run.keepMs) !== undefined || !(await repeatsWork(object, given))) return true;
+    warnOfRefusal(object);
+    return false;
+  }
   if (!isChecked || run.parent || run.cancellation || !isBlockedOnInput(run)) return false;
   const refused = await outcomeAt(object, { item: run.inputItem });
   if (encode([refused.value], "The input") === encode([value], "The input")) return false;

@@ -1,0 +1,123 @@
+// A new run has new idempotency keys. So a start must not replace a failed run whose completed work it would repeat.
+import { isDeepStrictEqual } from "node:util";
+import { type Host, kindOfValue } from "@coterie/host";
+import { ObjectKeys } from "../../core/keys.ts";
+import { runtimeOf } from "../../core/runtime.ts";
+import { copy, decode } from "../../core/values/json.ts";
+import type { Objects } from "../../definition.ts";
+import { infoOf } from "../limits.ts";
+import { outcomeAt } from "../replay/history.ts";
+import { readRun } from "../search/run-index.ts";
+import {
+  type HistoryItem,
+  inputItemOf,
+  isTurn,
+  type RunObject,
+  type RunState,
+  type Start,
+} from "../state.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+type Child = { readonly type: string; readonly id: string };
+
+const childrenMax = 100;
+const warnedMax = 10_000;
+/** The keys of runs. They are not stored, so that a refused start needs no room. */
+const warned: WeakMap<Host, Set<string>> = new WeakMap();
+
+/** Also true if the records that would tell are deleted. */
+export async function repeatsWork(object: RunObject, start: Start): Promise<boolean> {
+  const { objects, type, name: id, state } = object;
+  // A run that has continued as a new one has dropped its first input.
+  if (!state.run!.continuations && !(await hasSameInput(object, start))) return false;
+  const family: Child[] = [{ type, id }];
+  try {
+    for (const member of family) {
+      const found = await readRun(objects, member.type, member.id, {});
+      if (!found || family.length > childrenMax + 1) return true;
+      if (await hasWorked(found.run, itemsOf(objects, member, found.run), family)) return true;
+    }
+    return false;
+  } catch (error) {
+    if (infoOf(error).code === "COTERIE_ACCESS_DENIED") return true;
+    throw error;
+  }
+}
+
+export function warnOfRefusal(object: RunObject): void {
+  const { host } = object.objects;
+  const { key } = object.state.run!;
+  const keys = warned.get(host) ?? new Set<string>();
+  if (keys.has(key)) return;
+  warned.set(host, keys.add(key));
+  if (keys.size > warnedMax) keys.delete(keys.values().next().value!);
+  runtimeOf(object).warn(
+    `start does not replace the failed run "${object.name}" of ${object.type}, because a new run could repeat its completed work. Call its retry to continue it. If this id should run again and again, give the workflow keepMs.`,
+  );
+}
+
+async function hasSameInput(object: RunObject, { value, passed, isChecked }: Start): Promise<boolean> {
+  const run = object.state.run!;
+  const { value: stored } = await outcomeAt(object, { item: inputItemOf(run) });
+  const input = copy(value, "The input of the run");
+  if (isChecked) return matches(stored, input, passed);
+  if (!run.isInputChecked) return isDeepStrictEqual(stored, input);
+  // Only the stored input has the schema's defaults.
+  return matches(input, stored, input);
+}
+
+/** Compares a value with a schema's output for `passed`. Defaults do not count: they may be times or random ids, or be new. */
+function matches(other: unknown, output: unknown, passed: unknown): boolean {
+  if (passed === undefined && output !== undefined) return true;
+  const all = [other, output, passed];
+  if (!all.every(Array.isArray) && !all.every((one) => kindOfValue(one) === "object"))
+    return isDeepStrictEqual(other, output);
+  const [a, b, source] = all as [Fields, Fields, Fields];
+  // A new property is no default if the schema has made it from one that it has dropped.
+  const hasDropped = Object.keys(source).some((key) => source[key] !== undefined && b[key] === undefined);
+  return Object.keys({ ...a, ...b }).every((key) =>
+    source[key] === undefined && (Array.isArray(b) || (hasDropped && key in a))
+      ? isDeepStrictEqual(a[key], b[key])
+      : matches(a[key], b[key], source[key]),
+  );
+}
+
+/** Includes the turns that a retry has taken back, because their work was done. */
+async function* itemsOf(
+  { store, prefix }: Objects,
+  { type, id }: Child,
+  { inputItem }: RunState,
+): AsyncGenerator<HistoryItem> {
+  const keys = new ObjectKeys(prefix, type, id);
+  for (let from = keys.entry("i", inputItem + 1); ; ) {
+    const { entries, rest } = await store.range({ prefix: `${keys.record}i`, from }, { limit: 50 });
+    for (const { value } of entries) yield decode(value) as HistoryItem;
+    if (rest === null) return;
+    from = `${entries.at(-1)!.key}\0`;
+  }
+}
+
+/** Adds the run's failed children to `family`, because they may have completed steps. */
+async function hasWorked(
+  run: RunState,
+  items: AsyncIterable<HistoryItem>,
+  family: Child[],
+): Promise<boolean> {
+  if (run.continuations || run.unseen?.length) return true;
+  const reports = new Set(run.left?.steps.map(({ report }) => report?.item));
+  let [number, openChildren, lastChildren] = [run.inputItem, 0, 0];
+  for await (const item of items) {
+    if (reports.has(++number) && (isTurn(item) || !item.error)) return true;
+    if (!isTurn(item)) continue;
+    // The steps of the last turn have never begun.
+    openChildren += lastChildren;
+    lastChildren = item.started.filter((label) => label.startsWith("child ")).length;
+    if (item.cause.type !== "end") continue;
+    const { kind, status, child } = item.cause.step;
+    if (status === "completed" && kind !== "sleep" && kind !== "event") return true;
+    if (kind === "child") openChildren--;
+    if (child) family.push(child);
+  }
+  // The history does not tell how far an interrupted child has come.
+  return openChildren > 0;
+}
