@@ -1,5 +1,9 @@
+import type { Clock, Deadline } from "@coterie/host";
+import { HeldSlots, Reading } from "@coterie/objects/internal";
 import { defaultPrefix, type Views } from "@coterie/objects/remote";
+import type { Queues } from "@coterie/queue";
 import { counted, type ListedProblem, shortened } from "@coterie/server-shell/internal";
+import type { Store } from "@coterie/store";
 
 /** A failed run is kept, also if it should not be retried. After this time, it is a minor problem. */
 const urgentMs = 86_400_000;
@@ -7,6 +11,10 @@ const urgentMs = 86_400_000;
 const listedMs = 7 * urgentMs;
 /** Counts of runs and alarms stop at this number. */
 const countMax = 1_000;
+const namedMax = 5;
+
+const nameOf = ({ prefix, type }: Views.TypeAddress): string =>
+  prefix === defaultPrefix ? type : `${type} (${prefix})`;
 
 export const strandedAdvice = (isWorkflow: boolean): string =>
   `Start a worker that does. If the code is gone, ${isWorkflow ? 'end the runs in the console, or with "runs cancel NAME ID --force"' : "define the type with its last version and an onAlarm that calls object.delete()"}.`;
@@ -15,7 +23,7 @@ export const strandedAdvice = (isWorkflow: boolean): string =>
 export function* typeProblems(health: Views.TypeHealth, now: number): Iterable<ListedProblem> {
   const { prefix, type, isWorkflow, workers, failed, lastFailed, blocked, lastBlocked, stranded, parked } =
     health;
-  const name = prefix === defaultPrefix ? type : `${type} (${prefix})`;
+  const name = nameOf(health);
   const problem = (kind: string, text: string): ListedProblem => ({
     kind,
     about: isWorkflow ? "workflow" : "object",
@@ -81,4 +89,32 @@ export function* typeProblems(health: Views.TypeHealth, now: number): Iterable<L
     const text = `The runs of ${name} are not indexed yet, so failed runs may be missing here. If this lasts, start a worker of ${type}, and stop those of earlier releases.`;
     yield { ...problem("not-indexed", text), isMinor: true };
   }
+}
+
+/** The workflows whose runs get no slot, because the jobs of other runs only wait. */
+export async function slotProblems(
+  { clock, store, queues }: { readonly clock: Clock; readonly store: Store; readonly queues: Queues },
+  types: readonly Views.TypeView[],
+  deadline: Deadline,
+): Promise<ListedProblem[]> {
+  const reading = new Reading(clock, store, deadline);
+  const quoted = (id: string): string => JSON.stringify(shortened(id, 100));
+  const problems: ListedProblem[] = [];
+  for (const view of types.filter(({ isWorkflow }) => isWorkflow)) {
+    const found = await new HeldSlots(reading, view, (id) =>
+      queues.inspect(id, { consistency: "stale", ...deadline.rest() }),
+    ).find();
+    if (found === undefined) continue;
+    const { holders, waiter } = found;
+    const more = holders.length > namedMax ? ` and ${holders.length - namedMax} more` : "";
+    problems.push({
+      kind: "held-slots",
+      about: "workflow",
+      name: view.type,
+      prefix: view.prefix,
+      target: holders[0],
+      text: `Runs of ${nameOf(view)}, such as ${quoted(waiter)}, have waited for a slot for over 30 minutes. Their slots are held by runs whose jobs only back off or are postponed: ${holders.slice(0, namedMax).map(quoted).join(", ")}${more}. Remove the cause, or cancel these runs. To put the limit on the job, remove it from the workflow, and set concurrencyMax in defineTask.`,
+    });
+  }
+  return problems;
 }

@@ -2,6 +2,7 @@ import type { Clock } from "@coterie/host";
 import type { Views } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
+import type { Store } from "@coterie/store";
 import { Scheduler } from "@coterie/tasks/remote";
 import type { WorkProblem } from "../cluster.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
@@ -11,7 +12,7 @@ import { schedulerOf } from "../services/queues.ts";
 import type { GaugeProblems } from "./gauge-problems.ts";
 import { jobProblems } from "./job-problems.ts";
 import type { ProblemSource } from "./problem-list.ts";
-import { typeProblems } from "./run-problems.ts";
+import { slotProblems, typeProblems } from "./run-problems.ts";
 
 interface SourceParts {
   readonly clock: Clock;
@@ -55,6 +56,13 @@ export function problemSources({ clock, services, meter, inspector, gauges }: So
       name: "runs",
       read: async (deadline) => ofTypes(await inspector.health(deadline.rest())),
       latest: () => ofTypes(inspector.lastHealth),
+    },
+    {
+      name: "slots",
+      async read(deadline) {
+        const [store, queues] = [services.get<Store>("store"), services.get<Queues>("queues")];
+        return store && queues ? slotProblems({ clock, store, queues }, inspector.lastHealth, deadline) : [];
+      },
     },
   ];
 }

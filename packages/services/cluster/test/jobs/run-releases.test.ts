@@ -12,6 +12,7 @@ import {
 import { testCluster } from "../../src/testing/index.ts";
 import { sleep } from "../support/nodes.ts";
 import { withClients } from "../support/token-clients.ts";
+import "./settled-rules.cases.ts";
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 const flow = (run, options = {}) => defineWorkflow({ run, ...options });

@@ -37,6 +37,12 @@ export const watchKeyOf = (...args: Parameters<typeof jobKeyOf>): string => `${j
 export const isRetryDue = (step: OpenStep, now: number): boolean =>
   isWatched(step) && step.watch?.retry !== undefined && step.watch.retry.at - leadMs <= now;
 
+/** Whether a run has just got its slot for a retry, or has yet to notice that the retry has failed. */
+export function mayFreeSlotSoon(steps: readonly OpenStep[]): boolean {
+  const watches = steps.flatMap(({ watch }) => watch ?? []);
+  return watches.length > 0 && watches.every(({ retry, pauseMs }) => retry || pauseMs < pauseMsMax);
+}
+
 /** Returns the times at which the run must wake. */
 export function watchJobs(object: RunObject, now: number, recoveryMs: number, isLimited: boolean): number[] {
   const run = object.state.run!;

@@ -24,7 +24,7 @@ export interface Usage {
 }
 
 /** A key is in the line while one of its runs could get a slot, or until its starts can be forgotten. */
-interface KeyUsage extends Usage {
+export interface KeyUsage extends Usage {
   place?: readonly [at: number, turn: number] | undefined;
 }
 

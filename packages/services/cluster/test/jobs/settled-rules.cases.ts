@@ -1,0 +1,122 @@
+// Rules on which reasonable programs disagree. Each table has the programs of both sides, so that a change meets them all.
+import test from "ava";
+import { connectTasks, defineTask, defineWorkflow } from "../../src/index.ts";
+import { testCluster } from "../../src/testing/index.ts";
+import { sleep } from "../support/nodes.ts";
+
+const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
+const fail = () => Promise.reject(new Error("down"));
+const schema = (make) => ({
+  "~standard": { version: 1, vendor: "test", validate: (value) => ({ value: make(value) }) },
+});
+
+test("rules: start repeats no completed work, and replaces other failed runs", async (t) => {
+  const warnings = [];
+  await using cluster = await testCluster({ workWaitMs: 1, onWarning: (text) => warnings.push(text) });
+  const ship = (run) => run.step("ship", fail, { attemptsMax: 1 });
+  const after = (first) => (run) => first(run).then(() => ship(run));
+  const charge = (run) => run.step("charge", () => 1);
+  const order = after(charge);
+  let serial = 0;
+  const withId = schema((value) => ({ id: serial++, ...value }));
+  const [first, other] = [
+    { cents: 1, to: "a" },
+    { cents: 2, to: "a" },
+  ];
+  const kept = {
+    charged: { run: order },
+    reordered: { run: order, next: { to: "a", cents: 1 } },
+    generatedDefault: { run: order, input: withId },
+    chargedByJob: { run: after((run) => run.task("charge", 1)) },
+    chargedByFailedChild: { run: (run) => run.child("pay", "charged", 1) },
+    interruptedChild: { run: (run) => Promise.all([run.child("pay", "charged", 1), ship(run)]) },
+    continued: { run: (run, input) => (input ? charge(run).then(() => run.continueAsNew(null)) : ship(run)) },
+  };
+  const replaced = {
+    recurring: { run: order, keepMs: 7 * day },
+    otherInput: { run: order, next: other },
+    otherCheckedInput: { run: order, input: withId, next: other },
+    smallerInput: { run: order, input: withId, next: { cents: 1 } },
+    otherRenamedInput: { run: order, input: schema(({ cents }) => ({ sum: cents })), next: other },
+    nothingDone: { run: ship },
+    onlySlept: { run: after((run) => run.sleep("wait", 10)) },
+    nothingDoneByChild: { run: (run) => run.child("pay", "nothingDone", 1) },
+  };
+  const programs = Object.entries({ ...kept, ...replaced });
+  const objects = await cluster.objects(
+    Object.fromEntries(programs.map(([type, { next, ...rest }]) => [type, defineWorkflow(rest)])),
+  );
+  const tasks = await cluster.tasks();
+  await tasks.work("charge", () => 1);
+  await connectTasks(objects, tasks);
+  for (const [type] of programs) await objects.get(type, "1").start(first);
+  await cluster.advance(8 * day);
+  for (const [type, { next = first }] of programs) {
+    const run = objects.get(type, "1");
+    t.deepEqual([await run.start(next), await run.start(next)], [type in replaced, false], type);
+  }
+  const warned = warnings.flatMap((text) => /not replace .* of (\w+),.*retry.*keepMs/.exec(text)?.[1] ?? []);
+  t.deepEqual(warned, Object.keys(kept));
+});
+
+test("rules: a waiting job keeps its slot, which is a problem only if nothing moves [slow]", async (t) => {
+  await using cluster = await testCluster({ workWaitMs: 1, onWarning() {} });
+  const [one, two] = [{ concurrencyMax: 1 }, { concurrencyMax: 2 }];
+  // The limits, and what the job of each run does.
+  const listed = {
+    deadReceivers: [two, "fails:a fails:b ends"],
+    oneDeadReceiver: [two, "fails:a fails:a ends"],
+    withRate: [{ ...one, rateMax: 10 }, "fails ends"],
+    tenant: [{ keyConcurrencyMax: 1 }, "postpones ends"],
+  };
+  const healthy = {
+    noWaiter: [one, "postpones"],
+    longJob: [two, "postpones works ends"],
+    movingBacklog: [one, "polls polls polls polls"],
+    movingAtRate: [{ rateMax: 1, rateWindowMs: 15 * minute }, "postpones ends ends ends"],
+    recentWaiter: [one, "postpones late"],
+    freedSlot: [one, "fails ends"],
+  };
+  const [tasks, ended] = [await cluster.tasks(), new Set()];
+  const job = defineTask("job", {
+    attemptsMax: 9,
+    backoffMs: 3 * hour,
+    backoffMsMax: 3 * hour,
+    holdMsMax: day,
+  });
+  const work = async ({ input: [type, what], attempt, postpone }) => {
+    if (what === "fails") await fail();
+    if (what === "postpones" || (what === "polls" && attempt === 1)) postpone(14 * minute);
+    if (what === "works") await sleep(cluster, 36 * minute);
+    ended.add(type);
+  };
+  await tasks.work(job, work, { concurrency: 5 });
+  const run = async (run, [type, what, key]) => {
+    if (what === "late") await run.sleep("wait", 20 * minute);
+    await run.task(job, [type, what], key ? { key: type + key } : {});
+  };
+  const programs = Object.entries({ ...listed, ...healthy });
+  const objects = await cluster.objects(
+    Object.fromEntries(programs.map(([type, [limits]]) => [type, defineWorkflow({ ...limits, run })])),
+  );
+  await connectTasks(objects, tasks);
+  for (const [type, [, jobs]] of programs)
+    for (const [i, what] of jobs.split(" ").entries()) {
+      await objects.get(type, `${i}`).start([type, ...what.split(":")], { key: "tenant" });
+      await cluster.advance(100);
+    }
+  const problemsAfter = async (ms) => {
+    await cluster.advance(ms);
+    return (await cluster.inspector.problems()).filter(({ kind }) => kind === "held-slots");
+  };
+  t.deepEqual(await problemsAfter(29 * minute), []);
+  const problems = await problemsAfter(3 * minute);
+  t.deepEqual(
+    problems.map(({ name }) => name),
+    Object.keys(listed).sort(),
+  );
+  t.regex(problems[0].text, /such as "2".*postponed: "0", "1"\..*defineTask/);
+  t.deepEqual([...ended].sort(), ["freedSlot", "movingAtRate", "movingBacklog"]);
+  for (const type of Object.keys(listed)) await objects.get(type, "0").cancel();
+  t.deepEqual(await problemsAfter(5 * minute), []);
+});
