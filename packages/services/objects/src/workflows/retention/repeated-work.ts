@@ -70,7 +70,10 @@ async function hasSameInput(object: RunObject, { value, passed, isChecked }: Sta
 function matches(other: unknown, output: unknown, passed: unknown): boolean {
   if (passed === undefined && output !== undefined) return true;
   const all = [other, output, passed];
-  if (!all.every(Array.isArray) && !all.every((one) => kindOfValue(one) === "object"))
+  if (
+    !all.every(Array.isArray) &&
+    !all.every((one) => typeof one === "object" && one !== null && kindOfValue(one) === "object")
+  )
     return isDeepStrictEqual(other, output);
   const [a, b, source] = all as [Fields, Fields, Fields];
   // A new property is no default if the schema has made it from one that it has dropped.
