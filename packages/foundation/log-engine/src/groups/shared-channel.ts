@@ -26,6 +26,8 @@ export interface SharedChannelParts<Message> {
   readonly start?: number;
   /** The size of a message's payload. */
   readonly weigh: (message: Message) => number;
+  /** Sends each message with a payload at once, so that its group learns whether the outbox has taken it. */
+  readonly reportsDrops?: boolean;
   /** Called for each message for a group that is not open here. */
   readonly unknown: (from: NodeId, group: string) => void;
 }
@@ -144,7 +146,8 @@ export class SharedChannel<Message> implements Disposable {
     waiting.bytes += bytes + overheadBytes;
     // The peer can use no message of a batch until the whole batch has arrived.
     const bytesMax = queue.options?.stream === undefined ? batchBytesMax : largeBytes;
-    return waiting.bytes < bytesMax || this.#sendBatch(queue, to, waiting.batch);
+    const mayWait = waiting.bytes < bytesMax && !(this.#parts.reportsDrops && bytes > 0);
+    return mayWait || this.#sendBatch(queue, to, waiting.batch);
   }
 
   #flush(): void {

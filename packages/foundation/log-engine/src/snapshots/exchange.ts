@@ -14,7 +14,7 @@ import { FileFormats, type Report } from "./file-formats.ts";
 import type { GroupSnapshots } from "./group-snapshots.ts";
 import { LiveCopy } from "./live-copy.ts";
 import { type ReceiverParts, SnapshotReceiver } from "./receiver.ts";
-import { RateLimit, type ReadableSnapshot, SnapshotSender } from "./sender.ts";
+import { RateLimit, type ReadableSnapshot, SnapshotSender, type TransferChannel } from "./sender.ts";
 import { withoutState } from "./witness.ts";
 
 /** The state of a state machine as of one entry. */
@@ -91,7 +91,8 @@ export class Snapshots {
   readonly #term = (): number => this.#parts.core.inspection.term;
 
   /** Sends chunks and acknowledgements. Crash points: `:before-snapshot-send`, `:after-snapshot-send`. */
-  readonly #transferChannel: Pick<Channel<SnapshotMessage>, "send"> = {
+  readonly #transferChannel: TransferChannel = {
+    drained: (to) => this.#channel.drained(to),
     send: (to, message) => {
       const { name } = this.#opened.protocol;
       this.#host.reach(`${name}:before-snapshot-send`);

@@ -19,6 +19,8 @@ export interface ReadableSnapshot {
   readonly release?: (chunk: Uint8Array) => void;
 }
 
+export type TransferChannel = Pick<Channel<SnapshotMessage>, "send" | "drained">;
+
 export interface SenderOptions {
   /** How many bytes may be unacknowledged. */
   readonly windowBytes: number;
@@ -66,7 +68,7 @@ const firstChunkBytes = 32_768;
  */
 export class SnapshotSender {
   readonly #clock: Clock;
-  readonly #channel: Pick<Channel<SnapshotMessage>, "send">;
+  readonly #channel: TransferChannel;
   readonly #to: NodeId;
   readonly #options: SenderOptions;
   readonly #transfer: number;
@@ -77,17 +79,12 @@ export class SnapshotSender {
   #bytes = 0;
   #retries = 0;
   #restart = true;
+  #awaitsRoom = false;
   #ended: boolean | null = null;
   #refusal: string | null = null;
   #wake: () => void = () => {};
 
-  constructor(
-    clock: Clock,
-    channel: Pick<Channel<SnapshotMessage>, "send">,
-    to: NodeId,
-    transfer: number,
-    options: SenderOptions,
-  ) {
+  constructor(clock: Clock, channel: TransferChannel, to: NodeId, transfer: number, options: SenderOptions) {
     this.#clock = clock;
     this.#channel = channel;
     this.#to = to;
@@ -99,7 +96,7 @@ export class SnapshotSender {
   async send(snapshot: ReadableSnapshot, term: () => number): Promise<boolean> {
     const sum = await snapshot.sum();
     this.#bytes = sum.bytes;
-    const chunk = (offset: number, data: Uint8Array, last: boolean): void => {
+    const chunk = (offset: number, data: Uint8Array, last: boolean): boolean => {
       const value = {
         transfer: this.#transfer,
         meta: snapshot.meta,
@@ -111,8 +108,8 @@ export class SnapshotSender {
         ...(last && snapshot.finalSum && { finalSum: snapshot.finalSum }),
       };
       if (snapshot.meta.fileFormat === undefined)
-        this.#channel.send(this.#to, { term: term(), body: { $case: "chunk", value } });
-      else this.#channel.send(this.#to, { term: term(), body: undefined, fileChunk: value });
+        return this.#channel.send(this.#to, { term: term(), body: { $case: "chunk", value } });
+      return this.#channel.send(this.#to, { term: term(), body: undefined, fileChunk: value });
     };
     const cursor = new SnapshotCursor((offset) => snapshot.read(offset), snapshot.release);
     try {
@@ -135,7 +132,7 @@ export class SnapshotSender {
 
   async #sendFrom(
     cursor: SnapshotCursor,
-    chunk: (offset: number, data: Uint8Array, last: boolean) => void,
+    chunk: (offset: number, data: Uint8Array, last: boolean) => boolean,
   ): Promise<void> {
     if (!this.#isAsking) this.#pass++;
     this.#isAsking = true;
@@ -158,12 +155,30 @@ export class SnapshotSender {
         links?.messageBytes(this.#to, bytesMax, now) ?? bytesMax,
       );
       await this.#waitForRate(data.length);
-      if (!this.#goesOn()) return;
-      chunk(offset, data, last);
+      // The follower would discard all that follows a dropped chunk.
+      while (this.#goesOn() && !chunk(offset, data, last)) {
+        if (!this.#awaitsRoom) void this.#wakeOnRoom();
+        await this.#answer();
+      }
       if (last) break;
       offset += data.length;
     }
     while (this.#goesOn()) await this.#answer();
+  }
+
+  /** If the outbox has room already, the chunk was dropped for another reason, and an immediate repeat would fail too. */
+  async #wakeOnRoom(): Promise<void> {
+    this.#awaitsRoom = true;
+    try {
+      const room = this.#channel.drained(this.#to);
+      if ((await Promise.race([room, "full"])) !== "full") return;
+      await room;
+      this.#wake();
+    } catch {
+      // The next pass repeats the chunk.
+    } finally {
+      this.#awaitsRoom = false;
+    }
   }
 
   /** Whether this pass continues. */
@@ -177,7 +192,7 @@ export class SnapshotSender {
     while (this.#goesOn() && this.#clock.now() < at) await this.#isOver(at);
   }
 
-  /** Resolves with false when the follower responds, or with true at the given time. */
+  /** Resolves with false when the follower responds or the outbox has drained, or with true at the given time. */
   async #isOver(at: number): Promise<boolean> {
     let cancel: Cancel = () => {};
     const isTime = await new Promise<boolean>((resolve) => {

@@ -1,6 +1,8 @@
 import type { Channel, Clock } from "@coterie/host";
 import test from "ava";
 import type { SnapshotAck, SnapshotChunk, SnapshotMessage } from "../../src/gen/log.ts";
+import { weighSnapshot } from "../../src/groups/batch.ts";
+import { SharedChannel } from "../../src/groups/shared-channel.ts";
 import { RateLimit, SnapshotSender } from "../../src/snapshots/sender.ts";
 
 const meta = { index: 7, term: 1, time: 0, configuration: undefined, configurationIndex: 0 };
@@ -9,6 +11,7 @@ const meta = { index: 7, term: 1, time: 0, configuration: undefined, configurati
 function scene(
   bytesPerSecond: number,
   answer: (chunk: SnapshotChunk, now: number) => Partial<SnapshotAck> | null,
+  through = (channel: Channel<SnapshotMessage>, _clock: Clock) => channel,
 ) {
   let now = 0;
   const wakes = new Map<() => void, number>();
@@ -38,7 +41,7 @@ function scene(
     retriesMax: 3,
     rateLimit: new RateLimit(bytesPerSecond),
   };
-  const sender = new SnapshotSender(clock, channel, "b", 1, options);
+  const sender = new SnapshotSender(clock, through(channel, clock), "b", 1, options);
   const body = Array.from({ length: 10 }, (_, i) => new Uint8Array(1_000).fill(i));
   const snapshot = {
     meta,
@@ -117,3 +120,43 @@ test("a transfer that the follower refuses fails with a reason", async (t) => {
   t.false(await run());
   t.regex(sender.refusal!, /changed on the way/);
 });
+
+for (const isShared of [false, true])
+  test(`a chunk waits for room in the outbox of ${isShared ? "many groups" : "one group"}`, async (t) => {
+    let [freeAt, dropped, questions] = [10, 0, 0];
+    const { sent, run } = scene(1e9, acknowledge, (link, clock) => {
+      const drained = () => new Promise((resolve) => clock.wake(freeAt, resolve));
+      const send = (to, message) => {
+        if (message.body.value.data.length === 0) questions++;
+        else if (clock.now() >= freeAt) freeAt = clock.now() + 10;
+        else {
+          dropped++;
+          return false;
+        }
+        return link.send(to, message);
+      };
+      if (!isShared) return { send, drained };
+      const channel = {
+        drained,
+        receive() {},
+        send: (to, { messages }) => messages.every(({ message }) => send(to, message)),
+      };
+      return new SharedChannel({ channel, weigh: weighSnapshot, reportsDrops: true }).open("g");
+    });
+    t.true(await run());
+    t.true(dropped >= 10);
+    t.deepEqual([sent.length, questions], [10, 1]);
+  });
+
+for (const [why, room] of [
+  ["are too large", Promise.resolve()],
+  ["never get room", new Promise(() => {})],
+])
+  test(`a transfer whose chunks ${why} fails with a reason`, async (t) => {
+    const { run, sender } = scene(1e9, acknowledge, (link) => ({
+      send: (to, message) => message.body.value.data.length === 0 && link.send(to, message),
+      drained: () => room,
+    }));
+    t.false(await run());
+    t.regex(sender.refusal!, /no data arrives/);
+  });
