@@ -297,3 +297,34 @@ for (const at of ["n1", "n2"])
     await world.runFor(2_000);
     t.is(starts, 2);
   });
+
+for (const [at, max, window, mark] of [
+  ["n1", "rateMax", "rateWindowMs", ""],
+  ["n2", "keyRateMax", "keyRateWindowMs", " [slow]"],
+]) {
+  const [old, next] = [{ [max]: 600, [window]: 60_000 }, { [max]: 10 }];
+
+  test(`${max} does not take the window of another definition${mark}`, async (t) => {
+    const { work, options } = await start();
+    await work("n3", old);
+    const stop = await work(at, next);
+    t.like(await options(), { ...next, [window]: 1_000 });
+    await stop();
+    t.like(await options(), old);
+  });
+
+  test(`${max} keeps its window if the workers start together [slow]`, async (t) => {
+    const { ask, options } = await start();
+    await ask(at, ({ tasks }) =>
+      Promise.all([old, next].map((one) => tasks.work(defineTask("job", one), () => {}))),
+    );
+    t.like(await options(), { ...next, [window]: 1_000 });
+  });
+
+  test(`${max} takes the window of configure [slow]`, async (t) => {
+    const { work, configure, options } = await start();
+    await configure(at, { [window]: day });
+    await work(at, next);
+    t.like(await options(), { ...next, [window]: day });
+  });
+}

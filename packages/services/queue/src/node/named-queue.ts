@@ -29,6 +29,7 @@ import type { Move } from "./early-moves.ts";
 import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
 import type { Producer } from "./puts/producer.ts";
 import { shownDeath } from "./retries/lost-attempts.ts";
+import { missingWindows } from "./sessions/rate-windows.ts";
 import type { ProducerView } from "./views.ts";
 
 /** A message that `peek` has found. */
@@ -243,9 +244,11 @@ export class NamedQueue<Body> implements Queue<Body> {
   /** Tells the group that a worker runs this definition, until the result is called. */
   static declare<Body>(queue: Queue<Body>, options: QueueOptions): Cancel | undefined {
     if (!(#parts in queue)) return undefined;
-    return queue.#parts.inbox.declarer.add(queue.name, {
-      ...chooseQueueOptions(queue.name, options).settings,
-    });
+    const { inbox, inspector } = queue.#parts;
+    const { settings } = chooseQueueOptions(queue.name, options);
+    return inbox.declarer.add(queue.name, { ...settings }, (declared) =>
+      missingWindows(inspector, queue.name, declared),
+    );
   }
 
   async pause(wait: Wait = {}): Promise<void> {

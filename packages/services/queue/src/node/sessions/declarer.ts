@@ -5,12 +5,18 @@ import { isSame } from "../../core/settings/origins.ts";
 import type { Declared } from "../../core/settings/settings.ts";
 import type { QueuesLog } from "../../options.ts";
 
+interface Running {
+  declared: Declared;
+  /** Asked after each declaration. Returns the options to add to it. */
+  readonly missing: (declared: Declared) => Promise<Declared>;
+}
+
 /** Tells the group, in each session, which definitions the workers of this process run. */
 export class Declarer {
   readonly #log: QueuesLog;
   readonly #currentSession: () => number | undefined;
   /** The definitions for each queue, the latest last. */
-  readonly #running: Map<string, readonly Declared[]> = new Map();
+  readonly #running: Map<string, readonly Running[]> = new Map();
   readonly #unsent: Set<string> = new Set();
   #session: number | undefined;
 
@@ -20,13 +26,14 @@ export class Declarer {
     this.#currentSession = currentSession;
   }
 
-  add(queue: string, declared: Declared): Cancel {
-    const others = (): Declared[] => this.#running.get(queue)?.filter((one) => one !== declared) ?? [];
-    this.#set(queue, [...others(), declared]);
+  add(queue: string, declared: Declared, missing: Running["missing"]): Cancel {
+    const own = { declared, missing };
+    const others = (): Running[] => this.#running.get(queue)?.filter((one) => one !== own) ?? [];
+    this.#set(queue, [...others(), own]);
     return () => this.#set(queue, others());
   }
 
-  #set(queue: string, all: readonly Declared[]): void {
+  #set(queue: string, all: readonly Running[]): void {
     if (all.length > 0) this.#running.set(queue, all);
     else this.#running.delete(queue);
     if (this.#session !== undefined) this.#unsent.add(queue);
@@ -50,11 +57,23 @@ export class Declarer {
       version: 11,
       session,
       queue,
-      definitions: distinct(definitions ?? []).slice(-definitionsMax),
+      definitions: distinct(definitions?.map(({ declared }) => declared) ?? []).slice(-definitionsMax),
     };
     const result = await this.#log.propose(command as unknown as Command).catch(() => undefined);
     // This command may have overtaken a later one.
     if (!result || result.refused || definitions !== this.#running.get(queue)) this.#unsent.add(queue);
+    else if (definitions) await this.#complete(queue, definitions);
+  }
+
+  async #complete(queue: string, definitions: readonly Running[]): Promise<void> {
+    for (const one of definitions.slice(-definitionsMax)) {
+      // A client may lack the right to read, and its declaration still counts.
+      const missing = await one.missing(one.declared).catch(() => ({}));
+      if (definitions !== this.#running.get(queue)) return;
+      if (Object.keys(missing).length === 0) continue;
+      one.declared = { ...one.declared, ...missing };
+      return this.#set(queue, [...definitions]);
+    }
   }
 }
 
