@@ -1,7 +1,7 @@
 import type { Clock } from "@coterie/host";
 import { Turns } from "../turns.ts";
 import { titleOf } from "./declaration.ts";
-import type { Progress, Question, Stored } from "./records/record-kinds.ts";
+import { firstOf, type Progress, type Question, type Stored } from "./records/record-kinds.ts";
 import { skewMsMax } from "./records/records.ts";
 import type { StoredSchedules } from "./records/stored-schedules.ts";
 
@@ -81,6 +81,17 @@ export class ScheduleStates {
     return asked?.kind === "question" && this.#clock.wall() - asked.at > askMs ? asked.at : undefined;
   }
 
+  /** Whether a later record continues this held schedule, which adds no jobs without its program. */
+  #isEdited(stored: Stored): boolean {
+    const { kind, identity } = stored.body;
+    return (
+      kind === "held" &&
+      this.#stored
+        .siblingsOf(stored.body)
+        .some((one) => one.body.previous?.identity === identity && firstOf(one).id > firstOf(stored).id)
+    );
+  }
+
   /** At most one problem of each kind for each name. */
   problems(): ScheduleProblem[] {
     const problems = new Map<string, ScheduleProblem>();
@@ -94,6 +105,7 @@ export class ScheduleStates {
       const kind = undeclared === undefined ? "skipped-runs" : "undeclared-schedule";
       if (problems.has(`${kind} ${name}`) || (undeclared === undefined && at - skippedSince < skippingMs))
         continue;
+      if (undeclared !== undefined && this.#isEdited(stored)) continue;
       const since = new Date(undeclared ?? skippedSince).toISOString();
       const effect =
         stored.body.kind === "held"

@@ -322,3 +322,22 @@ test("a restart makes up its run although another program adds the same job at o
   await world.runFor(3_000);
   t.deepEqual(await runs(), ["a 00:00:06", "a 00:00:04"]);
 });
+
+for (const versions of [
+  [3, 4, 5],
+  [3, 4, 3],
+])
+  test(`of the daily edits ${versions} without an id, only the last can be a problem [slow]`, async (t) => {
+    const pauses = [11, 11, 24 * 60];
+    const { every, restart, skip, problems } = await start({ clients: 0 });
+    for (const hours of versions) {
+      await restart("n1");
+      await every("n1", `0 ${hours} * * *`, "a");
+      for (const minutes of pauses) await skip(minutes * minute);
+      t.deepEqual(problems(), []);
+    }
+    await restart("n1");
+    await every("n1", "0 6 * * *", "another input");
+    for (const minutes of pauses) await skip(minutes * minute);
+    t.like(problems(), [{ kind: "undeclared-schedule" }]);
+  });
