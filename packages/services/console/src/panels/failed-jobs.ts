@@ -46,18 +46,29 @@ export async function deadQueues(
   );
 }
 
-/** A parent that was only moved would fail again, so `tasks` retries it with its failed children. */
+export const isParent = ({ childrenLeft, body }: Pick<MessageInfo, "childrenLeft" | "body">): boolean =>
+  childrenLeft !== undefined && isTask(body);
+
 async function retry(
   reader: QueueReader,
   messages: readonly MessageInfo[],
   signal: AbortSignal,
 ): Promise<number> {
-  const isParent = ({ childrenLeft, body }: MessageInfo): boolean =>
-    childrenLeft !== undefined && isTask(body);
   const others = messages.filter((message) => !isParent(message));
   const queues = await reader.queues(signal);
-  let count = await moveAll(queues, others, originOf, signal);
-  for (const { id } of messages.filter(isParent)) {
+  const moved = await moveAll(queues, others, originOf, signal);
+  return moved + (await retryParents(reader, messages.filter(isParent), signal));
+}
+
+/** A parent that was only moved would fail again, so `tasks` retries it with its failed children. */
+export async function retryParents(
+  reader: QueueReader,
+  parents: readonly Pick<MessageInfo, "id">[],
+  signal: AbortSignal,
+): Promise<number> {
+  const queues = await reader.queues(signal);
+  let count = 0;
+  for (const { id } of parents) {
     const tasks = (await reader.cluster.tasks({ signal })) as Awaited<ReturnType<ClusterHandle["tasks"]>>;
     // A child may already have brought its parent back.
     if ((await tasks.retry(id, { signal })) || !(await queues.inspect(id, { signal }))?.death) count++;

@@ -3,7 +3,7 @@ import type { LivesPage, MessageLife, Queues } from "@coterie/queue";
 import { counted, numberText } from "../format.ts";
 import type { Page, Panel, Row, RowsQuery } from "../panel.ts";
 import type { Scan } from "../scans.ts";
-import { deadQueues, failedTitle } from "./failed-jobs.ts";
+import { deadQueues, failedTitle, isParent, retryParents } from "./failed-jobs.ts";
 import { linkToJob } from "./job-cells.ts";
 import { ageText, nameFilter, readStep, stepMax } from "./job-search.ts";
 import { namesIn, patternOf, wordsOf } from "./job-text.ts";
@@ -114,10 +114,13 @@ async function retryGroups(
         after,
         stepMax,
       );
-      for (const [name, jobs] of Map.groupBy(page.messages.filter(isWanted), ({ queue }) => queue)) {
+      const selected = page.messages.filter(isWanted);
+      const others = selected.filter((job) => !isParent(job));
+      for (const [name, jobs] of Map.groupBy(others, ({ queue }) => queue)) {
         const numbers = jobs.map(({ id }) => id);
         moved += (await queues.existing(dead).move(numbers, name, { signal })).length;
       }
+      moved += await retryParents(reader, selected.filter(isParent), signal);
       await sleep(reader.cluster.host.clock, 1, signal);
       after = page.next;
     }

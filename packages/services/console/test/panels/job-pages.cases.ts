@@ -230,3 +230,17 @@ test("the text of a job stays text on its page, in its flow and in the groups", 
     t.false(user.html.includes("<x-evil"));
   }
 });
+
+test("retrying the error of a flow's parent retries its failed child", async (t) => {
+  const { cluster, user } = await visited(t);
+  const tasks = await cluster.tasks();
+  let calls = 0;
+  await tasks.work("child", () => calls++ || Promise.reject(new Error("down")), { onError() {} });
+  await tasks.work("parent", () => "done");
+  const { id } = await tasks.addFlow({ name: "parent", children: [{ name: "child", attemptsMax: 1 }] });
+  await t.throwsAsync(tasks.result(id));
+  await finished(user.open("Errors of jobs"));
+  await user.press(/Retry all parent: [^"]*/.exec(user.html)![0]);
+  t.regex(user.text, /1 job was queued again/);
+  t.is(await tasks.result(id), "done");
+});
