@@ -1,8 +1,11 @@
 // Rules on which reasonable programs disagree. Each table has the programs of both sides, so that a change meets them all.
+import { Link } from "@coterie/client-protocol/internal";
 import test from "ava";
-import { connectTasks, defineTask, defineWorkflow } from "../../src/index.ts";
+import { openClient } from "../../src/client/connect.ts";
+import { connectTasks, defineTask, defineWorkflow, runsOf } from "../../src/index.ts";
 import { testCluster } from "../../src/testing/index.ts";
-import { sleep } from "../support/nodes.ts";
+import { Nodes, sleep } from "../support/nodes.ts";
+import { dialerOf, loggerInto } from "../support/token-clients.ts";
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
 const fail = () => Promise.reject(new Error("down"));
@@ -20,12 +23,12 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
   let serial = 0;
   const withId = schema((value) => ({ id: serial++, ...value }));
   const [first, other] = [
-    { cents: 1, to: "a" },
-    { cents: 2, to: "a" },
+    { cents: 1, to: null },
+    { cents: 2, to: null },
   ];
   const kept = {
     charged: { run: order },
-    reordered: { run: order, next: { to: "a", cents: 1 } },
+    reordered: { run: order, next: { to: null, cents: 1 } },
     generatedDefault: { run: order, input: withId },
     chargedByJob: { run: after((run) => run.task("charge", 1)) },
     chargedByFailedChild: { run: (run) => run.child("pay", "charged", 1) },
@@ -120,3 +123,44 @@ test("rules: a waiting job keeps its slot, which is a problem only if nothing mo
   for (const type of Object.keys(listed)) await objects.get(type, "0").cancel();
   t.deepEqual(await problemsAfter(5 * minute), []);
 });
+
+// The sizes are in thousandths of the quota.
+for (const [title, { keys, each, jobs, isClient }, left] of [
+  ["a backlog deletes no failed run in vain", { keys: 200, each: 1, jobs: 780 }, 5],
+  [
+    "a backlog deletes no failed run of a client in vain [slow]",
+    { keys: 200, each: 1, jobs: 780, isClient: true },
+    5,
+  ],
+  ["a backlog deletes failed runs if that makes room [slow]", { keys: 0, each: 50, jobs: 710 }, 4],
+  ["a store that alone fills the quota loses its failed runs [slow]", { keys: 900, each: 1, jobs: 0 }, 0],
+])
+  test(`rules: ${title}`, async (t) => {
+    const nodes = new Nodes("backlog", ["a"]);
+    const disk = { kind: "disk", bytes: 2 ** 30 };
+    const measure = async () => ({ store: disk, queues: disk });
+    await nodes.start("a", { founders: ["a"], measure, quotaBytes: 2 ** 20, log() {} });
+    await nodes.up("a");
+    await nodes.ask("a", async (node) => {
+      const data = (size) => "x".repeat(1_049 * size);
+      const [store, tasks] = [await node.store(), await node.tasks()];
+      const { token } = await node.tokens.create({
+        name: "worker",
+        scopes: ["objects:write", "store:write"],
+      });
+      const { clock, random } = node.host;
+      using link = new Link({ clock, random, dial: (signal) => dialerOf(node)(signal, token) });
+      const worker = isClient ? await openClient(link, { logger: loggerInto([]) }) : node;
+      const objects = await worker.objects({ order: defineWorkflow({ run: (_, input) => input && fail() }) });
+      for (let i = 0; i < 6; i++) await objects.get("order", `${i}`).start(i < 5 && data(each));
+      await sleep(node, 3_000);
+      await Promise.all([store.put("key", data(keys)), tasks.add("waiting", data(jobs))]);
+      await sleep(node, 7_000);
+      // The completed run is deleted in each case.
+      const { runs } = await runsOf(objects).search({});
+      t.deepEqual(
+        runs.map(({ status }) => status),
+        Array(left).fill("failed"),
+      );
+    });
+  });

@@ -1,9 +1,9 @@
 import test from "ava";
-import { oldestFinishedRuns } from "../../src/workflows/search/oldest-runs.ts";
+import { oldestRuns } from "../../src/workflows/search/oldest-runs.ts";
 import { entriesOf, statuses } from "../../src/workflows/search/run-index.ts";
 
 for (const [name, timeOf] of Object.entries({ even: (i) => 7 * i, equal: () => 5, uneven: (i) => i ** 3 }))
-  test(`the index gives each finished run once, oldest first and failed ones last, with ${name} times`, async (t) => {
+  test(`the index gives each finished run once, oldest first, with ${name} times`, async (t) => {
     const runs = Array.from({ length: 3_000 }, (_, i) => ({
       id: `${i}`,
       status: statuses[i % 5],
@@ -15,7 +15,11 @@ for (const [name, timeOf] of Object.entries({ even: (i) => 7 * i, equal: () => 5
       const all = keys.filter((key) => key >= from && key < to);
       return { entries: all.slice(0, limit).map((key) => ({ key })), rest: all.length > limit ? {} : null };
     };
-    const found = await Array.fromAsync(oldestFinishedRuns({ store: { range }, prefix: "$" }, ["order"], {}));
+    const found = [];
+    for (const some of [["completed", "cancelled"], ["failed"]])
+      found.push(
+        ...(await Array.fromAsync(oldestRuns({ store: { range }, prefix: "$" }, ["order"], some, {}))),
+      );
     const finished = runs
       .filter((_, i) => i % 5 > 1)
       .sort((a, b) => Number(a.status === "failed") - Number(b.status === "failed"));

@@ -15,7 +15,7 @@ import { type Bytes, type KeyRange, oneKey } from "../core/key-range.ts";
 import type { Page } from "../core/keyspace/keyspace.ts";
 import type { KeyValue } from "../core/keyspace/versions.ts";
 import { done, StoreLimitError, StoreOptionError } from "../errors.ts";
-import type { Base, KeptLease, Position, Put, Written } from "../node/base.ts";
+import type { Base, KeptLease, OwnUse, Position, Put, Written } from "../node/base.ts";
 import { StoreNode } from "../node/store-node.ts";
 import { ChangeFeed } from "../node/watches/change-feed.ts";
 import type { Store } from "../store.ts";
@@ -189,6 +189,12 @@ class RemoteBase implements Base {
 
   fullness(wait: Wait): Promise<number | null> {
     return this.#log.call("fullness", null, wait);
+  }
+
+  async ownUse(wait: Wait): Promise<OwnUse | null> {
+    // A gateway of an earlier release ignores the argument, and returns the fullness.
+    const reply: OwnUse | number | null = await this.#log.call("fullness", "own", wait);
+    return typeof reply === "number" ? null : reply;
   }
 
   follow(keys: KeyRange, after?: number): Position {

@@ -121,9 +121,10 @@ export function storeMethods(
       },
     },
     fullness: {
-      async run(_, { caller }) {
+      async run(what, { caller }) {
         rightsOf(caller).demandAny("read");
-        return logReply(log, await (store as StoreNode).base.fullness!({}));
+        const { base } = store as StoreNode;
+        return logReply(log, (await (what === "own" ? base.ownUse?.({}) : base.fullness!({}))) ?? null);
       },
     },
     changes: {

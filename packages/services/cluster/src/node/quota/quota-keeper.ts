@@ -20,6 +20,7 @@ import {
   limitsOf,
   managedLimit,
   type Offer,
+  ownUseOf,
   type Sizes,
   type Survey,
   sizesOn,
@@ -113,6 +114,7 @@ export class QuotaKeeper implements Disposable {
       store,
       () => (all.some(isFixed) ? undefined : this.#storeShare()),
       () => this.#explainStore(),
+      () => (all.some(isFixed) ? null : ownUseOf(this.#survey())),
     );
     // It throws only when the store stops.
     this.#follow(store).catch(() => {});

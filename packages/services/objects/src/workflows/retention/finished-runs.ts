@@ -1,15 +1,17 @@
 import { errorText } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
-import { fullnessOf } from "@coterie/store/face";
+import { type Base, fullnessOf } from "@coterie/store/face";
 import { isClient } from "../../core/addresses.ts";
 import { ObjectKeys } from "../../core/keys.ts";
 import { Draft } from "../../core/storage/draft.ts";
 import { decodeRecord } from "../../core/storage/record.ts";
 import type { Registry } from "../../node/placement/registry.ts";
-import { type IndexedRun, oldestFinishedRuns } from "../search/oldest-runs.ts";
+import { type IndexedRun, oldestRuns } from "../search/oldest-runs.ts";
 import { entriesOf, runIn } from "../search/run-index.ts";
 import { hasEnded } from "../state.ts";
+import type { RunStatus } from "../types.ts";
 import { type DeletionParts, deleteRun } from "./delete-run.ts";
+import { FailedRunsSize } from "./failed-runs-size.ts";
 import { idFreeAt } from "./retention.ts";
 
 type OwnParts = DeletionParts & { readonly registry: Registry };
@@ -33,12 +35,14 @@ export class FinishedRuns {
   readonly #types: readonly string[];
   /** The sessions that wait for each run, by the key of its record. */
   readonly #awaited: Map<string, Set<string>> = new Map();
+  readonly #failedSize: FailedRunsSize;
   #pass: Promise<Relief> | undefined;
   #warnAt = 0;
 
   constructor(parts: OwnParts) {
     this.#parts = parts;
     this.#types = [...parts.types].flatMap(([type, { workflow }]) => (workflow ? type : []));
+    this.#failedSize = new FailedRunsSize(parts, this.#types);
   }
 
   /** Must be called when a caller has asked for the result of a run. */
@@ -83,19 +87,55 @@ export class FinishedRuns {
   }
 
   async #deleteOldest(): Promise<Relief> {
-    const { store, options, isSharded, stopped: signal } = this.#parts;
+    const { isSharded } = this.#parts;
     // If only one shard is full, it soon gets a higher limit or hands over keys.
     if (((await this.#fullness()) ?? 0) < highShare) return isSharded ? "soon" : "none";
-    const runs = oldestFinishedRuns({ store, prefix: options.prefix }, this.#types, { signal });
     const seen = new Set<Relief>();
+    const fillsAlone = (await this.#ownShare()) >= highShare;
+    await this.#deleteUntil(
+      ["completed", "cancelled"],
+      seen,
+      async () => ((await this.#fullness()) ?? 0) < lowShare,
+    );
+    if (fillsAlone)
+      await this.#deleteUntil(["failed"], seen, async () => (await this.#ownShare()) < lowShare);
+    // Failed runs wait for a retry. For a backlog of jobs, they go only if that helps, and only as many as it takes.
+    if (await this.#wouldFailedRunsHelp())
+      await this.#deleteUntil(["failed"], seen, async () => ((await this.#fullness()) ?? 0) < highShare);
+    if (seen.has("deleted")) return "deleted";
+    // Another worker may have made room in the meantime.
+    return seen.has("soon") || ((await this.#fullness()) ?? 1) < highShare ? "soon" : "none";
+  }
+
+  async #ownUse(): ReturnType<NonNullable<Base["ownUse"]>> {
+    const { store, stopped: signal } = this.#parts;
+    return (store as { readonly base?: Base }).base?.ownUse?.({ signal }) ?? null;
+  }
+
+  async #ownShare(): Promise<number> {
+    return (await this.#ownUse())?.share ?? (await this.#fullness()) ?? 0;
+  }
+
+  async #wouldFailedRunsHelp(): Promise<boolean> {
+    const [use, fullness] = await Promise.all([this.#ownUse(), this.#fullness()]);
+    if (use === null || fullness === null || fullness < highShare) return false;
+    return this.#failedSize.exceeds(use.bytes * (1 - highShare / fullness), use.bytes);
+  }
+
+  async #deleteUntil(
+    statuses: readonly RunStatus[],
+    seen: Set<Relief>,
+    isEnough: () => Promise<boolean>,
+  ): Promise<void> {
+    const { store, options, stopped: signal } = this.#parts;
+    const runs = oldestRuns({ store, prefix: options.prefix }, this.#types, statuses, { signal });
     // The batches grow, so that a small store loses few runs, and a large one makes room quickly.
-    for (let size = 1, isOver = false; !isOver; size = Math.min(batchMax, size + 1)) {
+    for (let size = 1; !(await isEnough()); size = Math.min(batchMax, size + 1)) {
       const steps = await Promise.all(Array.from({ length: size }, () => runs.next()));
       const batch = steps.flatMap(({ done, value }) => (done ? [] : this.#delete(value)));
       for (const relief of await Promise.all(batch)) seen.add(relief);
-      isOver = batch.length < size || (seen.has("deleted") && ((await this.#fullness()) ?? 0) < lowShare);
+      if (batch.length < size) return;
     }
-    return seen.has("deleted") ? "deleted" : seen.has("soon") ? "soon" : "none";
   }
 
   async #delete({ type, id, startedAt, key }: IndexedRun): Promise<Relief> {

@@ -16,16 +16,7 @@ type Stored = Pick<Objects, "store" | "prefix">;
 
 const pageSize = 200;
 
-/** The finished runs of these types, in the order of their starts. Failed runs come last. Throws the store's errors. */
-export async function* oldestFinishedRuns(
-  stored: Stored,
-  types: readonly string[],
-  wait: Wait,
-): AsyncGenerator<IndexedRun> {
-  yield* oldestRuns(stored, types, ["completed", "cancelled"], wait);
-  yield* oldestRuns(stored, types, ["failed"], wait);
-}
-
+/** The runs of these types and statuses, in the order of their starts. Throws the store's errors. */
 export async function* oldestRuns(
   stored: Stored,
   types: readonly string[],
