@@ -23,6 +23,9 @@ import type { ClientSelection } from "./server/replication/peer-calls.ts";
 import { DocumentStore } from "./server/storage/document-store.ts";
 import { timedCall } from "./server/timed-call.ts";
 
+/** A cluster's node calls this method before the last upload of its backup. Exports still work afterwards. */
+const endWrites: unique symbol = Symbol.for("coterie.documents.endWrites");
+
 /** Serves shared documents to clients. */
 export interface DocumentServer extends AsyncDisposable {
   /** Accepts a client's WebSocket: `server.on("upgrade", documents.upgrade)`. */
@@ -108,8 +111,13 @@ export async function serveDocuments(
   const inventory = new Inventory(host.clock, documents);
   const handles = new Handles(host, documents);
 
-  const server: DocumentServer & DocumentOpener = {
+  const server: DocumentServer & DocumentOpener & { [endWrites](): Promise<void> } = {
     open: (document, wait) => handles.open(document, wait),
+    async [endWrites]() {
+      clients.close();
+      await histories.close();
+      documents.endWrites();
+    },
     upgrade: (request, socket, head) => clients.upgrade(request, socket, head),
     // The program may keep the content, for example to listen to its changes.
     use: async (document, act) =>
@@ -130,6 +138,7 @@ export async function serveDocuments(
     },
     delete: (document, wait = {}) =>
       timedCall(host.clock, wait, `The deletion of ${document}`, async () => {
+        documents.demandWritable();
         await documents.deletion.delete(checkedName(document, true));
         await copier?.spreadDeletion(document);
       }),

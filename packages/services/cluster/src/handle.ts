@@ -1,6 +1,6 @@
 // What the handles of a node and of a client have in common.
 import type { CoordinationNode } from "@coterie/coordination/internal";
-import { type Clock, Deadline, type Host, TimeoutError, type Wait } from "@coterie/host";
+import { type Clock, Deadline, errorText, type Host, TimeoutError, type Wait } from "@coterie/host";
 import type { BaseQueues } from "@coterie/queue/internal";
 import type { Tasks } from "@coterie/tasks";
 import type { Cluster, ClusterServices, HandleServices } from "./cluster.ts";
@@ -55,6 +55,31 @@ export interface RunningWork {
   /** Drains the services, as their descriptions say. */
   drain(wait: Wait): Promise<unknown>;
   dispose(): Promise<unknown>;
+}
+
+/**
+ * Lets the work of a node that leaves end, with the time limits of `close`. The services stay open, and calls that wait for a
+ * message or a lock go on waiting, because their error could end the process during its removal. Does not throw.
+ */
+export async function finishBeforeLeaving(
+  host: Host,
+  { tasks, objects, opened }: Pick<RunningWork, "tasks" | "objects" | "opened">,
+  finishOthers?: (deadline: Deadline) => Promise<void>,
+): Promise<void> {
+  const deadline = timeToClose(host.clock, {}, objects);
+  const grace = new Deadline(host.clock, { timeoutMs: deadline.timeoutMs - afterJobsMs });
+  const finish = async (): Promise<void> => {
+    await Promise.all([tasks?.drain?.(grace.left), objects.drain(grace.timeoutMs, undefined)]);
+    await (opened?.("queues") as BaseQueues | undefined)?.stopReceiving(grace.left);
+    await objects[Symbol.asyncDispose]();
+  };
+  try {
+    await deadline.race(Promise.all([finish(), finishOthers?.(deadline)]), "The time is over.");
+  } catch (error) {
+    host.warn?.(
+      `${host.id} leaves before it could finish its work, which other nodes get when its leases end. ${errorText(error)}`,
+    );
+  }
 }
 
 /** Lets running work end, and closes the services. `signal` ends the time for running jobs. */

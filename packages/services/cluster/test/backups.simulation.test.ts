@@ -1,6 +1,7 @@
 // Apart from cluster.simulation.test.ts, so that two cores share the longest tests.
 import "./backup/backup.cases.ts";
 import "./backup/upload/uploads.cases.ts";
+import "./backup/upload/last-upload.cases.ts";
 import "./backup/retention/maintenance.cases.ts";
 import "./backup/upload/bucket-limits.cases.ts";
 import "./backup/ownership/branches.cases.ts";

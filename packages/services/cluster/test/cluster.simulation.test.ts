@@ -16,6 +16,7 @@ import "./node/founding/founding.cases.ts";
 import "./node/members/in-memory.cases.ts";
 import "./metrics/job-metrics.cases.ts";
 import "./jobs/jobs-suite.cases.ts";
+import "./node/members/leaving-work.cases.ts";
 import "./node/members/member-keeper.cases.ts";
 import "./node/versions/newer-data.cases.ts";
 import "./node/members/next-change.cases.ts";

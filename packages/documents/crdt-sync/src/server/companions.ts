@@ -32,6 +32,7 @@ export class Companions<S extends Schema> {
     if (this.#documents.loss.error) await this.#documents.repairs.whenComplete();
     if (askPeers) await this.#documents.fetch(name);
     return this.#documents.visit(name, async (shared) => {
+      this.#documents.demandWritable();
       const result = await act(shared.content as Document<S>);
       await shared.whenStored();
       return result;

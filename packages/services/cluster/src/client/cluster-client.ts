@@ -24,7 +24,15 @@ import type {
 } from "../cluster.ts";
 import { ClusterObjects } from "../cluster-objects.ts";
 import type { Operated } from "../gateway/operator-methods.ts";
-import { closeServices, deadlineOf, defaultWaitMs, leaveMs, openServices, timeToClose } from "../handle.ts";
+import {
+  closeServices,
+  deadlineOf,
+  defaultWaitMs,
+  finishBeforeLeaving,
+  leaveMs,
+  openServices,
+  timeToClose,
+} from "../handle.ts";
 import { forwardingHandler } from "../http/forward.ts";
 import type { HttpHandler } from "../http/handler.ts";
 import { type UpgradeHandler, upgradeHandler } from "../http/upgrade-handler.ts";
@@ -85,7 +93,25 @@ export class ClusterClient implements ClusterHandle {
     this.#options = options;
     this.#objects = new ClusterObjects((...args) => remoteObjects(host, link, ...args));
     reachJobs(host, (wait) => this.tasks(wait));
+    if (local)
+      view.work = {
+        finish: async () => {
+          if (this.#closed) return this.#closed.catch(() => {});
+          await finishBeforeLeaving(host, {
+            tasks: this.#tasks,
+            objects: this.#objects,
+            opened: this.#opened,
+          });
+        },
+        onRejoined: () =>
+          host.warn?.(
+            "The node has joined again, but this process stopped its work when the node left. Restart this process.",
+          ),
+      };
   }
+
+  readonly #opened = (wanted: string): unknown =>
+    [...this.#services].find(([{ name }]) => name === wanted)?.[1];
 
   #begin(wait: Wait, defaultMs: number = defaultWaitMs, whileClosing = false): Deadline {
     const deadline = deadlineOf(this.host.clock, wait, defaultMs);
@@ -271,7 +297,7 @@ export class ClusterClient implements ClusterHandle {
       await closeServices(this.host, deadline, signal, {
         tasks: this.#tasks,
         objects: this.#objects,
-        opened: (wanted) => services.find(([{ name }]) => name === wanted)?.[1],
+        opened: this.#opened,
         drain: (wait) => Promise.all(services.map(([{ drain }, service]) => drain?.(service, wait))),
         dispose: () => Promise.all(services.map(([, service]) => service[Symbol.asyncDispose]())),
       });

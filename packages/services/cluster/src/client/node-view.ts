@@ -44,6 +44,10 @@ export class NodeView {
   #view: View | undefined;
   #denial: Error | undefined;
   #isWatching = false;
+  #finishing: Promise<void> | undefined;
+  #hasFinished = false;
+  /** The work of a local client, which ends when its node leaves. */
+  work: { finish(): Promise<void>; onRejoined(): void } | undefined;
 
   constructor(link: Link, local: LocalNode | undefined) {
     this.#link = link;
@@ -71,7 +75,12 @@ export class NodeView {
   }
 
   update(view: View): void {
+    if (this.#finishing && this.#view?.mustFinish && !view.mustFinish) this.work?.onRejoined();
     this.#view = view;
+    if (view.mustFinish)
+      this.#finishing ??= this.work?.finish().then(() => {
+        this.#hasFinished = true;
+      });
     // The event asks a process to stop, which a client with a URL need not do.
     if (!view.isRemoved || this.#local?.isRemoved !== false) return;
     this.#local.isRemoved = true;
@@ -105,7 +114,12 @@ export class NodeView {
     void keepPolling(this.#link, {
       signal: this.#link.stopped,
       retryMs,
-      poll: (options) => this.#link.call<Operated<readonly SentDecision[]>>("cluster.watch", null, options),
+      poll: (options) =>
+        this.#link.call<Operated<readonly SentDecision[]>>(
+          "cluster.watch",
+          this.#local ? !this.#hasFinished : null,
+          options,
+        ),
       take: ({ value, view }) => {
         this.update(view);
         for (const { error, ...decision } of value)

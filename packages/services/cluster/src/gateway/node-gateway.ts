@@ -11,6 +11,7 @@ import {
 import {
   BusyError,
   type Cancel,
+  type Deadline,
   errorText,
   StoppedError,
   TimeoutError,
@@ -34,7 +35,7 @@ import { localAccess, type TokenKeeper } from "../tokens/token-keeper.ts";
 import { tokenCall, tokenMethods } from "../tokens/token-methods.ts";
 import { type Tokens, tokensThrough } from "../tokens/tokens.ts";
 import { inspectorMethods } from "./inspector-methods.ts";
-import { operatorMethods } from "./operator-methods.ts";
+import { type LocalWork, operatorMethods } from "./operator-methods.ts";
 
 export interface GatewayParts {
   readonly cluster: ClusterHandle;
@@ -72,6 +73,7 @@ export class NodeGateway implements Disposable {
   readonly #parts: GatewayParts;
   readonly #sharers: (() => void)[] = [];
   readonly #ignoreEvents: readonly (Cancel | undefined)[];
+  readonly #localWork: LocalWork = { mustFinish: false, unfinished: new WeakSet() };
   #gateway: Gateway | undefined;
   #isStopped = false;
   /** The connections that may find another node. */
@@ -111,7 +113,10 @@ export class NodeGateway implements Disposable {
         http: async () => (await this.http()).methods,
         tokens: async () => tokenMethods(parts.tokens),
         inspector: async () => inspectorMethods(parts.inspector(), parts.usesStore),
-        cluster: async (gateway) => ({ ...clusterMethods(parts), ...operatorMethods(gateway, parts) }),
+        cluster: async (gateway) => ({
+          ...clusterMethods(parts),
+          ...operatorMethods(gateway, parts, this.#localWork),
+        }),
         ...serviceMethods(parts),
       },
     });
@@ -132,6 +137,13 @@ export class NodeGateway implements Disposable {
   /** Serves a client that may use this node's folder. */
   acceptLocal(carrier: Carrier): void {
     this.#serve(carrier, localAccess, "");
+  }
+
+  /** Has the clients on this machine finish their work, because the node leaves. Throws `TimeoutError`. */
+  async finishLocalWork(deadline: Deadline): Promise<void> {
+    this.#localWork.mustFinish = true;
+    while ([...(this.#gateway?.connections ?? [])].some(([one]) => this.#localWork.unfinished.has(one)))
+      await deadline.pause("A process that shares the node has not finished its work.");
   }
 
   #serve(carrier: Carrier, access: Access, address: string): void {

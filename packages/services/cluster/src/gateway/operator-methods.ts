@@ -35,6 +35,15 @@ export interface View {
   /** Like `metrics`. Nodes of earlier releases do not send them. */
   readonly measurements?: Measurements | undefined;
   readonly isRemoved: boolean;
+  /** Asks a client on the node's machine to finish its work, because the node leaves. Missing up to 0.5.0. */
+  readonly mustFinish?: boolean;
+}
+
+/** The clients on a node's machine cannot use another node, so their work ends when the node leaves. */
+export interface LocalWork {
+  mustFinish: boolean;
+  /** The connections whose clients will report the end of their work, and have not done so yet. */
+  readonly unfinished: WeakSet<object>;
 }
 
 export interface Operated<Value> {
@@ -59,6 +68,7 @@ export function operatorMethods(
     ready,
     meter,
   }: { readonly cluster: ClusterHandle; readonly ready: Cluster["ready"]; readonly meter: NodeMeter },
+  local: LocalWork,
 ): Methods {
   const { clock } = gateway.host;
   const decisions: SentDecision[] = [];
@@ -75,7 +85,13 @@ export function operatorMethods(
     caller.charge(viewCalls);
     if (caller.access !== localAccess)
       return { status: readableStatus(caller.access, status), metrics: undefined, isRemoved };
-    return { status, metrics: cluster.metrics(), measurements: meter.measure(), isRemoved };
+    return {
+      status,
+      metrics: cluster.metrics(),
+      measurements: meter.measure(),
+      isRemoved,
+      mustFinish: local.mustFinish,
+    };
   };
   let tick: Promise<ClusterStatus> | undefined;
   const nextStatus = async (): Promise<ClusterStatus> => {
@@ -96,8 +112,10 @@ export function operatorMethods(
     status: operation("read", () => null),
     watch: {
       isPoll: true,
-      async run(_, { caller }): Promise<Operated<readonly SentDecision[]>> {
+      async run(isUnfinished: unknown, { caller }): Promise<Operated<readonly SentDecision[]>> {
         caller.access.demand("cluster", "read", "");
+        if (isUnfinished === true && caller.access === localAccess) local.unfinished.add(caller);
+        else local.unfinished.delete(caller);
         const known = told.get(caller);
         // The first answer on a connection comes at once, because this may be another node.
         if (known !== undefined) tick ??= withoutContext(nextStatus);

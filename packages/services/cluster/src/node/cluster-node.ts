@@ -95,7 +95,10 @@ export class ClusterNode implements ClusterHandle {
 
   /** Called when the cluster's record has changed. */
   onRecord(): void {
-    void this.#parts.used.update().catch(() => {});
+    void this.#parts.used
+      .update()
+      .then(() => this.#parts.keeper.prepareLeavers())
+      .catch(() => {});
   }
 
   /** Releases what the dead process that had this folder has held, as a node and through its own client. */

@@ -1,5 +1,13 @@
 import { realStateDisk } from "@coterie/disk-state/internal";
-import { endsWithin, errorText, NewerDataError, type NodeId, type Wait, withHost } from "@coterie/host";
+import {
+  Deadline,
+  endsWithin,
+  errorText,
+  NewerDataError,
+  type NodeId,
+  type Wait,
+  withHost,
+} from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { hastenFirstElection } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
@@ -11,6 +19,7 @@ import type { NodeContext, OpeningContext, ServiceDescription } from "../service
 import type { ServiceList } from "../services/list.ts";
 import { raiseGroup } from "./versions/raise-group.ts";
 import type { VersionKeeper } from "./versions/version-keeper.ts";
+import { WriteGate } from "./write-gate.ts";
 
 export interface OpenServicesParts extends NodeContext, JumpParts {
   readonly serviceList: ServiceList;
@@ -33,6 +42,7 @@ export class OpenServices implements AsyncDisposable {
   /** Stops hastening the first election and raising the version, for each group. */
   readonly #stops: Map<string, () => void> = new Map();
   readonly #jump: NumberJump;
+  readonly #gate: WriteGate = new WriteGate();
   /** The parts that the descriptions have added. */
   readonly #added: PartStack = new PartStack();
 
@@ -155,6 +165,7 @@ export class OpenServices implements AsyncDisposable {
         });
       // The group may take a snapshot before the backup has learned which entries it needs.
       if (backup) committedLogOf(member).keepAfter(0, backup.backlogBytesMax);
+      if (backup) this.#gate.guard(member);
       // A node opens shards that it does not hold. The `ShardKeeper` adds the others to `groups`.
       addGroup(isShard ? new Map() : groups, group, member);
       this.#stops.get(group)?.();
@@ -180,6 +191,15 @@ export class OpenServices implements AsyncDisposable {
       await raft.close(name);
       throw error;
     }
+  }
+
+  /** Afterwards, no service acknowledges a write, but the backup can still read them all. */
+  async endWrites(timeoutMs: number): Promise<void> {
+    const { clock } = this.#parts.host;
+    const time = new Deadline(clock, { timeoutMs });
+    const ended = [...this.#open].map(([name, service]) => this.#describe(name).beforeLastUpload?.(service));
+    await endsWithin(clock, Promise.allSettled(ended), { timeoutMs });
+    await this.#gate.close(clock, time.left);
   }
 
   /** Lets running handlers end. */

@@ -31,6 +31,8 @@ export interface ServiceDescription<Service extends AsyncDisposable = AsyncDispo
   open(node: OpeningContext): Promise<Service>;
   /** Waits until this node has the current state. Without a result, the node waits for the service's group. */
   catchUp?(node: NodeContext, wait: Wait): Promise<unknown> | undefined;
+  /** Makes its last writes. A service without a log must also refuse later ones. */
+  beforeLastUpload?(service: Service): Promise<void> | undefined;
   /** What the gateway serves. A client calls the method `put` under the key `store` as `store.put`. */
   readonly methods?: Readonly<Record<string, MethodsOf<Service>>>;
   /** The metrics that the service does not add to the host itself. */

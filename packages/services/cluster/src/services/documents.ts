@@ -2,6 +2,8 @@ import { type DocumentServer, serveDocuments } from "@coterie/crdt-sync";
 import type { ServiceDescription } from "./description.ts";
 import { documentsOnClients } from "./on-clients.ts";
 
+const endWrites: unique symbol = Symbol.for("coterie.documents.endWrites");
+
 /** Documents merge without a log. Every node keeps all of them. */
 export const documentsService: ServiceDescription<DocumentServer> = {
   ...documentsOnClients,
@@ -14,4 +16,5 @@ export const documentsService: ServiceDescription<DocumentServer> = {
       hasRoom: () => !quotas.disk.isFull,
     });
   },
+  beforeLastUpload: (documents) => (documents as { [endWrites]?(): Promise<void> })[endWrites]?.(),
 };

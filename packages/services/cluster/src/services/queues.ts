@@ -1,5 +1,5 @@
 import { createQueues, type Queues } from "@coterie/queue";
-import { queuesMachine } from "@coterie/queue/internal";
+import { type BaseQueues, queuesMachine } from "@coterie/queue/internal";
 import { endFormerSessions, queuesMethods } from "@coterie/queue/remote";
 import { Scheduler, tasksMethods } from "@coterie/tasks/remote";
 import { guardReservedQueues } from "../tokens/reserved-queues.ts";
@@ -33,6 +33,7 @@ export const queuesService: ServiceDescription<Queues> = {
     quotas.addQueues(queues);
     return queues;
   },
+  beforeLastUpload: (queues) => (queues as BaseQueues).whenSettled(),
   methods: {
     queues: (gateway, queues) => queuesMethods(gateway, queues, { guard: guardReservedQueues }),
     tasks: (gateway, queues) => tasksMethods(gateway, queues, schedulerOf(queues)),

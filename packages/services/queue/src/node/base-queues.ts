@@ -192,6 +192,18 @@ export abstract class BaseQueues implements Queues {
     if (this.#closing === undefined) await this.parts.inbox.drain({ signal, timeoutMs }, this.closedError());
   }
 
+  /** Like `finishWork`, for a node that leaves its group. Calls that wait for a message get none, and no error. */
+  async stopReceiving({ signal, timeoutMs = this.parts.timeoutMs }: Wait): Promise<void> {
+    if (this.#closing !== undefined) return;
+    await this.parts.inbox.drain({ signal, timeoutMs });
+    await this.whenSettled();
+  }
+
+  /** Resolves once the group has the outcomes of the deliveries that have ended. */
+  async whenSettled(): Promise<void> {
+    await this.parts.inbox.acks.sent();
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     this.#closing ??= this.dispose();
     return this.#closing;

@@ -76,6 +76,7 @@ export class Documents {
   readonly #bound: JournalBound;
   #mayCompact = false;
   #isClosed = false;
+  #isWritable = true;
 
   constructor(host: Host, store: DocumentStore, settings: Settings, reports?: ReportSettings) {
     this.#host = host;
@@ -122,6 +123,15 @@ export class Documents {
     return !isTombstone(name) && this.catalog.has(tombstoneOf(name));
   }
 
+  /** Refuses `use` and imports from now on, like a server that has closed. */
+  endWrites(): void {
+    this.#isWritable = false;
+  }
+
+  demandWritable(): void {
+    if (this.#isClosed || !this.#isWritable) throw new DocumentsFullError();
+  }
+
   /** Opens a document and passes it to `act`. The document stays open while `act` runs or clients use it. */
   use<T>(name: string, act: (shared: SharedDocument) => T | Promise<T>, isClient = false): Promise<T> {
     return this.#use(name, act, isClient, true);
@@ -143,7 +153,7 @@ export class Documents {
     try {
       await this.#fetchOnce(name, open, await open.shared);
       // The server may have stopped, or a write may have failed, while the peers were asked.
-      if (this.#isClosed) throw new DocumentsFullError();
+      this.demandWritable();
       const shared = await open.shared;
       if (shared.failure !== undefined && !retries) throw shared.failure;
       return await (this.#isCurrent(name, open) ? act(shared) : this.#use(name, act, isClient, retries));
@@ -260,6 +270,7 @@ export class Documents {
 
   /** Applies an update from another server or from a backup. Resolves once it is on disk. Throws if it cannot be applied yet. */
   async merge(name: string, update: Uint8Array, isImport = false): Promise<void> {
+    if (isImport) this.demandWritable();
     if (isImport) this.repairs.imports.set(name, update);
     try {
       await this.visit(name, async (shared) => {

@@ -33,7 +33,7 @@ const routineQueues = /^coterie\.(schedules|last-runs)$/;
 const routineKeys = /^\$(history$|objects\/(history$|reserve$|swept$|nodes\/))/;
 
 /** An unknown command counts as a write. */
-function isWrite(command: Command): boolean {
+export function isWrite(command: Command): boolean {
   if (command.do) return [...command.do, ...(command.else ?? [])].some(isWrite);
   const { type, queue = "", key = "" } = command;
   return !routine.has(type) && !routineQueues.test(queue) && !routineKeys.test(key);

@@ -11,6 +11,8 @@ export class ChangedDocuments {
   readonly #clock: Clock;
   readonly #server: () => DocumentServer | undefined;
   #lastChange = 0;
+  /** Whether documents were taken, and are not in the bucket yet. */
+  #areTaken = false;
   readonly #changed: Set<string> = new Set();
   /** Documents that an earlier uploader may have missed. They are uploaded when there is time. */
   #doubtful: Set<string> | undefined;
@@ -38,7 +40,7 @@ export class ChangedDocuments {
     else for (const name of changes.names) this.#changed.add(name);
     this.#lastChange = changes.lastChange;
     for (const [name, { retryAt }] of this.#failed) if (retryAt <= this.#clock.now()) this.#changed.add(name);
-    return this.#changed.size + this.#doubtful.size > 0;
+    return this.#areTaken || this.#changed.size + this.#doubtful.size > 0;
   }
 
   /** Forgets all changes so far, because a base will have them. */
@@ -48,10 +50,11 @@ export class ChangedDocuments {
     this.#doubtful!.clear();
   }
 
-  /** Exports the next documents. If they are not stored, pass them to `putBack`. */
+  /** Exports the next documents. Call `settle` once their upload has ended. */
   async take(signal: AbortSignal): Promise<ExportedDocument[]> {
     const documents: ExportedDocument[] = [];
     if (!this.areDue) return documents;
+    this.#areTaken = true;
     const endAt = this.#clock.now() + exportMs;
     let bytes = 0;
     for (const names of [this.#changed, this.#doubtful!])
@@ -74,7 +77,8 @@ export class ChangedDocuments {
     return documents;
   }
 
-  putBack(documents: readonly ExportedDocument[]): void {
-    for (const { name } of documents) this.#changed.add(name);
+  settle(notStored: readonly ExportedDocument[]): void {
+    this.#areTaken = false;
+    for (const { name } of notStored) this.#changed.add(name);
   }
 }

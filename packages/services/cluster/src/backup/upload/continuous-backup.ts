@@ -75,6 +75,7 @@ export class ContinuousBackup implements Disposable {
   #isAdopted = false;
   /** Set while a node that closes has not uploaded its last writes. */
   #owesUpload = false;
+  #hasEndedAlone = false;
   #cancel: Cancel = () => {};
 
   constructor(parts: UploaderParts) {
@@ -331,6 +332,11 @@ export class ContinuousBackup implements Disposable {
     );
   }
 
+  /** Whether this node uploads, and no other voter could continue. */
+  get isOnlyUploader(): boolean {
+    return this.#uploader !== undefined && this.#isAlone && !this.#stop.signal.aborted;
+  }
+
   get #isAlone(): boolean {
     return this.#parts.record.inspect().members.voters.length === 1;
   }
@@ -352,12 +358,14 @@ export class ContinuousBackup implements Disposable {
     const ends = async (work: Promise<unknown>): Promise<boolean> =>
       (await endsWithin(clock, work, { timeoutMs: Math.max(0, soon - clock.now()) })) ||
       (isUrgent() && endsWithin(clock, work, { timeoutMs: Math.max(0, late - clock.now()) }));
+    // An upload that outlasts this call says nothing about later writes.
+    let isOver = false;
     const round = async (): Promise<void> => {
       await this.#step;
       const safeAt = this.#safeAt;
       if (uploader !== this.#uploader || this.#stop.signal.aborted) return;
       await (this.#step ?? this.#run());
-      if (this.#isRestorable || this.#safeAt > safeAt)
+      if (!isOver && (this.#isRestorable || this.#safeAt > safeAt))
         this.#owesUpload &&= this.#isAlone && uploader.lacksDocuments;
     };
     const pause = (): Promise<unknown> =>
@@ -368,17 +376,19 @@ export class ContinuousBackup implements Disposable {
     await ends(
       uploader.hasAll().then(
         (hasAll) => {
-          this.#owesUpload &&= !hasAll;
+          this.#owesUpload &&= isOver || !hasAll;
         },
         () => {},
       ),
     );
     while (!isDone() && uploader === this.#uploader && (await ends(round())) && !isDone() && !this.#isRefused)
       if (!(await ends(pause()))) break;
+    isOver = !isLast;
     if (!isLast) this.#owesUpload = true;
     else if (this.#isAlone) {
       uploader.noteStop();
       if (!this.#owesUpload) await ends(round());
+      this.#hasEndedAlone = this.#parts.record.inspect().members.all.length === 1;
       this[Symbol.dispose]();
     }
   }
@@ -391,6 +401,8 @@ export class ContinuousBackup implements Disposable {
   /** Call this after `flush`. Throws `ClusterBackupError` if the backup lacks writes that no other node will upload. */
   demandUploaded(): void {
     const { host, settings, tell } = this.#parts;
+    // A program that holds the content of a document can change it at any time.
+    if (this.#hasEndedAlone && this.#uploader?.lacksDocuments) this.#owesUpload = true;
     if (!this.#owesUpload || !this.#uploader) return;
     const cause = this.#error ?? this.#uploader.taskError;
     const text = `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. Keep the folders until a node has uploaded them. ${cause ? errorText(cause) : "The upload has not ended in time."}`;

@@ -374,8 +374,9 @@ export class Uploader implements Disposable {
     };
     try {
       await this.#append({ number: last ? last.number + 1 : run.first, header, entries, documents });
+      this.#documents.settle([]);
     } catch (error) {
-      this.#documents.putBack(documents);
+      this.#documents.settle(documents);
       throw error;
     }
     this.#writer.uploadedBytes += added;

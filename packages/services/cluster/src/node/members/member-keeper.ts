@@ -30,6 +30,8 @@ export interface MemberKeeperParts {
   readonly leaving: () => Readonly<Record<NodeId, number>>;
   /** Removes a node from `leaving`. */
   readonly forget: (id: NodeId) => Promise<unknown>;
+  /** Has a leaving node finish its work. Returns true once there is nothing to wait for. */
+  readonly finishWork?: (id: NodeId) => boolean;
   /** While this returns true, no group gets other members. */
   readonly isPaused?: () => boolean;
   readonly decided: (decision: Decision) => void;
@@ -82,6 +84,23 @@ export class MemberKeeper implements Disposable {
     return processOf(member) === leaving[id] ? leaving[id] !== 0 || !isUp(member) : member === undefined;
   }
 
+  /** Call this when the record has changed, so that an idle node can leave at the next check. */
+  prepareLeavers(): void {
+    const { host, leaving } = this.#parts;
+    for (const id of Object.keys(leaving()))
+      if (
+        this.isLeaving(id) &&
+        (id === host.id || this.#groups.some(([, group]) => group.status().leader === host.id))
+      )
+        this.#prepareToLeave(id);
+  }
+
+  /** Returns whether the groups may drop a leaving node. Its shards may take long to move, so it works until then. */
+  #prepareToLeave(id: NodeId): boolean {
+    const { shards, membership, finishWork } = this.#parts;
+    return shards.mayLeave(id, membership.member(id)) && (finishWork?.(id) ?? true);
+  }
+
   /** The groups of which every node is a member. */
   get #groups(): [string, Group][] {
     const { groups, shards } = this.#parts;
@@ -94,6 +113,7 @@ export class MemberKeeper implements Disposable {
     this.#cancel = host.clock.wake(nextInstant(host.clock.now(), checkEveryMs), () => this.#check());
     this.#publish();
     this.#observe();
+    this.prepareLeavers();
     if (this.#parts.isPaused?.()) return;
     for (const [name, group] of this.#groups) {
       if (!this.#reconcilers.has(group)) this.#reconcilers.set(group, this.#reconcilerOf(name, group));
@@ -204,7 +224,7 @@ export class MemberKeeper implements Disposable {
     if (name === recordGroup) shards.plan(known.filter(isMember), settings);
     const nodes = known.map((node) => ({
       ...node,
-      isLeaving: node.isLeaving && (!isMember(node) || shards.mayLeave(node.id, membership.member(node.id))),
+      isLeaving: node.isLeaving && (!isMember(node) || this.#prepareToLeave(node.id)),
     }));
     // A node with an empty disk does not know the leader, and a quiet leader does not contact it. A read wakes the group.
     if (membership.alive().some((member) => reportsLoss(member, name))) void group.barrier().catch(() => {});

@@ -66,6 +66,7 @@ export class Inbox {
   #delivered = 0;
   /** Why there will be no more messages. */
   #failure: Error | undefined;
+  #isDrained = false;
   #cancelSignOfLife: Cancel | undefined;
   #warnedAt = Number.NEGATIVE_INFINITY;
 
@@ -228,7 +229,7 @@ export class Inbox {
   }
 
   async #announce(session: number, consumer: number, receiver: Receiver): Promise<void> {
-    if (this.#failure) return;
+    if (this.#failure || this.#isDrained) return;
     const { queue, prefetch, wants, mayWait, pool } = receiver;
     const command = {
       type: "consume",
@@ -421,11 +422,17 @@ export class Inbox {
   }
 
   /** Takes no more messages, and waits until the held messages are settled. Interrupts those that remain after the wait. */
-  async drain({ signal, timeoutMs }: Wait & { readonly timeoutMs: number }, error: Error): Promise<void> {
+  async drain({ signal, timeoutMs }: Wait & { readonly timeoutMs: number }, error?: Error): Promise<void> {
     const deadline = this.clock.now() + timeoutMs;
     const closed = [...this.consumers].map((consumer) => consumer.close({ signal, timeoutMs }));
     this.#failure ??= error;
+    this.#isDrained = true;
     for (const number of [...this.#receivers.numbers]) {
+      if (error === undefined) {
+        // The caller goes on waiting.
+        closed.push(this.#cancel(number));
+        continue;
+      }
       const receiver = this.#receivers.get(number)!;
       void this.cancel(number);
       receiver.fail(error);

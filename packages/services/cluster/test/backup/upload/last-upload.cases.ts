@@ -1,0 +1,85 @@
+// A lone node closes while its program still writes.
+import test from "ava";
+import { Site } from "../../support/backup-site.ts";
+import { codeOf, sleep } from "../../support/nodes.ts";
+
+async function withSlowBucket(settings = {}) {
+  const site = new Site();
+  await site.start("a", settings);
+  await site.nodes.ask("a", (node) => node.services(["store", "tasks", "coordination", "documents"]));
+  await site.write("a", "first");
+  const node = site.world.node("a");
+  site.bucket.before = (step) => step.startsWith("create") && sleep(node, 100);
+  return site;
+}
+
+for (const [title, settings] of [
+  ["", {}],
+  [", with shards and versions [slow]", { store: { shards: 2, replicas: 1 }, documents: { history: true } }],
+])
+  test(`last upload: has the acknowledged writes of each service, and of a job that finishes${title}`, async (t) => {
+    const site = await withSlowBucket(settings);
+    const counts = [0, 0, 0, 0];
+    await site.nodes.ask("a", async (node) => {
+      const { store, tasks, coordination, documents } = await node.services([
+        "store",
+        "tasks",
+        "coordination",
+        "documents",
+      ]);
+      const queue = await (await node.queues()).open("q");
+      await tasks.work("late", () => sleep(node, 200).then(() => store.put("job", "done")));
+      await tasks.add("late", null);
+      const writers = [
+        (count) => store.put("count", count),
+        (count) => queue.put(count),
+        (count) => coordination.files.write("/count", count),
+        () => documents.use("count", (text) => text.insert(0, "x")),
+      ]
+        .map(async (write, i) => {
+          for (; ; await sleep(node, 30)) await write(String(counts[i] + 1)).then(() => counts[i]++);
+        })
+        .map(codeOf);
+      await sleep(node, 50);
+      await node.close();
+      await Promise.all(writers);
+    });
+    t.true(
+      counts.every((count) => count > 3),
+      `${counts}`,
+    );
+    t.deepEqual(site.nodes.warnings, []);
+    await site.restore("b", {}, { continuousBackup: undefined });
+    const found = await site.nodes.ask("b", async (node) => [
+      Number((await (await node.store()).get("count")).value),
+      (await (await (await node.queues()).open("q")).counts()).ready,
+      Number((await (await node.coordination()).files.read("/count")).content),
+      (await (await node.documents()).use("count", String)).length,
+      (await (await node.store()).get("job")).value,
+    ]);
+    t.deepEqual(found, [...counts, "done"]);
+  });
+
+test("last upload: close throws if the upload of a document, which began earlier, fails [slow]", async (t) => {
+  const site = await withSlowBucket();
+  await site.world.runFor(3_000);
+  const code = await site.nodes.ask("a", async (node) => {
+    await (await node.documents()).use("note", (text) => text.insert(0, "x"));
+    await new Promise((resolve) => {
+      site.bucket.before = (step) => step.startsWith("create") && new Promise(() => resolve());
+    });
+    return codeOf(node.close());
+  });
+  t.is(code, "CLUSTER_BACKUP");
+});
+
+test("last upload: close throws if the program goes on changing a document that it holds [slow]", async (t) => {
+  const site = await withSlowBucket();
+  const code = await site.nodes.ask("a", async (node) => {
+    const text = await (await node.documents()).use("note", (content) => content);
+    await sleep(node, 3_000);
+    site.bucket.after = (step) => step.startsWith("create") && text.insert(0, "x");
+    return codeOf(node.close());
+  });
+  t.is(code, "CLUSTER_BACKUP");
+});
