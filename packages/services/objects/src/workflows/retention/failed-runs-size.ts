@@ -1,6 +1,7 @@
 import { ObjectKeys } from "../../core/keys.ts";
 import { byteLength } from "../../core/values/json.ts";
 import type { Parts } from "../../node/parts.ts";
+import { infoOf } from "../limits.ts";
 import { type IndexedRun, oldestRuns } from "../search/oldest-runs.ts";
 import { entriesOf, readRun } from "../search/run-index.ts";
 import { idFreeAt } from "./retention.ts";
@@ -15,28 +16,31 @@ const sizeOf = (key: string, value = ""): number => byteLength(key) + byteLength
 /** Measures how much room the deletion of failed runs would make. */
 export class FailedRunsSize {
   readonly #parts: Parts;
-  readonly #types: readonly string[];
   /** How much of the store could not be freed at the last vain measurement. */
   #rest: { readonly bytes: number; readonly freed: number; readonly until: number } | undefined;
 
-  constructor(parts: Parts, types: readonly string[]) {
+  constructor(parts: Parts) {
     this.#parts = parts;
-    this.#types = types;
   }
 
-  /** Whether they free more than `neededBytes` of the store. Throws the store's errors. */
-  async exceeds(neededBytes: number, storeBytes: number): Promise<boolean> {
+  /** Whether those of these types free more than `neededBytes` of the store. Throws the store's errors. */
+  async exceeds(types: Iterable<string>, neededBytes: number, storeBytes: number): Promise<boolean> {
     const { host, store, options, stopped: signal } = this.#parts;
     const rest = this.#rest;
     if (rest && host.clock.now() < rest.until && Math.max(rest.freed, storeBytes - rest.bytes) <= neededBytes)
       return false;
     let freed = 0;
-    for await (const run of oldestRuns({ store, prefix: options.prefix }, this.#types, ["failed"], {
-      signal,
-    })) {
-      freed += await this.#freedBy(run);
-      if (freed > neededBytes) return true;
-    }
+    for (const type of types)
+      try {
+        for await (const run of oldestRuns({ store, prefix: options.prefix }, [type], ["failed"], {
+          signal,
+        })) {
+          freed += await this.#freedBy(run);
+          if (freed > neededBytes) return true;
+        }
+      } catch (error) {
+        if (infoOf(error).code !== "COTERIE_ACCESS_DENIED") throw error;
+      }
     const until = host.clock.now() + Math.min(pauseMsMax, freed / bytesPerMs);
     this.#rest = { bytes: storeBytes - freed, freed, until };
     return false;

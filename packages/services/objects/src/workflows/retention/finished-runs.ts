@@ -42,7 +42,7 @@ export class FinishedRuns {
   constructor(parts: OwnParts) {
     this.#parts = parts;
     this.#types = [...parts.types].flatMap(([type, { workflow }]) => (workflow ? type : []));
-    this.#failedSize = new FailedRunsSize(parts, this.#types);
+    this.#failedSize = new FailedRunsSize(parts);
   }
 
   /** Must be called when a caller has asked for the result of a run. */
@@ -118,8 +118,11 @@ export class FinishedRuns {
 
   async #wouldFailedRunsHelp(): Promise<boolean> {
     const [use, fullness] = await Promise.all([this.#ownUse(), this.#fullness()]);
-    if (use === null || fullness === null || fullness < highShare) return false;
-    return this.#failedSize.exceeds(use.bytes * (1 - highShare / fullness), use.bytes);
+    if (this.#types.length === 0 || use === null || fullness === null || fullness < highShare) return false;
+    // The other workers delete theirs too, and it may take all of them.
+    const members = [...this.#parts.registry.placement.members.values()];
+    const types = new Set([...this.#types, ...members.flatMap(({ workflows }) => [...workflows])]);
+    return this.#failedSize.exceeds(types, use.bytes * (1 - highShare / fullness), use.bytes);
   }
 
   async #deleteUntil(
