@@ -20,6 +20,7 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
   const after = (first) => (run) => first(run).then(() => ship(run));
   const charge = (run) => run.step("charge", () => 1);
   const order = after(charge);
+  const continuing = (run, input) => (input ? charge(run).then(() => run.continueAsNew(null)) : ship(run));
   let serial = 0;
   const withId = schema((value) => ({ id: serial++, ...value }));
   const [first, other] = [
@@ -33,7 +34,8 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
     chargedByJob: { run: after((run) => run.task("charge", 1)) },
     chargedByFailedChild: { run: (run) => run.child("pay", "charged", 1) },
     interruptedChild: { run: (run) => Promise.all([run.child("pay", "charged", 1), ship(run)]) },
-    continued: { run: (run, input) => (input ? charge(run).then(() => run.continueAsNew(null)) : ship(run)) },
+    timeDefault: { run: order, input: schema((value) => ({ at: cluster.host.clock.wall(), ...value })) },
+    continued: { run: continuing, next: null },
   };
   const replaced = {
     recurring: { run: order, keepMs: 7 * day },
@@ -41,6 +43,8 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
     otherCheckedInput: { run: order, input: withId, next: other },
     smallerInput: { run: order, input: withId, next: { cents: 1 } },
     otherRenamedInput: { run: order, input: schema(({ cents }) => ({ sum: cents })), next: other },
+    constantDefault: { run: order, input: schema((value) => ({ cents: 5, ...value })), next: { to: null } },
+    otherContinued: { run: continuing, next: other },
     nothingDone: { run: ship },
     onlySlept: { run: after((run) => run.sleep("wait", 10)) },
     nothingDoneByChild: { run: (run) => run.child("pay", "nothingDone", 1) },
@@ -54,10 +58,11 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
   await connectTasks(objects, tasks);
   for (const [type] of programs) await objects.get(type, "1").start(first);
   await cluster.advance(8 * day);
-  for (const [type, { next = first }] of programs) {
-    const run = objects.get(type, "1");
-    t.deepEqual([await run.start(next), await run.start(next)], [type in replaced, false], type);
-  }
+  const started = [];
+  for (const [type, { next = first }] of programs)
+    for (let i = 0; i < 2; i++) if (await objects.get(type, "1").start(next)) started.push(type);
+  t.deepEqual(started, Object.keys(replaced));
+  t.regex(warnings.join(), /start replaces .* of otherContinued,/);
   const warned = warnings.flatMap((text) => /not replace .* of (\w+),.*retry.*keepMs/.exec(text)?.[1] ?? []);
   t.deepEqual(warned, Object.keys(kept));
 });
@@ -125,7 +130,7 @@ test("rules: a waiting job keeps its slot, which is a problem only if nothing mo
 });
 
 // The sizes are in thousandths of the quota.
-for (const [title, { keys, each, jobs, isClient }, left] of [
+for (const [title, { keys, each, jobs, isClient, done = 0, isSplit, shards }, left] of [
   ["a backlog deletes no failed run in vain", { keys: 200, each: 1, jobs: 780 }, 5],
   [
     "a backlog deletes no failed run of a client in vain [slow]",
@@ -134,12 +139,23 @@ for (const [title, { keys, each, jobs, isClient }, left] of [
   ],
   ["a backlog deletes failed runs if that makes room [slow]", { keys: 0, each: 50, jobs: 710 }, 4],
   ["a store that alone fills the quota loses its failed runs [slow]", { keys: 900, each: 1, jobs: 0 }, 0],
+  ["older failed runs go after a completed one", { keys: 700, each: 20, jobs: 0, done: 60 }, 5],
+  [
+    "the failed runs of two workers make room together [slow]",
+    { keys: 205, each: 30, jobs: 745, isClient: true, isSplit: true },
+    0,
+  ],
+  [
+    "a backlog deletes no failed run of shards in vain [slow]",
+    { keys: 200, each: 1, jobs: 780, shards: 2 },
+    5,
+  ],
 ])
   test(`rules: ${title}`, async (t) => {
     const nodes = new Nodes("backlog", ["a"]);
     const disk = { kind: "disk", bytes: 2 ** 30 };
     const measure = async () => ({ store: disk, queues: disk });
-    await nodes.start("a", { founders: ["a"], measure, quotaBytes: 2 ** 20, log() {} });
+    await nodes.start("a", { founders: ["a"], measure, quotaBytes: 2 ** 20, store: { shards }, log() {} });
     await nodes.up("a");
     await nodes.ask("a", async (node) => {
       const data = (size) => "x".repeat(1_049 * size);
@@ -151,13 +167,20 @@ for (const [title, { keys, each, jobs, isClient }, left] of [
       const { clock, random } = node.host;
       using link = new Link({ clock, random, dial: (signal) => dialerOf(node)(signal, token) });
       const worker = isClient ? await openClient(link, { logger: loggerInto([]) }) : node;
-      const objects = await worker.objects({ order: defineWorkflow({ run: (_, input) => input && fail() }) });
-      for (let i = 0; i < 6; i++) await objects.get("order", `${i}`).start(i < 5 && data(each));
+      const order = defineWorkflow({ run: (_, [fails, text]) => (fails ? fail() : text) });
+      const objects = await worker.objects({ order });
+      const second = isSplit && (await node.objects({ refund: order }));
+      for (let i = 0; i < 6; i++) {
+        const run = second && i < 2 ? second.get("refund", `${i}`) : objects.get("order", `${i}`);
+        await run.start([i < 5, data(i < 5 ? each : done)]);
+        await sleep(node, 1);
+      }
       await sleep(node, 3_000);
       await Promise.all([store.put("key", data(keys)), tasks.add("waiting", data(jobs))]);
       await sleep(node, 7_000);
       // The completed run is deleted in each case.
-      const { runs } = await runsOf(objects).search({});
+      const { runs } = await runsOf(objects).search({ type: "order" });
+      if (second) runs.push(...(await runsOf(second).search({ type: "refund" })).runs);
       t.deepEqual(
         runs.map(({ status }) => status),
         Array(left).fill("failed"),
