@@ -35,7 +35,7 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
     chargedByFailedChild: { run: (run) => run.child("pay", "charged", 1) },
     interruptedChild: { run: (run) => Promise.all([run.child("pay", "charged", 1), ship(run)]) },
     timeDefault: { run: order, input: schema((value) => ({ at: cluster.host.clock.wall(), ...value })) },
-    continued: { run: continuing, next: null },
+    continued: { run: continuing },
   };
   const replaced = {
     recurring: { run: order, keepMs: 7 * day },
@@ -43,8 +43,6 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
     otherCheckedInput: { run: order, input: withId, next: other },
     smallerInput: { run: order, input: withId, next: { cents: 1 } },
     otherRenamedInput: { run: order, input: schema(({ cents }) => ({ sum: cents })), next: other },
-    constantDefault: { run: order, input: schema((value) => ({ cents: 5, ...value })), next: { to: null } },
-    otherContinued: { run: continuing, next: other },
     nothingDone: { run: ship },
     onlySlept: { run: after((run) => run.sleep("wait", 10)) },
     nothingDoneByChild: { run: (run) => run.child("pay", "nothingDone", 1) },
@@ -62,7 +60,6 @@ test("rules: start repeats no completed work, and replaces other failed runs", a
   for (const [type, { next = first }] of programs)
     for (let i = 0; i < 2; i++) if (await objects.get(type, "1").start(next)) started.push(type);
   t.deepEqual(started, Object.keys(replaced));
-  t.regex(warnings.join(), /start replaces .* of otherContinued,/);
   const warned = warnings.flatMap((text) => /not replace .* of (\w+),.*retry.*keepMs/.exec(text)?.[1] ?? []);
   t.deepEqual(warned, Object.keys(kept));
 });

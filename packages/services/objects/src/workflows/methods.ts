@@ -16,7 +16,7 @@ import type { AnyDefinition } from "../definition.ts";
 import { WorkflowNotFoundError, WorkflowUsageError } from "./errors.ts";
 import { checkName, eventsMax, labelsOf, shortened, startTable, storable } from "./limits.ts";
 import { outcomeAt } from "./replay/history.ts";
-import { mayReplace } from "./retention/repeated-work.ts";
+import { repeatsWork, warnOfRefusal } from "./retention/repeated-work.ts";
 import { idFreeAt } from "./retention/retention.ts";
 import { asRunMethod, asRunMethods } from "./search/run-index.ts";
 import {
@@ -275,7 +275,9 @@ async function givesWay(object: RunObject, driver: Driver, given: Start): Promis
   if (run.outbox.length > 0 || run.hook) return false;
   if (run.status === "failed") {
     if (object.now < idFreeAt(run, driver.keepMs)) return false;
-    return (driver.keepMs ?? run.keepMs) !== undefined || mayReplace(object, given, driver.input);
+    if ((driver.keepMs ?? run.keepMs) !== undefined || !(await repeatsWork(object, given))) return true;
+    warnOfRefusal(object);
+    return false;
   }
   if (!isChecked || run.parent || run.cancellation || !isBlockedOnInput(run)) return false;
   const refused = await outcomeAt(object, { item: run.inputItem });

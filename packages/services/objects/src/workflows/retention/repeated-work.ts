@@ -1,10 +1,9 @@
 // A new run has new idempotency keys. So a start must not replace a failed run whose completed work it would repeat.
 import { isDeepStrictEqual } from "node:util";
 import { type Host, kindOfValue } from "@coterie/host";
-import { type StandardSchema, validateInput } from "@coterie/service-blocks/internal";
 import { ObjectKeys } from "../../core/keys.ts";
 import { runtimeOf } from "../../core/runtime.ts";
-import { copy, decode, encode } from "../../core/values/json.ts";
+import { copy, decode } from "../../core/values/json.ts";
 import type { Objects } from "../../definition.ts";
 import { infoOf } from "../limits.ts";
 import { outcomeAt } from "../replay/history.ts";
@@ -26,25 +25,11 @@ const warnedMax = 10_000;
 /** The keys of runs. They are not stored, so that a refused start needs no room. */
 const warned: WeakMap<Host, Set<string>> = new WeakMap();
 
-/** Whether this start may replace the failed run. Warns if not. */
-export async function mayReplace(
-  object: RunObject,
-  start: Start,
-  schema: StandardSchema | null,
-): Promise<boolean> {
-  if ((await hasSameInput(object, start, schema)) && (await hasCompletedWork(object))) {
-    warnOfRefusal(object);
-    return false;
-  }
-  if (object.state.run!.continuations)
-    runtimeOf(object).warn(
-      `start replaces the failed run "${object.name}" of ${object.type}, which has continued as a new one and lost its first input. If that input was the same, its steps run again with new idempotency keys. Check for repeated effects.`,
-    );
-  return true;
-}
-
 /** Also true if the records that would tell are deleted. */
-async function hasCompletedWork({ objects, type, name: id }: RunObject): Promise<boolean> {
+export async function repeatsWork(object: RunObject, start: Start): Promise<boolean> {
+  const { objects, type, name: id, state } = object;
+  // A run that has continued as a new one has dropped its first input.
+  if (!state.run!.continuations && !(await hasSameInput(object, start))) return false;
   const family: Child[] = [{ type, id }];
   try {
     for (const member of family) {
@@ -59,7 +44,7 @@ async function hasCompletedWork({ objects, type, name: id }: RunObject): Promise
   }
 }
 
-function warnOfRefusal(object: RunObject): void {
+export function warnOfRefusal(object: RunObject): void {
   const { host } = object.objects;
   const { key } = object.state.run!;
   const keys = warned.get(host) ?? new Set<string>();
@@ -71,32 +56,20 @@ function warnOfRefusal(object: RunObject): void {
   );
 }
 
-async function hasSameInput(
-  object: RunObject,
-  { value, passed, isChecked }: Start,
-  schema: StandardSchema | null,
-): Promise<boolean> {
+async function hasSameInput(object: RunObject, { value, passed, isChecked }: Start): Promise<boolean> {
   const run = object.state.run!;
   const { value: stored } = await outcomeAt(object, { item: inputItemOf(run) });
   const input = copy(value, "The input of the run");
-  if (isChecked && schema) {
-    const name = `The input of ${object.type}`;
-    return matches(stored, input, passed, copy(await validateInput(schema, passed, name), name));
-  }
+  if (isChecked) return matches(stored, input, passed);
   if (!run.isInputChecked) return isDeepStrictEqual(stored, input);
   // Only the stored input has the schema's defaults.
   return matches(input, stored, input);
 }
 
-/** A time is the same in two calls. As a date, a text or a number, it has at least the digits of a year. */
-const isConstant = (output: unknown, again: unknown): boolean =>
-  isDeepStrictEqual(output, again) && !/\d{4}/.test(encode(output, "A default"));
-
-/** Compares a value with a schema's output for `passed`. `again` is a second output. New defaults, times and random ids do not count. */
-function matches(other: unknown, output: unknown, passed: unknown, again?: unknown): boolean {
-  if (passed === undefined && output !== undefined && (other === undefined || !isConstant(output, again)))
-    return true;
-  const all = [other, output, passed === undefined ? {} : passed];
+/** Compares a value with a schema's output for `passed`. Defaults do not count: they may be times or random ids, or be new. */
+function matches(other: unknown, output: unknown, passed: unknown): boolean {
+  if (passed === undefined && output !== undefined) return true;
+  const all = [other, output, passed];
   if (
     !all.every(Array.isArray) &&
     !all.every((one) => typeof one === "object" && one !== null && kindOfValue(one) === "object")
@@ -108,7 +81,7 @@ function matches(other: unknown, output: unknown, passed: unknown, again?: unkno
   return Object.keys({ ...a, ...b }).every((key) =>
     source[key] === undefined && (Array.isArray(b) || (hasDropped && key in a))
       ? isDeepStrictEqual(a[key], b[key])
-      : matches(a[key], b[key], source[key], (again as Fields | undefined)?.[key]),
+      : matches(a[key], b[key], source[key]),
   );
 }
 
