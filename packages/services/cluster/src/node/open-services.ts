@@ -19,7 +19,7 @@ import type { NodeContext, OpeningContext, ServiceDescription } from "../service
 import type { ServiceList } from "../services/list.ts";
 import { raiseGroup } from "./versions/raise-group.ts";
 import type { VersionKeeper } from "./versions/version-keeper.ts";
-import { WriteGate } from "./write-gate.ts";
+import { isTokenWrite, WriteGate } from "./write-gate.ts";
 
 export interface OpenServicesParts extends NodeContext, JumpParts {
   readonly serviceList: ServiceList;
@@ -48,6 +48,7 @@ export class OpenServices implements AsyncDisposable {
 
   constructor(parts: OpenServicesParts) {
     this.#parts = parts;
+    if (parts.backup) this.#gate.guard(parts.record, isTokenWrite);
     this.#jump = new NumberJump(parts);
   }
 

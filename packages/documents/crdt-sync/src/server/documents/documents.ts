@@ -123,9 +123,13 @@ export class Documents {
     return !isTombstone(name) && this.catalog.has(tombstoneOf(name));
   }
 
-  /** Refuses `use` and imports from now on, like a server that has closed. */
+  /** Refuses `use`, imports and the changes of handles from now on, like a server that has closed. */
   endWrites(): void {
     this.#isWritable = false;
+  }
+
+  get isWritable(): boolean {
+    return this.#isWritable;
   }
 
   demandWritable(): void {

@@ -137,6 +137,7 @@ class Handle implements Observer {
     checkSynchronous("The callback of change", edit);
     if (this.#current().isClosed || this.#reopening) await this.#reopen();
     const shared = this.#current();
+    if (!this.#documents.isWritable) throw new StoppedError("The document server was closed.");
     // A deletion closes the document only once the tombstone is on disk.
     if (this.#documents.isDeleted(this.#name)) throw new DocumentDeletedError(this.#name);
     if (shared.isClosed) throw this.#notStored(shared);

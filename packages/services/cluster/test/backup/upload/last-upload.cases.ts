@@ -83,3 +83,27 @@ test("last upload: close throws if the program goes on changing a document that 
   });
   t.is(code, "CLUSTER_BACKUP");
 });
+
+test("last upload: refuses changes of open documents, tokens and the settings of queues", async (t) => {
+  const site = await withSlowBucket();
+  const codes = await site.nodes.ask("a", async (node) => {
+    const { documents, queues } = await node.services(["documents", "queues"]);
+    const { tokens } = node;
+    const note = await documents.open("note");
+    await tokens.create({ name: "old", scopes: ["all"] });
+    await note.change((text) => text.insert(0, "kept"));
+    const closed = codeOf(node.close());
+    await sleep(node, 50);
+    const late = [
+      note.change((text) => text.insert(0, "late")),
+      tokens.create({ name: "new", scopes: ["all"] }),
+      tokens.revoke("old"),
+      queues.open("q", { rememberMs: 1_000 }),
+    ];
+    t.is(note.read(String), "kept");
+    return Promise.all([closed, ...late.map(codeOf)]);
+  });
+  t.deepEqual(codes, ["done", ...Array(4).fill("COTERIE_STOPPED")]);
+  await site.restore("b", {}, { continuousBackup: undefined });
+  t.is(await site.nodes.ask("b", async (node) => (await node.documents()).use("note", String)), "kept");
+});
