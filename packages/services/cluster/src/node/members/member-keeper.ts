@@ -98,7 +98,37 @@ export class MemberKeeper implements Disposable {
   /** Returns whether the groups may drop a leaving node. Its shards may take long to move, so it works until then. */
   #prepareToLeave(id: NodeId): boolean {
     const { shards, membership, finishWork } = this.#parts;
-    return shards.mayLeave(id, membership.member(id)) && (finishWork?.(id) ?? true);
+    return shards.mayLeave(id, membership.member(id)) && !this.#isNeeded(id) && (finishWork?.(id) ?? true);
+  }
+
+  /** Whether a group has no majority without this node. Its removal may then stall, and its program must not end yet. */
+  #isNeeded(id: NodeId): boolean {
+    const runs = (node: NodeId): boolean => isUp(this.#parts.membership.member(node));
+    return this.#groups.some(([, group]) => {
+      const { voters } = group.status();
+      const staying = voters.filter((voter) => runs(voter) && !this.isLeaving(voter));
+      return runs(id) && voters.includes(id) && staying.length * 2 <= voters.length;
+    });
+  }
+
+  /** Holds back a change that would drop a leaving node before its work has ended. The node needs no vote for that work. */
+  #afterWork(change: Change, group: Group, nodes: readonly KnownNode[]): Change | undefined {
+    if (change.type !== "remove" && change.type !== "replace") return change;
+    const id = change.type === "replace" ? change.leaving : change.node;
+    if (!this.isLeaving(id) || !isUp(this.#parts.membership.member(id)) || this.#prepareToLeave(id))
+      return change;
+    if (change.type !== "replace" || !this.#isNeeded(id)) return undefined;
+    const { joining, reason } = change;
+    const { voters, commitIndex } = group.status();
+    const record = this.#parts.groups.get(recordGroup)!;
+    // Unlike `replace`, this change would not wait for a successor that has just died. One that has the removal's entry was up.
+    const isReady =
+      group === record
+        ? group.inspect().matchIndex(joining) >= commitIndex
+        : !record.status().voters.includes(id) &&
+          nodes.some((node) => node.id === joining && node.hasCaughtUp);
+    if (!isReady) return undefined;
+    return { type: "voters", voters: voters.map((voter) => (voter === id ? joining : voter)), reason };
   }
 
   /** The groups of which every node is a member. */
@@ -224,7 +254,7 @@ export class MemberKeeper implements Disposable {
     if (name === recordGroup) shards.plan(known.filter(isMember), settings);
     const nodes = known.map((node) => ({
       ...node,
-      isLeaving: node.isLeaving && (!isMember(node) || this.#prepareToLeave(node.id)),
+      isLeaving: node.isLeaving && (!isMember(node) || shards.mayLeave(node.id, membership.member(node.id))),
     }));
     // A node with an empty disk does not know the leader, and a quiet leader does not contact it. A read wakes the group.
     if (membership.alive().some((member) => reportsLoss(member, name))) void group.barrier().catch(() => {});
@@ -234,7 +264,7 @@ export class MemberKeeper implements Disposable {
     const preferred = name === recordGroup ? undefined : groups.get(recordGroup)!.status().voters;
     const change = nextChange({ voters, learners }, nodes, settings, preferred);
     if (change === undefined && name === recordGroup) void this.#review(known, voters);
-    return change;
+    return change && this.#afterWork(change, group, nodes);
   }
 
   #report(decision: Decision): void {

@@ -3,7 +3,7 @@ import { defineWorkflow } from "@coterie/objects/workflows";
 import test from "ava";
 import { openClient } from "../../../src/client/connect.ts";
 import { ownNode } from "../../../src/local/own-node.ts";
-import { began, codeOf, sleep } from "../../support/nodes.ts";
+import { addressOf, began, codeOf, Nodes, sleep } from "../../support/nodes.ts";
 import { withClients } from "../../support/token-clients.ts";
 
 /** The handle of a process that shares the node's folder, or runs the node in a thread. */
@@ -84,3 +84,29 @@ test("removal: a refusal stops no worker", (t) =>
     await sleep(node, 2_000);
     t.is(await tasks.run("job", null), "done");
   }));
+
+async function voterAndSpare() {
+  const nodes = new Nodes("spare", ["a", "b"]);
+  await nodes.start("a", { founders: ["a"] });
+  await nodes.start("b", { founders: [], seeds: [addressOf("a")] });
+  await nodes.up("a", "b");
+  const worker = await nodes.ask("a", async (node) => (await node.tasks()).work("job", () => "done"));
+  await nodes.world.runFor(3_000);
+  return { nodes, worker };
+}
+
+test("removal: the only voter goes on working if its successor has died [slow]", async (t) => {
+  const { nodes } = await voterAndSpare();
+  nodes.world.crash("b");
+  t.is(await nodes.ask("a", (node) => codeOf(node.leave({ timeoutMs: 3_000 }))), "COTERIE_TIMEOUT");
+  t.true(nodes.world.node("a").isLeaving);
+  t.is(await nodes.ask("a", async (node) => (await node.tasks()).run("job", null)), "done");
+});
+
+test("removal: the only voter may exit once its worker has closed [slow]", async (t) => {
+  const { nodes, worker } = await voterAndSpare();
+  void worker.closed.then(() => nodes.world.crash("a"));
+  await nodes.ask("b", (node) => node.remove("a"));
+  t.falsy(nodes.world.node("a"));
+  t.deepEqual(nodes.votersOf("b", "queues"), ["b"]);
+});
