@@ -52,7 +52,7 @@ export function warnOfRefusal(object: RunObject): void {
   warned.set(host, keys.add(key));
   if (keys.size > warnedMax) keys.delete(keys.values().next().value!);
   runtimeOf(object).warn(
-    `start does not replace the failed run "${object.name}" of ${object.type}, because a new run could repeat its completed work. Call its retry to continue it. If this id should run again and again, give the workflow keepMs.`,
+    `start does not replace the failed run "${object.name}" of ${object.type}, because a new run could repeat its completed work. Call its retry to continue it. If a start should repeat all steps, including completed ones, give the workflow keepMs.`,
   );
 }
 
