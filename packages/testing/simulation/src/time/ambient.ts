@@ -5,6 +5,7 @@
  * replacements, and the timers of a test runner keep working.
  */
 import { AmbientUseError } from "../errors.ts";
+import { portableStacks } from "./stacks.ts";
 
 /** What code in a world finds in place of the global time and randomness. */
 export interface Globals {
@@ -97,4 +98,13 @@ export function allowAmbient(): void {
     else Reflect.deleteProperty(target, key);
 }
 
-export const forbiddenGlobals: Globals = { replace: forbidAmbient, restore: allowAmbient };
+export const forbiddenGlobals: Globals = {
+  replace(): void {
+    forbidAmbient();
+    portableStacks.replace();
+  },
+  restore(): void {
+    portableStacks.restore();
+    allowAmbient();
+  },
+};

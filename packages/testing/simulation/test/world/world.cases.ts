@@ -1,5 +1,6 @@
 import { getEventListeners } from "node:events";
 import { createRequire } from "node:module";
+import { runInThisContext } from "node:vm";
 import test from "ava";
 import { World } from "../../src/index.ts";
 import { startRegister } from "../support/primary.ts";
@@ -63,6 +64,30 @@ test("ambient time and randomness throw inside a world and work outside", async 
   t.deepEqual(thrown, Object.keys(uses));
   t.true(Date.now() > 0 && new Date() > new Date(0) && performance.now() > 0 && Math.random() >= 0);
   await new Promise((resolve) => setTimeout(resolve, 0));
+});
+
+test("a stack in a world depends on neither the folder nor the runner, and is complete outside", async (t) => {
+  const stacks = new Set<string>();
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  for (const folder of ["/a/", "file:///a/longer/one/", "C:\\Programs (x86)\\"]) {
+    const fail = runInThisContext("(function job() { return (() => new Error('late\\n at a/b'))(); })", {
+      filename: `${folder}job.js`,
+    }) as () => Error;
+    let unread: Error | undefined;
+    const start = async () => {
+      await null;
+      stacks.add(fail().stack!);
+      unread = fail();
+    };
+    await world({ start }).run(1);
+    t.true(unread!.stack!.includes(folder));
+    t.deepEqual([Error.stackTraceLimit, Error.prepareStackTrace], [stackTraceLimit, prepareStackTrace]);
+  }
+  t.is(stacks.size, 1);
+  t.regex(
+    [...stacks][0]!,
+    /^Error: late\n at a\/b\n {4}at job\.js:1:\d+\n {4}at job \(job\.js:1:\d+\)[^/]*$/,
+  );
 });
 
 test("every microtask of an event runs before the next event", async (t) => {

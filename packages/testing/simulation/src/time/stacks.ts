@@ -1,0 +1,53 @@
+/**
+ * Makes the stacks that code reads in a world the same in every folder and under every test runner. A node may store or send a
+ * stack, as for a failed job, and its size then changes the timing of links and disks.
+ */
+
+type Format = (error: Error, frames: NodeJS.CallSite[]) => unknown;
+
+/** V8 calls the format when a stack is first read. */
+const hooks: { prepareStackTrace?: Format | undefined; stackTraceLimit: number } = Error;
+
+const framesMax = 10;
+
+/** The start of a frame, and the folders of its file. */
+const folders = /^(\s*at (?:async )?(?:.*? \((?=.*\)$))?)(.*[\\/])/;
+
+/** A dependency keeps its path from `node_modules` on, by which `ambient.ts` recognizes it. */
+function withoutFolders(frame: string): string {
+  return frame.replace(folders, (_, start: string, path: string) => {
+    const at = path.lastIndexOf("node_modules");
+    return at < 0 ? start : start + path.slice(at).replaceAll("\\", "/");
+  });
+}
+
+const plainFormat: Format = (error, frames) =>
+  [Error.prototype.toString.call(error), ...frames].join("\n    at ");
+
+/** Builds on the runner's format, which may apply source maps. */
+function portable(format: Format = plainFormat): Format {
+  return (error, all) => {
+    // Node's own frames depend on its version, and on what else the real event loop has to do.
+    const frames = all.filter((frame) => !frame.getFileName()?.startsWith("node:")).slice(0, framesMax);
+    const stack = format(error, frames);
+    if (typeof stack !== "string") return stack;
+    const lines = stack.split("\n");
+    return lines
+      .map((line, i) => (i < lines.length - frames.length ? line : withoutFolders(line)))
+      .join("\n");
+  };
+}
+
+let outside: typeof hooks | undefined;
+
+export const portableStacks: { replace(): void; restore(): void } = {
+  replace(): void {
+    outside = { prepareStackTrace: hooks.prepareStackTrace, stackTraceLimit: hooks.stackTraceLimit };
+    hooks.prepareStackTrace = portable(outside.prepareStackTrace);
+    // Leaves room for the frames that are dropped.
+    hooks.stackTraceLimit = 2 * framesMax;
+  },
+  restore(): void {
+    Object.assign(hooks, outside);
+  },
+};
