@@ -56,14 +56,14 @@ export const suite: Suite<Process> = {
 };
 
 async function live(deployment: Deployment, plan: Plan): Promise<void> {
-  const { world, nodes, stage } = deployment;
+  const { world, nodes, stage, windows } = deployment;
   const { load, caller, bytesPerMs, roundTripMs } = plan.settings!;
   await nodesHeal(deployment);
   await callsSucceed(deployment);
   const network = wideAreaNetwork(plan);
   world.network.remodel(world.ids, network);
-  // Such links count as an outage from now on, because calls only have to make progress on them.
-  if (Number(roundTripMs) > 500 || Number(bytesPerMs) < 125) deployment.outages.observe();
+  // Such links count as overloaded from now on, because calls only have to make progress on them.
+  if (Number(roundTripMs) > 500 || Number(bytesPerMs) < 125) windows.open("overload");
   await deployment.sleep(10_000);
   const groups = () => deployment.status(nodes[0]!)!.groups;
   const terms = (): string =>
@@ -78,7 +78,10 @@ async function live(deployment: Deployment, plan: Plan): Promise<void> {
   await holdLock(deployment, id);
   const value = "x".repeat(load === "one value" ? 400_000 : 80 * Number(bytesPerMs));
   deployment.did(String(load), id);
-  if (load !== "one value") deployment.causes.overloader = id;
+  const overload = windows.open(
+    "overload",
+    (one, error) => load !== "one value" && one === id && error !== undefined,
+  );
   const wrong = await checkHeavyLoad(world, {
     kind: load as HeavyLoad["kind"],
     valueBytes: value.length,
@@ -88,7 +91,7 @@ async function live(deployment: Deployment, plan: Plan): Promise<void> {
     write: (wait) =>
       deployment.probe(id, async ({ cluster }) => (await cluster.store()).put("large", value, wait)),
   });
-  deployment.causes.overloader = undefined;
+  overload[Symbol.dispose]();
   if (terms() !== before) stage.violate("election", `the terms were ${before}, and are ${terms()}`);
   if (wrong) throw new Violation("collapse", wrong);
   // `ready` takes about five round trips, one after the other.

@@ -33,7 +33,7 @@ export const suite: Suite<Process, Call | Incident> = {
     const staysLossy = plan.settings!["minority"] === "unchanged" && plan.network.loss >= 0.1;
     const settings = {
       ...plan.settings,
-      ...(staysLossy && { backlogBytesMax: 2 ** 24 }),
+      ...(staysLossy && !plan.settings!["meetsKnownFaults"] && { backlogBytesMax: 2 ** 24 }),
     } as DeployedSettings;
     const { commitBytes, checkpointBytes, date, procedure } = settings;
     const history: Operation<Call>[] = [];

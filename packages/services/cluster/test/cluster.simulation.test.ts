@@ -10,7 +10,7 @@ import "./services/write-order.cases.ts";
 import "./recovery/damage.cases.ts";
 import "./recovery/damaged-logs.cases.ts";
 import "./deployed/deployed.cases.ts";
-import "./deployed/excuses.cases.ts";
+import "./deployed/windows.cases.ts";
 import "./node/founding/first-start.cases.ts";
 import "./node/founding/founding.cases.ts";
 import "./node/members/in-memory.cases.ts";

@@ -2,7 +2,15 @@
 import { pick } from "@coterie/simulation";
 import { declareSchedule } from "../workload/application.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
-import { backedUpAt, backupCatchesUp, callsSucceed, copyFollows, nodesHeal, write } from "./progress.ts";
+import {
+  backedUpAt,
+  backupCatchesUp,
+  callsSucceed,
+  copyFollows,
+  nodesHeal,
+  restartCleanly,
+  write,
+} from "./progress.ts";
 import { isWorker, retentionMs, retentionOf } from "./settings.ts";
 
 /** Folders that have moved to other disks have a new identity. Their backup goes on. */
@@ -29,7 +37,7 @@ export async function loseObject(deployment: Deployment): Promise<void> {
   deployment.note("bucket", `loses ${name}`);
   bucket.objects.delete(name);
   deployment.hasLostObject = true;
-  const restart = random.float() < 0.5 && deployment.restart(deployment.uploader, "close", 200);
+  const restart = random.float() < 0.5 && restartCleanly(deployment, deployment.uploader, 200);
   const copies = bucket.bases.length;
   // If the last segment is lost, a new uploader continues after the one before it.
   const isReplaced = (): boolean => bucket.bases.length > copies || bucket.objects.has(name);

@@ -60,28 +60,19 @@ export function linkTo(
     host,
     dialer,
     random,
-    onNode,
-  }: {
-    readonly host: Host;
-    readonly dialer: SimulatedDialer;
-    readonly random: Random;
-    readonly onNode?: ((id: NodeId, stage: "dialed" | "admitted") => void) | undefined;
-  },
+  }: { readonly host: Host; readonly dialer: SimulatedDialer; readonly random: Random },
 ): Link {
   let next = random.between(0, 59);
   const dial = (signal: AbortSignal): Promise<Carrier> =>
     new Promise((resolve, reject) => {
       const id = nodes()[next++ % nodes().length]!;
-      onNode?.(id, "dialed");
       const carrier = dialer.connect(id);
       signal.addEventListener("abort", () => carrier.close());
       carrier.listen({
         frame(frame) {
           const text = Buffer.from(frame).toString();
-          if (text === "101") {
-            onNode?.(id, "admitted");
-            resolve(carrier);
-          } else reject(text.startsWith("401") ? new AccessDeniedError(text) : new Error(text));
+          if (text === "101") resolve(carrier);
+          else reject(text.startsWith("401") ? new AccessDeniedError(text) : new Error(text));
         },
         closed: (reason) => reject(new Error(reason)),
       });

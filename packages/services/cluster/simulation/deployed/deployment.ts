@@ -9,11 +9,10 @@ import type { Effect } from "../workload/application.ts";
 import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
-import { Causes, type Failure, isFaultError, isRefusal, leaseMs, promptKinds } from "./causes.ts";
 import { type Attempt, Ledger } from "./ledger.ts";
-import { Outages, recoveryMs } from "./outages.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
-import { clients, type DeployedSettings, isWorker, backupKey as key } from "./settings.ts";
+import { clients, type DeployedSettings, backupKey as key } from "./settings.ts";
+import { isFaultError, isRefusal, Windows } from "./windows.ts";
 
 /** Ends a world. */
 export class Violation extends Error {
@@ -36,8 +35,7 @@ export class Deployment implements Environment {
   readonly world: World<Process>;
   readonly settings: DeployedSettings;
   readonly random: Random;
-  readonly outages: Outages;
-  readonly causes: Causes;
+  readonly windows: Windows;
   readonly ledger: Ledger;
   readonly cleanup: DisposableStack = new DisposableStack();
   bucket: SimulatedBucket = new SimulatedBucket();
@@ -48,6 +46,10 @@ export class Deployment implements Environment {
   clients: readonly NodeId[] = Object.keys(clients);
   /** Machines that stay down even if a fault ends. */
   readonly keptDown: Set<NodeId> = new Set();
+  /** Nodes to which no client connects. */
+  avoided: readonly NodeId[] = [];
+  /** The node that has lost data, until it is ready again. Its vote may not count. */
+  rebuilding: NodeId | undefined;
   /** All calls, with what their callers were told. */
   readonly told: Operation<Call>[];
   /** The same calls, with the effects that the current cluster must show. */
@@ -84,8 +86,6 @@ export class Deployment implements Environment {
   skewMs = 0;
   /** The wall time at the world's start, once the clocks have been set. */
   #beganAt: number | undefined;
-  /** When a node last warned that the store's history had outgrown its share. */
-  #historyCutAt: number = Number.NEGATIVE_INFINITY;
   readonly #timers: WeakMap<Process, ReadonlySet<unknown>> = new WeakMap();
 
   constructor(stage: Stage<Process>, settings: DeployedSettings, nodes: number, told: Operation<Call>[]) {
@@ -95,10 +95,9 @@ export class Deployment implements Environment {
     this.told = told;
     this.random = stage.world.random.fork("deployment");
     this.nodes = stage.world.ids.slice(0, nodes);
-    this.outages = new Outages(this.world, () => [...this.nodes, ...this.clients]);
-    this.causes = new Causes(this.outages, settings.shards > 1);
+    this.windows = new Windows(stage);
     this.hasSchedule = settings.procedure !== "stay idle";
-    this.ledger = new Ledger(stage, this.causes);
+    this.ledger = new Ledger(stage, this.windows);
     this.founders = this.nodes.slice(0, 3);
     if (settings.procedure === "move the folders") this.mark = "the first place";
   }
@@ -115,59 +114,32 @@ export class Deployment implements Environment {
 
   note(id: NodeId, text: string): void {
     this.log.push(text);
-    if (text.startsWith("The store keeps only ")) this.#historyCutAt = this.world.now;
     if (isVerbose) console.error(`${(this.world.now / 1_000).toFixed(3)} ${id}: ${text}`);
     this.world.trace?.add({ what: "note", text: `${id}: ${text}` });
   }
 
   /** Whether a watch of this machine may have fallen behind the history. Counts the exception. */
-  excusesWatch(id: NodeId): boolean {
-    const wasAbsent = (): boolean =>
-      this.causes
-        .hindering(id, [], Math.max(this.#historyCutAt - recoveryMs, this.world.now - leaseMs))
-        .some(({ cause, from }) => /own|gateway/.test(cause) && from <= this.#historyCutAt);
+  excusesWatch(id: NodeId, error: Error): boolean {
+    const { now } = this.world;
+    const hasWarned = this.log.some((text) => text.startsWith("The store keeps only "));
     if (this.mayLackHistory) this.stage.except("watch-behind-history");
-    else if (wasAbsent()) this.stage.except("watch-behind-by-own-outage");
-    else return false;
-    return true;
+    return this.mayLackHistory || (hasWarned && this.windows.allow(id, now, now, error));
   }
 
-  /** Whether a caller tries again after this error. `#judge` demands its cause. */
+  /** Whether a caller tries again after this error. `#judge` demands a window for it. */
   isTransient(error: unknown): boolean {
-    return isFaultError(error as Error) || (this.mayBeFull && isRefusal(error));
+    return isFaultError(error) || (this.mayBeFull && isRefusal(error));
   }
 
-  connects(client: NodeId, node: NodeId, stage: "dialed" | "admitted"): void {
-    this.outages.roles.connect(client, node, stage);
-  }
-
-  /** The other processes for which a call or an effect may wait. */
-  #partnersOf(what: string, from: number): readonly NodeId[] {
-    if (promptKinds.test(what) || /^(app-(note|sum|beat|double)|finish) /.test(what)) return [];
-    if (what === "lock")
-      return this.told.flatMap(({ input, process, completedAt = from }) =>
-        input.op === "lock" && completedAt >= from - 3 * leaseMs ? String(process).split("@")[1]! : [],
-      );
-    const all = this.world.ids.filter((id) => id !== "admin");
-    // The suite does not see which worker has an object, or has been handed a job.
-    if (/^(append|run|workflow|app-parent)\b/.test(what))
-      return all.filter((id) => isWorker(this.settings, id));
-    // Starts, documents and the operator's calls address all nodes.
-    return all;
-  }
-
-  /** Reports a failure that has no cause. A process that ends may fail its own calls. */
+  /** Reports a failure outside the windows, or of another class than a fault's. A process that ends may fail its own calls. */
   #judge(process: Process, what: string, from: number, error: Error): void {
-    const partners = this.#partnersOf(what, from);
-    const failure: Failure = { caller: process.host.id, partners, what, from, to: this.world.now, error };
-    const hasEnded =
-      this.world.host(failure.caller) !== process.host ||
-      (process.isClosing && /^(Stopped|DocumentsFull)Error$/.test(error.name)) ||
-      (process.leavingAt !== undefined && /^StoppedError|reports that it was removed/.test(String(error)));
-    const excuse = hasEnded ? "failure-by-own-end" : this.causes.excuse(failure);
-    if (excuse) return this.stage.except(excuse);
-    const text = `${what} at ${failure.caller}, begun at ${from} ms: ${error}`;
-    this.stage.violate("failure without a cause", `${text}\n${this.causes.describe()}\n${this.#describe()}`);
+    const { id } = process.host;
+    const isClosed = process.isClosing && ["StoppedError", "DocumentsFullError"].includes(error.name);
+    if (isClosed || this.world.host(id) !== process.host) return this.stage.except("failure-by-own-end");
+    const text = `${what} at ${id}, begun at ${from} ms: ${error}`;
+    if (!isFaultError(error) && !isRefusal(error)) this.stage.violate("unexpected error", text);
+    else if (!this.windows.allow(id, from, this.world.now, error))
+      this.stage.violate("failure without a cause", `${text}\n${this.#describe()}`);
   }
 
   /** Enters an attempt of a job or a step in the ledger, and runs it. */
@@ -176,12 +148,12 @@ export class Deployment implements Environment {
     const attempt: Attempt = { ...effect, process, from: world.now };
     this.note(process.host.id, `runs ${effect.name} with the key ${effect.key}`);
     const wrong = this.ledger.record(attempt);
-    if (wrong) this.stage.violate("repeated effect", `${wrong}\n${this.causes.describe()}`);
+    if (wrong) this.stage.violate("repeated effect", wrong);
     try {
       return await act();
     } catch (error) {
       this.note(process.host.id, `${effect.name}: ${error}`);
-      // If the cluster has taken the work away, the ledger demands the cause.
+      // If the cluster has taken the work away, the ledger judges the repeat.
       if (effect.signal.aborted) throw error;
       attempt.lostBy ??= "failed-attempt";
       this.#judge(process, effect.name, attempt.from, error as Error);
@@ -273,7 +245,7 @@ export class Deployment implements Environment {
     return this.#timers.get(process)!.size;
   }
 
-  /** Like `probe`, and a transient error needs a cause. The caller must handle or throw any other error. */
+  /** Like `probe`, and a transient error needs a window. The caller must handle or throw any other error. */
   on<Value>(
     id: NodeId,
     act: (process: Required<Process>) => Value | Promise<Value>,
@@ -348,7 +320,7 @@ export class Deployment implements Environment {
       Object.assign(operation, { outcome: outcomeOf(input, error), completedAt: world.now });
       const text = `${input.op} ${input.id} at ${id}: ${error}`;
       this.note(id, text);
-      if (text.endsWith(`${id} has ended.`)) this.stage.except("failure-by-own-end");
+      if (world.node(id) !== process) this.stage.except("failure-by-own-end");
       // This is how a document server refuses calls while it closes.
       const isClosed = process.isClosing && (error as Error).name === "DocumentsFullError";
       if (!this.isTransient(error) && !isClosed)
@@ -398,8 +370,6 @@ export class Deployment implements Environment {
     if (how === "close" && process?.cluster) {
       const wasCalm = this.isCalm;
       process.isClosing = true;
-      // The restart of a sole node is an outage.
-      if (wasCalm && (id in clients || this.nodes.length > 1)) this.outages.planned.add(id);
       const closing = this.on(id, ({ cluster }) => cluster.close()).then(() => undefined, String);
       // Container platforms kill a process after ten seconds.
       const wrong = await Promise.race([closing, this.sleep(10_000).then(() => "it takes more than 10 s")]);

@@ -60,10 +60,10 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
 /** Replaces the cluster with one node, whose data is from between `from` and `to`. */
 async function continueOn(deployment: Deployment, id: NodeId, from: number, to: number): Promise<void> {
   const { world, random, tokens } = deployment;
+  using _ = deployment.windows.open("restore");
   for (const one of world.ids) world.crash(one);
   await deployment.sleep(1_100);
   deployment.ledger.restore(from);
-  deployment.outages.planned.clear();
   deployment.history = restoredHistory(deployment.history, from, to);
   for (const [name, { createdAt, revokedAt = 0 }] of tokens)
     if (Math.max(createdAt, revokedAt) >= from) tokens.delete(name);
@@ -142,6 +142,7 @@ export async function restore(
   } else if (how === "after closing") {
     await calls;
     from = world.now;
+    using _ = deployment.windows.open("outage", () => deployment.nodes.length === 1);
     // The node that uploads must close while it has a majority.
     await deployment.stop(deployment.uploader, "close");
     to = world.now;

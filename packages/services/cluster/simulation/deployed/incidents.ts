@@ -5,7 +5,7 @@ import type { Shards } from "../../../store/src/node/shards/shards.ts";
 import { checkBackup } from "../../src/index.ts";
 import { callKinds } from "../workload/calls.ts";
 import { bucketFaults } from "./bucket.ts";
-import type { Deployment } from "./deployment.ts";
+import { type Deployment, Violation } from "./deployment.ts";
 import { clients, spares } from "./settings.ts";
 import { useToken } from "./tokens.ts";
 
@@ -15,7 +15,10 @@ export async function takeFile(deployment: Deployment, id: NodeId): Promise<void
   const chunks = await deployment.on(id, ({ cluster }) =>
     Array.fromAsync(cluster.backup({ timeoutMs: 10_000 }), (chunk) => Uint8Array.from(chunk)),
   );
-  await checkBackup(readChunks(chunks));
+  // A fault may break a backup off with an error of the same class, but must never damage it.
+  await checkBackup(readChunks(chunks)).catch((error: unknown) => {
+    throw new Violation("backup", `the file from ${id} is invalid: ${error}`);
+  });
   deployment.file = { chunks, from, to: deployment.world.now };
 }
 
@@ -27,10 +30,7 @@ export function addNodes(deployment: Deployment, ids: readonly NodeId[]): void {
   // The operator of a single founder removes this setting when adding nodes.
   if (deployment.founders.length === 1) deployment.founders = [];
   deployment.nodes = [...new Set([...deployment.nodes, ...ids])];
-  for (const id of ids) {
-    if (deployment.isCalm) deployment.outages.planned.add(id);
-    deployment.world.start(id);
-  }
+  for (const id of ids) deployment.world.start(id);
 }
 
 /** Data survives the loss of one disk at a time, once every group has three voters. */
@@ -43,13 +43,9 @@ export async function loseData(
   const { world } = deployment;
   const groups = deployment.nodes.flatMap((one) => Object.values(deployment.status(one)?.groups ?? {}));
   const isReplicated = groups.every(({ voters, isChanging }) => voters.length >= 3 && !isChanging);
-  if (
-    deployment.outages.rebuilding ||
-    !isReplicated ||
-    !(deployment.isCalm || deployment.founders.length === 3)
-  )
+  if (deployment.rebuilding || !isReplicated || !(deployment.isCalm || deployment.founders.length === 3))
     return;
-  deployment.outages.rebuilding = id;
+  deployment.rebuilding = id;
   deployment.did(how, id);
   world.crash(id);
   deployment.loseEditsOf(id);
@@ -104,26 +100,9 @@ export const incidents = {
     deployment.bucket.fault = undefined;
   },
   async "move the leaders"(deployment, id, random) {
-    const transfer = { mayStall: false };
-    deployment.outages.transfers.add(transfer);
-    await deployment
-      .on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership())
-      .finally(() => deployment.outages.transfers.delete(transfer));
+    await deployment.on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership());
   },
-  async "take a backup file"(deployment, id, random) {
-    const { world, outages } = deployment;
-    const [before, from] = [new Map(world.ids.map((one) => [one, world.host(one)])), world.now];
-    const wasFull = (one: NodeId): boolean =>
-      outages.since(from).some(({ kind, machines }) => kind.endsWith("full disk") && machines.includes(one));
-    await takeFile(deployment, pick(random, [id, "admin"])).catch((error: Error) => {
-      // A copy ends with the process that holds it, or when its disk is full. The error says to take the backup again.
-      const sender = /^(\w+) has not sent its copy/.exec(error.message)?.[1];
-      if (sender === undefined) throw error;
-      if (world.isUp(sender) && world.host(sender) === before.get(sender) && !wasFull(sender)) throw error;
-      deployment.stage.except("refused-incident");
-      deployment.did("lose the sender of a backup file", sender);
-    });
-  },
+  "take a backup file": (deployment, id, random) => takeFile(deployment, pick(random, [id, "admin"])),
   "use a token": (deployment, _, random) => useToken(deployment, pick(random, ["keep", "revoke"] as const)),
   "lose data": (deployment, id, random) =>
     loseData(deployment, id, pick(random, ["wipe", "rot"] as const), someTime(random)),
@@ -136,10 +115,7 @@ export const incidents = {
     }
     // A node that starts again joins again.
     await deployment
-      .on(id, (process) => {
-        process.leavingAt ??= deployment.world.now;
-        return process.cluster.leave({ timeoutMs: 8_000 });
-      })
+      .on(id, ({ cluster }) => cluster.leave({ timeoutMs: 8_000 }))
       .finally(() => deployment.restart(id, "close", 500));
   },
   // The store moves keys by itself only when it has megabytes.
@@ -164,9 +140,9 @@ export interface Incident {
   readonly id: number;
 }
 
-/** The errors with which the cluster may refuse an incident, because of a fault or another incident. */
-export const refusals: Partial<Record<Incident["op"], RegExp>> = {
-  "move the leaders": /^ClusterMemberError/,
-  "change the members": /^ClusterMemberError/,
-  "take a backup file": /already reads 2 backups|the client has lost its node/,
+/** The classes of errors with which the cluster may refuse an incident, because of a fault or another incident. */
+export const refusals: Partial<Record<Incident["op"], string>> = {
+  "move the leaders": "ClusterMemberError",
+  "change the members": "ClusterMemberError",
+  "take a backup file": "ClusterBackupError",
 };

@@ -9,6 +9,7 @@ import { type Deployment, Violation } from "./deployment.ts";
 import { loseTwice, recover, restore, survivors } from "./endings.ts";
 import { auditFinishedIds } from "./finished-ids.ts";
 import { type Incident, incidents, refusals } from "./incidents.ts";
+import { avoidKnownFaults } from "./known-faults.ts";
 import { procedures } from "./procedures.ts";
 import {
   backupCatchesUp,
@@ -20,6 +21,7 @@ import {
 } from "./progress.ts";
 import { retentionMs, retentionOf, thinLink } from "./settings.ts";
 import { auditTokens } from "./tokens.ts";
+import { isRefusal, leaseMs } from "./windows.ts";
 
 const generations = 3;
 /** Each wait has its own limit. This one catches a call that ignores its timeout. */
@@ -39,7 +41,7 @@ export class Life {
   /** The indexes of the snapshots that were seen, by node and group. */
   readonly #snapshots: Map<string, Set<number>> = new Map();
   readonly #steps: Promise<unknown>[] = [];
-  #phase = "faults";
+  #phase = "storm";
   #hasChangedMembers = false;
 
   constructor(deployment: Deployment, plan: Plan<Call | Incident>) {
@@ -48,7 +50,7 @@ export class Life {
   }
 
   async run(): Promise<void> {
-    const { world, stage, clients, settings, outages } = this.#deployment;
+    const { world, stage, clients, settings } = this.#deployment;
     let isOver = false;
     const thin = settings.links === "thin" && thinLink;
     if (thin) world.network.remodel(world.ids, { ...this.#plan.network, ...thin });
@@ -63,18 +65,13 @@ export class Life {
           this.#steps.push(this.#take(step.call, step.node).catch((error) => this.#fail(error))),
         );
     for (const step of this.#plan.steps) this.#deployment.skewMs += Math.abs(gainOf(step)) + lagOf(step);
-    this.#deployment.ledger.isReordering = this.#plan.network.reorder > 0;
-    if (this.#plan.hints?.falseEveryMs) this.#deployment.ledger.falseHintsUntil = this.#plan.durationMs;
     if (settings.largeBurst === "at a fault") this.#steps.push(this.#burstAtFault());
     world.at(0, async () => {
       this.#observe();
       await this.#live().catch((error) => this.#fail(error));
       isOver = true;
     });
-    await world.run(lifeMsMax, () => {
-      outages.observe();
-      return stage.stop() || isOver;
-    });
+    await world.run(lifeMsMax, () => stage.stop() || isOver);
     if (!isOver) this.#fail(new Violation("no progress", "a call has never ended"));
   }
 
@@ -107,6 +104,7 @@ export class Life {
   async #live(): Promise<void> {
     const deployment = this.#deployment;
     const { procedure, ending, largeBurst } = deployment.settings;
+    const storm = deployment.windows.open("storm", (_, error) => deployment.mayBeFull || !isRefusal(error));
     deployment.isFirstPhase = true;
     await deployment.sleep(this.#plan.durationMs);
     deployment.isFirstPhase = false;
@@ -117,7 +115,11 @@ export class Life {
     this.#begin("healing");
     await this.#healAll();
     deployment.world.network.remodel(deployment.world.ids, calmNetwork);
-    [deployment.isCalm, deployment.mayBeFull] = [true, false];
+    deployment.isCalm = true;
+    // The procedure waits, so that the storm excuses none of its failures.
+    await deployment.sleep(leaseMs);
+    storm[Symbol.dispose]();
+    deployment.mayBeFull = false;
     this.#begin(procedure);
     await procedures[procedure](deployment);
     await nodesHeal(deployment);
@@ -151,43 +153,34 @@ export class Life {
       this.#hasChangedMembers ||= op === "change the members";
       return incidents[op as Incident["op"]](deployment, node, random).catch((error: Error) => {
         deployment.note(node, `${op}: ${error}`);
-        const isRefusal = refusals[op as Incident["op"]]?.test(String(error));
-        if (error instanceof Violation || !(deployment.isTransient(error) || isRefusal)) throw error;
-        if (isRefusal) deployment.stage.except("refused-incident");
+        const isRefused = refusals[op as Incident["op"]] === error.name;
+        if (error instanceof Violation || !(deployment.isTransient(error) || isRefused)) throw error;
+        if (isRefused) deployment.stage.except("refused-incident");
       });
     }
     const caller = op === "edit" ? node : pick(random, [node, node, "web", "worker"]);
     if (random.float() < 0.25)
       world.at(world.now + 40 * random.float() ** 2, () =>
-        world.on(caller, ({ cutConnections }) => {
-          if (cutConnections) deployment.causes.cutAt.set(caller, world.now);
-          cutConnections?.();
-        }),
+        world.on(caller, ({ cutConnections }) => cutConnections?.()),
       );
     return deployment.call(caller, { op: op as Call["op"], id });
   }
 
   async #burstAtFault(): Promise<void> {
     const deployment = this.#deployment;
-    const { world, nodes, outages, settings } = deployment;
+    const { world, nodes } = deployment;
     const random = world.random.fork("burst");
     const times = this.#plan.steps.flatMap((step) => (step.do === "call" ? [] : step.atMs));
     const caller = pick(random, [...nodes, "web"]);
     await deployment.sleep(
       Math.max(0, pick(random, [...times, this.#plan.durationMs]) - 200 ** random.float()),
     );
-    if (settings.links === "thin") outages.overloaded.add(caller);
     await burst(deployment, caller, "large");
-    outages.overloaded.clear();
   }
 
   #heal(ids: readonly NodeId[]): void {
-    const { stage, world, settings, causes } = this.#deployment;
+    const { stage, world, settings } = this.#deployment;
     stage.heal(ids);
-    causes.setMinority(
-      world.ids.filter((id) => !ids.includes(id)),
-      world.now,
-    );
     if (settings.links === "thin") world.network.remodel(ids, thinLink);
   }
 
@@ -220,6 +213,7 @@ export class Life {
   async #healAll(): Promise<void> {
     const deployment = this.#deployment;
     deployment.keptDown.clear();
+    deployment.avoided = [];
     this.#heal(deployment.world.ids);
     this.#setClocks();
     await Promise.all(this.#steps);
@@ -228,8 +222,7 @@ export class Life {
 
   /** As many nodes as can fail while every group keeps a majority, in the view of every node. */
   #drawMinority(): NodeId[] {
-    const { nodes, random, outages, settings } = this.#deployment;
-    const { rebuilding } = outages;
+    const { nodes, random, rebuilding, settings } = this.#deployment;
     const groups = nodes.flatMap((id) =>
       Object.entries((this.#deployment.status(id) ?? this.#statuses.get(id))?.groups ?? {}),
     );
@@ -257,7 +250,8 @@ export class Life {
     const majority = deployment.nodes.filter((id) => !minority.includes(id));
     deployment.note("operator", `[${minority}] are ${settings.minority}`);
     this.#heal(world.ids.filter((id) => !minority.includes(id)));
-    for (const transfer of deployment.outages.transfers) transfer.mayStall = minority.length > 0;
+    if (settings.minority === "unchanged" && !settings.meetsKnownFaults)
+      avoidKnownFaults(deployment, minority);
     for (const id of minority) {
       const how = settings.minority;
       if (how === "down") {

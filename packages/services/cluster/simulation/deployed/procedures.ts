@@ -3,14 +3,25 @@ import { pick } from "@coterie/simulation";
 import { denyDeletes, loseObject, mergeSegments, moveFolders, stayIdle } from "./backup-procedures.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { addNodes, loseData } from "./incidents.ts";
-import { callsSucceed, nodesHeal } from "./progress.ts";
+import { callsSucceed, nodesHeal, outage, restartCleanly } from "./progress.ts";
 import { type DeployedSettings, quotaBytes, spares } from "./settings.ts";
 import { crowdDisk, finishRuns, overwrite, workOffBacklog } from "./space-procedures.ts";
 import { useToken } from "./tokens.ts";
+import { isRefusal } from "./windows.ts";
+
+type Procedure = (deployment: Deployment) => Promise<unknown>;
+
+/** While a procedure fills the quota or a disk, a handler's write may be refused too. */
+const filling =
+  (procedure: Procedure): Procedure =>
+  async (deployment) => {
+    using _ = deployment.windows.open("overload", (_, error) => isRefusal(error));
+    await procedure(deployment);
+  };
 
 async function restartInTurn(deployment: Deployment): Promise<void> {
   for (const id of [...deployment.nodes.slice(0, 3), "worker"]) {
-    const restart = deployment.sleep(400).then(() => deployment.restart(id, "close", 200));
+    const restart = deployment.sleep(400).then(() => restartCleanly(deployment, id, 200));
     await Promise.all([callsSucceed(deployment), restart]);
     await nodesHeal(deployment);
   }
@@ -25,14 +36,25 @@ async function replaceNode(deployment: Deployment): Promise<void> {
   const how = pick(random, ["leave", "remove", "remove a lost node"]);
   deployment.did(how, old);
   deployment.nodes = deployment.nodes.filter((id) => id !== old);
-  if (how === "remove a lost node") {
+  const remove = async (): Promise<void> => {
+    const removal = deployment.on(how === "leave" ? old : "admin", ({ cluster }) => cluster.remove(old));
+    await Promise.all([callsSucceed(deployment), removal.then(() => deployment.stop(old, "close"))]);
+  };
+  if (how !== "remove a lost node") return remove();
+  await outage(deployment, async () => {
     await deployment.stop(old, "power");
     deployment.loseEditsOf(old);
+    await remove();
+  });
+}
+
+async function loseDisks(deployment: Deployment): Promise<void> {
+  // A flipped bit may not have been found yet.
+  const ids = new Set([...deployment.damaged, ...deployment.nodes]);
+  for (const id of [...ids].slice(0, 2)) {
+    await Promise.all([loseData(deployment, id, "wipe", 500), callsSucceed(deployment)]);
+    await nodesHeal(deployment);
   }
-  const process = deployment.world.node(old);
-  if (process) process.leavingAt ??= deployment.world.now;
-  const removal = deployment.on(how === "leave" ? old : "admin", ({ cluster }) => cluster.remove(old));
-  await Promise.all([callsSucceed(deployment), removal.then(() => deployment.stop(old, "close"))]);
 }
 
 /** The second round shows whether the first has given its room back. */
@@ -52,7 +74,7 @@ async function fillQuota(deployment: Deployment): Promise<void> {
       for (; count * value.length <= quotaBytes; count++) await deployment.on(id, () => put(count));
       throw new Violation("quota", `the ${service} took ${count * value.length} bytes`);
     } catch (error) {
-      if (!/Limit|Full/.test((error as Error).name)) throw error;
+      if (!isRefusal(error)) throw error;
       if (count * value.length < quotaBytes / (isSharded ? 16 : 2))
         throw new Violation(
           "quota",
@@ -95,29 +117,21 @@ async function forgetWorker(deployment: Deployment): Promise<void> {
   await deployment.restart("admin", "close", 0);
 }
 
-export const procedures: Record<DeployedSettings["procedure"], (deployment: Deployment) => Promise<unknown>> =
-  {
-    "use a token": (deployment) =>
-      Promise.all((["keep", "revoke", "expire"] as const).map((end) => useToken(deployment, end))),
-    "restart in turn": restartInTurn,
-    "replace a node": replaceNode,
-    async "lose a disk"(deployment) {
-      // A flipped bit may not have been found yet.
-      const ids = new Set([...deployment.damaged, ...deployment.nodes]);
-      for (const id of [...ids].slice(0, 2)) {
-        await Promise.all([loseData(deployment, id, "wipe", 500), callsSucceed(deployment)]);
-        await nodesHeal(deployment);
-      }
-    },
-    "fill the quota": fillQuota,
-    "forget a worker": forgetWorker,
-    "crowd a disk": crowdDisk,
-    overwrite,
-    "work off a backlog": workOffBacklog,
-    "finish many runs": finishRuns,
-    "move the folders": moveFolders,
-    "lose an object": loseObject,
-    "deny deletes": denyDeletes,
-    "merge segments": mergeSegments,
-    "stay idle": stayIdle,
-  };
+export const procedures: Record<DeployedSettings["procedure"], Procedure> = {
+  "use a token": (deployment) =>
+    Promise.all((["keep", "revoke", "expire"] as const).map((end) => useToken(deployment, end))),
+  "restart in turn": restartInTurn,
+  "replace a node": replaceNode,
+  "lose a disk": (deployment) => outage(deployment, () => loseDisks(deployment)),
+  "fill the quota": filling(fillQuota),
+  "forget a worker": forgetWorker,
+  "crowd a disk": filling((deployment) => outage(deployment, () => crowdDisk(deployment))),
+  overwrite: filling(overwrite),
+  "work off a backlog": filling(workOffBacklog),
+  "finish many runs": filling(finishRuns),
+  "move the folders": (deployment) => outage(deployment, () => moveFolders(deployment)),
+  "lose an object": loseObject,
+  "deny deletes": denyDeletes,
+  "merge segments": mergeSegments,
+  "stay idle": stayIdle,
+};

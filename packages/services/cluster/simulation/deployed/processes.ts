@@ -35,8 +35,6 @@ export interface Process {
   connect?(token: string): Promise<{ client: library.ClusterHandle; link: Link }>;
   cutConnections?(): void;
   isClosing?: boolean;
-  /** When it began to leave the cluster, or its removal began. */
-  leavingAt?: number;
 }
 
 /** What a process learns from its deployment. */
@@ -44,14 +42,14 @@ export interface Environment {
   readonly settings: DeployedSettings;
   readonly bucket: SimulatedBucket;
   readonly nodes: readonly NodeId[];
+  readonly avoided: readonly NodeId[];
   readonly isCalm: boolean;
   readonly hasSchedule: boolean;
   readonly staging: NodeId | undefined;
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
   note(id: NodeId, text: string): void;
-  excusesWatch(id: NodeId): boolean;
-  connects(client: NodeId, node: NodeId, stage: "dialed" | "admitted"): void;
+  excusesWatch(id: NodeId, error: Error): boolean;
   track<Value>(process: Process, effect: Effect, act: () => Promise<Value>): Promise<Value>;
 }
 
@@ -102,15 +100,12 @@ export async function startClient(process: Process, environment: Environment): P
   const { host } = process;
   const dialer = simulatedDialer(host);
   const write = (_: unknown, text: string): void => environment.note(host.id, text);
+  const gateways = (): NodeId[] => environment.nodes.filter((id) => !environment.avoided.includes(id));
   let links = 0;
   process.cutConnections = dialer.cut;
   process.connect = async (token) => {
-    // The application uses the first link.
-    const onNode = links === 0 ? environment.connects.bind(environment, host.id) : undefined;
     const random = host.random.fork(`link ${links++}`);
-    const link = environment.cleanup.use(
-      linkTo(() => environment.nodes, token, { host, dialer, random, onNode }),
-    );
+    const link = environment.cleanup.use(linkTo(gateways, token, { host, dialer, random }));
     return { link, client: await openClient(link, { logger: { info: write, warn: write, error: write } }) };
   };
   process.cluster = (await process.connect(clients[host.id as keyof typeof clients].token)).client;
@@ -125,6 +120,6 @@ export async function startApplication(process: Process, environment: Environmen
     hasDefaultAttempts: attempts === "default",
     periodMs: periods === "short" ? shortPeriodMs : undefined,
     track: (effect, act) => environment.track(process, effect, act),
-    mayLackHistory: () => environment.excusesWatch(process.host.id),
+    mayLackHistory: (error) => environment.excusesWatch(process.host.id, error),
   });
 }

@@ -5,6 +5,7 @@ import { jobNames } from "../workload/application.ts";
 import { unfinished } from "../workload/audit.ts";
 import { type Call, callKinds } from "../workload/calls.ts";
 import { type Deployment, progressMs } from "./deployment.ts";
+import { leaseMs } from "./windows.ts";
 
 /** One call of each kind succeeds, each on one of these nodes or on a client. */
 export async function callsSucceed(
@@ -68,7 +69,21 @@ export async function nodesHeal(deployment: Deployment, readyMs = 5_000): Promis
     );
     return nodes.flatMap(wrongOn)[0];
   });
-  deployment.outages.rebuilding = undefined;
+  deployment.rebuilding = undefined;
+}
+
+/** Declares a window that lasts until one lease after the cluster has healed from `act`. */
+export async function outage(deployment: Deployment, act: () => Promise<unknown>): Promise<void> {
+  using _ = deployment.windows.open("outage");
+  await act();
+  await nodesHeal(deployment);
+  await deployment.sleep(leaseMs);
+}
+
+/** A clean restart costs nothing, except that of a sole node. */
+export function restartCleanly(deployment: Deployment, id: NodeId, afterMs: number): Promise<void> {
+  const restart = (): Promise<void> => deployment.restart(id, "close", afterMs);
+  return deployment.nodes.every((one) => one === id) ? outage(deployment, restart) : restart();
 }
 
 /** The backup has everything that was written before this call, and every node says that it works. */

@@ -13,8 +13,7 @@ const briefProcedures = [
 
 /** Each seed draws one value of each setting. Shrinking tries the first. */
 export const choices = {
-  /** The plan stores the day, so that it replays on other days. */
-  date: [new Date().toISOString().slice(0, 10)],
+  date: ["2026-12-29", "2026-12-31", "2027-03-28", "2028-02-29", "2038-01-20"],
   /** When the faults and calls begin. After a calm start, the application runs by then. */
   startMs: [0, 4_000, 4_000, 4_000, 4_000, 4_000],
   shards: [1, 1, 1, 2],
@@ -63,9 +62,12 @@ export const choices = {
   ],
 } as const;
 
-export type DeployedSettings = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
+export type DeployedSettings = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] } & {
+  /** No seed draws this. A saved plan sets it to show a known issue. */
+  readonly meetsKnownFaults?: boolean;
+};
 
-/** 1 Mbit/s. Without an overload, such a link explains no failure. */
+/** 1 Mbit/s. */
 export const thinLink = { bytesPerMs: 125, delay: { minMs: 10, meanMs: 12 } } as const;
 export const shortPeriodMs = 20_000;
 export const quotaBytes: number = 2 ** 19;

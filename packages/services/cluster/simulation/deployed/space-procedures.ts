@@ -4,8 +4,9 @@ import { resultOf } from "@coterie/objects/workflows";
 import { pick } from "@coterie/simulation";
 import { defineWorkflow } from "../../src/index.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
-import { backupCatchesUp, callsSucceed, nodesHeal } from "./progress.ts";
+import { backupCatchesUp, callsSucceed, nodesHeal, restartCleanly } from "./progress.ts";
 import { quotaBytes, smallDiskBytes } from "./settings.ts";
+import { isRefusal } from "./windows.ts";
 
 const filler: string = "x".repeat(40_000);
 
@@ -97,7 +98,7 @@ export async function workOffBacklog(deployment: Deployment): Promise<void> {
       await deployment.on(id, () => tasks.add("order", `${orders} ${text}`, { whenFull: "refuse" }));
     throw new Violation("quota", `the queues took ${orders * text.length} bytes`);
   } catch (error) {
-    if (!/Limit|Full/.test((error as Error).name) || orders === 0) throw error;
+    if (!isRefusal(error) || orders === 0) throw error;
   }
   await deployment.on(id, () =>
     Promise.all([
@@ -111,7 +112,7 @@ export async function workOffBacklog(deployment: Deployment): Promise<void> {
     mailed.size === orders ? undefined : `${mailed.size} of ${orders} jobs in full queues have ended`,
   );
   deployment.did("empty full queues");
-  await deployment.restart(id, "close", 0);
+  await restartCleanly(deployment, id, 0);
 }
 
 /** The results of finished runs add up to more than the quota. They are deleted to make room for new runs and keys. */

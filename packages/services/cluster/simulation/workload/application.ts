@@ -25,7 +25,7 @@ export interface ApplicationOptions {
   /** Whether a worker declares the schedule. Default: true. */
   readonly hasSchedule?: boolean;
   /** Whether a watch may have missed changes, because the history has outgrown its share. */
-  readonly mayLackHistory?: () => boolean;
+  readonly mayLackHistory?: (error: Error) => boolean;
   /** Whether jobs and steps have the default attempts and backoffs. Otherwise no fault uses their attempts up. */
   readonly hasDefaultAttempts?: boolean;
   /** How long ids and finished work are kept. Other periods of minutes or days shrink with it. */
@@ -179,7 +179,7 @@ async function startWorkers(
 }
 
 export function declareSchedule(tasks: TasksHandle): void {
-  tasks.every("app-beat", "*/10 * * * * *", null, { stored: true, catchUp: "latest" });
+  tasks.every("app-beat", "*/10 * * * * *", null, { stored: true, catchUp: "latest", timeZone: "UTC" });
 }
 
 /** Watches one key for as long as the process runs. */
@@ -202,7 +202,7 @@ function watchNews(
     await watch(revision + 1);
   };
   const failed = (error: Error): void => {
-    if (error.name === "CompactedError" && mayLackHistory?.()) resume().catch(failed);
+    if (error.name === "CompactedError" && mayLackHistory?.(error)) resume().catch(failed);
     else if (error.name === "StoppedError") seen.stop = error;
     else seen.problem ??= String(error);
   };

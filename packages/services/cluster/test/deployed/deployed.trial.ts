@@ -1,11 +1,7 @@
 // Replays the plans in which the suite `deployed` has once failed, and shows that it reaches its rare cases.
 import { readdirSync, readFileSync } from "node:fs";
-import { OutcomeUnknownError } from "@coterie/log-engine";
 import { parsePlan, simulate } from "@coterie/simulation";
 import test from "ava";
-import { Deployment } from "../../simulation/deployed/deployment.ts";
-import { nodesHeal } from "../../simulation/deployed/progress.ts";
-import type { DeployedSettings } from "../../simulation/deployed/settings.ts";
 import { suite } from "../../simulation/deployed.suite.ts";
 import { calmPlan } from "../support/deployed-plans.ts";
 
@@ -40,7 +36,7 @@ test.serial("deployed keeps finished runs while a disk is full", async (t) => {
   const report = await simulate({ ...suite, plan: calmPlan(1, { procedure: "crowd a disk" }) });
   t.true(report.ok, report.story);
   t.deepEqual(
-    [...report.exceptions.keys()].filter((name) => !/^(failure|repeat)-by-/.test(name)),
+    [...report.exceptions.keys()].filter((name) => !/^(failure|repeat)-(by|in)-/.test(name)),
     [],
   );
   t.true(report.faults.has("refuse a finished id"));
@@ -62,56 +58,3 @@ test.serial(
       t.true(report.faults.has(counter), counter);
   },
 );
-
-/** Crashes one of three nodes. Another one then runs an effect twice, and fails a put. Returns the verdicts. */
-async function verdictsWithout(role: "leader" | "follower", afterMs = 2_000): Promise<string[]> {
-  const verdicts: string[] = [];
-  const note = (name: string): void => void verdicts.push(name);
-  let deployment: Deployment;
-  async function misbehave(): Promise<void> {
-    await nodesHeal(deployment);
-    await deployment.on("n1", ({ cluster }) => cluster.transferLeadership({ to: "n1" }));
-    await deployment.sleep(5_000);
-    deployment.world.crash(role === "leader" ? "n1" : "n3");
-    await deployment.sleep(afterMs);
-    const effect = { name: "app-note 1", key: "the same", signal: new AbortController().signal };
-    for (let i = 0; i < 2; i++)
-      await deployment.on("n2", (process) => deployment.track(process, effect, async () => {}));
-    await deployment.on("n2", () => Promise.reject(new OutcomeUnknownError()), "put").catch(() => {});
-  }
-  const script: typeof suite.script = (plan) => {
-    const base = suite.script!(plan);
-    return {
-      ...base,
-      world: { ...base.world, start: (host) => deployment.boot(host) },
-      async run(stage) {
-        deployment = new Deployment(
-          { ...stage, violate: note, except: note },
-          plan.settings as DeployedSettings,
-          3,
-          [],
-        );
-        using _ = deployment.cleanup;
-        stage.world.at(0, () => void misbehave().catch(note));
-        await stage.world.run(30_000, () => {
-          deployment.outages.observe();
-          return verdicts.length >= 2;
-        });
-      },
-    };
-  };
-  await simulate({ ...suite, script, plan: calmPlan(3), twice: false });
-  return verdicts;
-}
-
-test.serial("the crash of an uninvolved follower excuses no doubled effect and no failed put", async (t) => {
-  t.deepEqual(await verdictsWithout("follower"), ["repeated effect", "failure without a cause"]);
-});
-
-test.serial("a crashed leader excuses nothing once its successor has settled", async (t) => {
-  t.deepEqual(await verdictsWithout("leader", 10_000), ["repeated effect", "failure without a cause"]);
-});
-
-test.serial("the crash of a leader excuses both, and each excuse is counted", async (t) => {
-  t.deepEqual(await verdictsWithout("leader"), ["repeat-by-leader-outage", "failure-by-leader-outage"]);
-});
