@@ -1,4 +1,5 @@
 import type { PlantedBug } from "@coterie/simulation";
+import { drillBugs } from "./drills/planted.ts";
 
 function bug(name: string, what: string, file: string, find: string, replace: string): PlantedBug {
   return {
@@ -14,6 +15,7 @@ function bug(name: string, what: string, file: string, find: string, replace: st
 
 /** Each bug must be found within the given number of seeds: `npm run simulate -- jobs --planted`. */
 export const planted: readonly PlantedBug[] = [
+  ...drillBugs,
   bug(
     "running-job-not-cancelled",
     "A cancelled run lets its running job go on.",
