@@ -7,12 +7,12 @@ for (const suite of [plain, sharded])
   for (const fault of suite.settings!["fault"]!)
     test.serial(`${suite.name}: a leader's ${fault} costs only what the manual says`, async (t) => {
       const plan = drawPlan({ ...suite, settings: { ...suite.settings, fault: [fault], at: ["leader"] } }, 1);
-      const report = await simulate({ ...suite, plan, twice: false, shrink: false });
+      const report = await simulate({ ...suite, plan, twice: false });
       t.true(report.ok, report.story);
     });
 
 test.serial("known issue: nodes keep forwarding writes to a member whose disk is full", async (t) => {
   const plan = { ...drawPlan(sharded, 2), settings: { fault: "full disk", at: "client's node", shards: 2 } };
-  const { violation } = await simulate({ ...sharded, plan, twice: false, shrink: false });
+  const { violation } = await simulate({ ...sharded, plan, twice: false });
   t.is(violation?.kind, "call failed");
 });
