@@ -1,4 +1,4 @@
-// Keeps a minority whose faults last out of the known issues. The plans in test/known-faults show them.
+// Keeps a minority whose faults last out of the known issues.
 import type { NodeId } from "@coterie/host";
 import type { Pair } from "@coterie/simulation";
 import type { Deployment } from "./deployment.ts";

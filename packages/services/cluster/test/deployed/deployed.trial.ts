@@ -58,3 +58,21 @@ test.serial(
       t.true(report.faults.has(counter), counter);
   },
 );
+
+const slowNode = parsePlan(
+  readFileSync(new URL("../known-faults/client-of-a-slow-node.json", import.meta.url), "utf8"),
+  "client-of-a-slow-node.json",
+);
+
+test.serial("a known issue: a client stays with a node that is far behind", async (t) => {
+  const { violation } = await simulate({ ...suite, plan: slowNode as never, shrink: false, twice: false });
+  t.is(violation?.kind, "no progress");
+  t.regex(violation!.message, /^healthy majority: .* at (web|worker): TimeoutError/);
+});
+
+test.serial("deployed avoids that known issue by default", async (t) => {
+  const plan = { ...slowNode, settings: { ...slowNode.settings, meetsKnownFaults: false } };
+  const report = await simulate({ ...suite, plan: plan as never, twice: false });
+  t.true(report.ok, report.story);
+  t.true(report.faults.has("avoid a known fault"));
+});
