@@ -28,3 +28,4 @@ import "./replication/slow-links.simulation.cases.ts";
 import "./membership/beginning.simulation.cases.ts";
 import "./node/mistakes.simulation.cases.ts";
 import "./groups/founders.simulation.cases.ts";
+import "./lost-disks/all-founders.simulation.cases.ts";

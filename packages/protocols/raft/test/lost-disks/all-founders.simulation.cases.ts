@@ -1,0 +1,32 @@
+// Founders that have all lost their disks look like a new group. Only the first election timeout lets the others reach them.
+import { hastenFirstElection } from "@coterie/log-engine";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { createRaft } from "../../src/index.ts";
+import { all as founders, list } from "../support/beginning.ts";
+
+const open = (host) =>
+  createRaft(host, { group: "g", voters: founders.includes(host.id) ? founders : [], stateMachine: list() });
+const write = (world) => world.call("n2", (member) => member.propose("item"));
+
+test("wiped founders wait long enough to hear from the voters that they had added", async (t) => {
+  const world = new World({ seed: 1, nodes: 5, start: open });
+  await write(world);
+  for (const id of ["n4", "n5"]) await world.call("n2", (member) => member.addVoter(id));
+  for (const id of founders) world.crash(id);
+  for (const id of founders) world.wipe(id);
+  await world.runFor(3_000);
+  for (const id of founders) world.start(id);
+  t.is(await write(world), 2);
+});
+
+test("founders that call hastenFirstElection do not wait", async (t) => {
+  const start = async (host) => {
+    const member = await open(host);
+    hastenFirstElection(host, member);
+    return member;
+  };
+  const world = new World({ seed: 1, nodes: 3, start });
+  await write(world);
+  t.true(world.now < 100, `${world.now} ms`);
+});
