@@ -38,4 +38,5 @@ import "./snapshots/snapshot-receiving.cases.ts";
 import "./snapshots/snapshot-sender.cases.ts";
 import "./snapshots/snapshot-transfer.cases.ts";
 import "./testing/test-log.cases.ts";
+import "./journal/record-writer.cases.ts";
 import "./journal/syncs.cases.ts";

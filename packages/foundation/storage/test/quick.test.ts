@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./atomic-file/atomic-file.cases.ts";
 import "./disk/broken-disks.cases.ts";
+import "./journal/batch.cases.ts";
 import "./journal/checksum.cases.ts";
 import "./journal/compacting-journal.cases.ts";
 import "./journal/compacting-journal.model.cases.ts";

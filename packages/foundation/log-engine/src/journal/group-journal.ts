@@ -1,6 +1,6 @@
 import { type Host, journalExtent } from "@coterie/host";
 import { diskRoomOf, type Journal, openJournal } from "@coterie/storage";
-import { FastWriter } from "@coterie/transport";
+import type { FastWriter } from "@coterie/transport";
 import { firstMembersOf } from "../core/bootstrap.ts";
 import { logStart, type Position, sizeOf } from "../core/log.ts";
 import type { Written } from "../core/ordering-core.ts";
@@ -10,10 +10,17 @@ import { groupsFolder, type LogErrors, type Protocol } from "../protocol.ts";
 import { EntryPlaces, type Place } from "./entry-places.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "./journal-repair.ts";
 import { RecordReader, tags } from "./record-reader.ts";
+import { RecordWriter } from "./record-writer.ts";
 import { JournalShare } from "./shared/journal-share.ts";
 
 /** Shared by all groups, because a host may have thousands of groups. */
-const writer: FastWriter = new FastWriter();
+const writer: RecordWriter<JournalRecord | Entry> = new RecordWriter(writeRecord);
+
+/** Encodes an entry as `JournalRecord` would. */
+function writeRecord(record: JournalRecord | Entry, into: FastWriter): void {
+  if ("index" in record) Entry.encode(record, into.uint32(tags.entry).fork()).join();
+  else JournalRecord.encode(record, into);
+}
 
 /** The records that must outlive old segments. They are written again before disk space is freed. */
 interface Lasting {
@@ -155,7 +162,7 @@ export class GroupJournal {
     let lastEntry = 0;
     let compactedTo: number | null = null;
     let installed = false;
-    const bytes: Uint8Array[] = [];
+    const records: (JournalRecord | Entry)[] = [];
     for (const one of written) {
       if ("entries" in one) {
         firstEntry ??= one.entries[0]!.index;
@@ -168,11 +175,12 @@ export class GroupJournal {
     }
     if (compactedTo !== null || installed) {
       const { bootstrap, state, mark } = this.#lasting;
-      for (const record of [bootstrap, state, mark]) if (record) bytes.push(this.#encode(record));
+      for (const record of [bootstrap, state, mark]) if (record) records.push(record);
     }
     for (const one of written)
-      if ("entries" in one) for (const entry of one.entries) bytes.push(this.#encodeEntry(entry));
-      else bytes.push(this.#encode(one));
+      if ("entries" in one) for (const entry of one.entries) records.push(entry);
+      else records.push(one);
+    const bytes = writer.encode(records);
     const { base } = this.#lasting;
     const length = bytes.reduce((sum, record) => sum + record.length, 0);
     const position = await this.#journal.append(bytes);
@@ -202,7 +210,7 @@ export class GroupJournal {
 
   /** Prepares `release`: entries that are written from now on can be read without any earlier record. */
   async split(): Promise<void> {
-    this.#places.split(await this.#journal.append([this.#encode(this.#lasting.bootstrap)]));
+    this.#places.split(await this.#journal.append(writer.encode([this.#lasting.bootstrap])));
   }
 
   /** Writes the lasting records again, and frees all records that the log does not need. */
@@ -221,18 +229,7 @@ export class GroupJournal {
   async mark(meta: SnapshotMeta): Promise<void> {
     const mark: JournalRecord = { record: { $case: "mark", value: meta } };
     this.#lasting.mark = mark;
-    await this.#journal.append([this.#encode(mark)]);
-  }
-
-  #encode(record: JournalRecord): Uint8Array {
-    JournalRecord.encode(record, writer);
-    return writer.cut();
-  }
-
-  /** Encodes the entry as `JournalRecord` would. */
-  #encodeEntry(entry: Entry): Uint8Array {
-    Entry.encode(entry, writer.uint32(tags.entry).fork()).join();
-    return writer.cut();
+    await this.#journal.append(writer.encode([mark]));
   }
 
   /**

@@ -107,3 +107,18 @@ test("a compaction whose write ends while the journal is being closed does not f
   await new Promise((resolve) => setImmediate(resolve));
   t.deepEqual(failures, []);
 });
+
+test("groups that write in the same turn each store their own entries", async (t) => {
+  const opened = await Promise.all(
+    [1, 2].map(() => GroupJournal.open(hostOn(memoryDisk()), protocol, bootstrap, sizes)),
+  );
+  const logs = await Promise.all(
+    opened.map(({ journal }, i) =>
+      write(journal, [{ back: 0, count: 3, length: 90 - i, kind: EntryKind.COMMAND }]),
+    ),
+  );
+  for (const [i, { journal }] of opened.entries()) {
+    t.deepEqual(await journal.read(1, 3, 10_000), logs[i]!);
+    await journal.close();
+  }
+});

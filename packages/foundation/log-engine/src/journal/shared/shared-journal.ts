@@ -1,10 +1,10 @@
 import { type Cancel, type Host, journalExtent } from "@coterie/host";
 import { type Disk, type DiskRoom, diskRoomOf, isDamage, type Journal, openJournal } from "@coterie/storage";
-import { FastWriter } from "@coterie/transport";
 import { SharedRecord } from "../../gen/log.ts";
 import { groupsFolder, type Protocol } from "../../protocol.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "../journal-repair.ts";
 import { protocolNames, refuseOtherProtocols } from "../other-protocols.ts";
+import { RecordWriter } from "../record-writer.ts";
 import { JournalShare } from "./journal-share.ts";
 import { Part } from "./part.ts";
 
@@ -69,7 +69,7 @@ export class SharedJournal implements AsyncDisposable {
   readonly #room: DiskRoom | undefined;
   readonly #stopListening: Cancel | undefined;
   #closed = false;
-  readonly #writer: FastWriter = new FastWriter();
+  readonly #writer: RecordWriter<SharedRecord> = new RecordWriter(SharedRecord.encode);
   readonly #counters = { moved: 0, movedBytes: 0 };
 
   private constructor(
@@ -226,11 +226,8 @@ export class SharedJournal implements AsyncDisposable {
     reopened: number = part.reopened,
   ): Promise<number> {
     const { group } = part;
-    SharedRecord.encode(
-      { group, sequence, records: records as Uint8Array[], destroyed, reopened },
-      this.#writer,
-    );
-    part.placed(sequence, await this.#journal.append([this.#writer.cut()]));
+    const record: SharedRecord = { group, sequence, records: records as Uint8Array[], destroyed, reopened };
+    part.placed(sequence, await this.#journal.append(this.#writer.encode([record])));
     if (this.#journal.end >= this.#tidyAt) this.#beginTidying();
     return sequence;
   }

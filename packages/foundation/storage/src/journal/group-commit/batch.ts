@@ -12,13 +12,14 @@ interface Waiter {
   reject(error: Error): void;
 }
 
-/** A buffer that is larger than this is released once its records are written, and not reused. */
+/** A buffer that is larger than this is reused only until the garbage collector frees it, so an idle journal stays small. */
 const keptBytesMax = 1024 * 1024;
 
 /** Records to be written together, in the layout of the segment. They are copied, so callers may reuse their buffers. */
 export class Batch {
   #bytes = new Uint8Array(4096);
   #view = new DataView(this.#bytes.buffer);
+  #large: WeakRef<Uint8Array<ArrayBuffer>> | undefined;
   #length = 0;
   #waiters: Waiter[] = [];
   /** Waiters before this index have been resolved or rejected. */
@@ -42,7 +43,7 @@ export class Batch {
   /** Adds the records of one append, which take `bytes` bytes in the segment. Resolves once they are durable. */
   add(records: readonly Uint8Array[], bytes: number): Promise<number> {
     const wanted = this.#length + bytes;
-    if (wanted > this.#bytes.length) this.#resize(Math.max(wanted, this.#bytes.length * 2));
+    if (wanted > this.#bytes.length) this.#grow(wanted);
     const begin = this.#length;
     for (const record of records) {
       const at = this.#length;
@@ -102,13 +103,21 @@ export class Batch {
     this.#waiters = [];
     this.#settled = 0;
     this.#durable = 0;
-    if (this.#bytes.length > keptBytesMax) this.#resize(4096);
+    if (this.#bytes.length <= keptBytesMax) return;
+    this.#large = new WeakRef(this.#bytes);
+    this.#moveTo(new Uint8Array(4096));
   }
 
-  #resize(bytes: number): void {
-    const old = this.#bytes;
-    this.#bytes = new Uint8Array(bytes);
-    this.#bytes.set(old.subarray(0, this.#length));
+  #grow(wanted: number): void {
+    const large = this.#large?.deref();
+    // Small batches must not keep a much larger buffer alive.
+    const fits = large !== undefined && wanted <= large.length && wanted >= large.length / 64;
+    this.#moveTo(fits ? large : new Uint8Array(Math.max(wanted, this.#bytes.length * 2)));
+  }
+
+  #moveTo(bytes: Uint8Array<ArrayBuffer>): void {
+    bytes.set(this.#bytes.subarray(0, this.#length));
+    this.#bytes = bytes;
     this.#view = new DataView(this.#bytes.buffer);
   }
 }
