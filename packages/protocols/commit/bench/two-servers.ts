@@ -6,20 +6,27 @@ import { createHost } from "@coterie/host";
 import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
 import type { Pool } from "pg";
 import { createCoordinator, postgres } from "../src/index.ts";
+import { DecisionFile } from "./decision-file.ts";
 import { load } from "./load.ts";
 
 type Answer = "everywhere" | "decided";
 
 const update = "UPDATE account SET money = money + $1 WHERE id = $2";
 
-/** The usual code without a coordinator: both servers prepare, then both commit. The decision is not stored. */
-async function byHand(pools: readonly Pool[], client: number, name: string): Promise<void> {
+/** Both servers prepare, then both commit. Without `decisions`, the outcome is unknown after a crash. */
+async function byHand(
+  pools: readonly Pool[],
+  client: number,
+  name: string,
+  decisions?: DecisionFile,
+): Promise<void> {
   const connections = await Promise.all(pools.map((pool) => pool.connect()));
   const all = (text: string, values?: unknown[]) =>
     Promise.all(connections.map((connection) => connection.query(text, values)));
   await all("BEGIN");
   await all(update, [1, client]);
   await all(`PREPARE TRANSACTION '${name}'`);
+  if (decisions) await decisions.store(name);
   await all(`COMMIT PREPARED '${name}'`);
   for (const connection of connections) connection.release();
 }
@@ -41,7 +48,9 @@ export async function compareTwoServers(
   for (const pool of pools)
     await pool.query("CREATE TABLE account AS SELECT id, 0 AS money FROM generate_series(0, 63) AS id");
   for (const pool of pools) await pool.query("ALTER TABLE account ADD PRIMARY KEY (id)");
-  const host = stack.use(await createHost({ id: "bank", listen: "tcp://127.0.0.1:*", directory }));
+  const host = stack.use(
+    await createHost({ id: "bank", listen: "tcp://127.0.0.1:*", directory: join(directory, "host") }),
+  );
   const [west, east] = pools.map((pool, i) => postgres({ name: `server-${i}`, pool }));
   const coordinator = stack.use(await createCoordinator(host, { participants: [west!, east!] }));
   const ours = async (client: number, answer: Answer): Promise<void> => {
@@ -52,19 +61,21 @@ export async function compareTwoServers(
     if (status !== "committed") throw new Error(`A transaction was ${status}.`);
   };
   let serial = 0;
-  const theirs = (client: number): Promise<void> => byHand(pools, client, `by-hand-${serial++}`);
+  const decisions = stack.use(await DecisionFile.create(join(directory, "decisions")));
+  const stored = (client: number): Promise<void> => byHand(pools, client, `by-hand-${serial++}`, decisions);
+  const unstored = (client: number): Promise<void> => byHand(pools, client, `by-hand-${serial++}`);
   // Opens the connections, and gets the code compiled.
   await load(16, (client) => ours(client, "everywhere"), 3_000);
-  await load(16, theirs, 3_000);
+  await load(16, stored, 3_000);
   for (const clients of clientCounts)
     for (const answer of answers)
       await bench.compare({
         case: `two PostgreSQL servers, ${clients} clients, answered when ${answer === "decided" ? "decided" : "committed everywhere"}`,
         unit: "transactions/s",
         better: "higher",
-        rounds: 3,
+        rounds: 5,
         ours: async () => (await load(clients, (client) => ours(client, answer))).perSecond,
-        peers: { "PREPARE TRANSACTION by hand": async () => (await load(clients, theirs)).perSecond },
-        ...(clients > 1 && { target: 0.9 }),
+        peers: { "by hand, decision stored": async () => (await load(clients, stored)).perSecond },
+        others: { "by hand, decision not stored": async () => (await load(clients, unstored)).perSecond },
       });
 }

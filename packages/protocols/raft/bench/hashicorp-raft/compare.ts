@@ -1,11 +1,20 @@
 import { join, resolve } from "node:path";
 import { type Bench, buildGoPeer } from "@coterie/bench";
-import { EmbeddedGroup } from "./embedded-group.ts";
+import { EmbeddedGroup, type Workload } from "./embedded-group.ts";
 
 const libraries = ["golang-github-hashicorp-raft-dev", "golang-github-hashicorp-raft-boltdb-dev"];
 const root = resolve(import.meta.dirname, "../../../../..");
 /** Turns are short, so that other load on the machine affects all contenders equally. */
 const turnMs = 400;
+const small = { valueBytes: 100, keys: 10_000 };
+const large = { valueBytes: 64 * 1024, keys: 16 };
+const workloads: Readonly<Record<string, Workload>> = {
+  "64 callers": { ...small, callers: 64 },
+  "1 caller": { ...small, callers: 1 },
+  "1,000 callers": { ...small, callers: 1_000 },
+  "16 callers, 64 KiB": { ...large, callers: 16 },
+  "1 caller, 64 KiB": { ...large, callers: 1 },
+};
 
 /**
  * Compares Raft with hashicorp/raft, next to Paxos and, with `--against FOLDER`, the Raft of another checkout. Each group has three
@@ -28,21 +37,19 @@ export async function compareWithHashicorp(bench: Bench): Promise<void> {
   const groups = [raft, paxos, other, peer].filter((group) => group !== undefined);
   await Promise.all(groups.map((group) => group.start()));
 
-  for (const [callers, warmUpMs] of [
-    [64, rounds * 200],
-    [1, rounds * 400],
-  ] as const) {
-    if (!quick) for (const group of groups) await group.load(callers, warmUpMs);
-    const turnOf = (group: EmbeddedGroup) => (): Promise<number> => group.load(callers, turnMs);
+  for (const [name, workload] of Object.entries(workloads)) {
+    const warmUpMs = rounds * (workload.callers === 1 ? 400 : 200);
+    if (!quick) for (const group of groups) await group.load(workload, warmUpMs);
+    const turnOf = (group: EmbeddedGroup) => (): Promise<number> => group.load(workload, turnMs);
     await bench.compare({
-      case: `writes with TLS, embedded in the leader, ${callers} ${callers === 1 ? "caller" : "callers"}`,
+      case: `writes with TLS, embedded in the leader, ${name}`,
       unit: "calls/s",
       better: "higher",
       rounds,
       target: 1,
       ours: turnOf(raft),
       others: { "our Paxos": turnOf(paxos), ...(other && { [against!]: turnOf(other) }) },
-      peers: { "hashicorp/raft": peer && turnOf(peer) },
+      peers: { "hashicorp/raft, BoltDB": peer && turnOf(peer) },
     });
   }
 }

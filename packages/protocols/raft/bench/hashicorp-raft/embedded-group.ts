@@ -8,6 +8,13 @@ import { freePorts, until } from "@coterie/test-support";
 
 const ids = ["a", "b", "c"];
 
+export interface Workload {
+  readonly callers: number;
+  readonly valueBytes: number;
+  /** The writes cycle through this many keys, which determine the size of a snapshot. */
+  readonly keys: number;
+}
+
 interface Status {
   readonly leads: boolean;
   /** The number of applied writes, and the sum of their sequence numbers. */
@@ -35,11 +42,11 @@ export class EmbeddedGroup implements AsyncDisposable {
   }
 
   /** Resolves with the writes per second of callers in the leader's process. */
-  async load(callers: number, durationMs: number): Promise<number> {
+  async load(workload: Workload, durationMs: number): Promise<number> {
     const leader = await this.#check();
     const { calls, tookMs } = await leader.ask<Turn>({
       do: "load",
-      callers,
+      ...workload,
       durationMs,
       first: this.#written,
     });

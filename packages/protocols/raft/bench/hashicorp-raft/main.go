@@ -21,7 +21,7 @@ type order struct {
 	Do, ID, Secret, Directory string
 	Addresses                 map[string]string
 	Callers, DurationMs       int
-	First                     uint32
+	First, Keys, ValueBytes   uint32
 }
 
 // The log cache, the pool of connections and the snapshots have Consul's values. Like Consul, it keeps the library's
@@ -44,10 +44,11 @@ func start(o order, state *store) *raft.Raft {
 	return must(raft.NewRaft(config, state, logs, bolt, snapshots, transport))
 }
 
-func write(member *raft.Raft, n uint32) {
-	command := make([]byte, keyBytes+valueBytes)
-	binary.LittleEndian.PutUint32(command, n%keys)
-	binary.LittleEndian.PutUint32(command[keyBytes:], n)
+func write(member *raft.Raft, o order, n uint32) {
+	command := make([]byte, headerBytes+o.ValueBytes)
+	binary.LittleEndian.PutUint32(command, n%o.Keys)
+	binary.LittleEndian.PutUint32(command[4:], uint32(len(command)))
+	binary.LittleEndian.PutUint32(command[headerBytes:], n)
 	future := member.Apply(command, time.Minute)
 	must(0, future.Error())
 	if future.Response() != n {
@@ -64,7 +65,7 @@ func load(member *raft.Raft, o order) any {
 		go func() {
 			defer callers.Done()
 			for time.Since(began) < time.Duration(o.DurationMs)*time.Millisecond {
-				write(member, o.First+calls.Add(1)-1)
+				write(member, o, o.First+calls.Add(1)-1)
 			}
 		}()
 	}

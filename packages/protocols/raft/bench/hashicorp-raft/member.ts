@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import { serveLines, turn } from "@coterie/bench";
 import type { StateMachine } from "@coterie/state-machine";
 import type { createRaft, Raft } from "../../src/index.ts";
+import type { Workload } from "./embedded-group.ts";
 
 interface Start {
   readonly do: "start";
@@ -17,7 +18,7 @@ interface Start {
 
 type Order =
   | Start
-  | { readonly do: "load"; readonly callers: number; readonly durationMs: number; readonly first: number }
+  | (Workload & { readonly do: "load"; readonly durationMs: number; readonly first: number })
   | { readonly do: "status" };
 
 const [checkout, protocol] = process.argv.slice(2) as [string, "raft" | "paxos"];
@@ -33,9 +34,9 @@ const { bytes } = await importPackage<typeof import("@coterie/state-machine")>("
 const { keysFromSecret } = await importPackage<typeof import("@coterie/transport")>("transport");
 const factories = await importPackage<Record<"createRaft" | "createPaxos", typeof createRaft>>(protocol);
 
-const keys = 10_000;
-const keyBytes = 8;
-const commandBytes = keyBytes + 100;
+/** A command begins with its key and its length, which have four bytes each. */
+const headerBytes = 8;
+const totalsBytes = 100;
 
 function numberAt(data: Uint8Array, at: number): number {
   return data[at]! | (data[at + 1]! << 8) | (data[at + 2]! << 16) | (data[at + 3]! << 24);
@@ -51,8 +52,8 @@ class Store implements StateMachine<Uint8Array, Uint8Array, number, Uint8Array |
   apply(command: Uint8Array): Uint8Array {
     this.#values.set(numberAt(command, 0), command);
     this.totals.count++;
-    this.totals.sum += numberAt(command, keyBytes);
-    return command.subarray(keyBytes, keyBytes + 4);
+    this.totals.sum += numberAt(command, headerBytes);
+    return command.subarray(headerBytes, headerBytes + 4);
   }
 
   query(key: number): Uint8Array | undefined {
@@ -60,16 +61,16 @@ class Store implements StateMachine<Uint8Array, Uint8Array, number, Uint8Array |
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return [Buffer.from(JSON.stringify(this.totals).padEnd(commandBytes)), ...this.#values.values()];
+    return [Buffer.from(JSON.stringify(this.totals).padEnd(totalsBytes)), ...this.#values.values()];
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const parts: Uint8Array[] = [];
     for await (const chunk of chunks) parts.push(chunk);
     const all = Buffer.concat(parts);
-    this.totals = JSON.parse(all.toString("utf8", 0, commandBytes));
-    for (let at = commandBytes; at < all.length; at += commandBytes)
-      this.#values.set(numberAt(all, at), all.subarray(at, at + commandBytes));
+    this.totals = JSON.parse(all.toString("utf8", 0, totalsBytes));
+    for (let at = totalsBytes; at < all.length; at += numberAt(all, at + 4))
+      this.#values.set(numberAt(all, at), all.subarray(at, at + numberAt(all, at + 4)));
   }
 }
 
@@ -85,10 +86,11 @@ async function start({ id, secret, directory, addresses }: Start): Promise<void>
   member = await create(host, { group: "bench", voters, stateMachine: store, timeoutMs: 60_000 });
 }
 
-async function write(n: number): Promise<void> {
-  const command = Buffer.allocUnsafe(commandBytes).fill(0);
+async function write({ keys, valueBytes }: Workload, n: number): Promise<void> {
+  const command = Buffer.allocUnsafe(headerBytes + valueBytes).fill(0);
   command.writeUInt32LE(n % keys, 0);
-  command.writeUInt32LE(n, keyBytes);
+  command.writeUInt32LE(command.length, 4);
+  command.writeUInt32LE(n, headerBytes);
   if (numberAt(await member.propose(command), 0) !== n) throw new Error(`write ${n} has a wrong result`);
 }
 
@@ -96,5 +98,5 @@ await serveLines((order: Order) => {
   if (order.do === "start") return start(order);
   if (order.do === "status") return { leads: member.status().role === "leader", ...store.totals };
   let next = order.first;
-  return turn(order, () => write(next++));
+  return turn(order, () => write(order, next++));
 });

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-const keys, keyBytes, valueBytes = 10000, 8, 100
+const headerBytes = 8
 
 type contents struct {
 	Values     map[uint32][]byte
@@ -34,7 +34,7 @@ func (s *store) ApplyBatch(entries []*raft.Log) []any {
 		if entry.Type != raft.LogCommand {
 			continue
 		}
-		n := binary.LittleEndian.Uint32(entry.Data[keyBytes:])
+		n := binary.LittleEndian.Uint32(entry.Data[headerBytes:])
 		s.Values[binary.LittleEndian.Uint32(entry.Data)] = entry.Data
 		s.Count++
 		s.Sum += uint64(n)
