@@ -21,7 +21,8 @@ interface Site {
 /** How much a page's words count in the search. Pages with 0 are not indexed. */
 function weightOf({ slug }: Page): number {
   if (/^(readme|api|internals|changelogs)$|\/changelog$/.test(slug)) return 0;
-  if (/\/internals$|^(tools\/|mutants$|writing-tests$|contributing$|architecture$)/.test(slug)) return 0.3;
+  if (/\/internals$|^(tools\/|mutants$|writing-tests$|contributing$|conventions$|architecture$)/.test(slug))
+    return 0.3;
   if (slug.startsWith("api/")) return 0.4;
   return /^(start|guides|concepts|operations|reference)\//.test(slug) ? 1.5 : 1;
 }
@@ -73,7 +74,8 @@ async function homeOf(page: Page, { pages, links, base }: Site): Promise<Content
   const { about, introduction } = excerptOf(pages.find(({ file }) => file === "README.md")!.markdown);
   const { summary } = await from("README.md", about);
   const actions = [
-    { text: "Quick start", slug: "start/quick-start", icon: "right-arrow" },
+    { text: "Compose protocols", slug: "guides/compose", icon: "right-arrow" },
+    { text: "Use services", slug: "start/quick-start", icon: "right-arrow" },
     { text: "What Coterie is for", slug: "start/overview", variant: "secondary" },
     { text: "Choose a package", slug: "start/choosing", variant: "secondary" },
   ].map(({ slug, ...action }) => ({ ...action, link: addressOf(base, slug) }));

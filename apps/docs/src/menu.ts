@@ -19,18 +19,16 @@ const within = (folder: string, names: string): string[] =>
 const contents: readonly Item[] = [
   group(
     "Start",
-    within("start", "overview installation quick-start deployment three-machines choosing comparisons"),
+    within("start", "overview installation choosing quick-start deployment three-machines comparisons"),
   ),
   group(
     "Guides",
+    within("guides", "compose state-machine sharded-bank transactions"),
     within(
       "guides",
       "cron-job background-jobs workflows deploying-changes clients queues locks configuration store",
     ),
-    within(
-      "guides",
-      "shared-list-in-react collaborative-editor durable-objects transactions state-machine compose sharded-bank testing",
-    ),
+    within("guides", "shared-list-in-react collaborative-editor durable-objects testing"),
   ),
   group("Frameworks and hosts", within("guides", "nestjs nextjs pm2 diskless-hosts")),
   group("Concepts", within("concepts", "quorums writes errors leases context glossary")),
@@ -51,9 +49,9 @@ const contents: readonly Item[] = [
   group(
     "Packages",
     "@packages/coterie",
+    group("Protocols", "#protocols"),
     group("Services", "#services"),
     group("Documents", "#documents"),
-    group("Protocols", "#protocols"),
     group("Testing", "#testing"),
     group("Foundation", "#foundation"),
   ),
@@ -70,6 +68,7 @@ const contents: readonly Item[] = [
     "Contributing",
     [
       "contributing",
+      "conventions",
       "writing-tests",
       "releasing",
       "architecture",
