@@ -1,4 +1,13 @@
 // Warms systems up, and measures them in interleaved rounds.
+//
+// 1. The suite puts keys until the store's history is full, and checks that. The store must then discard a revision for each
+//    new one. The discarded revisions are mostly puts, which are smaller than those of workflows.
+// 2. Each system warms up with the row's load until the mean CPU time per call of its last three samples is within 5 % of the
+//    three before them. A lone caller makes at least `loneCalls`. A peer gets half as many, because only one of its processes
+//    must compile code. Coterie's systems in a row get equal warm-ups, of up to 1.5 times that length. If the cost is not level
+//    by then, the suite prints `NOT LEVEL` and continues.
+// 3. The systems take turns in random order, and each caller makes one call after another. With `--short` and 64 callers, a
+//    round lasts 0.6 seconds, after 0.15 seconds that do not count. With one caller, both times are halved.
 import { setTimeout as sleep } from "node:timers/promises";
 import { isLevel, type Load, processorMs, quantile, shuffled, type Turn } from "@coterie/bench";
 import type { System } from "./contenders.ts";
