@@ -199,11 +199,11 @@ function noteContact(s: ReplicationState, progress: Progress, round: number): vo
 export function noteWhetherItCounts(
   s: ReplicationState,
   from: NodeId,
-  { newborn = false }: LeaderMessage<unknown>,
+  { newborn: isUnconfirmed = false }: LeaderMessage<unknown>,
 ): void {
   const progress = s.progress.get(from);
-  if (progress === undefined || progress.isUnconfirmed === newborn) return;
-  if (newborn) resetProgress(s, from);
+  if (progress === undefined || progress.isUnconfirmed === isUnconfirmed) return;
+  if (isUnconfirmed) resetProgress(s, from);
   else {
     // The message may be a late one from the member's earlier disk, so the responses of the unconfirmed disk must not count.
     if (progress.isUnconfirmed) progress.round = 0;
