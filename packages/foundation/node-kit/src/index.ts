@@ -4,7 +4,15 @@ export { asRunningWork, reserveShare, withoutContext } from "#context";
 export { type Closable, closable } from "./closable.ts";
 export type { Core, Effect, Persist, Send } from "./core.ts";
 export { type Driver, type DriverParts, type DrivingHost, drive } from "./driver.ts";
-export * from "./errors.ts";
+export {
+  BusyError,
+  errorText,
+  type FailureOptions,
+  InvariantError,
+  invariant,
+  StoppedError,
+  TimeoutError,
+} from "./errors.ts";
 export type { Host } from "./host/host.ts";
 export { nextOpening, type Opening } from "./host/opening.ts";
 export { processIdOf } from "./host/process-id.ts";
@@ -19,7 +27,14 @@ export {
   reportRepair,
   type Scrub,
 } from "./monitoring/health.ts";
-export * from "./monitoring/log.ts";
+export {
+  fieldsOfError,
+  type Log,
+  type LogFields,
+  type Logger,
+  type LogLevel,
+  openLog,
+} from "./monitoring/log.ts";
 export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./monitoring/metrics.ts";
 export { allowingForLinks, LateAnswers } from "./network/late-answers.ts";
 export { checkNode } from "./node-version.ts";

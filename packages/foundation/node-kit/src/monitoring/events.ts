@@ -20,6 +20,7 @@ export class ListenerError extends Error {
 /**
  * Calls an application's function in the empty context. If it throws or rejects, the other listeners and the node continue.
  * Node.js then emits a process warning, a `ListenerError` with the error as its cause. A browser reports an uncaught error.
+ * @internal
  */
 export function guarded(about: string, act: () => void): void {
   try {

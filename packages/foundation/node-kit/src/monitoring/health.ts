@@ -31,6 +31,7 @@ export interface Health {
 /**
  * The option `extent` for a journal on this host. A copied folder is accepted as it is, because its files may have been copied at
  * different times.
+ * @internal
  */
 export function journalExtent(host: {
   readonly health?: Health;
@@ -40,7 +41,10 @@ export function journalExtent(host: {
   return host.health && (host.restoredAt === host.epoch ? "reset" : "check");
 }
 
-/** Returns the listener for `openMirroredFile`, which reports damage only after it has repaired it. */
+/**
+ * Returns the listener for `openMirroredFile`, which reports damage only after it has repaired it.
+ * @internal
+ */
 export function reportRepair(id: string, health: Health | undefined): (damage: string) => void {
   return (damage) => {
     health?.damaged(`Node ${id} has found damaged data in its folder: ${damage}`);
@@ -48,6 +52,7 @@ export function reportRepair(id: string, health: Health | undefined): (damage: s
   };
 }
 
+/** @internal */
 export interface HealthParts {
   readonly clock: Clock;
   readonly warn: (text: string) => void;
@@ -62,7 +67,10 @@ const restFactor = 20;
 /** Shorter pauses are added up, because a timer for each small step would cost more than the step. */
 const pauseMsMin = 5;
 
-/** The `Health` of one node. The real host has one. Pass one to `withHost` to give a simulated host the same behavior. */
+/**
+ * The `Health` of one node. The real host has one. Pass one to `withHost` to give a simulated host the same behavior.
+ * @internal
+ */
 export class NodeHealth implements Health, Disposable {
   readonly #clock: Clock;
   readonly #warn: (text: string) => void;

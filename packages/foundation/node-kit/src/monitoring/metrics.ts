@@ -1,7 +1,10 @@
 /** Returns the current values of named counters and gauges. */
 export type MetricsSource = () => Readonly<Record<string, number>>;
 
-/** The metrics of everything that runs on a host, with uniform names: `transport_dropped_outbox_full`. */
+/**
+ * The metrics of everything that runs on a host, with uniform names: `transport_dropped_outbox_full`.
+ * @internal
+ */
 export class MetricsRegistry {
   readonly #sources: Map<string, MetricsSource> = new Map();
 
@@ -21,10 +24,16 @@ export class MetricsRegistry {
   }
 }
 
-/** @deprecated Use `MetricsRegistry`. */
+/**
+ * @deprecated Use `MetricsRegistry`.
+ * @internal
+ */
 export class MetricsBoard extends MetricsRegistry {}
 
-/** `gossip:map` and `droppedOutboxFull` become `gossip_map` and `dropped_outbox_full`. */
+/**
+ * `gossip:map` and `droppedOutboxFull` become `gossip_map` and `dropped_outbox_full`.
+ * @internal
+ */
 export function snakeCase(name: string): string {
   return name
     .replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)

@@ -1,14 +1,20 @@
 import { systemClock } from "../time/system-clock.ts";
 import { sleep } from "../time/time-limits.ts";
 
-/** A connection of `node:sqlite` or `better-sqlite3`. */
+/**
+ * A connection of `node:sqlite` or `better-sqlite3`.
+ * @internal
+ */
 export interface SqliteConnection {
   prepare(sql: string): { all(): unknown[] };
 }
 
 const pauseMsMax = 25;
 
-/** Whether SQLite has refused a statement because another connection holds a lock. */
+/**
+ * Whether SQLite has refused a statement because another connection holds a lock.
+ * @internal
+ */
 export function isSqliteLocked(error: unknown): boolean {
   return /database is locked/.test((error as Error | undefined)?.message ?? "");
 }
@@ -27,6 +33,7 @@ function setBusyTimeout(connection: SqliteConnection, ms: number): void {
  * Calls `act` at once, and again while another connection holds a lock that `act` needs. SQLite's own busy timeout would block
  * the event loop, so it is off during each call. `act` must be synchronous, and safe to repeat. Throws the driver's error after
  * `timeoutMs`, which is the connection's busy timeout by default.
+ * @internal
  */
 export async function retryWhileSqliteIsLocked<Value>(
   connection: SqliteConnection,

@@ -6,7 +6,10 @@ import { TimeoutError } from "../errors.ts";
 /** The longest pause between two tries. */
 const retryMs = 100;
 
-/** Resolves at this time on the clock. Rejects with the signal's reason as soon as the signal is aborted. */
+/**
+ * Resolves at this time on the clock. Rejects with the signal's reason as soon as the signal is aborted.
+ * @internal
+ */
 export function sleepUntil(clock: Clock, at: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const abort = (): void => {
@@ -30,19 +33,26 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
 /**
  * Waits for work that cannot be interrupted, by default without a time limit. Rejects with the signal's reason, or with the
  * error of `timedOut`. In both cases the work continues.
+ * @internal
  */
 export function within<T>(clock: Clock, work: Promise<T>, wait: Wait, timedOut: () => unknown): Promise<T> {
   return raceUntil(clock, work, clock.now() + (wait.timeoutMs ?? Infinity), wait.signal, timedOut);
 }
 
-/** Like `within`, but resolves with whether the work has ended. Never rejects, even if the work does. */
+/**
+ * Like `within`, but resolves with whether the work has ended. Never rejects, even if the work does.
+ * @internal
+ */
 export async function endsWithin(clock: Clock, work: Promise<unknown>, wait: Wait): Promise<boolean> {
   let hasEnded = false;
   const end = (): boolean => (hasEnded = true);
   return within(clock, work.then(end, end), wait, () => {}).catch(() => hasEnded);
 }
 
-/** Like `within`, but starts the work with a signal that is aborted at the time limit. The work may ignore that signal. */
+/**
+ * Like `within`, but starts the work with a signal that is aborted at the time limit. The work may ignore that signal.
+ * @internal
+ */
 export async function withTimeLimit<T>(
   clock: Clock,
   timeoutMs: number,
@@ -80,7 +90,10 @@ async function raceUntil<T>(
   }
 }
 
-/** The time limit and the signal of a call that has several steps. */
+/**
+ * The time limit and the signal of a call that has several steps.
+ * @internal
+ */
 export class Deadline {
   readonly clock: Clock;
   /** The time for the whole call. */

@@ -10,7 +10,10 @@ export interface WaitFailures {
   readonly renewedUntil?: ((id: number) => number) | undefined;
 }
 
-/** @deprecated Use `WaitFailures`. */
+/**
+ * @deprecated Use `WaitFailures`.
+ * @internal
+ */
 export type Without = WaitFailures;
 
 interface Waiter<Answer> {

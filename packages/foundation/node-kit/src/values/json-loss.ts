@@ -1,5 +1,6 @@
 const depthMax = 200;
 
+/** @internal */
 export interface JsonLossOptions {
   /** Accepts an object with `toJSON`, such as a `Date`, if JSON keeps what this method returns. Default: false. */
   readonly allowsToJson?: boolean;
@@ -9,7 +10,10 @@ export interface JsonLossOptions {
   readonly checksKeys?: boolean;
 }
 
-/** Describes the first value that JSON would lose or change, such as `NaN at items.0.price`. Undefined if there is none. */
+/**
+ * Describes the first value that JSON would lose or change, such as `NaN at items.0.price`. Undefined if there is none.
+ * @internal
+ */
 export function findJsonLoss(value: unknown, options: JsonLossOptions = {}): string | undefined {
   const loss = lossOf(value, 0, options);
   if (loss === undefined) return undefined;

@@ -52,7 +52,10 @@ type Named<Key, Fault> = Fault extends "a function" | "a symbol"
   ? `${string extends Key ? "a property" : Key & (string | number)} is ${Fault}`
   : Fault;
 
-/** The default of the second parameter of `Storable`. */
+/**
+ * The default of the second parameter of `Storable`.
+ * @internal
+ */
 export interface NoFaults {
   readonly found: { readonly fault?: never };
 }
