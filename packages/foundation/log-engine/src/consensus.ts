@@ -1,4 +1,4 @@
-import type { Closable, NodeId, Wait } from "@coterie/host";
+import type { NodeId, Wait } from "@coterie/host";
 import type { Log } from "./core/log.ts";
 import type { Members } from "./core/members.ts";
 import type { LogEvents, LogStatus, ReplicatedLog } from "./replicated-log.ts";
@@ -197,8 +197,9 @@ export interface Consensus<Command, Result, Query, Answer>
 
 /** A member as `createRaft`, `createPaxos` and `createZab` return it. Only the library creates a handle, and a release may add to it. */
 export interface ConsensusHandle<Command, Result, Query, Answer>
-  extends Consensus<Command, Result, Query, Answer>,
-    Closable {
+  extends Consensus<Command, Result, Query, Answer> {
+  /** Disposes of the handle, as `using` does. A second call has no further effect. */
+  close(): Promise<void>;
   /**
    * Adds a running node, waits while it catches up, and makes it a voter. Also brings back a voter that has lost its disk or has a
    * new address. Call it on any member. It can be repeated, several calls can run at once, and it continues under a new leader.

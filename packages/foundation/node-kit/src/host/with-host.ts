@@ -4,21 +4,15 @@ import type { Host } from "./host.ts";
 
 /**
  * Returns a host with some members replaced. All other members, including optional ones, come from the original host, so a
- * wrapper cannot omit any by mistake. `changes` may have getters and may be an instance of a class.
+ * wrapper cannot omit any by mistake. `changes` may have getters and may be an instance of a class. The result has `close` only
+ * if the original does.
  */
-export function withHost(host: Host & Closable, changes: Partial<Host>): Host & Closable;
-export function withHost(host: Host, changes: Partial<Host>): Host;
-export function withHost(host: Host, changes: Partial<Host>): Host {
+export function withHost(host: Host, changes: Partial<Host>): Host & Closable {
   return withMembers(host, changes);
 }
 
 /** Returns a transport with some members replaced. */
-export function withTransport(
-  transport: Transport & Closable,
-  changes: Partial<Transport>,
-): Transport & Closable;
-export function withTransport(transport: Transport, changes: Partial<Transport>): Transport;
-export function withTransport(transport: Transport, changes: Partial<Transport>): Transport {
+export function withTransport(transport: Transport, changes: Partial<Transport>): Transport & Closable {
   return withMembers(transport, changes);
 }
 

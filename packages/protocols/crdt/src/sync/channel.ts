@@ -28,8 +28,12 @@ export interface SyncHost {
 
 /** A handle that a program without `using` can close. */
 export interface Closable {
-  /** Disposes of the handle, as `using` does. A second call has no further effect. */
-  close(): Promise<void>;
+  /**
+   * `close(): Promise<void>` disposes of the handle, as `using` does. A second call has no further effect. A factory's result
+   * always has it. It is optional so that the same variable can hold your own wrapper, which may lack it.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: no other type lets a program call an optional member without a check.
+  close?: any;
 }
 
 /** Throws if the first argument of `call` cannot be a host. */

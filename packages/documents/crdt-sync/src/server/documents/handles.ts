@@ -1,6 +1,5 @@
 import type { Document, Schema, Text } from "@coterie/crdt";
 import {
-  type Closable,
   closable,
   errorText,
   type Host,
@@ -34,7 +33,7 @@ export type ContentOf<Option> = Option extends (name: string) => infer Kind
  * and must not keep that object or its parts, because a failed write replaces them. Calls throw `StoppedError` once the handle
  * or the server is closed, and `DocumentDeletedError` once the document is deleted.
  */
-export interface DocumentHandle<C extends Content = Content> extends Closable, Disposable, AsyncDisposable {
+export interface DocumentHandle<C extends Content = Content> extends Disposable, AsyncDisposable {
   /** Returns the result of `select` for this server's copy, which includes changes that are not on disk yet. */
   read<T>(select: (root: RootOf<C>) => T): T;
   /**
@@ -44,6 +43,8 @@ export interface DocumentHandle<C extends Content = Content> extends Closable, D
   change<T>(edit: (root: RootOf<C>) => T, wait?: Wait): Promise<T>;
   /** Calls `listener` after one or more changes from any source. Returns a function that removes the listener. */
   onChange(listener: () => unknown): () => void;
+  /** Disposes of the handle, as `using` does. A second call has no further effect. */
+  close(): Promise<void>;
 }
 
 /** Opens documents for the server's own program. The result of `serveDocuments` has this method. */
