@@ -33,7 +33,7 @@ export interface ZmqTransportOptions extends OutboxOptions {
   readonly listen: string;
   /** The address at which peers reach this node. Required if it listens on all interfaces. Default: `listen`. */
   readonly advertise?: string;
-  /** The most peers at a time. Those of `connect` and `suggest` count only if you set it, and not while they are absent. Default: 4,096. */
+  /** The most peers. Peers from `connect` and `suggest` count only if you set this option, and only while connected or connecting. Default: 4,096. */
   readonly peersMax?: number;
   /** How long closing the transport may wait for accepted messages to be sent. Default: 1,000 ms. */
   readonly lingerMs?: number;
