@@ -13,10 +13,13 @@ const framesMax = 10;
 /** The start of a frame, and the folders of its file. */
 const folders = /^(\s*at (?:async )?(?:.*? \((?=.*\)$))?)(.*[\\/])/;
 
-/** A dependency keeps its path from `node_modules` on, by which `ambient.ts` recognizes it. */
+/** `ambient.ts` recognizes these libraries by their folders, wherever they are installed. */
+const recognized = /[\\/](croner|lodash)[\\/]/;
+
+/** A dependency keeps its path from `node_modules` on. */
 function withoutFolders(frame: string): string {
   return frame.replace(folders, (_, start: string, path: string) => {
-    const at = path.lastIndexOf("node_modules");
+    const at = path.includes("node_modules") ? path.lastIndexOf("node_modules") : path.search(recognized);
     return at < 0 ? start : start + path.slice(at).replaceAll("\\", "/");
   });
 }

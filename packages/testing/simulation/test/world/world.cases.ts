@@ -90,6 +90,11 @@ test("a stack in a world depends on neither the folder nor the runner, and is co
   );
 });
 
+test("croner gets its constant date outside node_modules too", async (t) => {
+  const read = runInThisContext("() => new Date()", { filename: "/vendor/croner/index.js" }) as () => Date;
+  await world({ start: () => void t.is(read().getTime(), 0) }).run(1);
+});
+
 test("every microtask of an event runs before the next event", async (t) => {
   const order: string[] = [];
   const w = new World({
