@@ -165,7 +165,7 @@ export class DrillScript implements Script<Process, Call> {
       Object.assign(call, { outcome: "ok", output, completedAt: world.now });
     } catch (error) {
       Object.assign(call, { outcome: outcomeOf(input, error), completedAt: world.now });
-      if (isJudged && !this.#mayFail(op, call.invokedAt, error as Error))
+      if (isJudged && !this.#mayFail(id, op, call.invokedAt, error as Error))
         this.#violate("call failed", `${text}: ${error}`);
     }
     const [tookMs, pauseMs] = [Math.round(world.now - call.invokedAt), this.#pauseMs(id, op, call.invokedAt)];
@@ -191,8 +191,11 @@ export class DrillScript implements Script<Process, Call> {
     return isForwarded && mayFail.includes("forwarded writes") && begunAt < this.#faultAt + leaderMs;
   }
 
-  #mayFail(op: Call["op"], begunAt: number, { name, mayCommit }: Error & { mayCommit?: boolean }): boolean {
-    if (name === "LeaseLostError") return op === "lease" && this.#cost.mayFail.includes("short leases");
+  #mayFail(id: NodeId, op: Call["op"], begunAt: number, error: Error & { mayCommit?: boolean }): boolean {
+    const { name, mayCommit } = error;
+    // The workload's lease outlasts the pause that a follower may cause.
+    if (name === "LeaseLostError")
+      return op === "lease" && this.#cost.mayFail.includes("short leases") && !this.#bystanders.includes(id);
     const isUnknown = mayCommit === true && ["TimeoutError", "OutcomeUnknownError"].includes(name);
     return isUnknown && this.#mayBeLost(op, begunAt);
   }
@@ -210,7 +213,7 @@ export class DrillScript implements Script<Process, Call> {
       return await act();
     } catch (error) {
       this.#note(`${name} has failed on ${host.id}: ${error}`);
-      if (this.#mayFail("put", begunAt, error as Error)) hosts.pop();
+      if (this.#mayFail(host.id, "put", begunAt, error as Error)) hosts.pop();
       throw error;
     }
   }
