@@ -7,6 +7,7 @@ import {
   wideAreaNetwork,
   wideAreaSettings,
 } from "@coterie/simulation";
+import { play } from "@coterie/test-support/drills/drill";
 import { Deployment, Violation } from "./deployed/deployment.ts";
 import { excuses } from "./deployed/excuses.ts";
 import type { Process } from "./deployed/processes.ts";
@@ -38,18 +39,11 @@ export const suite: Suite<Process> = {
       history: [],
       world: { ...options, start: (host) => deployment.boot(host) },
       async run(stage) {
-        const { world } = stage;
         deployment = new Deployment(stage, plan.settings as DeployedSettings, plan.nodes, []);
         using _ = deployment.cleanup;
-        let isOver = false;
-        world.at(0, async () => {
-          await live(deployment, plan).catch((error: Error) =>
-            stage.violate(error instanceof Violation ? error.kind : "unexpected error", error.message),
-          );
-          isOver = true;
-        });
-        await world.run(600_000, () => stage.stop() || isOver);
-        if (!isOver) stage.violate("no progress", "a call has never ended");
+        const fail = (error: Error): void =>
+          stage.violate(error instanceof Violation ? error.kind : "unexpected error", error.message);
+        await play(stage, () => live(deployment, plan).catch(fail), 600_000);
       },
     };
   },

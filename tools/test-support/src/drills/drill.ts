@@ -67,13 +67,17 @@ export async function until(
 }
 
 /** Runs the world until `script` has ended. */
-export async function play(stage: Stage<unknown>, script: () => Promise<void>): Promise<void> {
+export async function play(
+  stage: Stage<unknown>,
+  script: () => Promise<void>,
+  withinMs = 180_000,
+): Promise<void> {
   let isOver = false;
   stage.world.at(0, async () => {
     await script().catch((error: unknown) => stage.violate("drill failed", String(error)));
     isOver = true;
   });
-  if (!(await stage.world.until(() => stage.stop() || isOver, 180_000)))
+  if (!(await stage.world.until(() => stage.stop() || isOver, withinMs)))
     stage.violate("no progress", "a call has never ended");
 }
 

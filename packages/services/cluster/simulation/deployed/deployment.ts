@@ -145,7 +145,7 @@ export class Deployment implements Environment {
   /** Enters an attempt of a job or a step in the ledger, and runs it. */
   async track<Value>(process: Process, effect: Effect, act: () => Promise<Value>): Promise<Value> {
     const { world } = this;
-    const attempt: Attempt = { ...effect, process, from: world.now };
+    const attempt: Attempt = { ...effect, machine: process.host.id, from: world.now };
     this.note(process.host.id, `runs ${effect.name} with the key ${effect.key}`);
     const wrong = this.ledger.record(attempt);
     if (wrong) this.stage.violate("repeated effect", wrong);

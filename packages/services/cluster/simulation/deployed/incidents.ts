@@ -99,9 +99,8 @@ export const incidents = {
     await deployment.sleep(random.between(500, 8_000));
     deployment.bucket.fault = undefined;
   },
-  async "move the leaders"(deployment, id, random) {
-    await deployment.on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership());
-  },
+  "move the leaders": (deployment, id, random) =>
+    deployment.on(pick(random, [id, "admin"]), ({ cluster }) => cluster.transferLeadership()),
   "take a backup file": (deployment, id, random) => takeFile(deployment, pick(random, [id, "admin"])),
   "use a token": (deployment, _, random) => useToken(deployment, pick(random, ["keep", "revoke"] as const)),
   "lose data": (deployment, id, random) =>
@@ -133,7 +132,7 @@ export const incidents = {
       }
     });
   },
-} satisfies Record<string, (deployment: Deployment, id: NodeId, random: Random) => Promise<void>>;
+} satisfies Record<string, (deployment: Deployment, id: NodeId, random: Random) => Promise<unknown>>;
 
 export interface Incident {
   readonly op: keyof typeof incidents;

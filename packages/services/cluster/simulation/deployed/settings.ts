@@ -110,6 +110,5 @@ export const isWorker = ({ workers }: DeployedSettings, id: string): boolean =>
 
 /** Machines that may join the cluster. */
 export const spares: readonly string[] = ["s1", "s2"];
-/** Machines on which a backup is restored. */
-export const heirs: readonly string[] = ["r1", "r2"];
-export const otherMachines: readonly string[] = [...spares, "s3", ...heirs, ...Object.keys(clients)];
+/** Backups are restored on `r1` and `r2`. */
+export const otherMachines: readonly string[] = [...spares, "s3", "r1", "r2", ...Object.keys(clients)];

@@ -2,7 +2,6 @@
 import type { NodeId } from "@coterie/host";
 import type { Stage } from "@coterie/simulation";
 import type { WindowName } from "./excuses.ts";
-import type { Process } from "./processes.ts";
 
 /** The default lease of locks, of jobs and of a client's objects. */
 export const leaseMs = 10_000;
@@ -28,10 +27,10 @@ export const isFaultError: (error: unknown) => boolean = ofClass(
 type Scope = (id: NodeId, error?: Error) => boolean;
 
 export class Windows {
-  readonly #stage: Stage<Process>;
+  readonly #stage: Stage<unknown>;
   readonly #all: { name: WindowName; scope: Scope; from: number; to: number }[] = [];
 
-  constructor(stage: Stage<Process>) {
+  constructor(stage: Stage<unknown>) {
     this.#stage = stage;
   }
 

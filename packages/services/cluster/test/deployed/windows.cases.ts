@@ -24,8 +24,7 @@ test("windows: a call may fail only if it overlaps a window, and is in its scope
 
 test("windows: only an attempt that overlaps a window may repeat, and only with its key", (t) => {
   const { ledger } = rules();
-  const run = (from, key = "k") =>
-    ledger.record({ name: "job", key, process: { host: { id: "n1" } }, from, to: from + 100 });
+  const run = (from, key = "k") => ledger.record({ name: "job", key, machine: "n1", from, to: from + 100 });
   t.is(run(1_000), undefined);
   t.regex(run(11_000), /runs again/);
   t.is(run(12_000), undefined);
