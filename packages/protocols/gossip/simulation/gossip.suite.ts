@@ -36,7 +36,9 @@ export const suite: Suite<Member, Call> = {
     // With 1, gossip is often lost, and syncs must make up for it.
     retransmitMult: [4, 1],
     detector: ["swim", "phi"],
+    crashGraceMs: ["off", 0, 300],
   },
+  hints: true,
   node: (host, _, drawn) => {
     const forgets = drawn.forgetful === true;
     return new Member(host, createMembership(forgets ? forgetful(host) : host, options(drawn)), forgets);
@@ -67,11 +69,12 @@ export const suite: Suite<Member, Call> = {
   },
 };
 
-function options({ retransmitMult, detector }: Settings): MembershipOptions {
+function options({ retransmitMult, detector, crashGraceMs }: Settings): MembershipOptions {
   return {
     seeds,
     settings: { ...settings, retransmitMult: Number(retransmitMult) },
     detector: detector === "phi" ? "phi" : "swim",
+    ...(typeof crashGraceMs === "number" && { crashGraceMs }),
   };
 }
 

@@ -42,6 +42,11 @@ export interface MembershipOptions {
    * `phi` (phi accrual) continuously pings a few neighbors and adapts to the timing of their replies. Default: `swim`.
    */
   readonly detector?: "swim" | "phi";
+  /**
+   * Turns on quick detection of crashes. A member whose address has refused connections for this long is probed, and fails if it
+   * does not reply. Default: Infinity, which turns it off.
+   */
+  readonly crashGraceMs?: number;
 }
 
 export const membershipTable: OptionTable<MembershipOptions> = {
@@ -52,6 +57,7 @@ export const membershipTable: OptionTable<MembershipOptions> = {
   settings: { default: {} },
   metadata: { default: {} },
   detector: { default: "swim", oneOf: ["swim", "phi"] },
+  crashGraceMs: { default: Number.POSITIVE_INFINITY, min: 0, max: Number.POSITIVE_INFINITY },
 };
 
 const noLimit = Number.POSITIVE_INFINITY;

@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import type { CrashChecks } from "./crash-checks.ts";
 import type { DetectorContext } from "./failure-detector.ts";
 
 /** A probe of `target` on behalf of `asker`. */
@@ -21,8 +22,10 @@ export class ProbeRelays {
   readonly #open = new Map<number, Relay>();
   /** Relayed probes whose asker got a `nack`. If the target still replies, the reply is forwarded. */
   readonly #late = new Map<number, Relay>();
+  readonly #crashes: CrashChecks | undefined;
 
-  constructor(context: DetectorContext, timeoutMs: number) {
+  constructor(context: DetectorContext, timeoutMs: number, crashes?: CrashChecks) {
+    this.#crashes = crashes;
     this.#context = context;
     this.#timeoutMs = timeoutMs;
   }
@@ -35,7 +38,7 @@ export class ProbeRelays {
 
   requested(asker: NodeId, sequence: number, target: NodeId, now: number): void {
     if (!this.#context.isInService(target) || this.#open.size >= relaysMax)
-      return this.#context.send(asker, { $case: "nack", value: { sequence } });
+      return this.#nack({ asker, sequence, target }, now);
     const own = this.#context.sequence();
     this.#open.set(own, { asker, sequence, target, nackAt: now + this.#timeoutMs });
     this.#context.send(target, { $case: "ping", value: { sequence: own, introduce: false } });
@@ -58,8 +61,13 @@ export class ProbeRelays {
       this.#late.set(own, relay);
       const [oldest] = this.#late.keys();
       if (this.#late.size > relaysMax && oldest !== undefined) this.#late.delete(oldest);
-      this.#context.send(relay.asker, { $case: "nack", value: { sequence: relay.sequence } });
+      this.#nack(relay, now);
     }
+  }
+
+  #nack({ asker, sequence, target }: Omit<Relay, "nackAt">, now: number): void {
+    const value = this.#crashes?.confirms(target, now) ? { sequence, refused: true } : { sequence };
+    this.#context.send(asker, { $case: "nack", value });
   }
 
   postpone(ms: number): void {
