@@ -21,7 +21,7 @@ const secret = "5b0f7c1e9a3d48629c7e1f04b8a6d2357e9c0a1b";
  */
 export async function idle(bench: Bench): Promise<void> {
   const named = bench.args.map(Number).filter((size) => size > 1);
-  const usual = bench.args.includes("short") ? [10] : [10, 60];
+  const usual = bench.args.includes("short") ? [10] : [10, 40];
   for (const size of named.length > 0 ? named : usual) await measure(bench, size);
 }
 

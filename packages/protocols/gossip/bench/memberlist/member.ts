@@ -1,4 +1,4 @@
-// One of our members. It takes the same orders as main.go.
+// One of our members. It takes the same orders as main.go. Its argument, if any, is `crashGraceMs`.
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { serveLines } from "@coterie/bench";
@@ -38,7 +38,10 @@ async function start({ id, secret, directory, port, seeds }: Start): Promise<voi
   // The proxy that counts the bytes is in this process, so that it dies and freezes with the member.
   const proxy = createServer({ noDelay: true }, (client) => forward(client, inner, traffic));
   await once(proxy.listen(port, "127.0.0.1"), "listening");
-  members = createMembership(host, { seeds: seeds.map(address) });
+  members = createMembership(host, {
+    seeds: seeds.map(address),
+    crashGraceMs: Number(process.argv[2] ?? "Infinity"),
+  });
   members.on("failed", (member) => see(`failed ${member.id}`));
   members.on("updated", (member) => see(`news ${member.metadata.news}`));
 }
