@@ -24,7 +24,7 @@ const waitsForWork: readonly Call["op"][] = ["lock", "append", "run", "workflow"
 const writesToStore: readonly Call["op"][] = ["put", "set", "pair", "erase", "lease", "watch", "message"];
 /** The store's default timeout, and a second for a client to hear of it. */
 const forwardedMs = 11_000;
-const isVerbose: boolean = process.env["DRILL_LOG"] !== undefined;
+const isVerbose: boolean = process.env.DRILL_LOG !== undefined;
 
 /** One drill of a cluster. Each node and one client make calls, and run jobs and objects. */
 export class DrillScript implements Script<Process, Call> {
@@ -131,7 +131,7 @@ export class DrillScript implements Script<Process, Call> {
     const groups = this.#nodes.flatMap((id) => Object.values(world.node(id)!.cluster.status().groups));
     const leaders = groups.map(({ leader }) => leader!);
     const followers = this.#nodes.filter((id) => !leaders.includes(id));
-    const gateways = this.#nodes.filter((id) => world.node(id)!.cluster.metrics()["gateway_clients"]);
+    const gateways = this.#nodes.filter((id) => world.node(id)!.cluster.metrics().gateway_clients);
     const place = at === "follower" && followers.length === 0 ? "leader" : at;
     const victim = pick(
       this.#random,

@@ -4,7 +4,7 @@ import { suite as plain } from "../../simulation/drills.suite.ts";
 import { suite as sharded } from "../../simulation/drills-shards.suite.ts";
 
 for (const suite of [plain, sharded])
-  for (const fault of suite.settings!["fault"]!)
+  for (const fault of suite.settings!.fault!)
     test.serial(`${suite.name}: a leader's ${fault} costs only what the manual says`, async (t) => {
       const plan = drawPlan({ ...suite, settings: { ...suite.settings, fault: [fault], at: ["leader"] } }, 1);
       const report = await simulate({ ...suite, plan, twice: false });

@@ -6,7 +6,9 @@ import { LimitExceededError } from "../../errors.ts";
 import { type Causal, slicesOf } from "../../kernel/causal.ts";
 import { joinDeltas } from "../../kernel/collect.ts";
 import type { Entry } from "../entries/entry.ts";
-import type { Deltas } from "./lattices.ts";
+
+/** The deltas of one change, with their entries. */
+export type Deltas = readonly (readonly [Entry, Causal<unknown>])[];
 
 const BATCH_GAPS_MAX = 128;
 

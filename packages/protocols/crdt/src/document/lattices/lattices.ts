@@ -14,14 +14,13 @@ import { Entry, visit, visitInOrder } from "../entries/entry.ts";
 import { UnknownPartError } from "../entries/key-lookup.ts";
 import { KeyReader } from "../entries/key-reader.ts";
 import type { Shape } from "../schema/shape.ts";
-import { addToBatch, changesOf } from "./batches.ts";
+import { addToBatch, changesOf, type Deltas } from "./batches.ts";
 import { SharedContext } from "./shared-context.ts";
 
 /** Maximum number of events that are compared one by one. */
 const FEW = 8;
 
-/** The deltas of one change, with their entries. */
-export type Deltas = readonly (readonly [Entry, Causal<unknown>])[];
+export type { Deltas };
 
 /** The complete state of another replica's lattices. */
 export interface ForeignLattices {
