@@ -23,9 +23,7 @@ const warningsMax = 100;
  * so that nodes added later are found. `warn` is called once for each seed that cannot be looked up, and once for each entry
  * of a file that cannot be used.
  */
-export function withSeedLookup(host: Host & Closable, warn: (problem: string) => void): Host & Closable;
-export function withSeedLookup(host: Host, warn: (problem: string) => void): Host;
-export function withSeedLookup(host: Host, warn: (problem: string) => void): Host {
+export function withSeedLookup(host: Host, warn: (problem: string) => void): Host & Closable {
   requireHost("withSeedLookup", host);
   const { transport } = host;
   const discovered = new Map<NodeId, string>();
