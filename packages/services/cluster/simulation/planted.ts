@@ -115,3 +115,79 @@ export const planted: readonly PlantedBug[] = [
     "[own]",
   ),
 ];
+
+const takeBack = (...parts: Parameters<typeof bug>): PlantedBug => ({ ...bug(...parts), suite: "deployed" });
+
+/** Mended faults that drawn worlds need not find. deployed.trial.ts plants those that a saved plan finds. */
+export const notFoundYet: readonly PlantedBug[] = [
+  takeBack(
+    "call-over-a-cut-link",
+    "Calls of objects take no detour around a cut link.",
+    "objects/src/node/calls/routes.ts",
+    "others = isSilent(route, now) ?",
+    "others = false ?",
+  ),
+  takeBack(
+    "duplicated-hold",
+    "A duplicated request replaces the cut of a backup.",
+    "cluster/src/backup/cuts/cut-server.ts",
+    "this.#hold(request), { once: true }",
+    "this.#hold(request)",
+  ),
+  takeBack(
+    "removal-of-the-gateway",
+    "A repeated removal fails, because the node is no longer a member.",
+    "cluster/src/node/members/removal.ts",
+    " && !Object.hasOwn(this.#parts.leaving(), id))",
+    ")",
+  ),
+  takeBack(
+    "vote-for-an-empty-learner",
+    "A restarted leader gives a vote to a learner that has no entries.",
+    "cluster/src/node/members/member-keeper.ts",
+    "commitIndex, membersIndex);",
+    "commitIndex);",
+  ),
+  takeBack(
+    "quota-during-replay",
+    "The former size of a service that replays its log lowers the other service's limit.",
+    "cluster/src/node/quota/quota-keeper.ts",
+    "[...this.#behind.keys()].some((one) => one !== name)",
+    "false",
+  ),
+  takeBack(
+    "timer-after-closing",
+    "A duty whose task comes back has two timers, and closing cancels only one.",
+    "../foundation/service-blocks/src/leader-duty.ts",
+    "this.#changes++",
+    "this.#changes = task?.id",
+  ),
+  takeBack(
+    "snapshot-before-backup",
+    "An early snapshot discards entries that the backup needs.",
+    "cluster/src/node/open-services.ts",
+    "if (backup) committedLogOf",
+    "if (false) committedLogOf",
+  ),
+  takeBack(
+    "origin-on-a-full-disk",
+    "A write of the node's origin does not wait for room on the disk.",
+    "cluster/src/node/founding/origin.ts",
+    "diskRoomOf(host)?.patient(host.disk, host.failed) ?? host.disk",
+    "host.disk",
+  ),
+  takeBack(
+    "edit-before-power-failure",
+    "The workload confirms an edit before it is on the disk.",
+    "cluster/simulation/workload/application.ts",
+    'documents.export({ names: ["notes"], ...wait })',
+    "[]",
+  ),
+  takeBack(
+    "restart-during-backup",
+    "The checker does not let a backup file fail when its sender restarts.",
+    "cluster/simulation/deployed/incidents.ts",
+    '"take a backup file": "ClusterBackupError",',
+    "",
+  ),
+];

@@ -1,6 +1,9 @@
 // Replays the plans in which the suite `deployed` has once failed, and shows that it reaches its rare cases.
+import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { parsePlan, simulate } from "@coterie/simulation";
+import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../../simulation/deployed.suite.ts";
 import { calmPlan } from "../support/deployed-plans.ts";
@@ -12,6 +15,32 @@ for (const name of readdirSync(folder))
     const plan = parsePlan(readFileSync(new URL(name, folder), "utf8"), name);
     const report = await simulate({ ...suite, plan: plan as never });
     t.true(report.ok, report.story);
+    // The storm lets any backup file fail, but duplicates alone must not break one off.
+    if (name === "duplicates-during-backups.json") t.false(report.exceptions.has("refused-incident"));
+  });
+
+const simulator = fileURLToPath(new URL("../../../../../tools/simulate/src/main.ts", import.meta.url));
+
+// If a change of timing leads a plan past its fault, aim its steps again.
+for (const [name, bug, kind, symptom] of [
+  ["steps-over-a-cut-link", "call-over-a-cut-link", "no end of work", /workflow \d+ did not end/],
+  ["snapshot-after-first-copy", "snapshot-before-backup", "backup", /has a gap that ends/],
+  ["first-edit-on-a-full-disk", "origin-on-a-full-disk", "stop on a full disk", /cluster\/origin/],
+  ["edit-before-power-failure", "edit-before-power-failure", "audit", /taken effect 0 times/],
+  ["crash-of-a-backups-sender", "restart-during-backup", "unexpected error", /has not sent its copy/],
+] as const)
+  test.serial(`the plan ${name} finds the bug ${bug}`, (t) => {
+    const replay = ["--replay", fileURLToPath(new URL(`${name}.json`, folder)), "--plant", bug];
+    const output = ["--no-shrink", "--json", "--out", temporaryFolder(t)];
+    const { stdout, stderr } = spawnSync(
+      process.execPath,
+      ["--conditions=@coterie/source", simulator, "deployed", ...replay, ...output],
+      { encoding: "utf8" },
+    );
+    t.truthy(stdout, stderr);
+    const { violation } = JSON.parse(stdout);
+    t.is(violation?.kind, kind);
+    t.regex(violation.story, symptom);
   });
 
 for (const [nodes, shards, procedure, ending, ...counters] of [
@@ -59,10 +88,9 @@ test.serial(
   },
 );
 
-const slowNode = parsePlan(
-  readFileSync(new URL("../known-faults/client-of-a-slow-node.json", import.meta.url), "utf8"),
-  "client-of-a-slow-node.json",
-);
+const knownFaults = new URL("../known-faults/", import.meta.url);
+const knownFault = (name: string) => parsePlan(readFileSync(new URL(name, knownFaults), "utf8"), name);
+const slowNode = knownFault("client-of-a-slow-node.json");
 
 test.serial("a known issue: a client stays with a node that is far behind", async (t) => {
   const { violation } = await simulate({ ...suite, plan: slowNode as never, shrink: false, twice: false });
@@ -75,4 +103,31 @@ test.serial("deployed avoids that known issue by default", async (t) => {
   const report = await simulate({ ...suite, plan: plan as never, twice: false });
   t.true(report.ok, report.story);
   t.true(report.faults.has("avoid a known fault"));
+});
+
+test.serial("a known issue: a leader behind very slow links is replaced late", async (t) => {
+  const plan = knownFault("leader-behind-slow-links.json");
+  let leaders: unknown[] = [];
+  const script: typeof suite.script = (...args) => {
+    const original = suite.script!(...args);
+    return {
+      ...original,
+      run(stage) {
+        stage.world.at(plan.durationMs + 30_000, () => {
+          leaders = Object.values(stage.world.node("n3")!.node!.status().groups).map(({ leader }) => leader);
+        });
+        return original.run(stage);
+      },
+    };
+  };
+  const { violation } = await simulate({ ...suite, script, plan: plan as never, twice: false });
+  t.true(leaders.includes("n1"), `${leaders}`);
+  t.is(violation?.kind, "no progress");
+});
+
+test.serial("a known issue: the backup stalls while its uploader has no vote in a service", async (t) => {
+  const plan = knownFault("uploader-without-a-vote.json");
+  const { violation } = await simulate({ ...suite, plan: plan as never, twice: false });
+  t.is(violation?.kind, "no backup");
+  t.regex(violation!.message, /cannot lead the group/);
 });
