@@ -24,6 +24,10 @@ const simulator = fileURLToPath(new URL("../../../../../tools/simulate/src/main.
 // If a change of timing leads a plan past its fault, aim its steps again.
 for (const [name, bug, kind, symptom] of [
   ["steps-over-a-cut-link", "call-over-a-cut-link", "no end of work", /workflow \d+ did not end/],
+  // n3 holds the list and reaches the leader n2, but its responses to n1 are lost.
+  ["call-over-a-cut-link", "call-over-a-cut-link", "no progress", /append \d+ at n1: TimeoutError/],
+  // n1 catches up while its tick is pending. The last step closes it after the healing, long before the extra timer is due.
+  ["timer-after-closing", "timer-after-closing", "no shutdown", /n1 has closed, and still has timers/],
   ["snapshot-after-first-copy", "snapshot-before-backup", "backup", /has a gap that ends/],
   ["first-edit-on-a-full-disk", "origin-on-a-full-disk", "stop on a full disk", /cluster\/origin/],
   ["edit-before-power-failure", "edit-before-power-failure", "audit", /taken effect 0 times/],
