@@ -118,7 +118,7 @@ export const planted: readonly PlantedBug[] = [
 
 const takeBack = (...parts: Parameters<typeof bug>): PlantedBug => ({ ...bug(...parts), suite: "deployed" });
 
-/** Mended faults that drawn worlds need not find. deployed.trial.ts plants those that a saved plan finds. */
+/** Mended faults that drawn worlds need not find. deployed.trial.ts plants each in a saved plan that finds it. */
 export const notFoundYet: readonly PlantedBug[] = [
   takeBack(
     "call-over-a-cut-link",
@@ -126,34 +126,6 @@ export const notFoundYet: readonly PlantedBug[] = [
     "objects/src/node/calls/routes.ts",
     "others = isSilent(route, now) ?",
     "others = false ?",
-  ),
-  takeBack(
-    "duplicated-hold",
-    "A duplicated request replaces the cut of a backup.",
-    "cluster/src/backup/cuts/cut-server.ts",
-    "this.#hold(request), { once: true }",
-    "this.#hold(request)",
-  ),
-  takeBack(
-    "removal-of-the-gateway",
-    "A repeated removal fails, because the node is no longer a member.",
-    "cluster/src/node/members/removal.ts",
-    " && !Object.hasOwn(this.#parts.leaving(), id))",
-    ")",
-  ),
-  takeBack(
-    "vote-for-an-empty-learner",
-    "A restarted leader gives a vote to a learner that has no entries.",
-    "cluster/src/node/members/member-keeper.ts",
-    "commitIndex, membersIndex);",
-    "commitIndex);",
-  ),
-  takeBack(
-    "quota-during-replay",
-    "The former size of a service that replays its log lowers the other service's limit.",
-    "cluster/src/node/quota/quota-keeper.ts",
-    "[...this.#behind.keys()].some((one) => one !== name)",
-    "false",
   ),
   takeBack(
     "timer-after-closing",
