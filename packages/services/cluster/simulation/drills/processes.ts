@@ -1,5 +1,5 @@
 // The programs of a drill. Unlike those of `deployed`, they keep the default times and sizes.
-import { simulatedDialer } from "@coterie/client-protocol/internal/testing";
+import type { SimulatedDialer } from "@coterie/client-protocol/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
 import { simulatedAddress } from "@coterie/simulation";
@@ -52,6 +52,7 @@ export async function startNode(
 
 export function startClient(
   host: Host,
+  dialer: SimulatedDialer,
   nodes: () => readonly NodeId[],
   cleanup: DisposableStack,
   log: (text: string) => void,
@@ -59,7 +60,7 @@ export function startClient(
   const write = (_: unknown, text: string): void => log(text);
   const link = linkTo(nodes, token, {
     host,
-    dialer: simulatedDialer(host),
+    dialer,
     random: host.random.fork("link"),
   });
   return openClient(cleanup.use(link), { logger: { info: write, warn: write, error: write } });

@@ -1,3 +1,4 @@
+import { type SimulatedDialer, simulatedDialer } from "@coterie/client-protocol/internal/testing";
 import type { Host, NodeId, Random } from "@coterie/host";
 import {
   type Operation,
@@ -17,7 +18,13 @@ import { type Process, startClient, startNode } from "./processes.ts";
 
 export const places = ["leader", "follower", "client's node"] as const;
 
-type Settings = { readonly fault: Fault; readonly at: (typeof places)[number]; readonly shards?: number };
+type Settings = {
+  readonly fault: Fault;
+  readonly at: (typeof places)[number];
+  readonly shards?: number;
+  /** No seed draws this. A saved plan sets it to show a known issue. */
+  readonly meetsKnownFaults?: boolean;
+};
 
 const client = "web";
 const waitsForWork: readonly Call["op"][] = ["lock", "append", "run", "workflow"];
@@ -43,6 +50,9 @@ export class DrillScript implements Script<Process, Call> {
   #stage!: Stage<Process>;
   #random!: Random;
   #nodes: readonly NodeId[] = [];
+  #dialer!: SimulatedDialer;
+  /** The node that the client must not use. */
+  #avoided: NodeId | undefined;
   #faultAt = 0;
   #victim: Host | undefined;
   /** The callers for which the victim is only a follower. */
@@ -65,8 +75,10 @@ export class DrillScript implements Script<Process, Call> {
     const log = (text: string): void => this.#note(`${host.id}: ${text}`);
     const { fault, shards } = this.#settings;
     host.health!.watch(log);
+    if (host.id === client) this.#dialer = simulatedDialer(host);
+    const gateways = (): NodeId[] => this.#nodes.filter((id) => id !== this.#avoided);
     const cluster = await (host.id === client
-      ? startClient(host, () => this.#nodes, this.#cleanup, log)
+      ? startClient(host, this.#dialer, gateways, this.#cleanup, log)
       : startNode(
           host,
           this.#nodes,
@@ -90,6 +102,7 @@ export class DrillScript implements Script<Process, Call> {
     await sleep(world, this.#nodes.length > 3 ? 15_000 : 2_000);
     await until(world, "a healthy cluster", () => this.#isHealthy());
     const victim = this.#chooseVictim();
+    await this.#avoidKnownFault(victim);
     const others = world.ids.filter((id) => id !== victim);
     await runDrill(world, {
       fault,
@@ -146,6 +159,18 @@ export class DrillScript implements Script<Process, Call> {
       `The victim is ${victim}. The leaders are ${[...new Set(leaders)]}. The client uses ${gateways}.`,
     );
     return victim;
+  }
+
+  /** A known issue: with shards, a node that closes fails the open writes of its clients. */
+  async #avoidKnownFault(victim: NodeId): Promise<void> {
+    const { world } = this.#stage;
+    const { fault, shards, meetsKnownFaults } = this.#settings;
+    if (meetsKnownFaults || shards === undefined || !["clean restart", "removal"].includes(fault)) return;
+    if (!world.node(victim)!.cluster.metrics().gateway_clients) return;
+    this.#avoided = victim;
+    this.#stage.count("avoid a known fault");
+    await on(world, client, () => this.#dialer.cut());
+    await on(world, client, ({ application }) => application.finished());
   }
 
   async #call(id: NodeId, op: Call["op"]): Promise<void> {

@@ -1,4 +1,5 @@
-import { drawPlan, simulate } from "@coterie/simulation";
+import { readFileSync } from "node:fs";
+import { drawPlan, parsePlan, simulate } from "@coterie/simulation";
 import test from "ava";
 import { suite as plain } from "../../simulation/drills.suite.ts";
 import { suite as sharded } from "../../simulation/drills-shards.suite.ts";
@@ -15,4 +16,25 @@ test.serial("known issue: nodes keep forwarding writes to a member whose disk is
   const plan = { ...drawPlan(sharded, 2), settings: { fault: "full disk", at: "client's node", shards: 2 } };
   const { violation } = await simulate({ ...sharded, plan, twice: false });
   t.is(violation?.kind, "call failed");
+});
+
+const file = new URL("../known-faults/client-of-a-closing-node.json", import.meta.url);
+const closingNode = parsePlan(readFileSync(file, "utf8"), file.pathname);
+
+test.serial("known issue: with shards, a closing node fails its client's open write", async (t) => {
+  const { violation } = await simulate({
+    ...sharded,
+    plan: closingNode as never,
+    shrink: false,
+    twice: false,
+  });
+  t.is(violation?.kind, "call failed");
+  t.regex(violation!.message, /at web, .* OutcomeUnknownError: .* is stopping/);
+});
+
+test.serial("drills-shards moves the client away from a closing node by default", async (t) => {
+  const plan = { ...closingNode, settings: { ...closingNode.settings, meetsKnownFaults: false } };
+  const report = await simulate({ ...sharded, plan: plan as never, twice: false });
+  t.true(report.ok, report.story);
+  t.true(report.faults.has("avoid a known fault"));
 });
