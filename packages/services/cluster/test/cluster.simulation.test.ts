@@ -21,6 +21,7 @@ import "./node/members/member-keeper.cases.ts";
 import "./node/versions/newer-data.cases.ts";
 import "./node/members/next-change.cases.ts";
 import "./node/members/operations.cases.ts";
+import "./node/members/removed-clients.cases.ts";
 import "./node/members/operations-with-faults.cases.ts";
 import "./node/parts.cases.ts";
 import "./node/quota/full.cases.ts";

@@ -58,6 +58,8 @@ export interface GatewayParts {
 
 const clientsMax = 50_000;
 const checkEveryMs = 2_000;
+/** The time that a removed node has to send the answer to its removal. */
+const lastAnswerMs = 100;
 /** How long a new client waits for a node that has just started, before it tries another one. */
 const catchUpMs = 1_000;
 /** The node continues to catch up for later clients. */
@@ -88,6 +90,7 @@ export class NodeGateway implements Disposable {
   /** Why the node takes no more clients from other machines. */
   #refusal: Error | undefined;
   #cancelCheck: Cancel | undefined;
+  #cancelDismissal: Cancel | undefined;
 
   constructor(parts: GatewayParts) {
     this.#parts = parts;
@@ -255,6 +258,16 @@ export class NodeGateway implements Disposable {
     this.#gateway?.dismiss(this.#refusal, (carrier) => this.#remote.has(carrier));
   }
 
+  /** Sends the clients of a removed node to other nodes. The regular check would take seconds to do so. */
+  onRemoved(): void {
+    if (this.#isStopped || this.#remote.size === 0) return;
+    const { clock, id } = this.#parts.cluster.host;
+    this.#cancelDismissal ??= clock.wake(clock.now() + lastAnswerMs, () => {
+      this.#refusal ??= new StoppedError(`Node ${id} has left the cluster.`);
+      this.refuseRemote();
+    });
+  }
+
   /** Whether another node can serve this node's clients. */
   get #hasHealthyPeer(): boolean {
     const { host, membership } = this.#parts.cluster;
@@ -334,6 +347,7 @@ export class NodeGateway implements Disposable {
     for (const ignore of this.#ignoreEvents) ignore?.();
     for (const onStopping of this.#sharers.splice(0)) onStopping();
     this.#cancelCheck?.();
+    this.#cancelDismissal?.();
     this.#gateway?.[Symbol.dispose]();
   }
 }

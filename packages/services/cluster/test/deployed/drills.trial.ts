@@ -38,3 +38,9 @@ test.serial("drills-shards moves the client away from a closing node by default"
   t.true(report.ok, report.story);
   t.true(report.faults.has("avoid a known fault"));
 });
+
+test.serial("drills: a client soon leaves a removed node that keeps running", async (t) => {
+  const report = await simulate({ ...plain, plan: drawPlan(plain, 121_500_028), twice: false });
+  t.true(report.ok, report.story);
+  t.true([...report.faults.keys()].some((name) => name.startsWith("removal")));
+});
