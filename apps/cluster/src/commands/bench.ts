@@ -32,10 +32,10 @@ async function measure(what: string, request: Request, options: BenchOptions): P
   const took: number[] = [];
   let failed = 0;
   const began = performance.now();
-  const over = AbortSignal.any([signal, AbortSignal.timeout(seconds * 1_000)]);
+  const over = AbortSignal.timeout(seconds * 1_000);
   const run = async (number: number): Promise<void> => {
     const client = new StoreClient(nodes, { token, first: number, repeatWrites: true });
-    for (let i = 0; !over.aborted; i++) {
+    for (let i = 0; !over.aborted && !signal.aborted; i++) {
       const asked = performance.now();
       const isDone = await request(client, `bench/${number}/${i % keysOfAClient}`).then(
         () => true,

@@ -2,6 +2,7 @@
 
 export * from "@coterie/options/internal";
 export type { HandlerCall, Middleware } from "./handlers/handler-call.ts";
+export { handlerSignal } from "./handlers/handler-signal.ts";
 export * from "./handlers/hook.ts";
 export { checkMiddleware } from "./handlers/middleware.ts";
 export type { Reloader, RunningSchedule } from "./handlers/reloader.ts";

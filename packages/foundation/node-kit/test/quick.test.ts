@@ -8,6 +8,7 @@ import "./values/descriptions.cases.ts";
 import "./driver.cases.ts";
 import "./rpc/envelope.cases.ts";
 import "./monitoring/events.cases.ts";
+import "./handler-signal.cases.ts";
 import "./monitoring/health.cases.ts";
 import "./dns-fallback.cases.ts";
 import "./web/link.cases.ts";

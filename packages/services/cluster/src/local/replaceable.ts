@@ -1,5 +1,6 @@
 // Handlers that a later handle can suspend. To their program, they seem to wait for work meanwhile, because it may exit when they end.
 import { errorText, type Host, isError, StoppedError, type Wait } from "@coterie/host";
+import { handlerSignal } from "@coterie/host/internal";
 import type { Consumer } from "@coterie/queue";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Handlers } from "./handles.ts";
@@ -137,7 +138,7 @@ export async function replaceableLead<Holding extends { readonly signal: AbortSi
     const turn = turns.signal;
     if (turn.aborted) return replaced;
     try {
-      const result = await work({ ...holding, signal: AbortSignal.any([holding.signal, turn]) });
+      const result = await work({ ...holding, signal: handlerSignal(holding.signal, turn) });
       return turn.aborted ? replaced : result;
     } catch (error) {
       if (!turn.aborted) throw error;

@@ -1,5 +1,5 @@
 import { type Host, isDate, OptionError, StoppedError, withoutContext } from "@coterie/host";
-import { beginWork, type HandlerCall } from "@coterie/host/internal";
+import { beginWork, type HandlerCall, handlerSignal } from "@coterie/host/internal";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
 import type { HeldMessage } from "@coterie/queue/internal";
 import { InvalidInputError, retryDelayOf, type Span, validateInput } from "@coterie/service-blocks/internal";
@@ -92,7 +92,7 @@ class AttemptSignal {
 
   read(): AbortSignal {
     this.#stopped ??= new AbortController();
-    this.signal ??= AbortSignal.any([this.#message.signal, this.#stopped.signal]);
+    this.signal ??= handlerSignal(this.#message.signal, this.#stopped.signal);
     if (this.#isStopped) this.stop();
     return this.signal;
   }
