@@ -86,15 +86,19 @@ export async function runDrill<Node>(world: World<Node>, drill: Drill<Node>): Pr
   const random = world.random.fork("drill");
   const faultAt = world.now + random.between(300, 800);
   const calls: Promise<void>[] = [];
-  let [stepAt, isOver] = [faultAt, false];
+  let [stepAt, isDown, isOver] = [faultAt, false, false];
+  // A closing node stops its members at a moment of its own choice.
+  const isClosing = (): boolean =>
+    drill.fault === "clean restart" && !isDown && world.now >= faultAt && world.now < faultAt + 500;
   const wait = (ms: number): Promise<void> => {
+    isDown = true;
     world.at(world.now + ms / 2, () => (stepAt = world.now + ms / 2));
     return sleep(world, ms);
   };
   const turn = (): void => {
     if (isOver) return;
     calls.push(drill.call(world.now < faultAt));
-    const gapMs = Math.abs(world.now - stepAt) / (stepAt === faultAt ? 12 : 4);
+    const gapMs = isClosing() ? 0 : Math.abs(world.now - stepAt) / (stepAt === faultAt ? 12 : 4);
     world.at(world.now + Math.min(gapMs, 500) + random.between(1, 3), turn);
   };
   turn();
