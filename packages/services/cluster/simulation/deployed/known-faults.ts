@@ -1,7 +1,21 @@
 // Keeps a minority whose faults last out of the known issues.
 import type { NodeId } from "@coterie/host";
 import type { Pair } from "@coterie/simulation";
+import { recordGroup } from "../../src/peers/groups.ts";
 import type { Deployment } from "./deployment.ts";
+
+/** Whether a node may upload the backup, but has no vote in a service yet. The backup stalls if the cluster cannot grow further. */
+export function isHalfGrown(deployment: Deployment): boolean {
+  return deployment.nodes.some((id) => {
+    const groups = deployment.status(id)?.groups ?? {};
+    const services = Object.entries(groups).filter(
+      ([name]) => deployment.settings.shards === 1 || !name.startsWith("store"),
+    );
+    return (
+      groups[recordGroup]?.voters.includes(id) && services.some(([, { voters }]) => !voters.includes(id))
+    );
+  });
+}
 
 export function avoidKnownFaults(deployment: Deployment, minority: readonly NodeId[]): void {
   const { world, nodes } = deployment;

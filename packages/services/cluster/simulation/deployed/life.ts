@@ -9,7 +9,7 @@ import { type Deployment, Violation } from "./deployment.ts";
 import { loseTwice, recover, restore, survivors } from "./endings.ts";
 import { auditFinishedIds } from "./finished-ids.ts";
 import { type Incident, incidents, refusals } from "./incidents.ts";
-import { avoidKnownFaults } from "./known-faults.ts";
+import { avoidKnownFaults, isHalfGrown } from "./known-faults.ts";
 import { procedures } from "./procedures.ts";
 import {
   backupCatchesUp,
@@ -246,6 +246,10 @@ export class Life {
     // Founding needs all founders, and nodes that come and go change what a majority is.
     if (this.#hasChangedMembers || deployment.nodes.some((id) => !this.#statuses.has(id)))
       await this.#healAll();
+    else if (!settings.meetsKnownFaults && isHalfGrown(deployment)) {
+      deployment.did("avoid a known fault");
+      await this.#healAll();
+    }
     const minority = this.#drawMinority();
     const majority = deployment.nodes.filter((id) => !minority.includes(id));
     deployment.note("operator", `[${minority}] are ${settings.minority}`);

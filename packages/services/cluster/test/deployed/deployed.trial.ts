@@ -102,13 +102,6 @@ test.serial("a known issue: a client stays with a node that is far behind", asyn
   t.regex(violation!.message, /^healthy majority: .* at (web|worker): TimeoutError/);
 });
 
-test.serial("deployed avoids that known issue by default", async (t) => {
-  const plan = { ...slowNode, settings: { ...slowNode.settings, meetsKnownFaults: false } };
-  const report = await simulate({ ...suite, plan: plan as never, twice: false });
-  t.true(report.ok, report.story);
-  t.true(report.faults.has("avoid a known fault"));
-});
-
 test.serial("a known issue: a leader behind very slow links is replaced late", async (t) => {
   const plan = knownFault("leader-behind-slow-links.json");
   let leaders: unknown[] = [];
@@ -135,3 +128,19 @@ test.serial("a known issue: the backup stalls while its uploader has no vote in 
   t.is(violation?.kind, "no backup");
   t.regex(violation!.message, /cannot lead the group/);
 });
+
+test.serial("a known issue: full copies wait for a node that has started on a full disk", async (t) => {
+  const plan = knownFault("start-on-a-full-disk.json");
+  const { violation } = await simulate({ ...suite, plan: plan as never, twice: false });
+  t.is(violation?.kind, "no backup");
+  t.regex(violation!.message, /documents/);
+});
+
+for (const name of ["client-of-a-slow-node", "uploader-without-a-vote", "start-on-a-full-disk"])
+  test.serial(`deployed avoids the known issue ${name} by default`, async (t) => {
+    const saved = knownFault(`${name}.json`);
+    const plan = { ...saved, settings: { ...saved.settings, meetsKnownFaults: false } };
+    const report = await simulate({ ...suite, plan: plan as never, twice: false });
+    t.true(report.ok, report.story);
+    t.true(report.faults.has("avoid a known fault"));
+  });
