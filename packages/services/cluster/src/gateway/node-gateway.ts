@@ -3,8 +3,10 @@ import type { Duplex } from "node:stream";
 import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/client-protocol/internal";
 import {
   type Access,
+  type Call,
   Gateway,
   type GatewayLimits,
+  type Method,
   type Methods,
   oneOf,
 } from "@coterie/client-protocol/internal/gateway";
@@ -14,6 +16,7 @@ import {
   type Deadline,
   errorText,
   StoppedError,
+  sleep,
   TimeoutError,
   type Wait,
   within,
@@ -90,7 +93,9 @@ export class NodeGateway implements Disposable {
   /** Why the node takes no more clients from other machines. */
   #refusal: Error | undefined;
   #cancelCheck: Cancel | undefined;
-  #cancelDismissal: Cancel | undefined;
+  #isRemoved = false;
+  /** The calls that may remove this node, until their answers are sent. */
+  readonly #removals: Set<Call> = new Set();
 
   constructor(parts: GatewayParts) {
     this.#parts = parts;
@@ -113,13 +118,17 @@ export class NodeGateway implements Disposable {
       limits: parts.limits,
       memoryBytes: requestMemoryBytes(),
       services: {
-        http: async () => (await this.http()).methods,
+        http: async () => {
+          const { methods } = await this.http();
+          return { ...methods, request: this.#noteRemovals(methods.request!, changesMembers) };
+        },
         tokens: async () => tokenMethods(parts.tokens),
         inspector: async () => inspectorMethods(parts.inspector(), parts.usesStore),
-        cluster: async (gateway) => ({
-          ...clusterMethods(parts),
-          ...operatorMethods(gateway, parts, this.#localWork),
-        }),
+        cluster: async (gateway) => {
+          const methods = operatorMethods(gateway, parts, this.#localWork);
+          const remove = this.#noteRemovals(methods.remove!, (id) => id === cluster.host.id);
+          return { ...clusterMethods(parts), ...methods, remove };
+        },
         ...serviceMethods(parts),
       },
     });
@@ -260,12 +269,41 @@ export class NodeGateway implements Disposable {
 
   /** Sends the clients of a removed node to other nodes. The regular check would take seconds to do so. */
   onRemoved(): void {
-    if (this.#isStopped || this.#remote.size === 0) return;
-    const { clock, id } = this.#parts.cluster.host;
-    this.#cancelDismissal ??= clock.wake(clock.now() + lastAnswerMs, () => {
-      this.#refusal ??= new StoppedError(`Node ${id} has left the cluster.`);
-      this.refuseRemote();
-    });
+    this.#isRemoved = true;
+    if (this.#remote.size > 0) this.#afterAnswers(() => this.#dismissIfTroubled());
+  }
+
+  #afterAnswers(act: () => void): void {
+    const { closed, host } = this.gateway;
+    sleep(host.clock, lastAnswerMs, closed).then(act, () => {});
+  }
+
+  /** Lets a removed node answer the call that has removed it. Its client may know no other node, or be unable to repeat it. */
+  #noteRemovals(method: Method, isRemoval: (argument: unknown) => boolean): Method {
+    const remove: Method["run"] = async (argument, call) => {
+      this.#removals.add(call);
+      try {
+        return await method.run(argument, call);
+      } finally {
+        this.#afterAnswers(() => {
+          this.#removals.delete(call);
+          if (this.#isRemoved) this.#dismissIfTroubled();
+        });
+      }
+    };
+    return {
+      ...method,
+      run: (sent, call) => (isRemoval(sent) ? remove(sent, call) : method.run(sent, call)),
+    };
+  }
+
+  #dismissIfTroubled(): void {
+    const trouble = this.#trouble;
+    if (!trouble) return;
+    const { gateway } = this;
+    const calls = this.#isRemoved ? [...this.#removals] : [];
+    const spared = new Set(calls.map(({ caller }) => gateway.connections.get(caller)));
+    gateway.dismiss(trouble, (carrier) => this.#remote.has(carrier) && !spared.has(carrier));
   }
 
   /** Whether another node can serve this node's clients. */
@@ -287,6 +325,7 @@ export class NodeGateway implements Disposable {
   /** Why clients should use another node for now. */
   get #trouble(): Error | undefined {
     const { host } = this.gateway;
+    if (this.#isRemoved) return new StoppedError(`Node ${host.id} has left the cluster.`);
     if (!diskRoomOf(host)?.isFull || !this.#hasHealthyPeer) return this.#finding;
     return new StoppedError(`The disk of node ${host.id} is full.`);
   }
@@ -303,8 +342,7 @@ export class NodeGateway implements Disposable {
       this.#isChecking = true;
       this.#finding = await this.#examine();
       this.#isChecking = false;
-      const trouble = this.#trouble;
-      if (trouble) this.gateway.dismiss(trouble, (carrier) => this.#remote.has(carrier));
+      this.#dismissIfTroubled();
       this.#cancelCheck = undefined;
       this.#checkLater();
     });
@@ -347,9 +385,14 @@ export class NodeGateway implements Disposable {
     for (const ignore of this.#ignoreEvents) ignore?.();
     for (const onStopping of this.#sharers.splice(0)) onStopping();
     this.#cancelCheck?.();
-    this.#cancelDismissal?.();
     this.#gateway?.[Symbol.dispose]();
   }
+}
+
+/** Takes a forwarded HTTP request that has not been checked yet. */
+function changesMembers(request: unknown): boolean {
+  const target = (request as { readonly target?: unknown } | null)?.target;
+  return typeof target === "string" && target.startsWith("/members/");
 }
 
 type OpenMethods = (gateway: Gateway, wait: Wait) => Promise<Methods>;

@@ -21,8 +21,6 @@ export interface RemovalParts {
   readonly life: NodeLife;
   /** Called when this node has left all groups. */
   readonly removed: () => void;
-  /** Called after `removed`, once no call waits here for this node's removal. */
-  readonly dismissClients: () => void;
 }
 
 /** Removes a node from the cluster, and notices when this node was removed. */
@@ -31,8 +29,6 @@ export class Removal {
   readonly #id: NodeId;
   /** The groups of which this node is no longer a member. */
   readonly #left: Set<string> = new Set();
-  /** The running calls that remove this node. One may be that of a client which knows no other node. */
-  #ownRemovals = 0;
 
   constructor(parts: RemovalParts) {
     this.#parts = parts;
@@ -40,15 +36,7 @@ export class Removal {
   }
 
   /** Resolves once other nodes have the node's votes and data. Throws like `Cluster.remove`. */
-  remove(id: NodeId, deadline: Deadline): Promise<void> {
-    if (id !== this.#id) return this.#remove(id, deadline);
-    this.#ownRemovals++;
-    return this.#remove(id, deadline).finally(() => {
-      if (--this.#ownRemovals === 0 && this.#parts.life.isRemoved) this.#parts.dismissClients();
-    });
-  }
-
-  async #remove(id: NodeId, deadline: Deadline): Promise<void> {
+  async remove(id: NodeId, deadline: Deadline): Promise<void> {
     const { cluster, shards, synchronizeDocuments, life } = this.#parts;
     const { membership } = cluster;
     const isAlive = (node: NodeId): boolean => membership.alive().some((one) => one.id === node);
@@ -128,6 +116,5 @@ export class Removal {
       `${this.#id} is no longer a member, and can be stopped. If it is started again, it joins again.`,
     );
     this.#parts.removed();
-    if (this.#ownRemovals === 0) this.#parts.dismissClients();
   }
 }
