@@ -35,15 +35,6 @@ export const planted: readonly PlantedBug[] = [
     "gossip",
   ),
   bug(
-    "epochs-not-counted",
-    "begins every epoch with the same incarnation",
-    "membership/incarnation",
-    "return epoch * incarnationsPerEpoch + ",
-    "return incarnationsPerEpoch + ",
-    200,
-    "gossip",
-  ),
-  bug(
     "dead-not-tried",
     "does not contact dead members and seeds again",
     "membership/healing",

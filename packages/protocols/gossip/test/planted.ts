@@ -9,6 +9,14 @@ export const planted = [
     test: "test/quick.test.ts",
   },
   {
+    name: "epochs-not-counted",
+    what: "begins every epoch with the same incarnation",
+    file: "src/core/membership/incarnation.ts",
+    find: "return epoch * incarnationsPerEpoch + ",
+    replace: "return incarnationsPerEpoch + ",
+    test: "test/quick.test.ts",
+  },
+  {
     name: "verdict-believed",
     what: "reports a member as failed because one other member says so",
     file: "src/core/membership/member-states.ts",

@@ -3,9 +3,9 @@ export const planted = [
   {
     name: "suspect-blocks-its-process",
     what: "keeps the old rule that a process gets no other job while it repeats a lost one",
-    file: "../queue/src/node/watchdog.ts",
-    find: "return [...missing, 10];",
-    replace: "return hasManyJudges ? (isVersion7 ? missing : [7]) : [5];",
+    file: "../queue/src/core/operations.ts",
+    find: "state.isVersion8 = true;",
+    replace: "",
     test: "test/testing/simulate-cluster.cases.ts",
   },
   {
