@@ -243,6 +243,8 @@ test.serial("a writer warns if a source without parameters must start at an offs
   for (const [source, offset, expected] of [
     [() => [], 0, 0],
     [(_offset) => [], 1, 0],
+    [(_offset = 0) => [], 1, 0],
+    [(..._request) => [], 1, 0],
     [() => [], 1, 1],
   ]) {
     await fetched(() => source, { offset });

@@ -100,8 +100,8 @@ export function createStreams(
     if (source === undefined) return refuse("ERR_UNKNOWN_STREAM", `"${name}" is not offered here`);
     if (outgoing.size >= outgoingMax)
       return refuse("ERR_OVERLOADED", `${outgoingMax} streams are being read`);
-    // This is no proof, because `length` counts neither default nor rest parameters.
-    if (offset > 0 && source.length === 0 && !hasWarned) {
+    // `length` counts neither default nor rest parameters, so the text must show an empty list too.
+    if (offset > 0 && source.length === 0 && !hasWarned && /^[^(]*\(\s*\)/.test(String(source))) {
       hasWarned = true;
       emitWarning(
         `the stream "${name}" continues at byte ${offset}, but its source seems to take no offset. It must start at the offset in its first parameter, or "${from}" gets wrong bytes.`,
