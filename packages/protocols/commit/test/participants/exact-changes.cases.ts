@@ -75,3 +75,19 @@ test("SQLite commits if rowids stay or nothing refers to them, and warns of poss
     /^warned.*temporary/,
   );
 });
+
+test("SQLite commits after another connection has dropped a table and created it again", async (t) => {
+  const file = "file:/recreated?vfs=memdb";
+  using database = new DatabaseSync(file);
+  using migrations = new DatabaseSync(file);
+  const participant = sqlite({ name: "shop", database });
+  await participant.recover();
+  for (const migration of [plain, "DROP TABLE x", plain]) {
+    migrations.exec(migration);
+    // The connection reloads its schema while the table is missing.
+    if (migration !== plain) database.exec("SELECT * FROM coterie_promises");
+    await participant.perform("id", { text: migration === plain ? insert : "SELECT 1" });
+    await participant.commitAlone!("id");
+  }
+  t.is(migrations.prepare("SELECT * FROM x").all().length, 7);
+});

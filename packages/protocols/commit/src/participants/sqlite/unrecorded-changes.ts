@@ -53,14 +53,15 @@ export class UnrecordedChanges {
 
   /** Called after each change of the schema. Only a table whose key is not its rowid can have NULL there, or implicit rowids. */
   watchTables(): void {
-    const triggers =
-      "SELECT name FROM temp.sqlite_schema WHERE type = 'trigger' AND name LIKE 'coterie notes %'";
-    for (const { name } of this.#rows(triggers))
-      this.#database.exec(`DROP TRIGGER IF EXISTS temp.${quoted(name)}`);
+    // This query comes first because it reloads the schema. SQLite cannot drop a trigger whose table it does not know.
     const tables = this.#rows(
       `SELECT t.name FROM pragma_table_list AS t, pragma_index_list(t.name, 'main') AS i
        WHERE t.schema = 'main' AND t.type = 'table' AND NOT t.wr AND i.origin = 'pk' AND t.name <> 'coterie_promises'`,
     );
+    const triggers =
+      "SELECT name FROM temp.sqlite_schema WHERE type = 'trigger' AND name LIKE 'coterie notes %'";
+    for (const { name } of this.#rows(triggers))
+      this.#database.exec(`DROP TRIGGER IF EXISTS temp.${quoted(name)}`);
     this.#rowidTables = new Map(tables.map(({ name }) => [name, this.#watch(name)]));
   }
 
