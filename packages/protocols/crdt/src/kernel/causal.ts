@@ -28,8 +28,8 @@ export interface Causal<Store> {
 export interface InMap {
   /** Tells mutators that the context also has the events of other keys. */
   readonly sharesContext: true;
-  /** Whether this map or a map above it has another key. */
-  readonly hasOtherKeys: boolean;
+  /** One event under another key of this map or of a map above it; undefined if there is no other key. */
+  otherEvent(): Dot | undefined;
   /** The contexts of all that was merged into the value. */
   readonly merged: ReadonlyCausalContext[];
 }

@@ -1,4 +1,4 @@
-import { TooLargeError } from "@coterie/clocks";
+import { type Dot, TooLargeError } from "@coterie/clocks";
 import { refuseAsync, syncResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import {
@@ -74,6 +74,16 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
     const { store } = delta;
     return deltaOf(state, values.dots.isBottom(store) ? new Map() : new Map([[name, store]]), delta);
   };
+  const otherEvent = (state: ORMap<K, Store> & Partial<InMap>, name: K): Dot | undefined => {
+    for (const [other, store] of state.store)
+      if (other !== name) for (const event of values.dots.dots(store)) return event;
+    return state.otherEvent?.();
+  };
+  /** `since` of a value reports all events of the other keys as removed, so one of them is enough to tell. */
+  const removesOthers = (delta: Causal<Store>, value: InMap): boolean => {
+    const event = delta instanceof Delta ? undefined : value.otherEvent();
+    return event !== undefined && delta.context.has(event.id, event.counter);
+  };
   /** Whether the function passed to `update` has returned a delta, rather than the value. Throws if it is neither. */
   const isDelta = (returned: Causal<Store>, value: Causal<Store> & InMap): boolean => {
     if (returned instanceof Delta) return true;
@@ -82,9 +92,10 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
         "The function passed to update must return the delta of the value's mutator. Its changes were kept here.",
       );
     if (returned.context === value.context && returned.store === value.store) return false;
-    if (!returned.context.includes(value.context)) return true;
-    if (values.dots.equals(returned.store, value.store)) return false;
-    if (!value.hasOtherKeys) return true;
+    if (returned.context.includes(value.context)) {
+      if (values.dots.equals(returned.store, value.store)) return false;
+      if (value.otherEvent() === undefined) return true;
+    } else if (value.context.includes(returned.context) || !removesOthers(returned, value)) return true;
     throw new InvalidArgumentError(
       "The function passed to update returned another state, which would remove all other keys. Apply the mutators to the " +
         "value that the function receives, and return the last delta.",
@@ -100,7 +111,7 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
         store: get(state, taken).store,
         context: state.context,
         sharesContext: true,
-        hasOtherKeys: state.hasOtherKeys || state.store.size > (state.store.has(taken) ? 1 : 0),
+        otherEvent: () => otherEvent(state, taken),
         merged: [],
       };
       const deltas: Causal<Store>[] = [];
@@ -114,7 +125,8 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
         const returned = collect<Causal<Store>>(value, deltas, change);
         store();
         const hasDelta = isDelta(returned, value);
-        if (hasDelta && !deltas.includes(returned)) deltas.push(returned);
+        if (hasDelta && !deltas.includes(returned))
+          deltas.push(removesOthers(returned, value) ? value : returned);
         // What was merged cannot serve as a delta: a copy of the value has the events of other keys.
         if (!value.merged.every((context) => hasDelta && returned.context.includes(context)))
           deltas.push(value);

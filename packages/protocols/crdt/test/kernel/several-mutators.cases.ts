@@ -91,6 +91,32 @@ test("update keeps other keys if its function merges a draft into the value", (t
   }
 });
 
+test("update keeps other keys if its function returns the result of since", (t) => {
+  const edit = (cart: Cart): Cart => {
+    const before = cart.context.snapshot();
+    set.add(cart, "a", "tea");
+    return set.since(cart, before);
+  };
+  for (const isOnlyCart of [false, true]) {
+    const ann = filled();
+    if (isOnlyCart) shops.update(ann, "s", (all) => carts.remove(all, "v"));
+    const bob = copy(shops, ann);
+    const update = (change: typeof edit) => shops.update(ann, "s", (all) => carts.update(all, "u", change));
+    shops.merge(bob, update(edit));
+    t.throws(() => update((cart) => edit(copy(set, cart))), { instanceOf: crdt.InvalidArgumentError });
+    t.true(shops.equals(ann, bob));
+  }
+});
+
+test("update returns a small delta if its function compares the value with a copy", (t) => {
+  const edit = (cart: Cart): Cart => {
+    const before = copy(set, cart);
+    set.remove(cart, "milk");
+    return set.delta(cart, before);
+  };
+  t.is(shops.update(filled(), "s", (all) => carts.update(all, "u", edit)).context.size, 1);
+});
+
 test("update returns only the delta that its function has merged and returned", (t) => {
   const edit = (cart: Cart): Cart => {
     const delta = set.add(copy(set, cart), "a", "tea");
