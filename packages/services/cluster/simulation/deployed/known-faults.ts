@@ -1,8 +1,9 @@
-// Keeps a minority whose faults last out of the known issues.
+// Keeps a world out of the known issues.
 import type { NodeId } from "@coterie/host";
 import type { Pair } from "@coterie/simulation";
 import { recordGroup } from "../../src/peers/groups.ts";
 import type { Deployment } from "./deployment.ts";
+import { nodesHeal } from "./progress.ts";
 
 /** Whether a node may upload the backup, but has no vote in a service yet. The backup stalls if the cluster cannot grow further. */
 export function isHalfGrown(deployment: Deployment): boolean {
@@ -17,6 +18,22 @@ export function isHalfGrown(deployment: Deployment): boolean {
   });
 }
 
+/** With shards, a node that closes or is removed fails the open writes of its clients. So they start again without it. */
+export async function keepClientsFrom(deployment: Deployment, id: NodeId): Promise<Disposable | undefined> {
+  const { nodes, settings } = deployment;
+  if (settings.shards === 1 || nodes.length === 1 || !nodes.includes(id)) return undefined;
+  deployment.did("avoid a known fault", id);
+  deployment.avoided = [id];
+  await Promise.all(["web", "worker"].map((client) => deployment.restart(client, "close", 0)));
+  await nodesHeal(deployment);
+  return {
+    [Symbol.dispose]() {
+      deployment.avoided = [];
+    },
+  };
+}
+
+/** For a minority whose faults last. */
 export function avoidKnownFaults(deployment: Deployment, minority: readonly NodeId[]): void {
   const { world, nodes } = deployment;
   if (minority.length === 0) return;
