@@ -2,18 +2,11 @@ import { until } from "@coterie/test-support";
 import test from "ava";
 import { patternOf } from "../../src/panels/job-text.ts";
 import { fail, visited } from "../support/clusters.ts";
-import type { Visitor } from "../support/visitor.ts";
+import { finished, type Visitor } from "../support/visitor.ts";
 import { served, userOf } from "../support/workflows.ts";
 
 const quiet = { onError: () => {} };
 const job = (user: Visitor, id: number): Promise<Visitor> => user.open("All jobs", { item: String(id) });
-
-/** Continues a search until it is finished. */
-async function finished(visit: Promise<Visitor>): Promise<Visitor> {
-  const user = await visit;
-  while (user.text.includes("The search is not finished")) await user.follow("Continue the search");
-  return user;
-}
 
 /** The numbers of the jobs on all pages of a list. */
 async function idsIn(user: Visitor, panel: string, more: Record<string, string> = {}): Promise<number[]> {

@@ -2,6 +2,7 @@ import { defineTask } from "@coterie/cluster";
 import { until } from "@coterie/test-support";
 import test from "ava";
 import { fail, visited } from "../support/clusters.ts";
+import { finished } from "../support/visitor.ts";
 
 test("the first page leads to failed jobs, which are retried one by one, by selection, or all", async (t) => {
   const { cluster, user } = await visited(t);
@@ -65,15 +66,15 @@ test("pages of jobs continue across queues, the newest first, and a number finds
   const queues = await cluster.queues();
   for (const [name, length] of Object.entries({ a: 100, b: 130, c: 5 }))
     await (await queues.open(name)).putAll(Array.from({ length }, () => name));
-  const seen = [...(await user.open("Waiting jobs")).rows];
+  const seen = [...(await finished(user.open("Waiting jobs"))).rows];
   t.regex(user.text, /Failed 0 Errors Waiting 235/);
-  while (user.text.includes("Next page")) seen.push(...(await user.follow("Next page")).rows);
+  while (user.text.includes("Next page")) seen.push(...(await finished(user.follow("Next page"))).rows);
   t.deepEqual(
     seen.map((row) => Number(/#(\d+)/.exec(row)![1])),
     Array.from({ length: 235 }, (_, i) => 235 - i),
   );
-  t.regex((await user.follow("Previous page")).rows[0]!, /^a #85 /);
-  t.regex((await user.open("Waiting jobs", { search: "233" })).rows.join(), /^c #233 [^#]*$/);
+  t.regex((await finished(user.follow("Previous page"))).rows[0]!, /^a #85 /);
+  t.regex((await finished(user.open("Waiting jobs", { search: "233" }))).rows.join(), /^c #233 [^#]*$/);
 });
 
 test("jobs are rescheduled, started, moved and cancelled, and their caller is told", async (t) => {

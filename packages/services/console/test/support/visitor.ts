@@ -94,3 +94,10 @@ export class Visitor {
     throw new Error(`There is no button ${label} in: ${this.text}`);
   }
 }
+
+/** Continues a search until it is finished. */
+export async function finished(visit: Promise<Visitor>): Promise<Visitor> {
+  const user = await visit;
+  while (user.text.includes("The search is not finished")) await user.follow("Continue the search");
+  return user;
+}
