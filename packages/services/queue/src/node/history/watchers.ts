@@ -15,10 +15,14 @@ export class Watchers {
   readonly #clock: Clock;
   readonly #byId: Map<number, { readonly changes: ChangeWaiter; callers: number }> = new Map();
   #closed: (() => Error) | undefined;
+  /** The highest id that the state has had. After a full disk, the state goes back, and applies its commands again. */
+  #highestId: number;
+  #isBehind = false;
 
   constructor(machine: QueuesMachine, clock: Clock) {
     this.#machine = machine;
     this.#clock = clock;
+    this.#highestId = machine.state.lastId;
   }
 
   /** See `AwaitNews`. Throws the signal's reason. */
@@ -59,8 +63,9 @@ export class Watchers {
     return isAwaited ? { ...message, declined: { ...declined, isAwaited } } : message;
   }
 
-  /** Undefined while the state is being repaired. */
+  /** Undefined while the state is being repaired, and until it has the message again. */
   newsOf(id: number): MessageNews | undefined {
+    if (id > this.#machine.state.lastId && id <= this.#highestId) return undefined;
     return ifAvailable(() => findNews(this.#machine.state, id));
   }
 
@@ -73,8 +78,11 @@ export class Watchers {
   /** Must be called after each command. */
   onChange(): void {
     const { listeners } = this;
-    if (this.#byId.size + listeners.byId.size === 0) return;
     const { state } = this.#machine;
+    const wasBehind = this.#isBehind;
+    this.#isBehind = state.lastId < this.#highestId;
+    this.#highestId = Math.max(this.#highestId, state.lastId);
+    if (this.#byId.size + listeners.byId.size === 0) return;
     for (const news of state.history.news) listeners.tell(news);
     for (const id of state.history.changed) {
       this.#byId.get(id)?.changes.onChange();
@@ -82,6 +90,8 @@ export class Watchers {
       if (listeners.byId.has(id) && ifAvailable(() => hasNews(state, id, Number.POSITIVE_INFINITY)))
         this.#lookUp(id);
     }
+    // No command has news of an id that the group has skipped.
+    if (wasBehind && !this.#isBehind) this.onRestored();
   }
 
   /** Must be called when the state was replaced. */
