@@ -166,3 +166,22 @@ test("late work: a holder that has seen its lease lapse completes nothing, even 
   t.deepEqual(scene.waiting(), ["stopped"]);
   await node.close();
 });
+
+test("a replaced state ends a delivery with a time limit only if it includes that delivery", async (t) => {
+  const node = new Node();
+  const { scene, queue, inbox } = node;
+  scene.open("q", { holdMsMax: 100 });
+  const getting = queue.get();
+  await idle();
+  const committed = [...scene.machine.snapshot()];
+  scene.put("x");
+  const { signal } = await getting;
+  await scene.machine.restore(ReadableStream.from(committed));
+  inbox.onRestored();
+  t.false(signal.aborted);
+  scene.put("x");
+  scene.pass(100);
+  inbox.onRestored();
+  t.true(signal.aborted);
+  await node.close();
+});

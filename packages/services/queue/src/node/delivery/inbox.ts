@@ -51,8 +51,10 @@ export class Inbox {
   readonly #handlers: Handlers;
   readonly #held: Map<number, HeldMessage<unknown>> = new Map();
   /** Deliveries with a time limit, until the group has ended them. */
-  readonly #timed: Map<number, { readonly held: HeldMessage<unknown>; readonly receiver: Receiver }> =
-    new Map();
+  readonly #timed: Map<
+    number,
+    { readonly held: HeldMessage<unknown>; readonly receiver: Receiver; readonly turn: number }
+  > = new Map();
   /** The size of `#timed` at which the deliveries that have ended are removed from it. */
   #timedMax = timedMin;
   /** Reports that a held message was settled or lost. */
@@ -329,8 +331,9 @@ export class Inbox {
 
   /** Must be called when the state was replaced. */
   onRestored(): void {
-    for (const { held } of this.#timed.values())
-      if (!held.isSettled && !this.#isCurrent(held)) this.onOverdue(held);
+    // After a full disk, the state may be older than a delivery.
+    for (const { held, turn } of this.#timed.values())
+      if (!held.isSettled && this.#view.hasSeen(turn) && !this.#isCurrent(held)) this.onOverdue(held);
   }
 
   #isCurrent({ id, attempt }: HeldMessage<unknown>): boolean {
@@ -342,8 +345,8 @@ export class Inbox {
     this.#onReleased();
   }
 
-  #watch(held: HeldMessage<unknown>, receiver: Receiver): void {
-    this.#timed.set(held.id, { held, receiver });
+  #watch(held: HeldMessage<unknown>, receiver: Receiver, turn: number): void {
+    this.#timed.set(held.id, { held, receiver, turn });
     if (this.#timed.size < this.#timedMax) return;
     for (const [id, timed] of this.#timed) if (!this.#isCurrent(timed.held)) this.#timed.delete(id);
     this.#timedMax = timedMin + 2 * this.#timed.size;
@@ -387,7 +390,7 @@ export class Inbox {
     }
     held.limitAttempts(message.attemptsMax || this.settingsOf(message.queue)?.attemptsMax);
     this.#held.set(message.id, held);
-    if (message.availableAt !== 0) this.#watch(held, receiver);
+    if (message.availableAt !== 0) this.#watch(held, receiver, message.turn);
     if (receiver.wants === 1) this.#receivers.delete(message.consumer);
     if (message.losses) this.#onLostBefore(message, message.losses.count);
     receiver.receive(held);
