@@ -37,18 +37,17 @@ export class SimulatedBucket {
     return [base, ...this.names(base.replace(/bases\/(\d+).*/, "parts/$1"))];
   }
 
-  /** Whether one machine has deleted this part or segment before another completed a full copy that needs it. */
-  wasCompletedLate(lost: string): boolean {
-    const at = this.served.findIndex(({ method, name }) => method === "remove" && name === lost);
-    const isLate = ({ method, from, name }: BucketRequest): boolean =>
-      method === "create" &&
-      from !== this.served[at]!.from &&
-      Number(parseBaseName(name)?.first) <= Number(numberIn(lost));
-    return at >= 0 && this.served.slice(at).some(isLate);
+  /** A known issue: a former uploader completes a full copy whose objects its successor has deleted. */
+  #isTooLate({ method, from, name }: BucketRequest): boolean {
+    const base = parseBaseName(name);
+    if (method !== "create" || !base) return false;
+    const all = this.served.filter((one) => numberIn(one.name) === base.first);
+    const own = all.flatMap((one) => (one.method === "create" && one.from === from ? one.name : []));
+    return all.some((one) => one.method === "remove" && one.from !== from && own.includes(one.name));
   }
 
   /** The bucket as one process uses it. */
-  at(host: Host): Bucket {
+  at(host: Host, meetsKnownFaults = false): Bucket {
     const { objects } = this;
     const random = host.random.fork("bucket");
     const serve = async <Value>(
@@ -59,7 +58,8 @@ export class SimulatedBucket {
       const request = { from: host.id, method, name };
       const fault = this.fault?.(request, () => random.float());
       await sleep(host.clock, fault === "late" ? 11_000 : random.between(1, fault === "slow" ? 2_000 : 10));
-      if (fault === "refused") throw new Error("503 Slow Down");
+      if (fault === "refused" || (!meetsKnownFaults && this.#isTooLate(request)))
+        throw new Error("503 Slow Down");
       if (fault === "denied") throw new RefusedError("403 Access Denied");
       const value = act();
       this.served.push(request);

@@ -78,8 +78,6 @@ export class Deployment implements Environment {
   isCalm = false;
   /** Whether the cluster may refuse writes because of full disks. */
   mayBeFull = false;
-  /** Whether a procedure has written more history than the store keeps. */
-  mayLackHistory = false;
   /** A world that must become idle declares its schedule only afterwards. */
   hasSchedule: boolean;
   /** The sum of all jumps of wall clocks. */
@@ -118,14 +116,6 @@ export class Deployment implements Environment {
     this.world.trace?.add({ what: "note", text: `${id}: ${text}` });
   }
 
-  /** Whether a watch of this machine may have fallen behind the history. Counts the exception. */
-  excusesWatch(id: NodeId, error: Error): boolean {
-    const { now } = this.world;
-    const hasWarned = this.log.some((text) => text.startsWith("The store keeps only "));
-    if (this.mayLackHistory) this.stage.except("watch-behind-history");
-    return this.mayLackHistory || (hasWarned && this.windows.allow(id, now, now, error));
-  }
-
   /** Whether a caller tries again after this error. `#judge` demands a window for it. */
   isTransient(error: unknown): boolean {
     return isFaultError(error) || (this.mayBeFull && isRefusal(error));
@@ -138,7 +128,7 @@ export class Deployment implements Environment {
     if (isClosed || this.world.host(id) !== process.host) return this.stage.except("failure-by-own-end");
     const text = `${what} at ${id}, begun at ${from} ms: ${error}`;
     if (!isFaultError(error) && !isRefusal(error)) this.stage.violate("unexpected error", text);
-    else if (!this.windows.allow(id, from, this.world.now, error))
+    else if (!this.windows.allow(id, error, from))
       this.stage.violate("failure without a cause", `${text}\n${this.#describe()}`);
   }
 

@@ -36,11 +36,9 @@ async function verifyBackup(deployment: Deployment): Promise<void> {
   );
   for (const text of problems) {
     const isGap = text.includes("has a gap");
-    const lost = /^sim:\/\/bucket\/(\S+) is missing/.exec(text)?.[1];
     if (deployment.hasLostObject && (isGap || text.includes("is missing")))
       deployment.stage.except("object-lost-on-purpose");
     else if (isGap && settings.backlogBytesMax < 2 ** 20) deployment.stage.except("gap-of-a-tiny-backlog");
-    else if (lost && bucket.wasCompletedLate(lost)) deployment.stage.except("late-full-copy");
     else throw new Violation("backup", text);
   }
   await deployment.until("retention", () => {

@@ -24,9 +24,6 @@ export const excuses: Readonly<Record<string, string>> = {
   "gap-of-a-tiny-backlog": "The backup reports a gap, after faults with a backlog of 4 KiB.",
   "object-lost-on-purpose": "The backup reports a gap or a missing object, after the suite has deleted one.",
   "edit-on-a-lost-disk": "An edit of a document may have existed only on a disk that was lost.",
-  "watch-behind-history": "A watch began again, after a procedure wrote more history than the store keeps.",
-  "late-full-copy":
-    "A known fault: a former uploader completes a full copy whose objects its successor has deleted. The cluster reports a missing object.",
   "damage-before-founding":
     "A node that has not joined a cluster yet refuses its damaged journal, which no other node vouches for. The operator empties its folder.",
 };

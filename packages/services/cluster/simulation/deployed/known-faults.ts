@@ -3,7 +3,7 @@ import type { NodeId } from "@coterie/host";
 import type { Pair } from "@coterie/simulation";
 import { recordGroup } from "../../src/peers/groups.ts";
 import type { Deployment } from "./deployment.ts";
-import { nodesHeal } from "./progress.ts";
+import { nodesHeal, workEnds } from "./progress.ts";
 
 /** Whether a node may upload the backup, but has no vote in a service yet. The backup stalls if the cluster cannot grow further. */
 export function isHalfGrown(deployment: Deployment): boolean {
@@ -23,14 +23,11 @@ export async function keepClientsFrom(deployment: Deployment, id: NodeId): Promi
   const { nodes, settings } = deployment;
   if (settings.shards === 1 || nodes.length === 1 || !nodes.includes(id)) return undefined;
   deployment.did("avoid a known fault", id);
+  await workEnds(deployment, id);
   deployment.avoided = [id];
   await Promise.all(["web", "worker"].map((client) => deployment.restart(client, "close", 0)));
   await nodesHeal(deployment);
-  return {
-    [Symbol.dispose]() {
-      deployment.avoided = [];
-    },
-  };
+  return { [Symbol.dispose]: () => void Object.assign(deployment, { avoided: [] }) };
 }
 
 /** For a minority whose faults last. */

@@ -35,7 +35,8 @@ export class Ledger {
     if (last.key !== key) return `${name} had the key ${last.key}, and now has ${key}`;
     if (last.lostBy) return void this.#except(`repeat-by-${last.lostBy}`);
     // The earlier attempt decides, because a lease and a backoff can delay its repeat beyond the window.
-    if (this.#windows.allow(last.machine, last.from, (last.to ?? attempt.from) + storeMs)) return undefined;
+    const storedAt = (last.to ?? attempt.from) + storeMs;
+    if (this.#windows.allow(last.machine, undefined, last.from, storedAt)) return undefined;
     return `${name} ran on ${last.machine} from ${last.from} to ${last.to} ms, and runs again on ${machine}`;
   }
 

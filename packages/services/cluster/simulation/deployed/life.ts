@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { calmDisk, calmNetwork, type Pair, type Plan, pick, type Step, shuffle } from "@coterie/simulation";
 import { isDiskFull } from "@coterie/storage/errors";
+import { play } from "@coterie/test-support/drills/drill";
 import type { ClusterStatus } from "../../src/index.ts";
 import { audit, auditNumbers } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
@@ -51,7 +52,6 @@ export class Life {
 
   async run(): Promise<void> {
     const { world, stage, clients, settings } = this.#deployment;
-    let isOver = false;
     const thin = settings.links === "thin" && thinLink;
     if (thin) world.network.remodel(world.ids, { ...this.#plan.network, ...thin });
     // TCP hides lost packets from a client. Its connections are cut instead.
@@ -66,13 +66,7 @@ export class Life {
         );
     for (const step of this.#plan.steps) this.#deployment.skewMs += Math.abs(gainOf(step)) + lagOf(step);
     if (settings.largeBurst === "at a fault") this.#steps.push(this.#burstAtFault());
-    world.at(0, async () => {
-      this.#observe();
-      await this.#live().catch((error) => this.#fail(error));
-      isOver = true;
-    });
-    await world.run(lifeMsMax, () => stage.stop() || isOver);
-    if (!isOver) this.#fail(new Violation("no progress", "a call has never ended"));
+    await play(stage, () => this.#live().catch((error) => this.#fail(error)), lifeMsMax);
   }
 
   /** The links and disks get their drawn faults only when the plan's steps begin. */
@@ -104,6 +98,7 @@ export class Life {
   async #live(): Promise<void> {
     const deployment = this.#deployment;
     const { procedure, ending, largeBurst } = deployment.settings;
+    this.#observe();
     const storm = deployment.windows.open("storm", (_, error) => deployment.mayBeFull || !isRefusal(error));
     deployment.isFirstPhase = true;
     await deployment.sleep(this.#plan.durationMs);

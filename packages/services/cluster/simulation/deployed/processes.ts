@@ -23,6 +23,7 @@ import {
   retentionOf,
   shortPeriodMs,
 } from "./settings.ts";
+import type { Windows } from "./windows.ts";
 
 /** A process has its members as far as it has started. */
 export interface Process {
@@ -41,6 +42,7 @@ export interface Process {
 export interface Environment {
   readonly settings: DeployedSettings;
   readonly bucket: SimulatedBucket;
+  readonly windows: Windows;
   readonly nodes: readonly NodeId[];
   readonly avoided: readonly NodeId[];
   readonly isCalm: boolean;
@@ -49,7 +51,6 @@ export interface Environment {
   /** Frees what a crashed process has left in the real process. */
   readonly cleanup: DisposableStack;
   note(id: NodeId, text: string): void;
-  excusesWatch(id: NodeId, error: Error): boolean;
   track<Value>(process: Process, effect: Effect, act: () => Promise<Value>): Promise<Value>;
 }
 
@@ -80,7 +81,7 @@ export async function startNode(
     snapshots: { snapshotEntries, trailingEntries },
     ...(!followsDisk && { quotaBytes, journal: { journalSegmentBytes: 65_536, journalBytesMax: 524_288 } }),
     continuousBackup: {
-      bucket: bucket.at(process.host),
+      bucket: bucket.at(process.host, settings.meetsKnownFaults),
       key: backupKey,
       retentionMs: retentionOf(settings),
       intervalMs: 500,
@@ -120,6 +121,6 @@ export async function startApplication(process: Process, environment: Environmen
     hasDefaultAttempts: attempts === "default",
     periodMs: periods === "short" ? shortPeriodMs : undefined,
     track: (effect, act) => environment.track(process, effect, act),
-    mayLackHistory: (error) => environment.excusesWatch(process.host.id, error),
+    mayLackHistory: (error) => environment.windows.allow(process.host.id, error),
   });
 }

@@ -80,10 +80,15 @@ export async function outage(deployment: Deployment, act: () => Promise<unknown>
   await deployment.sleep(leaseMs);
 }
 
-/** A clean restart costs nothing, except that of a sole node. */
-export function restartCleanly(deployment: Deployment, id: NodeId, afterMs: number): Promise<void> {
+/** A clean restart costs nothing, except that of a sole node or a sole worker. */
+export async function restartCleanly(deployment: Deployment, id: NodeId, afterMs: number): Promise<void> {
+  const { nodes, settings, windows } = deployment;
   const restart = (): Promise<void> => deployment.restart(id, "close", afterMs);
-  return deployment.nodes.every((one) => one === id) ? outage(deployment, restart) : restart();
+  if (nodes.every((one) => one === id)) return outage(deployment, restart);
+  if (id !== "worker" || settings.workers !== "client") return restart();
+  // Nobody runs the child that a job awaits. So that job uses up the grace period, and all other work waits.
+  using _ = windows.open("outage", (_, error) => error === undefined || error.name === "TimeoutError");
+  await restart();
 }
 
 /** The backup has everything that was written before this call, and every node says that it works. */

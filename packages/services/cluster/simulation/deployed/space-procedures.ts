@@ -59,7 +59,8 @@ export async function crowdDisk(deployment: Deployment): Promise<void> {
 /** Writes half the size of a small disk over a few keys, while the bucket is slow. A quarter of the disk stays free. */
 export async function overwrite(deployment: Deployment): Promise<void> {
   const { world, bucket, nodes } = deployment;
-  deployment.mayLackHistory = true;
+  // The window stays open, because a watch may notice the deleted history only when it connects again.
+  deployment.windows.open("overload", (_, error) => error?.name === "CompactedError");
   const value = filler.repeat(5);
   const filesOf = (id: NodeId): string =>
     [...world.platter(id).copy().files]

@@ -43,7 +43,7 @@ export class Windows {
   }
 
   /** Whether a call that ran between these times may fail, or an attempt may be repeated. Counts the exception. */
-  allow(id: NodeId, from: number, to: number, error?: Error): boolean {
+  allow(id: NodeId, error?: Error, from = this.#stage.world.now, to = this.#stage.world.now): boolean {
     const window = this.#all.find((one) => one.from <= to && from <= one.to && one.scope(id, error));
     if (window) this.#stage.except(`${error ? "failure" : "repeat"}-in-${window.name}`);
     return window !== undefined;

@@ -17,6 +17,7 @@ for (const name of readdirSync(folder))
     t.true(report.ok, report.story);
     // The storm lets any backup file fail, but duplicates alone must not break one off.
     if (name === "duplicates-during-backups.json") t.false(report.exceptions.has("refused-incident"));
+    if (name === "restart-of-the-only-worker.json") t.true(report.exceptions.has("repeat-in-outage"));
   });
 
 const simulator = fileURLToPath(new URL("../../../../../tools/simulate/src/main.ts", import.meta.url));
@@ -134,6 +135,17 @@ test.serial("a known issue: full copies wait for a node that has started on a fu
   const { violation } = await simulate({ ...suite, plan: plan as never, twice: false });
   t.is(violation?.kind, "no backup");
   t.regex(violation!.message, /documents/);
+});
+
+// The uploader pauses while its last request is on the way to the bucket.
+test.serial("a known issue: a former uploader completes a full copy that lacks a part", async (t) => {
+  const plan = knownFault("late-full-copy.json");
+  const { violation } = await simulate({ ...suite, plan: plan as never, twice: false });
+  t.is(violation?.kind, "backup");
+  t.regex(violation!.message, /parts\/\S+ is missing/);
+  const drawn = { ...plan, settings: { ...plan.settings, meetsKnownFaults: false } };
+  const report = await simulate({ ...suite, plan: drawn as never, twice: false });
+  t.true(report.ok, report.story);
 });
 
 for (const name of ["client-of-a-slow-node", "uploader-without-a-vote", "start-on-a-full-disk"])

@@ -14,7 +14,7 @@ function rules(scope?) {
 
 test("windows: a call may fail only if it overlaps a window, and is in its scope", (t) => {
   const { windows } = rules((id) => id === "n1");
-  const mayFail = (from, id = "n1") => windows.allow(id, from, from + 5_000, new Error());
+  const mayFail = (from, id = "n1") => windows.allow(id, new Error(), from, from + 5_000);
   t.deepEqual(
     [4_999, 5_000, 20_000, 20_001].map((from) => mayFail(from)),
     [false, true, true, false],
