@@ -1,5 +1,6 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./forwarding/batches.simulation.cases.ts";
+import "./disk/replay.simulation.cases.ts";
 import "./remote/clients.simulation.cases.ts";
 import "./keys/keys-and-cancelling.simulation.cases.ts";
 import "./delivery/delays.simulation.cases.ts";

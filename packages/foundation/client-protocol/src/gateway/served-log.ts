@@ -18,7 +18,7 @@ export interface LogRules<Command, Query> {
   result?(result: unknown, call: Call, sent: unknown): unknown;
 }
 
-/** If `read` resolves with a function, that function gives the answer once the client has room for it. */
+/** If `read` resolves with a function, that function gives the answer once the client has room for it, or reads again. */
 export type ServedLog<Command, Result, Query, Answer> = Pick<
   ReplicatedLog<Command, Result, Query, Answer>,
   "propose" | "read" | "barrier" | "openSession" | "status"
@@ -73,6 +73,13 @@ export function logMethods<Command, Result, Query, Answer>(
 ): Methods {
   const { group } = log.status();
   const reply = <Value>(value: Value): LogReply<Value> => logReply(log, value);
+  const replyToRead = (answer: unknown): unknown => {
+    if (typeof answer !== "function") return reply(answer);
+    return (): unknown => {
+      const value = answer();
+      return value instanceof Promise ? value.then(replyToRead) : reply(value);
+    };
+  };
   // The number of a session is easy to guess. So the gateway that opens it signs it for the client.
   const signaturesOf = (session: number, { id }: Caller): readonly string[] =>
     gateway.sign(`${group}/${session}/${id}`);
@@ -136,11 +143,7 @@ export function logMethods<Command, Result, Query, Answer>(
         await catchUp(log, seen, call);
         const valid = await rules.query(query, call);
         const answer = await log.read(valid, { ...(options as ReadOptions), timeoutMs: call.timeoutMs });
-        if (typeof answer !== "function") return reply(answer);
-        return (): unknown => {
-          const value = answer();
-          return value instanceof Promise ? value.then(reply) : reply(value);
-        };
+        return replyToRead(answer);
       },
     },
     barrier: {

@@ -54,8 +54,8 @@ export class QueuesMachine {
   onOverrideReturned: (queue: string, option: string) => void = () => {};
   /** Called when the state was replaced. Deliveries may have ended without a call of `onOverdue`. */
   onRestored: () => void = () => {};
-  /** Called after each command, and when the state was replaced. */
-  onChange: () => void = () => {};
+  /** Called after each command with its index, and when the state was replaced. */
+  onChange: (index?: number) => void = () => {};
   readonly urgencyOf?: typeof urgencyOf = urgencyOf;
 
   versionOf(command: Command | Operation | Addition): number {
@@ -99,7 +99,7 @@ export class QueuesMachine {
     this.#report(state.delivered);
     for (const message of state.cancelled) this.onCancelled(message);
     for (const message of state.superseded) this.onSuperseded(message);
-    this.onChange();
+    this.onChange(index);
     return result;
   }
 

@@ -177,16 +177,17 @@ export class QueuesNode extends BaseQueues {
     machine.onRestored = () => {
       this.#timer?.onRestored();
       inbox.onRestored();
+      watchers.holdDuringReplay(log);
       watchers.onRestored();
       for (const observer of this.#observers) observer.onRestored();
     };
     this.#downtime = new Downtime(host, machine, log, upgrade);
     if (options.votes) void this.#downtime.start();
-    machine.onChange = () => {
+    machine.onChange = (index) => {
       this.#downtime.onChange();
       this.#watchdog.onChange();
       room.onChange();
-      watchers.onChange();
+      watchers.onChange(index);
       inspector.onChange(machine.state.time);
       this.#logClock.onChange();
       this.#forwarder.onChange();

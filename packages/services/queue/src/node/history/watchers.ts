@@ -6,6 +6,7 @@ import { hasNews } from "../../core/history/lookup.ts";
 import { findNews } from "../../core/history/outcomes.ts";
 import type { QueuesMachine } from "../../core/machine.ts";
 import type { Message } from "../../core/message.ts";
+import type { QueuesLog } from "../../options.ts";
 import { type NewsListener, NewsListeners } from "./outcomes.ts";
 
 /** Lets callers on this node wait for single messages. A command wakes only the callers whose messages it has changed. */
@@ -18,6 +19,9 @@ export class Watchers {
   /** The highest id that the state has had. After a full disk, the state goes back, and applies its commands again. */
   #highestId: number;
   #isBehind = false;
+  /** During a repair: the index that the state had reached, until it is there again. Otherwise 0. */
+  #heldUntil = 0;
+  #repair: Promise<void> | undefined;
 
   constructor(machine: QueuesMachine, clock: Clock) {
     this.#machine = machine;
@@ -65,6 +69,7 @@ export class Watchers {
 
   /** Undefined while the state is being repaired, and until it has the message again. */
   newsOf(id: number): MessageNews | undefined {
+    if (this.#heldUntil > 0) return undefined;
     if (id > this.#machine.state.lastId && id <= this.#highestId) return undefined;
     return ifAvailable(() => findNews(this.#machine.state, id));
   }
@@ -76,12 +81,14 @@ export class Watchers {
   }
 
   /** Must be called after each command. */
-  onChange(): void {
+  onChange(index = 0): void {
     const { listeners } = this;
     const { state } = this.#machine;
-    const wasBehind = this.#isBehind;
+    const wasBehind = this.#isBehind || this.#heldUntil > 0;
     this.#isBehind = state.lastId < this.#highestId;
     this.#highestId = Math.max(this.#highestId, state.lastId);
+    if (index < this.#heldUntil) return;
+    this.#heldUntil = 0;
     if (this.#byId.size + listeners.byId.size === 0) return;
     for (const news of state.history.news) listeners.tell(news);
     for (const id of state.history.changed) {
@@ -92,6 +99,26 @@ export class Watchers {
     }
     // No command has news of an id that the group has skipped.
     if (wasBehind && !this.#isBehind) this.onRestored();
+  }
+
+  /** Must be called before `onRestored`. An older state may have the failure of a message that was retried since. */
+  holdDuringReplay(log: QueuesLog): void {
+    // The log still has the position of the previous state.
+    const { isRepairing, appliedIndex } = log.status();
+    if (!isRepairing) return;
+    this.#heldUntil = Math.max(this.#heldUntil, appliedIndex);
+    // There may be no command to apply again. A read waits for the end of the repair.
+    this.#repair ??= log
+      .read({ type: "find", id: 0 }, { consistency: "stale", timeoutMs: Number.POSITIVE_INFINITY })
+      .then(() => {
+        this.#heldUntil = 0;
+        this.onRestored();
+      })
+      // If the log is too busy, the next command ends the hold.
+      .catch(() => {})
+      .finally(() => {
+        this.#repair = undefined;
+      });
   }
 
   /** Must be called when the state was replaced. */

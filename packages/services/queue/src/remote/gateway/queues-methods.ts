@@ -74,13 +74,13 @@ export function queuesMethods(
   const served = {
     propose: (command: Command, options: ProposeOptions = {}): Promise<Result> =>
       proposeFor(node, command, options),
-    async read(query: ClientQuery, options?: ReadOptions): Promise<() => TimedAnswer> {
+    async read(query: ClientQuery, options?: ReadOptions): Promise<() => TimedAnswer | Promise<unknown>> {
       await queries.prepare(options);
-      return () => ({
-        answer: queries.answerOf(query),
-        logTime: node.parts.inspector.logTime,
-        wall: clock.wall(),
-      });
+      return () => {
+        // A repair may have begun in the meantime, and have gone back to an older state.
+        if (log.status().isRepairing) return served.read(query, options);
+        return { answer: queries.answerOf(query), logTime: node.parts.inspector.logTime, wall: clock.wall() };
+      };
     },
     barrier: log.barrier.bind(log),
     openSession: log.openSession.bind(log),

@@ -1,0 +1,80 @@
+// After a full disk, a node reopens its state at the last commit, and applies the later commands again.
+import { Access } from "@coterie/client-protocol/internal/gateway";
+import { calmRaft } from "@coterie/raft/test/calm-raft";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { serve } from "../../simulation/clients.ts";
+import { createQueues } from "../../src/index.ts";
+import { queuesMethods } from "../../src/remote/gateway/queues-methods.ts";
+
+function onNode(act) {
+  const world = new World({
+    seed: 1,
+    nodes: 1,
+    machines: { health: true, stateFiles: {} },
+    async start(host, voters) {
+      const queues = await createQueues(host, { log: calmRaft, voters, folder: "state" });
+      const queue = await queues.open("q", { attemptsMax: 1, deadLetters: "dead", keepMs: 60_000 });
+      return { host, queues, queue };
+    },
+  });
+  return world.call("n1", act, 60_000).finally(() => world[Symbol.dispose]());
+}
+
+/** Lets one write of the state find a full disk. Resolves when the state is open again. */
+async function reopen(queues, { commits = false } = {}) {
+  const { machine, log } = queues;
+  machine.store = (changes) => {
+    delete machine.store;
+    if (commits) void Promise.all([machine.store(changes), machine.sync()]);
+    throw Object.assign(new Error("The disk is full."), { code: "ENOSPC" });
+  };
+  const { promise, resolve } = Promise.withResolvers();
+  const cancel = queues.observe({ onRestored: resolve });
+  await log.propose({ type: "tick" });
+  await promise.then(cancel);
+}
+
+const outcomeOf = (queues, id) =>
+  new Promise((onOutcome, onError) => queues.outcomes.follow(id, { onOutcome, onError }, false));
+
+test("replay: a read that has waited for its client does not show the older state", (t) =>
+  onNode(async ({ host, queues, queue }) => {
+    const id = await queue.put("x");
+    const { read } = queuesMethods(serve(host, queues), queues);
+    const call = { caller: { access: new Access("token", "all") }, timeoutMs: 10_000 };
+    let next = await read.run({ query: { type: "find", id }, seen: 0 }, call);
+    t.is(next().value.answer.queue, "q", "a healthy node answers at once");
+    await reopen(queues);
+    t.true(queues.machine.state.lastId < id);
+    while (typeof next === "function") next = await next();
+    t.is(next.value.answer?.queue, "q");
+  }));
+
+for (const where of ["log", "file"])
+  test(`replay: a caller that awaits a retried message does not get its earlier failure from the ${where}`, (t) =>
+    onNode(async ({ queues, queue }) => {
+      await queues.outcomes.upgrade.request();
+      const id = await queue.put("x");
+      await (await queue.get()).refuse();
+      t.like(await outcomeOf(queues, id), { state: "failed" });
+      if (where === "file") await queues.machine.sync();
+      await queues.existing("dead").move([id], "q");
+      const outcome = outcomeOf(queues, id);
+      await reopen(queues);
+      t.is(queues.machine.state.messages.get(id)?.queue, where === "file" ? "dead" : undefined);
+      await (await queue.get()).acknowledge();
+      t.like(await outcome, { state: "done" });
+    }));
+
+test("replay: an outcome arrives although no command follows the repair", (t) =>
+  onNode(async ({ queues, queue }) => {
+    await queues.outcomes.upgrade.request();
+    const id = await queue.put("x");
+    await queue.delete([id]);
+    await reopen(queues, { commits: true });
+    let commands = 0;
+    queues.onChange(() => commands++);
+    t.like(await outcomeOf(queues, id), { state: "cancelled" });
+    t.is(commands, 0);
+  }));
