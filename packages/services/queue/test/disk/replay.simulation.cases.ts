@@ -5,6 +5,7 @@ import { World } from "@coterie/simulation";
 import test from "ava";
 import { serve } from "../../simulation/clients.ts";
 import { createQueues } from "../../src/index.ts";
+import { OutcomeFeed } from "../../src/remote/gateway/outcome-feed.ts";
 import { queuesMethods } from "../../src/remote/gateway/queues-methods.ts";
 
 function onNode(act) {
@@ -49,6 +50,26 @@ test("replay: a read that has waited for its client does not show the older stat
     t.true(queues.machine.state.lastId < id);
     while (typeof next === "function") next = await next();
     t.is(next.value.answer?.queue, "q");
+  }));
+
+test("replay: a message that the older state lacks is not reported as gone", (t) =>
+  onNode(async ({ host, queues, queue }) => {
+    await queues.outcomes.upgrade.request();
+    const id = await queue.put("x");
+    await reopen(queues);
+    t.true(queues.machine.state.lastId < id);
+    const { signal } = new AbortController();
+    const feed = new OutcomeFeed(
+      queues.watchers,
+      { allows: () => true },
+      { id: "c", closed: signal },
+      host.clock,
+    );
+    await feed.poll({ signal });
+    feed.follow(id);
+    const polling = feed.poll({ signal });
+    await (await queue.get()).acknowledge();
+    t.like((await polling).news, [{ id, outcome: { state: "done" } }]);
   }));
 
 for (const where of ["log", "file"])

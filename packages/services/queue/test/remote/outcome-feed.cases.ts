@@ -2,9 +2,7 @@
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { NewsListeners } from "../../src/node/history/outcomes.ts";
-import { Watchers } from "../../src/node/history/watchers.ts";
 import { OutcomeFeed } from "../../src/remote/gateway/outcome-feed.ts";
-import { Scene } from "../support/scene.ts";
 
 const range = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
@@ -68,27 +66,4 @@ test("outcomes that wait still leave when the queues close", async (t) => {
   await end(range(1, 4));
   feed.onError(new Error("closed"));
   t.deepEqual(await answer(), range(1, 4));
-});
-
-test("a state that applies its commands again does not report their messages as gone", async (t) => {
-  const [scene, clock, { signal }] = [new Scene(), new ManualClock(), new AbortController()];
-  const { machine } = scene;
-  const watchers = new Watchers(machine, clock);
-  machine.onChange = () => watchers.onChange();
-  machine.onRestored = () => watchers.onRestored();
-  const feed = new OutcomeFeed(watchers, { allows: () => true }, { id: "c", closed: signal }, clock);
-  const poll = async () => (await feed.poll({ signal })).news.map(({ id, outcome }) => [id, outcome?.state]);
-  scene.do({ type: "tick", version: 10 });
-  scene.consume(scene.session("worker"), 1);
-  const committed = [...machine.snapshot()];
-  scene.put("a", { awaitedBy: "c" });
-  scene.do({ type: "jump", version: 8, to: 2 });
-  await machine.restore(ReadableStream.from(committed));
-  for (const id of [1, 2, 3]) feed.follow(id);
-  t.deepEqual(await poll(), [[3, undefined]], "a later id is unknown at once");
-  scene.put("a", { awaitedBy: "c" });
-  scene.end("a");
-  t.deepEqual(await poll(), [[1, "done"]]);
-  scene.do({ type: "jump", version: 8, to: 2 });
-  t.deepEqual(await Promise.race([poll(), idle()]), [[2, undefined]], "a skipped id is unknown in the end");
 });

@@ -16,9 +16,6 @@ export class Watchers {
   readonly #clock: Clock;
   readonly #byId: Map<number, { readonly changes: ChangeWaiter; callers: number }> = new Map();
   #closed: (() => Error) | undefined;
-  /** The highest id that the state has had. After a full disk, the state goes back, and applies its commands again. */
-  #highestId: number;
-  #isBehind = false;
   /** During a repair: the index that the state had reached, until it is there again. Otherwise 0. */
   #heldUntil = 0;
   #repair: Promise<void> | undefined;
@@ -26,7 +23,6 @@ export class Watchers {
   constructor(machine: QueuesMachine, clock: Clock) {
     this.#machine = machine;
     this.#clock = clock;
-    this.#highestId = machine.state.lastId;
   }
 
   /** See `AwaitNews`. Throws the signal's reason. */
@@ -67,10 +63,9 @@ export class Watchers {
     return isAwaited ? { ...message, declined: { ...declined, isAwaited } } : message;
   }
 
-  /** Undefined while the state is being repaired, and until it has the message again. */
+  /** Undefined while the state is being repaired, and until it has applied its commands again. */
   newsOf(id: number): MessageNews | undefined {
     if (this.#heldUntil > 0) return undefined;
-    if (id > this.#machine.state.lastId && id <= this.#highestId) return undefined;
     return ifAvailable(() => findNews(this.#machine.state, id));
   }
 
@@ -84,9 +79,7 @@ export class Watchers {
   onChange(index = 0): void {
     const { listeners } = this;
     const { state } = this.#machine;
-    const wasBehind = this.#isBehind || this.#heldUntil > 0;
-    this.#isBehind = state.lastId < this.#highestId;
-    this.#highestId = Math.max(this.#highestId, state.lastId);
+    const wasHeld = this.#heldUntil > 0;
     if (index < this.#heldUntil) return;
     this.#heldUntil = 0;
     if (this.#byId.size + listeners.byId.size === 0) return;
@@ -97,11 +90,10 @@ export class Watchers {
       if (listeners.byId.has(id) && ifAvailable(() => hasNews(state, id, Number.POSITIVE_INFINITY)))
         this.#lookUp(id);
     }
-    // No command has news of an id that the group has skipped.
-    if (wasBehind && !this.#isBehind) this.onRestored();
+    if (wasHeld) this.onRestored();
   }
 
-  /** Must be called before `onRestored`. An older state may have the failure of a message that was retried since. */
+  /** Must be called before `onRestored`. An older state may lack a message, or have a failure that was retried since. */
   holdDuringReplay(log: QueuesLog): void {
     // The log still has the position of the previous state.
     const { isRepairing, appliedIndex } = log.status();
