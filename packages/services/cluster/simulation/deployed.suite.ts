@@ -2,6 +2,7 @@ import { type Operation, pick, type Suite } from "@coterie/simulation";
 import { Deployment, progressMs } from "./deployed/deployment.ts";
 import { excuses } from "./deployed/excuses.ts";
 import { type Incident, incidents } from "./deployed/incidents.ts";
+import { withoutKnownFaults } from "./deployed/known-faults.ts";
 import { Life } from "./deployed/life.ts";
 import type { Process } from "./deployed/processes.ts";
 import { choices, type DeployedSettings, otherMachines, smallDiskBytes } from "./deployed/settings.ts";
@@ -28,13 +29,9 @@ export const suite: Suite<Process, Call | Incident> = {
       random.float() < 0.12 ? { op: pick(random, incidentKinds), id } : drawCall(random, id),
     perform() {},
   },
-  script(plan) {
-    // A tiny backlog cannot catch up behind a leader that keeps losing messages.
-    const staysLossy = plan.settings!["minority"] === "unchanged" && plan.network.loss >= 0.1;
-    const settings = {
-      ...plan.settings,
-      ...(staysLossy && !plan.settings!["meetsKnownFaults"] && { backlogBytesMax: 2 ** 24 }),
-    } as DeployedSettings;
+  script(drawn) {
+    const plan = withoutKnownFaults(drawn);
+    const settings = plan.settings as DeployedSettings;
     const { commitBytes, checkpointBytes, date, procedure } = settings;
     const history: Operation<Call>[] = [];
     let deployment: Deployment;

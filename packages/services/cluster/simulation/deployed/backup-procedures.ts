@@ -32,14 +32,14 @@ export async function moveFolders(deployment: Deployment): Promise<void> {
 
 /** An object that a restore needs vanishes. The cluster uploads a full copy, although none is due. */
 export async function loseObject(deployment: Deployment): Promise<void> {
-  const { bucket, random } = deployment;
-  using _ = await keepClientsFrom(deployment, deployment.uploader);
+  const { bucket, random, uploader } = deployment;
+  using _ = await keepClientsFrom(deployment, uploader);
   for (let i = 0; i < 2; i++) await write(deployment).then(() => backupCatchesUp(deployment));
   const name = pick(random, [...bucket.newestCopy(), ...bucket.names(`${bucket.branch}log/`).slice(-2)]);
   deployment.note("bucket", `loses ${name}`);
   bucket.objects.delete(name);
   deployment.hasLostObject = true;
-  const restart = random.float() < 0.5 && restartCleanly(deployment, deployment.uploader, 200);
+  const restart = random.float() < 0.5 && restartCleanly(deployment, uploader, 200);
   const copies = bucket.bases.length;
   // If the last segment is lost, a new uploader continues after the one before it.
   const isReplaced = (): boolean => bucket.bases.length > copies || bucket.objects.has(name);

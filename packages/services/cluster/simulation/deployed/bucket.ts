@@ -1,6 +1,5 @@
 import { type Host, type NodeId, sleep } from "@coterie/host";
 import { type Bucket, RefusedError } from "../../src/backup/buckets/bucket.ts";
-import { numberIn, parseBaseName } from "../../src/backup/format/layout.ts";
 
 /** With `unanswered`, a request takes effect and then fails. With `late`, it takes effect after its caller has given up. */
 export const bucketFaults = ["refused", "unanswered", "slow", "late"] as const;
@@ -11,6 +10,8 @@ export interface BucketRequest {
   readonly method: "create" | "read" | "list" | "remove";
   readonly name: string;
 }
+
+export type Leader = { readonly leader: NodeId | null; readonly term: number };
 
 /** A bucket in memory that all machines of a world reach. */
 export class SimulatedBucket {
@@ -37,17 +38,8 @@ export class SimulatedBucket {
     return [base, ...this.names(base.replace(/bases\/(\d+).*/, "parts/$1"))];
   }
 
-  /** A known issue: a former uploader completes a full copy whose objects its successor has deleted. */
-  #isTooLate({ method, from, name }: BucketRequest): boolean {
-    const base = parseBaseName(name);
-    if (method !== "create" || !base) return false;
-    const all = this.served.filter((one) => numberIn(one.name) === base.first);
-    const own = all.flatMap((one) => (one.method === "create" && one.from === from ? one.name : []));
-    return all.some((one) => one.method === "remove" && one.from !== from && own.includes(one.name));
-  }
-
-  /** The bucket as one process uses it. */
-  at(host: Host, meetsKnownFaults = false): Bucket {
+  /** The bucket as one process uses it. Only the newest `leader` may complete a full copy, within one term. */
+  at(host: Host, leader?: () => Leader | undefined): Bucket {
     const { objects } = this;
     const random = host.random.fork("bucket");
     const serve = async <Value>(
@@ -57,9 +49,10 @@ export class SimulatedBucket {
     ): Promise<Value> => {
       const request = { from: host.id, method, name };
       const fault = this.fault?.(request, () => random.float());
+      const before = method === "create" && name.startsWith("bases/") && leader?.();
       await sleep(host.clock, fault === "late" ? 11_000 : random.between(1, fault === "slow" ? 2_000 : 10));
-      if (fault === "refused" || (!meetsKnownFaults && this.#isTooLate(request)))
-        throw new Error("503 Slow Down");
+      const isDeposed = before && (before.leader !== host.id || (leader!()?.term ?? 0) > before.term);
+      if (fault === "refused" || isDeposed) throw new Error("503 Slow Down");
       if (fault === "denied") throw new RefusedError("403 Access Denied");
       const value = act();
       this.served.push(request);

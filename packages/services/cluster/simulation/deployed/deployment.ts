@@ -8,7 +8,7 @@ import { recoverOn } from "../../src/recovery/recovery.ts";
 import type { Effect } from "../workload/application.ts";
 import { outcomeOf } from "../workload/audit.ts";
 import type { Call } from "../workload/calls.ts";
-import { SimulatedBucket } from "./bucket.ts";
+import { type Leader, SimulatedBucket } from "./bucket.ts";
 import { type Attempt, Ledger } from "./ledger.ts";
 import { type Environment, type Process, startApplication, startClient, startNode } from "./processes.ts";
 import { clients, type DeployedSettings, backupKey as key } from "./settings.ts";
@@ -72,8 +72,6 @@ export class Deployment implements Environment {
   /** Whether an object has vanished from the bucket. */
   hasLostObject = false;
   lastId = 200;
-  /** Later phases repeat a call until it succeeds. */
-  isFirstPhase = false;
   /** Whether the faults have ended on all machines. */
   isCalm = false;
   /** Whether the cluster may refuse writes because of full disks. */
@@ -100,9 +98,15 @@ export class Deployment implements Environment {
     if (settings.procedure === "move the folders") this.mark = "the first place";
   }
 
+  /** The leader of the cluster's record with the highest term that any node knows. */
+  get newestLeader(): Leader | undefined {
+    const views = this.nodes.flatMap((id) => this.status(id)?.groups.cluster ?? []);
+    return views.filter(({ leader }) => leader).sort((a, b) => b.term - a.term)[0];
+  }
+
   /** The node that uploads the backup of a healthy cluster. */
   get uploader(): NodeId {
-    return this.status(this.nodes[0]!)!.groups["cluster"]!.leader!;
+    return this.newestLeader!.leader!;
   }
 
   /** The option with which a node restores the continuous backup. */
@@ -281,7 +285,7 @@ export class Deployment implements Environment {
   async call(id: NodeId, input: Call, before?: () => Promise<void>): Promise<string | undefined> {
     const { world } = this;
     if (!world.node(id)?.application || world.node(id)?.isClosing) {
-      if (this.isFirstPhase) this.stage.except("dropped-call");
+      if (!this.isCalm) this.stage.except("dropped-call");
       return `${id} has not started`;
     }
     const operation: Operation<Call> = {

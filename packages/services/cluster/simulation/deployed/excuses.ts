@@ -19,7 +19,7 @@ export const excuses: Readonly<Record<string, string>> = {
   "failure-by-own-end": "A call failed because its own process closed or crashed.",
   "repeat-by-failed-attempt": "An attempt threw, and the next one had the same key.",
   "repeat-by-restore": "A restore went back to before an outcome was stored. The key was the same.",
-  "dropped-call": "A call of the first phase was not made, because its process did not run.",
+  "dropped-call": "A call in the storm was not made, because its process did not run.",
   "refused-incident": "The cluster refused or broke off an operator's action amid faults.",
   "gap-of-a-tiny-backlog": "The backup reports a gap, after faults with a backlog of 4 KiB.",
   "object-lost-on-purpose": "The backup reports a gap or a missing object, after the suite has deleted one.",

@@ -1,9 +1,18 @@
 // Keeps a world out of the known issues.
 import type { NodeId } from "@coterie/host";
-import type { Pair } from "@coterie/simulation";
+import type { Pair, Plan, Step } from "@coterie/simulation";
 import { recordGroup } from "../../src/peers/groups.ts";
 import type { Deployment } from "./deployment.ts";
 import { nodesHeal, workEnds } from "./progress.ts";
+
+export function withoutKnownFaults<Call extends { readonly op: string }>(plan: Plan<Call>): Plan<Call> {
+  if (plan.settings!.meetsKnownFaults) return plan;
+  const is = (step: Step<Call>, op: string): boolean => step.do === "call" && step.call.op === op;
+  // The backup gets a gap if a sole node fails after it has got peers, and the bucket still lacks its entries.
+  const staysAlone = plan.nodes === 1 && plan.steps.some((step) => is(step, "fail the bucket"));
+  const steps = plan.steps.filter((step) => !(staysAlone && is(step, "change the members")));
+  return { ...plan, steps };
+}
 
 /** Whether a node may upload the backup, but has no vote in a service yet. The backup stalls if the cluster cannot grow further. */
 export function isHalfGrown(deployment: Deployment): boolean {

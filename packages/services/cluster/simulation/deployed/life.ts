@@ -100,9 +100,7 @@ export class Life {
     const { procedure, ending, largeBurst } = deployment.settings;
     this.#observe();
     const storm = deployment.windows.open("storm", (_, error) => deployment.mayBeFull || !isRefusal(error));
-    deployment.isFirstPhase = true;
     await deployment.sleep(this.#plan.durationMs);
-    deployment.isFirstPhase = false;
     if (this.#plan.livenessMs === 0) return;
     this.#begin("healthy majority");
     this.#setClocks();
@@ -245,6 +243,8 @@ export class Life {
       deployment.did("avoid a known fault");
       await this.#healAll();
     }
+    // A known issue: the backup gets a gap if it needs entries that only the first node of a grown cluster has.
+    if (deployment.founders.length === 0 && !settings.meetsKnownFaults) await backupCatchesUp(deployment);
     const minority = this.#drawMinority();
     const majority = deployment.nodes.filter((id) => !minority.includes(id));
     deployment.note("operator", `[${minority}] are ${settings.minority}`);
@@ -286,6 +286,7 @@ export class Life {
     await workEnds(deployment, nodes[0]!);
     await auditFinishedIds(deployment);
     await countsReturn(deployment);
+    deployment.windows.forgetClosed();
     await auditTokens(deployment);
     for (const id of [...nodes, "web"]) {
       const contents = await deployment.on(id, async ({ application, node }) => {

@@ -12,7 +12,7 @@ import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { measureMachine } from "../../src/node/quota/capacity.ts";
 import type { NodeStartOptions } from "../../src/node/start-options.ts";
 import { type Application, type Effect, openApplication } from "../workload/application.ts";
-import type { SimulatedBucket } from "./bucket.ts";
+import type { Leader, SimulatedBucket } from "./bucket.ts";
 import { linkTo, serveClients } from "./connections.ts";
 import {
   backupKey,
@@ -44,6 +44,7 @@ export interface Environment {
   readonly bucket: SimulatedBucket;
   readonly windows: Windows;
   readonly nodes: readonly NodeId[];
+  readonly newestLeader: Leader | undefined;
   readonly avoided: readonly NodeId[];
   readonly isCalm: boolean;
   readonly hasSchedule: boolean;
@@ -81,7 +82,8 @@ export async function startNode(
     snapshots: { snapshotEntries, trailingEntries },
     ...(!followsDisk && { quotaBytes, journal: { journalSegmentBytes: 65_536, journalBytesMax: 524_288 } }),
     continuousBackup: {
-      bucket: bucket.at(process.host, settings.meetsKnownFaults),
+      // A known issue: a former uploader completes a full copy whose parts its successor deletes.
+      bucket: bucket.at(process.host, settings.meetsKnownFaults ? undefined : () => environment.newestLeader),
       key: backupKey,
       retentionMs: retentionOf(settings),
       intervalMs: 500,

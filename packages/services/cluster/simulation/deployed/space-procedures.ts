@@ -132,12 +132,8 @@ export async function finishRuns(deployment: Deployment): Promise<void> {
       .catch((error: unknown) => {
         throw new Violation("no end of work", `after ${i} finished runs: ${error}`);
       });
-  // A known issue: runs are deleted once a tenth of the quota is left, so a value must fit into one shard's part of that.
-  const value = deployment.settings.shards > 1 ? text : filler;
-  for (let i = 0; i * value.length < quotaBytes / 3; i++)
-    await deployment.until("no room", () =>
-      putFiller(deployment, "admin", i, value).then(() => undefined, String),
-    );
+  for (let i = 0; i * filler.length < quotaBytes / 3; i++)
+    await deployment.until("no room", () => putFiller(deployment, "admin", i).then(() => undefined, String));
   await deleteFillers(deployment);
   deployment.did("drop finished runs");
   await deployment.restart("admin", "close", 0);

@@ -28,7 +28,7 @@ type Scope = (id: NodeId, error?: Error) => boolean;
 
 export class Windows {
   readonly #stage: Stage<unknown>;
-  readonly #all: { name: WindowName; scope: Scope; from: number; to: number }[] = [];
+  #all: { name: WindowName; scope: Scope; from: number; to: number }[] = [];
 
   constructor(stage: Stage<unknown>) {
     this.#stage = stage;
@@ -40,6 +40,11 @@ export class Windows {
     const window = { name, scope, from: world.now, to: Number.POSITIVE_INFINITY };
     this.#all.push(window);
     return { [Symbol.dispose]: () => void Object.assign(window, { to: world.now }) };
+  }
+
+  /** Once all work has ended, no repeat is late any more. */
+  forgetClosed(): void {
+    this.#all = this.#all.filter(({ to }) => to === Number.POSITIVE_INFINITY);
   }
 
   /** Whether a call that ran between these times may fail, or an attempt may be repeated. Counts the exception. */

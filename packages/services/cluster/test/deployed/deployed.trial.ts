@@ -137,16 +137,20 @@ test.serial("a known issue: full copies wait for a node that has started on a fu
   t.regex(violation!.message, /documents/);
 });
 
-// The uploader pauses while its last request is on the way to the bucket.
-test.serial("a known issue: a former uploader completes a full copy that lacks a part", async (t) => {
-  const plan = knownFault("late-full-copy.json");
-  const { violation } = await simulate({ ...suite, plan: plan as never, twice: false });
-  t.is(violation?.kind, "backup");
-  t.regex(violation!.message, /parts\/\S+ is missing/);
-  const drawn = { ...plan, settings: { ...plan.settings, meetsKnownFaults: false } };
-  const report = await simulate({ ...suite, plan: drawn as never, twice: false });
-  t.true(report.ok, report.story);
-});
+for (const [name, title, symptom] of [
+  // The uploader pauses while its last request is on the way to the bucket.
+  ["late-full-copy", "a former uploader completes a full copy that lacks a part", /parts\/\S+ is missing/],
+  ["gap-after-growing", "the backup gets a gap if the only node with its entries fails", /has a gap/],
+] as const)
+  test.serial(`a known issue: ${title}`, async (t) => {
+    const plan = knownFault(`${name}.json`);
+    const { violation } = await simulate({ ...suite, plan: plan as never, twice: false });
+    t.is(violation?.kind, "backup");
+    t.regex(violation!.message, symptom);
+    const drawn = { ...plan, settings: { ...plan.settings, meetsKnownFaults: false } };
+    const report = await simulate({ ...suite, plan: drawn as never, twice: false });
+    t.true(report.ok, report.story);
+  });
 
 for (const name of ["client-of-a-slow-node", "uploader-without-a-vote", "start-on-a-full-disk"])
   test.serial(`deployed avoids the known issue ${name} by default`, async (t) => {

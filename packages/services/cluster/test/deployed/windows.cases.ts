@@ -33,6 +33,14 @@ test("windows: only an attempt that overlaps a window may repeat, and only with 
   t.regex(run(26_000, "other"), /runs again/);
 });
 
+test("windows: no attempt may repeat once all work has ended", (t) => {
+  const { windows, ledger } = rules();
+  const run = (from) => ledger.record({ name: "job", key: "k", machine: "n1", from, to: from + 100 });
+  run(11_000);
+  windows.forgetClosed();
+  t.regex(run(50_000), /runs again/);
+});
+
 test("windows: an error's class counts, and its wording does not", (t) => {
   t.true(isFaultError(Object.assign(new Error("Any text."), { name: "BusyError" })));
   t.false(isFaultError(new TypeError("TimeoutError")));
