@@ -65,8 +65,9 @@ test("replay: a message that the older state lacks is not reported as gone", (t)
       { id: "c", closed: signal },
       host.clock,
     );
-    await feed.poll({ signal });
-    feed.follow(id);
+    for (const one of [id, id + 1]) feed.follow(one);
+    const { news } = await feed.poll({ signal });
+    t.like(news, [{ id: id + 1, outcome: null }], "a later id is unknown at once");
     const polling = feed.poll({ signal });
     await (await queue.get()).acknowledge();
     t.like((await polling).news, [{ id, outcome: { state: "done" } }]);

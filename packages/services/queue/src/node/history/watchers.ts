@@ -16,6 +16,8 @@ export class Watchers {
   readonly #clock: Clock;
   readonly #byId: Map<number, { readonly changes: ChangeWaiter; callers: number }> = new Map();
   #closed: (() => Error) | undefined;
+  /** The highest id that the state has had. No replay brings news of a later one. */
+  #highestId: number;
   /** During a repair: the index that the state had reached, until it is there again. Otherwise 0. */
   #heldUntil = 0;
   #repair: Promise<void> | undefined;
@@ -23,6 +25,7 @@ export class Watchers {
   constructor(machine: QueuesMachine, clock: Clock) {
     this.#machine = machine;
     this.#clock = clock;
+    this.#highestId = machine.state.lastId;
   }
 
   /** See `AwaitNews`. Throws the signal's reason. */
@@ -65,7 +68,7 @@ export class Watchers {
 
   /** Undefined while the state is being repaired, and until it has applied its commands again. */
   newsOf(id: number): MessageNews | undefined {
-    if (this.#heldUntil > 0) return undefined;
+    if (this.#heldUntil > 0 && id <= this.#highestId) return undefined;
     return ifAvailable(() => findNews(this.#machine.state, id));
   }
 
@@ -79,6 +82,7 @@ export class Watchers {
   onChange(index = 0): void {
     const { listeners } = this;
     const { state } = this.#machine;
+    this.#highestId = Math.max(this.#highestId, state.lastId);
     const wasHeld = this.#heldUntil > 0;
     if (index < this.#heldUntil) return;
     this.#heldUntil = 0;
