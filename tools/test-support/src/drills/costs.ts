@@ -22,7 +22,7 @@ export interface Cost {
 }
 
 function msIn(cell: string): number {
-  if (!/^\d+(\.\d+)? s$/.test(cell)) throw new Error(`"${cell}" must be a time, such as "2 s".`);
+  if (!/^\d+(\.\d+)? s$/.test(cell)) throw new Error(`"${cell}" must be in seconds, such as "2 s".`);
   return 1_000 * Number.parseFloat(cell);
 }
 
