@@ -152,6 +152,7 @@ for (const [name, title, symptom] of [
     t.true(report.ok, report.story);
   });
 
+// In the second plan, a replaced uploader also wakes up while its successor uploads a full copy.
 for (const name of ["client-of-a-slow-node", "uploader-without-a-vote", "start-on-a-full-disk"])
   test.serial(`deployed avoids the known issue ${name} by default`, async (t) => {
     const saved = knownFault(`${name}.json`);

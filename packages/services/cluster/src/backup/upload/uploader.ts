@@ -173,6 +173,8 @@ export class Uploader implements Disposable {
   }
 
   #startMaintenance(last: Link, merges: boolean): void {
+    // A former leader would take the parts that its successor is uploading for leftovers.
+    if (this.#parts.record.status().leader !== this.#parts.host.id) return;
     const needed = this.#ownership.neededIn(this.#branch);
     const work = { merges, ownFrom: this.#ownFrom, ownership: this.#ownership };
     void this.#maintenance.start(this.#archive, last, this.#base, needed, work);
