@@ -96,10 +96,12 @@ export class DrillScript implements Script<Process, Call> {
 
   async #drill(): Promise<void> {
     const { world } = this.#stage;
-    const { fault } = this.#settings;
+    const { fault, shards, meetsKnownFaults } = this.#settings;
     await until(world, "the start", () => this.#isHealthy());
     // Further nodes get their votes and shards after `steadyMs`.
     await sleep(world, this.#nodes.length > 3 ? 15_000 : 2_000);
+    // The replicas then move one at a time. A fault during a move is a known issue.
+    if (shards && !meetsKnownFaults) await sleep(world, 15_000);
     await until(world, "a healthy cluster", () => this.#isHealthy());
     const victim = this.#chooseVictim();
     await this.#avoidKnownFault(victim);

@@ -39,6 +39,13 @@ test.serial("drills-shards moves the client away from a closing node by default"
   t.true(report.faults.has("avoid a known fault"));
 });
 
+test.serial("known issue: a write fails on a node that restarts while its replica moves away", async (t) => {
+  const saved = new URL("restart-during-a-move.json", file);
+  const plan = parsePlan(readFileSync(saved, "utf8"), saved.pathname);
+  const { violation } = await simulate({ ...sharded, plan: plan as never, shrink: false, twice: false });
+  t.regex(violation!.message, /TimeoutError: A proposal to a replica that has left/);
+});
+
 test.serial("drills: a client soon leaves a removed node that keeps running", async (t) => {
   const report = await simulate({ ...plain, plan: drawPlan(plain, 121_500_028), twice: false });
   t.true(report.ok, report.story);
