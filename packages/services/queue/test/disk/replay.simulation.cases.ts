@@ -56,6 +56,7 @@ test("replay: a message that the older state lacks is not reported as gone", (t)
   onNode(async ({ host, queues, queue }) => {
     await queues.outcomes.upgrade.request();
     const id = await queue.put("x");
+    await queues.log.propose({ type: "jump", version: 8, to: id + 1 });
     await reopen(queues);
     t.true(queues.machine.state.lastId < id);
     const { signal } = new AbortController();
@@ -65,9 +66,11 @@ test("replay: a message that the older state lacks is not reported as gone", (t)
       { id: "c", closed: signal },
       host.clock,
     );
-    for (const one of [id, id + 1]) feed.follow(one);
+    for (const one of [id, id + 1, id + 2]) feed.follow(one);
     const { news } = await feed.poll({ signal });
-    t.like(news, [{ id: id + 1, outcome: null }], "a later id is unknown at once");
+    t.like(news, [{ id: id + 2, outcome: null }], "a later id is unknown at once");
+    const later = await feed.poll({ signal });
+    t.like(later.news, [{ id: id + 1, outcome: null }], "a skipped id is unknown in the end");
     const polling = feed.poll({ signal });
     await (await queue.get()).acknowledge();
     t.like((await polling).news, [{ id, outcome: { state: "done" } }]);
