@@ -109,8 +109,8 @@ export class QueuedTasks implements TasksHandle {
 
   /** A lost run must be reported even on a host that shows no warnings. */
   #warn(text: string): void {
-    if (this.#host.warn) this.#host.warn(text);
-    else process.emitWarning(text, "CoterieWarning");
+    this.#host.warn?.(text);
+    if (!this.#host.warn || "simulated" in this.#host.warn) process.emitWarning(text, "CoterieWarning");
   }
 
   async work(

@@ -72,8 +72,14 @@ export class PlantError extends Error {
 /** The values of `warning.code` in the simulator's process warnings. */
 export type WarningCode =
   /**
+   * Code in a simulation met an `AmbientUseError` at the named line. The run may pass although the rest of that code was skipped.
+   * - May have happened: not applicable
+   * - What to do: Use `host.clock` and `host.random` there, also for the timestamps of a logger.
+   */
+  | "SIMULATION_AMBIENT_USE"
+  /**
    * A simulated node looked for a peer at a `tcp://` address, where no simulated node listens.
    * - May have happened: not applicable
    * - What to do: Use `nodes.map(simulatedAddress)` as the seeds in a simulation.
    */
-  "SIMULATION_REAL_ADDRESS";
+  | "SIMULATION_REAL_ADDRESS";

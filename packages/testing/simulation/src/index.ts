@@ -46,4 +46,5 @@ export {
 } from "./workloads/sets-and-counters.ts";
 export type { MachineModel } from "./world/machine-model.ts";
 export type { Trace, TraceEntry } from "./world/trace.ts";
+export type { SimulatedWarning } from "./world/warnings.ts";
 export { type CrashKind, type NodeFailure, World, type WorldOptions } from "./world/world.ts";

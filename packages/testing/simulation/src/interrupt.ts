@@ -2,6 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "@coterie/host";
+import { isAmbientUse } from "./plan/causes.ts";
 import type { World } from "./world/world.ts";
 
 /** The options that a call accepts if it waits. */
@@ -171,6 +172,8 @@ class Calls<Node, Prepared> {
     const ended = ending();
     if (ended === undefined)
       throw new Error(`the call did not end within ${endMs.toFixed(0)} ms of the interruption`);
+    if ("error" in ended && isAmbientUse(ended.error))
+      throw new Error(`the call failed: ${String(ended.error)}`, { cause: ended.error });
     return "value" in ended;
   }
 

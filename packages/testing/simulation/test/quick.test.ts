@@ -11,6 +11,7 @@ import "./world/nodes.cases.ts";
 import "./parts.model.cases.ts";
 import "./world/releases.cases.ts";
 import "./plan/simulate.cases.ts";
+import "./world/warnings.cases.ts";
 import "./world/world.cases.ts";
 import "./collection-sizes.cases.ts";
 import "./workloads.cases.ts";

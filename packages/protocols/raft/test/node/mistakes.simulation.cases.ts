@@ -1,3 +1,4 @@
+import { divertWarnings, withHost } from "@coterie/host";
 import { Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import { json, values } from "@coterie/state-machine";
@@ -49,6 +50,32 @@ test("an instance may serve its group again, but a second group causes a warning
     t.is(warnings.length, 1);
     t.regex(warnings[0], /group h on n1 share one instance/);
   }));
+
+test("a simulated host warns of a missing leader, and the run has the same events as without warnings", async (t) => {
+  const run = async (changes) => {
+    const start = (host) => open(withHost(host, changes), { voters: ["n1", "far"] });
+    const world = new World({ seed: 1, nodes: 1, start });
+    await world.run(11_000);
+    return world;
+  };
+  const [warning, silent] = [await run({}), await run({ warn: undefined })];
+  t.true(warning.warnings.some(({ text }) => text.includes("has had no leader for 10 s")));
+  t.is(warning.digest, silent.digest);
+});
+
+test.serial("a simulated host lists a fault of the state machine, and also prints it", async (t) => {
+  const printed = [];
+  t.teardown(divertWarnings((text) => printed.push(text)));
+  const stateMachine = instance();
+  const start = async (host) => [
+    await open(host, { stateMachine }),
+    await open(host, { group: "h", stateMachine }),
+  ];
+  const world = new World({ seed: 1, nodes: 1, start });
+  await world.run(100);
+  t.regex(printed.join(), /share one instance/);
+  t.regex(world.warnings[0].text, /share one instance/);
+});
 
 test("a migration at the start waits for members that were added later", async (t) => {
   const g = scene(createRaft);

@@ -8,3 +8,15 @@ export function hasCause(outermost: unknown, test: (error: { readonly code?: unk
   }
   return false;
 }
+
+/** Whether an error is an `AmbientUseError`, or wraps one. An error from another node, or in a new error, may keep only its text. */
+export function isAmbientUse(error: unknown): boolean {
+  return hasCause(error, (each) => {
+    const { code, message } = each as { readonly code?: unknown; readonly message?: unknown };
+    const text = typeof each === "string" ? each : message;
+    return (
+      code === "AMBIENT_USE" ||
+      (typeof text === "string" && text.includes(" was used inside a simulated world"))
+    );
+  });
+}

@@ -2,6 +2,7 @@ import type { NodeId } from "@coterie/host";
 import type { Operation, Workload } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
 import type { World } from "../world/world.ts";
+import { isAmbientUse } from "./causes.ts";
 import type { Step } from "./plan.ts";
 
 interface Pending {
@@ -24,6 +25,8 @@ interface Client<Call> {
 /** Makes the calls of a plan and records their results. */
 export class Clients<Node, Call> {
   readonly history: Operation<Call>[] = [];
+  /** The first call that an `AmbientUseError` has ended, even if its client had given up by then. */
+  ambientUse: { readonly node: NodeId; readonly call: Call; readonly error: unknown } | undefined;
   readonly #world: World<Node>;
   readonly #workload: Workload<Node, Call>;
   readonly #timeoutMs: number;
@@ -97,11 +100,12 @@ export class Clients<Node, Call> {
       this.#end(client, pending, node, outcome, output);
     };
     const salt = hashText(JSON.stringify(call));
-    world.on(node, (running) => void this.#perform(running, call, end), "client", salt);
+    world.on(node, (running) => void this.#perform(node, running, call, end), "client", salt);
     world.at(world.now + this.#timeoutMs, () => end("unknown"));
   }
 
   async #perform(
+    id: NodeId,
     node: Node,
     call: Call,
     end: (outcome: Operation["outcome"], output?: unknown) => void,
@@ -109,6 +113,7 @@ export class Clients<Node, Call> {
     try {
       end("ok", await this.#workload.perform(node, call, { timeoutMs: this.#timeoutMs }));
     } catch (error) {
+      if (isAmbientUse(error)) this.ambientUse ??= { node: id, call, error };
       end(this.#workload.hadNoEffect?.(error) ? "failed" : "unknown", String(error));
     }
   }

@@ -4,6 +4,7 @@ import type { Event } from "../machine.ts";
 import type { Invariant, Operation, Script, Stage, Suite } from "../suite.ts";
 import { hashText } from "../time/digest.ts";
 import type { Trace } from "../world/trace.ts";
+import type { SimulatedWarning } from "../world/warnings.ts";
 import { type NodeFailure, namesOf, World, type WorldOptions } from "../world/world.ts";
 import { type Answers, countAnswers, findSilent } from "./answers.ts";
 import { Clients } from "./clients.ts";
@@ -14,7 +15,7 @@ import type { Plan } from "./plan.ts";
 
 /** A violation. Two violations of the same `kind` count as equal when a plan is shrunk. */
 export interface Violation {
-  /** `invariant <name>`, `node failed`, `history`, `no progress`, `no convergence` or `too many events`. */
+  /** `invariant <name>`, `node failed`, `ambient use`, `history`, `no progress`, `no convergence` or `too many events`. */
   readonly kind: string;
   readonly message: string;
   readonly atMs: number;
@@ -42,6 +43,8 @@ export interface Outcome<Call = unknown> {
   readonly skippedProgress: boolean;
   /** Nodes that stopped themselves, whether allowed to or not. */
   readonly failures: readonly NodeFailure[];
+  /** The distinct warnings of the hosts, and each line that has met an `AmbientUseError`. Every run has this list. */
+  readonly warnings?: readonly SimulatedWarning[];
   /** The named points that were reached, and how often. */
   readonly points: ReadonlyMap<string, number>;
   readonly trace: Trace | undefined;
@@ -197,6 +200,7 @@ class Run<Node, Call> {
       exceptions: this.#exceptions.counts,
       skippedProgress: this.#skippedProgress,
       failures: world.failures,
+      warnings: world.warnings,
       points: world.points.counts,
       trace: world.trace,
     };
@@ -229,6 +233,13 @@ class Run<Node, Call> {
       if (exception !== undefined) this.#exceptions.count(exception);
       else if (this.#mayStop(failure)) this.#exceptions.count("allowed-stop");
       else this.#violate("node failed", `${how}: ${String(cause)}`, { node, cause });
+    }
+    if (this.#clients.ambientUse) {
+      const { node, call, error: cause } = this.#clients.ambientUse;
+      this.#violate("ambient use", `the call ${JSON.stringify(call)} threw ${String(cause)}`, {
+        node,
+        cause,
+      });
     }
     if (events > this.#eventsMax)
       this.#violate("too many events", `more than ${this.#eventsMax} events by ${this.#world.now} ms`);

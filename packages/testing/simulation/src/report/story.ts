@@ -7,6 +7,9 @@ import type { TraceEntry } from "../world/trace.ts";
 /** How many entries of the trace a story includes. */
 const lastEntries = 40;
 
+/** How many warnings a story includes. */
+const warningsMax = 20;
+
 export const noChecks =
   "RESULTS WERE NOT CHECKED, because the suite has no `workload.judge`, `invariants` or `converged`";
 
@@ -27,6 +30,7 @@ export function tellStory(plan: Plan, outcome: Outcome, hasChecks = true): strin
   lines.push(`${count(outcome.overlap.calls, "call")} overlapped a fault`);
   for (const [name, { times, reason }] of outcome.exceptions)
     lines.push(`exception ${name}, ${count(times, "time")}: ${reason}`);
+  lines.push(...warningsInWords(outcome));
   if (!hasChecks) lines.push(noChecks);
   const calls = plan.steps.filter((step) => step.do === "call");
   const faults = plan.steps.filter((step) => step.do !== "call");
@@ -53,6 +57,19 @@ function judgedInWords({ answers, faults }: Outcome): string {
   const missing =
     silent.length > 0 ? `; NOT CHECKED, because no call was answered: ${silent.join(", ")}` : "";
   return `answered: ${tellAnswers(answers)}; faults: ${met}${missing}`;
+}
+
+/** Faults cause many warnings that differ only in numbers, such as ids and durations. These share a line. */
+function warningsInWords({ warnings = [] }: Outcome): string[] {
+  // The numbers of a line and a column stay, because they tell the uses of ambient functions apart.
+  const kinds = Map.groupBy(warnings, ({ text }) => text.replace(/(?<![:\d])\d+/g, "#"));
+  const lines = Array.from(kinds.values(), ([first, ...similar]) => {
+    const { nodes, times, text } = first!;
+    const where = nodes.length > 0 ? ` at ${nodes.join(", ")}` : "";
+    const more = similar.length > 0 ? `, and ${similar.length} like it` : "";
+    return `warning${where}, ${count(times, "time")}${more}: ${text}`;
+  });
+  return lines.length > warningsMax ? [...lines.slice(0, warningsMax), "report.warnings has more"] : lines;
 }
 
 function settingsInWords({ settings = {} }: Plan): string {

@@ -1,6 +1,7 @@
 // One run of an operation, with at most one fault.
 import type { NodeId } from "@coterie/host";
 import type { Fate, NodeStep } from "../machine.ts";
+import { isAmbientUse } from "../plan/causes.ts";
 import type { CrashKind, World } from "../world/world.ts";
 
 /**
@@ -182,6 +183,8 @@ export class TrialRun<Node, Prepared, Value> implements Trial<Value> {
       try {
         outcome = { is: "value", value: await this.#operation.call(node, this.#scene, this) };
       } catch (error) {
+        // A retry would hide that the code for a failure has not run to its end.
+        if (isAmbientUse(error)) this.#hookError ??= { error };
         outcome = { is: "error", error };
       }
       // The code of a crashed process runs on until it waits for its host. No caller sees its results.

@@ -4,8 +4,8 @@
  * A world runs its events in batches, each within one turn of the real event loop. So only code of the world sees the
  * replacements, and the timers of a test runner keep working.
  */
-import { AmbientUseError } from "../errors.ts";
-import { portableStacks } from "./stacks.ts";
+import { AmbientUseError, type WarningCode } from "../errors.ts";
+import { callerOf, portableStacks } from "./stacks.ts";
 
 /** What code in a world finds in place of the global time and randomness. */
 export interface Globals {
@@ -22,10 +22,22 @@ interface Replacement {
   readonly value: unknown;
 }
 
+/** Hears of the uses in the batch that is running. */
+let onUse: ((text: string) => void) | undefined;
+
+/** Reports a use where it happens, because the program, a library or a remote call may swallow the error. */
+function noteUse(name: string, guard: (...parameters: never[]) => unknown): void {
+  onUse?.(
+    `${name} threw AmbientUseError at ${callerOf(guard)}, so the simulation has not run this code as a real host would. Use host.clock and host.random.`,
+  );
+}
+
 function thrower(name: string): () => never {
-  return () => {
+  const guard = (): never => {
+    noteUse(name, guard);
     throw new AmbientUseError(name);
   };
+  return guard;
 }
 
 /**
@@ -42,18 +54,20 @@ const lodashCaller = /^[^\n]*\n[^\n]*\n[^\n]*[\\/]lodash[\\/]_shortOut\.js/;
 
 function guardedNow(): number {
   const error = new AmbientUseError("Date.now");
-  if (!lodashCaller.test(error.stack ?? "")) throw error;
-  return 0;
+  if (lodashCaller.test(error.stack ?? "")) return 0;
+  noteUse("Date.now", guardedNow);
+  throw error;
 }
 
 /** `new Date(ms)` still works. Everything that returns the current date throws. */
 function guardedDate(): DateConstructor {
   return new Proxy(Date, {
-    construct(target, parameters, newTarget): Date {
+    construct: function construct(target, parameters, newTarget): Date {
       if (parameters.length > 0) return Reflect.construct(target, parameters, newTarget) as Date;
       const error = new AmbientUseError("new Date()");
-      if (!cronerCaller.test(error.stack ?? "")) throw error;
-      return new target(0);
+      if (cronerCaller.test(error.stack ?? "")) return new target(0);
+      noteUse("new Date()", construct);
+      throw error;
     },
     apply: thrower("Date()"),
     get(target, key, receiver): unknown {
@@ -98,13 +112,31 @@ export function allowAmbient(): void {
     else Reflect.deleteProperty(target, key);
 }
 
-export const forbiddenGlobals: Globals = {
-  replace(): void {
-    forbidAmbient();
-    portableStacks.replace();
-  },
-  restore(): void {
-    portableStacks.restore();
-    allowAmbient();
-  },
-};
+/** The uses that have become process warnings. A test may build thousands of worlds, so each is printed once. */
+const printed = new Set<string>();
+
+/** Globals that throw. Passes a warning about each use to `listener`. */
+export function forbiddenGlobals(listener: (text: string) => void): Globals {
+  const unprinted: string[] = [];
+  const hear = (text: string): void => {
+    listener(text);
+    if (!printed.has(text)) unprinted.push(text);
+    printed.add(text);
+  };
+  return {
+    replace(): void {
+      onUse = hear;
+      forbidAmbient();
+      portableStacks.replace();
+    },
+    restore(): void {
+      portableStacks.restore();
+      allowAmbient();
+      onUse = undefined;
+      // This waits for the end of the batch, because a listener of process warnings may read the real clock.
+      for (const text of unprinted.splice(0))
+        if (!globalThis.process?.emitWarning) console.warn(text);
+        else globalThis.process.emitWarning(text, { code: "SIMULATION_AMBIENT_USE" satisfies WarningCode });
+    },
+  };
+}

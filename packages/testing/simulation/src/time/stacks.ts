@@ -43,6 +43,29 @@ function portable(format: Format = plainFormat): Format {
 
 let outside: typeof hooks | undefined;
 
+/** Enough to get past the frames of a library to the program that called it. */
+const callerFramesMax = 100;
+
+/**
+ * Names the place that has called `callee`, with its folders. If that place is in a dependency, also names the program's own line
+ * that led to it.
+ */
+export function callerOf(callee: (...parameters: never[]) => unknown): string {
+  const inside = { prepareStackTrace: hooks.prepareStackTrace, stackTraceLimit: hooks.stackTraceLimit };
+  Object.assign(hooks, outside, { stackTraceLimit: callerFramesMax });
+  const holder = new Error();
+  Error.captureStackTrace?.(holder, callee);
+  const stack = String(holder.stack);
+  Object.assign(hooks, inside);
+  const places = stack
+    .split("\n")
+    .flatMap((frame) => /^(?:\s*at (?:async )?(?:.*? \()?|[^@]*@)(.+:\d+:\d+)\)?$/.exec(frame)?.[1] ?? [])
+    .filter((place) => !place.startsWith("node:"));
+  const [first = "an unknown line"] = places;
+  const own = places.find((place) => !place.includes("node_modules")) ?? first;
+  return own === first ? first : `${own} (in ${first})`;
+}
+
 export const portableStacks: { replace(): void; restore(): void } = {
   replace(): void {
     outside = { prepareStackTrace: hooks.prepareStackTrace, stackTraceLimit: hooks.stackTraceLimit };

@@ -1,5 +1,5 @@
 import { eventLoop } from "#node/time/event-loop";
-import { forbiddenGlobals, type Globals } from "./ambient.ts";
+import type { Globals } from "./ambient.ts";
 
 const sdkKey: symbol = Symbol.for("opentelemetry.js.api.1");
 
@@ -26,7 +26,7 @@ const orphanage = {
 export function inTurns(
   turn: () => boolean,
   orphan: (reason: unknown) => void,
-  globals: Globals = forbiddenGlobals,
+  globals: Globals,
 ): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let left = 0;

@@ -2,7 +2,9 @@ import {
   type Cancel,
   type Clock,
   type Host,
+  type MeasuredPart,
   MetricsBoard,
+  type MetricsDescription,
   type MetricsSource,
   NodeHealth,
   type NodeId,
@@ -15,6 +17,7 @@ import { SimulatedTransport, type TransportParts } from "../network/transport.ts
 import type { Timeline } from "../time/timeline.ts";
 import type { MachineModel } from "./machine-model.ts";
 import type { Trace } from "./trace.ts";
+import { simulatedWarn, WarningClock } from "./warnings.ts";
 
 /** What the host needs from its world. */
 export interface HostParts extends TransportParts {
@@ -25,6 +28,8 @@ export interface HostParts extends TransportParts {
   failed(machine: Machine, error: Error): void;
   /** The process has reached a named point. */
   reached(machine: Machine, point: string): void;
+  /** The process has given a warning. */
+  warned(machine: Machine, text: string): void;
 }
 
 /** The `Host` of one process on a simulated machine. It has no effect once that process has ended. */
@@ -38,6 +43,8 @@ export class SimulatedHost implements Host {
   readonly disk: SimulatedDisk;
   declare readonly stateDisk?: SimulatedStateDisk;
   declare readonly health?: NodeHealth;
+  readonly warn: (text: string) => void;
+  readonly #warningClock: WarningClock;
   readonly #parts: HostParts;
   readonly #machine: Machine;
   readonly #incarnation: number;
@@ -56,11 +63,16 @@ export class SimulatedHost implements Host {
     this.transport = new SimulatedTransport(parts, machine);
     this.disk = new SimulatedDisk(parts.timeline, machine, parts.trace);
     this.#board.add("transport", () => this.transport.metrics());
+    this.#warningClock = new WarningClock(this.clock);
+    this.warn = simulatedWarn((text) => this.#warn(text), this.#warningClock);
     const { stateFiles, health } = parts.model;
     if (stateFiles)
       this.stateDisk = new SimulatedStateDisk(this.disk, this.clock, this.random.fork("state"), stateFiles);
     if (!health) return;
-    const warn = (text: string): void => void parts.trace?.add({ what: "note", node: this.id, text });
+    const warn = (text: string): void => {
+      parts.trace?.add({ what: "note", node: this.id, text });
+      this.#warn(text);
+    };
     this.health = new NodeHealth({ clock: this.clock, warn });
     this.#board.add("health", () => this.health!.metrics());
   }
@@ -79,6 +91,15 @@ export class SimulatedHost implements Host {
     if (this.#machine.leads(this.#incarnation)) this.#parts.reached(this.#machine, point);
   }
 
+  #warn(text: string): void {
+    if (this.#machine.leads(this.#incarnation)) this.#parts.warned(this.#machine, String(text));
+  }
+
+  /** Called after each event of this process. */
+  settled(): void {
+    this.#warningClock.fireDue();
+  }
+
   /** Announces a step outside the world, and returns its fate. */
   step(text: string): Fate {
     return this.#machine.step(this.#incarnation, "outside", () => text);
@@ -88,8 +109,12 @@ export class SimulatedHost implements Host {
     return this.#board.read();
   }
 
-  measure(name: string, source: MetricsSource): () => void {
-    return this.#board.add(name, source);
+  measure(name: string, source: MetricsSource, description?: MetricsDescription): () => void {
+    return this.#board.add(name, source, description);
+  }
+
+  measured(): readonly MeasuredPart[] {
+    return this.#board.parts();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -12,6 +12,8 @@ export interface LoopParts {
   readonly settled: (machine: Machine) => void;
   /** Called if an event of a machine threw, or left a rejection unhandled. */
   readonly threw: (machine: Machine | undefined, error: unknown) => void;
+  /** Called with a warning each time that `AmbientUseError` is thrown. */
+  readonly usedAmbient: (machine: Machine | undefined, text: string) => void;
   /** Called with each event. `digest` is the digest after it. */
   readonly taken: ((event: Event, digest: number) => void) | undefined;
 }
@@ -26,7 +28,9 @@ export class Loop {
 
   constructor(parts: LoopParts) {
     this.#parts = parts;
-    this.#signals = new CombinedSignals(parts.globals ?? forbiddenGlobals);
+    this.#signals = new CombinedSignals(
+      parts.globals ?? forbiddenGlobals((text) => parts.usedAmbient(this.#touched, text)),
+    );
   }
 
   /** Lets the garbage collector free the world. */

@@ -14,6 +14,7 @@ import { Loop } from "./loop.ts";
 import { checkMachineModel, type MachineModel } from "./machine-model.ts";
 import { CrashPoints } from "./points.ts";
 import { describeMessage, Trace } from "./trace.ts";
+import { type SimulatedWarning, Warnings } from "./warnings.ts";
 
 /** Options of a world. */
 export interface WorldOptions<Node> {
@@ -73,6 +74,7 @@ export class World<Node> {
   readonly #parts: HostParts;
   readonly #loop: Loop;
   readonly #hints: Hints | undefined;
+  readonly #warnings = new Warnings();
   /** The state disk of the process that each machine has started last. */
   readonly #stateDisks = new Map<Machine, SimulatedStateDisk>();
 
@@ -111,13 +113,16 @@ export class World<Node> {
       machine: (id) => this.#byId.get(id),
       failed: (machine, error) => this.#fail(machine, "failed", error),
       reached: (machine, point) => this.#reached(machine, point),
+      warned: (machine, text) => this.#warnings.add(text, machine.id, this.now),
     };
     this.#loop = new Loop({
       timeline: this.#timeline,
       taken: options.onEvent,
       globals: options.globals,
       threw: (machine, error) => this.#fail(machine, machine ? "threw" : "rejected", error),
+      usedAmbient: (machine, text) => this.#warnings.add(text, machine?.id, this.now),
       settled: (machine) => {
+        machine.host?.settled();
         if (machine.running !== undefined) options.observe?.(machine.running as Node, machine.id);
       },
     });
@@ -136,6 +141,11 @@ export class World<Node> {
   /** Equal runs have equal digests. */
   get digest(): string {
     return this.#timeline.digest.toString();
+  }
+
+  /** The distinct warnings of the hosts so far, and each line that has met an `AmbientUseError`. */
+  get warnings(): readonly SimulatedWarning[] {
+    return this.#warnings.all;
   }
 
   /** The result of `start` for a running node. Undefined while the node is down or still starting. */
