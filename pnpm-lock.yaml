@@ -1379,7 +1379,7 @@ importers:
         specifier: workspace:*
         version: link:../host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../log-engine
       '@coterie/node-kit':
         specifier: workspace:^
@@ -2066,13 +2066,13 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/disk-state
       '@coterie/gossip':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../protocols/gossip
       '@coterie/host':
         specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^

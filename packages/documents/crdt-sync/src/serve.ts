@@ -160,7 +160,14 @@ export async function serveDocuments(
       await documents.close().finally(() => claim[Symbol.dispose]());
     },
   };
-  const stop = host.measure?.("sync", server.metrics);
+  const stop = host.measure?.("sync", server.metrics, {
+    prefix: "sync",
+    gauges: {
+      connections: "Number of WebSocket connections from browsers.",
+      documents: "Number of documents that are open on this node.",
+    },
+    counters: {},
+  });
   return server;
 }
 

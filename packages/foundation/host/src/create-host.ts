@@ -8,6 +8,8 @@ import {
   type Log,
   type LogFields,
   type Logger,
+  type MeasuredPart,
+  type MetricsDescription,
   MetricsRegistry,
   type MetricsSource,
   NodeHealth,
@@ -34,12 +36,14 @@ import {
   warnOfRefusal,
   type ZmqTransportOptions,
 } from "@coterie/transport";
+import { ChangeLog } from "./change-log.ts";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
 import { demandKnownFormat } from "./data-format.ts";
 import { HostOptionError, OutdatedFolderError } from "./errors.ts";
 import { birthOf, type Claim, claim } from "./folder.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
+import { measureSyncs } from "./sync-times.ts";
 import { WriteFence } from "./write-fence.ts";
 
 export interface HostOptions {
@@ -65,7 +69,10 @@ export interface HostOptions {
   readonly disk?: (files: Disk) => Disk;
   /** Whether the host's timers and sockets keep the process running. Default: true. */
   readonly keepAlive?: boolean;
-  /** Gets the host's warnings, and those that concern the whole process. Default: none, so they are process warnings. */
+  /**
+   * Gets changes of leaders and members, the host's warnings, and those that concern the whole process. Default: none, so the
+   * warnings are process warnings, and changes are not shown.
+   */
   readonly logger?: Logger | undefined;
   /** Additional transport options, including `security`. */
   readonly transport?: Omit<ZmqTransportOptions, "id" | "epoch" | "listen" | "greeting">;
@@ -134,6 +141,7 @@ async function openHost(options: HostOptions, log: Log): Promise<Host & Closable
   const onStall = (text: string): (() => void) => health.impair(`The disk of node ${id} hangs: ${text}.`);
   const fence = new WriteFence(fileDisk(directory, { onStall }), directory);
   const files = fence.disk;
+  const syncs = measureSyncs(files);
   await demandKnownFormat(files, directory);
   await files.createFolder("host");
   let host: RealHost | undefined;
@@ -145,7 +153,7 @@ async function openHost(options: HostOptions, log: Log): Promise<Host & Closable
       claim(files, directory, claimant, reportRepair(id, health)),
     );
     host = new RealHost(
-      { id, cluster, undecided: options.undecided },
+      { id, cluster, undecided: options.undecided, logger: options.logger },
       systemClock({ keepAlive: options.keepAlive ?? true }),
       folder,
       diskOf(options, files),
@@ -154,6 +162,7 @@ async function openHost(options: HostOptions, log: Log): Promise<Host & Closable
       health,
       log,
     );
+    host.measure("host:syncs", () => ({}), syncs);
     await host.listen(options);
     for (const [peer, address] of Object.entries(peers))
       if (peer !== id) host.transport.connect(peer, address);
@@ -172,6 +181,8 @@ class RealHost implements Host, Closable {
   readonly random: Random = seededRandom(randomBytes(16).toString("hex"));
   readonly disk: Disk;
   readonly health: NodeHealth;
+  readonly info?: (text: string, fields?: LogFields) => void;
+  readonly #changes: ChangeLog;
   readonly #failure: AbortController = new AbortController();
   readonly #fence: WriteFence;
   #hasWarnedOfRefusal = false;
@@ -189,7 +200,12 @@ class RealHost implements Host, Closable {
   readonly #metrics: MetricsRegistry = new MetricsRegistry();
 
   constructor(
-    { id, cluster, undecided }: Pick<ClusterGuardParts, "id" | "cluster" | "undecided">,
+    {
+      id,
+      cluster,
+      undecided,
+      logger,
+    }: Pick<ClusterGuardParts, "id" | "cluster" | "undecided"> & Pick<HostOptions, "logger">,
     clock: Clock,
     folder: Claim,
     disk: Disk,
@@ -206,6 +222,8 @@ class RealHost implements Host, Closable {
     this.#fence = fence;
     this.#lock = lock;
     this.#log = log;
+    this.#changes = new ChangeLog(log, systemClock({ keepAlive: false }));
+    if (logger) this.info = (text, fields) => this.#changes.write(text, fields);
     this.#folder = folder;
     this.health = health;
     this.#metrics.add("health", () => health.metrics());
@@ -347,8 +365,12 @@ class RealHost implements Host, Closable {
     return this.#metrics.read();
   }
 
-  measure(name: string, source: MetricsSource): () => void {
-    return this.#metrics.add(name, source);
+  measure(name: string, source: MetricsSource, description?: MetricsDescription): () => void {
+    return this.#metrics.add(name, source, description);
+  }
+
+  measured(): readonly MeasuredPart[] {
+    return this.#metrics.parts();
   }
 
   close(): Promise<void> {
@@ -362,6 +384,7 @@ class RealHost implements Host, Closable {
     await this.#transport?.[Symbol.asyncDispose]();
     await this.#storing.catch(() => {});
     await this.#fence[Symbol.asyncDispose]();
+    this.#changes[Symbol.dispose]();
     this.#log.close();
     this.#isClosed = true;
     await this.#unlockIfUnused();

@@ -12,3 +12,4 @@ import "./reserve.cases.ts";
 import "./settings.cases.ts";
 import "./failing-ports.cases.ts";
 import "./closing.cases.ts";
+import "./monitoring.cases.ts";

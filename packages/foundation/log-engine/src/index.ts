@@ -76,6 +76,7 @@ export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
 export { Links, linksOf, urgent } from "./links.ts";
 export { inPieces, inTurns } from "./long-tasks.ts";
 export type { Pause, StateCopy } from "./node/applying/apply-pause.ts";
+export { describeMember } from "./node/group-metrics.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
 export { Session } from "./node/proposals/session.ts";

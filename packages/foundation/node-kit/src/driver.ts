@@ -3,7 +3,7 @@ import { withoutContext } from "#context";
 import type { Core, Effect, Persist, Send } from "./core.ts";
 import { errorText, StoppedError } from "./errors.ts";
 import type { Host } from "./host/host.ts";
-import type { MetricsSource } from "./monitoring/metrics.ts";
+import type { MetricsDescription, MetricsSource } from "./monitoring/metrics.ts";
 import { Alarm } from "./time/alarm.ts";
 import { isError } from "./values/value-kind.ts";
 
@@ -26,6 +26,8 @@ export interface DriverParts<Message, Record, Own extends { readonly type: strin
   readonly perform: (effect: Own) => void;
   /** Counters and gauges of the node, which `host.metrics()` returns prefixed with `name`. Default: none. */
   readonly metrics?: MetricsSource;
+  /** How `prometheusMetrics` shows `metrics`. Default: without types and labels. */
+  readonly description?: MetricsDescription;
   /** Called once, when the driver is disposed of or the host fails, with the error for callers that are still waiting. */
   readonly stopped?: (error: StoppedError) => void;
 }
@@ -75,7 +77,7 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
     };
     this.#alarm = new Alarm(host.clock, this.#wake);
     this.#soon = new Alarm(host.clock, this.#wake);
-    this.#unmeasure = parts.metrics && host.measure?.(parts.name, parts.metrics);
+    this.#unmeasure = parts.metrics && host.measure?.(parts.name, parts.metrics, parts.description);
     host.failed.addEventListener("abort", this.#stop, { once: true });
     if (host.failed.aborted) this.#stop();
     parts.channel.receive((from, message) => {

@@ -35,7 +35,16 @@ export {
   type LogLevel,
   openLog,
 } from "./monitoring/log.ts";
-export { MetricsBoard, MetricsRegistry, type MetricsSource, snakeCase } from "./monitoring/metrics.ts";
+export {
+  type MeasuredPart,
+  type Metric,
+  MetricsBoard,
+  type MetricsDescription,
+  MetricsRegistry,
+  type MetricsSource,
+  snakeCase,
+} from "./monitoring/metrics.ts";
+export { prometheusMetrics } from "./monitoring/prometheus.ts";
 export { allowingForLinks, LateAnswers } from "./network/late-answers.ts";
 export { checkNode } from "./node-version.ts";
 export { type Random, seededRandom } from "./random.ts";

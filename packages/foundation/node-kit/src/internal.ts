@@ -8,6 +8,8 @@ export { checkMiddleware } from "./handlers/middleware.ts";
 export type { Reloader, RunningSchedule } from "./handlers/reloader.ts";
 export { decorated } from "./host/decorated.ts";
 export { type DataFormat, formatOf, readFormatMarker } from "./host/folder-format.ts";
+export * from "./monitoring/host-metrics.ts";
+export * from "./monitoring/metrics-text.ts";
 export { LastAnswers } from "./network/dns-fallback.ts";
 export { sendWhenRoom } from "./network/outbox-room.ts";
 export { backoffOf } from "./retries/backoff.ts";

@@ -26,3 +26,4 @@ import "./time/waiting.cases.ts";
 import "./time/waiting.model.cases.ts";
 import "./with-host.cases.ts";
 import "./wire/writer.cases.ts";
+import "./monitoring/prometheus.cases.ts";

@@ -1,4 +1,14 @@
 // What every running node needs, whatever it serves.
+
+export {
+  doubling,
+  Histogram,
+  type HistogramData,
+  labelsOf,
+  MetricsText,
+  type Series,
+} from "@coterie/host/internal";
+export { type GroupMeasurement, type MeasuredLog, measureGroup } from "@coterie/log-engine/internal";
 export {
   collectReports,
   confirmLeader,
@@ -19,21 +29,10 @@ export { type NodeOptions, RunningNode } from "./node/node.ts";
 export {
   addGroupMetrics,
   addServerMetrics,
-  type GroupMeasurement,
   hostCounters,
   hostGauges,
-  type MeasuredLog,
-  measureGroup,
 } from "./node/node-metrics.ts";
 export { addProcessMetrics, processMetrics } from "./node/process-metrics.ts";
-export {
-  doubling,
-  Histogram,
-  type HistogramData,
-  labelsOf,
-  MetricsText,
-  type Series,
-} from "./node/prometheus.ts";
 export { whyNotReady } from "./node/readiness.ts";
 export { inStoppedNode, recovering, recoverNode } from "./node/recovery.ts";
 export { surviveReloadSignal } from "./node/reload-signal.ts";

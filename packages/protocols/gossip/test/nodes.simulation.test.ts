@@ -12,3 +12,4 @@ import "./replaced.simulation.cases.ts";
 import "./reopened.simulation.cases.ts";
 import "./seeds/failing-ports.cases.ts";
 import "./mistakes.simulation.cases.ts";
+import "./membership/monitoring.simulation.cases.ts";

@@ -1,6 +1,6 @@
 // A host of many groups, a process of its own. Its parent tells it what to do.
 import { type Figures, load, serve } from "@coterie/bench";
-import { createHost, type Host } from "@coterie/host";
+import { createHost, type Host, prometheusMetrics } from "@coterie/host";
 import { bytes, type StateMachine } from "@coterie/state-machine";
 import { createRaft, createRaftGroups, type Raft, type RaftGroups } from "../src/index.ts";
 
@@ -14,6 +14,7 @@ export type Order =
       readonly count: number;
     }
   | { readonly do: "sample"; readonly collect: boolean }
+  | { readonly do: "scrape" }
   | { readonly do: "count followers"; readonly of: string }
   | { readonly do: "load"; readonly groups: number; readonly clients: number; readonly durationMs: number };
 
@@ -120,6 +121,17 @@ function sample({ collect }: Extract<Order, { do: "sample" }>): Answer {
   };
 }
 
+/** The median CPU time of a scrape in milliseconds, including the conversion to bytes. */
+function scrape(): number {
+  const times = Array.from({ length: 9 }, () => {
+    const before = process.cpuUsage();
+    Buffer.from(prometheusMetrics(host));
+    const { user, system } = process.cpuUsage(before);
+    return (user + system) / 1_000;
+  });
+  return times.sort((a, b) => a - b)[4]!;
+}
+
 function run(order: Extract<Order, { do: "load" }>): Promise<Figures> {
   const led = members.filter((member) => member.status().role === "leader");
   const targets = order.groups === 0 ? [single!] : led.slice(0, order.groups);
@@ -138,6 +150,8 @@ async function obey(order: Order): Promise<Answer> {
       return open(order);
     case "sample":
       return sample(order);
+    case "scrape":
+      return scrape();
     case "count followers":
       return (followers.get(order.of) ?? 0) + (followers.get(null) ?? 0);
     case "load":

@@ -68,6 +68,7 @@ async function measureQuiet(bench: Bench, count: number, quick: boolean, awake?:
   const settled = await cluster.sample(undefined, true);
   report("memory of a host, each", "bytes", (settled.heapBytes - empty.heapBytes) / count);
   report("resident memory of a host, each", "bytes", (settled.residentBytes - empty.residentBytes) / count);
+  report("CPU time of a scrape for Prometheus", "ms", (await cluster.ask("a", { do: "scrape" })) as number);
 
   const quiet = await idle(cluster, quick ? 2_000 : 5_000);
   const idles = (what: string, unit: string, of: (idle: Idle) => number): void =>

@@ -29,3 +29,4 @@ import "./membership/beginning.simulation.cases.ts";
 import "./node/mistakes.simulation.cases.ts";
 import "./groups/founders.simulation.cases.ts";
 import "./lost-disks/all-founders.simulation.cases.ts";
+import "./node/monitoring.simulation.cases.ts";

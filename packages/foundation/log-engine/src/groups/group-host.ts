@@ -56,8 +56,10 @@ export function groupHost(shared: Shared, group: string): GroupHost {
       if (error instanceof GroupError && !(error instanceof StateMachineError)) abort(error);
       else shared.fail(error);
     },
-    // `Groups` reports the metrics of all groups.
-    measure: () => () => {},
+    // `host.metrics()` has only the totals of `Groups`. Prometheus also gets each group, under its label.
+    measure: (name, values, description) =>
+      (description && shared.host.measure?.(`shared:${name}`, () => ({}), { values, ...description })) ??
+      (() => {}),
     async [Symbol.asyncDispose]() {},
   });
   // A group reads these members for every entry and message, and the wrapper's lookup is slow.

@@ -1,7 +1,7 @@
 import type { Clock, Disk, NodeId, StateDisk, Transport } from "@coterie/ports";
 import type { Health } from "../monitoring/health.ts";
 import type { LogFields } from "../monitoring/log.ts";
-import type { MetricsSource } from "../monitoring/metrics.ts";
+import type { MeasuredPart, MetricsDescription, MetricsSource } from "../monitoring/metrics.ts";
 import type { Random } from "../random.ts";
 
 /**
@@ -58,8 +58,13 @@ export interface Host extends AsyncDisposable {
    * stored addresses may then belong to another cluster, so the configured addresses are tried first.
    */
   recall?(): Promise<void>;
-  /** Shows a warning to the operator. Only a logger gets `fields`. Simulated hosts do not have this method. */
+  /** Shows a warning to the operator. Only a logger gets `fields`. A simulation lists the warnings in its report. */
   warn?(text: string, fields?: LogFields): void;
+  /**
+   * Tells the operator of a change, such as a new leader. The field `event` names the kind of change. The real host has this
+   * method only if it has a logger, and sums up the same event of many groups.
+   */
+  info?(text: string, fields?: LogFields): void;
   /** The problems of a node that still runs, and the background checks of its stored data. Simulated hosts have it on request. */
   readonly health?: Health;
   /** Marks a point at which a crash may be critical, such as `raft:after-persist`. A simulated host can crash exactly there. */
@@ -69,6 +74,11 @@ export interface Host extends AsyncDisposable {
    * `transport_dropped_outbox_full`. All hosts in this project provide them.
    */
   metrics?(): Readonly<Record<string, number>>;
-  /** Adds a source to `metrics`, under a unique name. Returns a function that removes it. */
-  measure?(name: string, source: MetricsSource): () => void;
+  /**
+   * Adds a source to `metrics`, under a unique name. Returns a function that removes it. `description` gives the values their
+   * types, help texts and labels in `prometheusMetrics`.
+   */
+  measure?(name: string, source: MetricsSource, description?: MetricsDescription): () => void;
+  /** What `measure` has added. Without this method, `prometheusMetrics` shows the plain values of `metrics`. */
+  measured?(): readonly MeasuredPart[];
 }

@@ -139,6 +139,9 @@ export class Calls {
   #cancelSweep: Cancel | undefined;
   /** The smoothed response time, including the handler's work; 0 before the first response. */
   roundTripMs = 0;
+  /** How many calls were made, and how many of them have returned a response. */
+  made = 0;
+  succeeded = 0;
   #closed = false;
 
   constructor(
@@ -169,6 +172,7 @@ export class Calls {
     options?: CallOptions,
   ): Promise<Response> {
     const signal = options?.signal;
+    this.made++;
     if (this.#closed) return Promise.reject(new TransportClosedError(this.#self, false));
     if (signal?.aborted) return Promise.reject(signal.reason);
     if (this.#waiting.size >= this.#max) return Promise.reject(new TooManyCallsError(this.#max));
@@ -228,6 +232,7 @@ export class Calls {
     }
     try {
       resolve(answer.code === nothing ? undefined : readBody(answer, called.response));
+      this.succeeded++;
     } catch (cause) {
       const error = new RemoteError(from, called.name, "ERR_BAD_RESPONSE", "its answer cannot be decoded");
       error.cause = cause;

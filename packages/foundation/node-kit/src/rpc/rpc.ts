@@ -1,6 +1,8 @@
 import { warnOfUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { type Closable, closable } from "../closable.ts";
+import type { Host } from "../host/host.ts";
+import type { MetricsDescription } from "../monitoring/metrics.ts";
 import { LateAnswers } from "../network/late-answers.ts";
 import { InvalidOptionError } from "../transport-errors.ts";
 import { type CallOptions, Calls } from "./calls.ts";
@@ -54,6 +56,18 @@ export interface Rpc extends Disposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
+const description: MetricsDescription = {
+  prefix: "rpc",
+  gauges: {
+    pending_calls: "Calls of this node that are waiting for a response.",
+    running_handlers: "Calls that this node is serving.",
+  },
+  counters: {
+    calls_total: "Calls that this node has made.",
+    failed_calls_total: "Calls of this node that have failed, timed out or were aborted.",
+  },
+};
+
 const callOptions = ["timeoutMs", "signal", "trace", "retryMs", "silenceMs"];
 /** `callGroup` passes its options on. */
 const accepted = [...callOptions, "need", "remaining"];
@@ -73,7 +87,8 @@ export function createRpc(dependencies: RpcDependencies, options: RpcOptions = {
   const { timeoutMs = 10_000, callsMax = 65_536, servingMax = 65_536, answersMax = 16_384 } = options;
   for (const [name, value] of Object.entries({ timeoutMs, callsMax, servingMax, answersMax }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
-  const channel = transport.open(options.channel ?? "rpc", envelopeCodec);
+  const name = options.channel ?? "rpc";
+  const channel = transport.open(name, envelopeCodec);
   const calls = new Calls(
     transport.id,
     channel,
@@ -92,6 +107,16 @@ export function createRpc(dependencies: RpcDependencies, options: RpcOptions = {
     else if (envelope.kind === kinds.probe) server.probe(from, envelope);
     else if (envelope.kind === kinds.unknown) calls.unknown(from, envelope);
   });
+  const unmeasure = (dependencies as Pick<Host, "measure">).measure?.(`rpc:${name}`, () => ({}), {
+    ...description,
+    label: ["channel", name],
+    values: () => ({
+      pending_calls: calls.size,
+      running_handlers: server.size,
+      calls_total: calls.made,
+      failed_calls_total: calls.made - calls.succeeded - calls.size,
+    }),
+  });
   return closable<Rpc>({
     life: Math.floor(clock.wall()),
     serve(method, handler, how) {
@@ -104,6 +129,7 @@ export function createRpc(dependencies: RpcDependencies, options: RpcOptions = {
     },
     metrics: () => ({ calls: calls.size, serving: server.size, roundTripMs: calls.roundTripMs }),
     [Symbol.dispose]() {
+      unmeasure?.();
       calls.close();
       server.close();
       channel[Symbol.dispose]();

@@ -1,8 +1,6 @@
 import type { Host, NodeId } from "@coterie/host";
+import { labelsOf, type MetricsText, roundTripMetric, roundTripsTo } from "@coterie/host/internal";
 import type { ConsensusStatus, LogStatus } from "@coterie/log-engine";
-import { labelsOf, type MetricsText } from "./prometheus.ts";
-
-const recentMs = 15_000;
 
 /** The round trips in seconds to the other members of these groups, as far as the transport has measured them. */
 export function measureRoundTrips(
@@ -13,20 +11,13 @@ export function measureRoundTrips(
     const { voters = [], learners = [] }: LogStatus & Partial<ConsensusStatus> = log.status();
     return [...voters, ...learners];
   });
-  const measured = [...new Set(members)].flatMap((peer) => {
-    const { roundTripMs: ms, silentMs = 0 } = transport?.link?.(peer) ?? {};
-    // The last measurement of a frozen member would look healthy.
-    return ms === undefined || silentMs > recentMs
-      ? []
-      : [[peer, Math.round(1_000 * ms) / 1_000_000] as const];
-  });
-  return Object.fromEntries(measured);
+  return Object.fromEntries(roundTripsTo(transport, members));
 }
 
 export function addRoundTrips(text: MetricsText, roundTrips: Readonly<Record<NodeId, number>>): void {
   text.gauge(
-    "coterie_peer_round_trip_seconds",
+    `coterie_${roundTripMetric.name}`,
     Object.entries(roundTrips).map(([peer, seconds]) => [labelsOf({ peer }), seconds]),
-    "The shortest recent round trip to the member in the label peer.",
+    roundTripMetric.help,
   );
 }

@@ -28,6 +28,7 @@ import {
   type TransactionOptions,
 } from "../options.ts";
 import type { Participant } from "../participants/participant.ts";
+import { commitDescription, oldestDoubtMetric } from "./commit-metrics.ts";
 import { type Coordinator, type CoordinatorEvents, eventNames, type Outcome } from "./coordinator.ts";
 import type { CoordinatorLog } from "./coordinator-log.ts";
 import { withCrashPoints } from "./crash-points.ts";
@@ -138,6 +139,14 @@ export class CoordinatorNode implements Coordinator {
       persist: (records) => log.append(records),
       perform: (effect) => this.#perform(effect),
       metrics: () => this.metrics(),
+      description: {
+        ...commitDescription,
+        more: (add) =>
+          add(
+            oldestDoubtMetric,
+            this.inDoubt().reduce((ms, { forMs }) => Math.max(ms, Math.round(forMs)), 0) / 1_000,
+          ),
+      },
       stopped: (error) => this.#stop(error),
     });
   }

@@ -25,6 +25,7 @@ import { type ChordOptions, chordTable } from "../options.ts";
 import { checkWait } from "./check-wait.ts";
 import { chordCodec, contactsIn } from "./codecs.ts";
 import type { Chord, Ring, Route } from "./dht.ts";
+import { chordDescription } from "./dht-metrics.ts";
 
 /** Throws `OptionError`, and `ChannelInUseError` if the name is in use. */
 export function createChord(host: Host, options: ChordOptions): Chord & Closable {
@@ -82,6 +83,7 @@ class ChordNode implements Ring {
       persist: async () => {},
       perform: (effect) => this.#perform(effect),
       metrics: () => this.metrics(),
+      description: { ...chordDescription, label: ["ring", name] },
       stopped: (error) => this.#waiting.refuseAll(() => error),
     });
   }

@@ -17,6 +17,7 @@ import { ValueTooLargeError } from "../errors.ts";
 import type { MulticastMessage } from "../gen/dht.ts";
 import { type MulticastOptions, multicastSettingsOf } from "../options.ts";
 import { multicastCodec } from "./codecs.ts";
+import { multicastDescription } from "./dht-metrics.ts";
 import { membersOf } from "./validate-members.ts";
 
 /** Where a message comes from. */
@@ -80,6 +81,7 @@ class MulticastNode<Message> implements Multicast<Message> {
       persist: async () => {},
       perform: (delivery) => this.#events.emit(delivery.group, delivery),
       metrics: () => this.metrics(),
+      description: { ...multicastDescription, label: ["multicast", name] },
     });
   }
 

@@ -34,6 +34,7 @@ import { type Entry, ReplicaRecord } from "../gen/replica.ts";
 import { type MapSettings, mapSettings, type ReplicatedMapOptions } from "../options.ts";
 import { checkedCodec, checkedPeers } from "./callbacks.ts";
 import { mapCodec } from "./codecs.ts";
+import { mapDescription } from "./gossip-metrics.ts";
 import { sendLastMessages } from "./last-messages.ts";
 
 /** Upper bound of a stored record's size without its key and value. */
@@ -175,6 +176,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       persist: (records) => this.#persist(records),
       perform: (effect) => this.#perform(effect),
       metrics: () => this.metrics(),
+      description: { ...mapDescription, label: ["map", settings.name] },
       stopped: () => {
         opening.end(this.#core.lastNumber);
         this.#closed = true;
@@ -277,7 +279,11 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   }
 
   #warn(text: string): void {
-    emitWarning(`Map "${this.#settings.name}" on ${this.#host.id}: ${text}`, "CoterieClockWarning");
+    const host = this.#host;
+    const warning = `Map "${this.#settings.name}" on ${host.id}: ${text}`;
+    // The simulator makes clocks jump on purpose, so there the warning goes to the report.
+    if (host.warn && "simulated" in host.warn) host.warn(warning);
+    else emitWarning(warning, "CoterieClockWarning");
   }
 
   #tell(entry: Entry): void {

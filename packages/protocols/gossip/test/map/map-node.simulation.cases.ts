@@ -255,6 +255,7 @@ for (const restarted of [false, true])
     await w.runFor(5_000);
     // A clock that is still ahead is not followed: it might be ahead by any amount.
     t.deepEqual([shown(w.node("n1")), shown(w.node("n2"))], [{ k: "ahead" }, {}]);
+    t.true(w.warnings.some(({ text }) => /The clocks of n\d and n\d differ/.test(text)));
     w.jump("n1", -yearMs);
     if (restarted) {
       w.crash("n1");

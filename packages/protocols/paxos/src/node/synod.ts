@@ -7,6 +7,7 @@ import {
   drive,
   type Host,
   LateAnswers,
+  type MetricsDescription,
   refuseAsync,
   syncResult,
   type Wait,
@@ -96,6 +97,15 @@ const valueBytesMax = 524_000;
 /** A codec may share its bytes with the caller, who may overwrite them. */
 const copyOf = (bytes: Uint8Array): Uint8Array => raw.decode(bytes);
 
+const description: MetricsDescription = {
+  prefix: "synod",
+  gauges: {
+    chosen: "1 if this node knows the chosen value, otherwise 0.",
+    pending_calls: "Calls that are waiting for the chosen value.",
+  },
+  counters: {},
+};
+
 /** One node that takes part in an agreement. Runs the node's core, and resolves the calls that are waiting for the value. */
 class SynodNode<Value> implements Synod<Value> {
   readonly #options: Chosen<SynodOptions<Value>>;
@@ -104,6 +114,7 @@ class SynodNode<Value> implements Synod<Value> {
   readonly #driver: Driver;
   readonly #waiting: Waiting<Uint8Array>;
   readonly #file: SynodFile;
+  readonly #unmeasure: (() => void) | undefined;
   #next = 1;
   #isClosed = false;
 
@@ -126,6 +137,11 @@ class SynodNode<Value> implements Synod<Value> {
       persist: (records) => file.store(records.at(-1)!),
       perform: ({ value }) => this.#waiting.answerUpTo(this.#next, value),
       stopped: () => this.#stop(),
+    });
+    this.#unmeasure = host.measure?.(`synod:${options.name}`, () => ({}), {
+      ...description,
+      label: ["agreement", options.name],
+      values: () => ({ chosen: Number(core.chosen !== undefined), pending_calls: this.#waiting.size }),
     });
   }
 
@@ -181,6 +197,7 @@ class SynodNode<Value> implements Synod<Value> {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop();
+    this.#unmeasure?.();
     this.#driver[Symbol.dispose]();
     await this.#file.settled();
   }

@@ -6,6 +6,7 @@ import {
   type ConsensusEvents,
   type ConsensusHandle,
   type ConsensusStatus,
+  describeMember,
   destroyLog,
   drawGroupId,
   type LeaderInspection,
@@ -27,6 +28,7 @@ import type { LeaderCore } from "../core/leader-core.ts";
 import { defaultLeaderOptions } from "../core/leader-options.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { CallOptions, eventNames, noteMissingAddresses } from "./call-advice.ts";
+import { ChangeReports } from "./change-reports.ts";
 import { type ConsensusOptions, given } from "./consensus-options.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
@@ -77,6 +79,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
   readonly #electionsWarning: ElectionsWarning;
+  readonly #changes: ChangeReports;
   readonly #placement: MemberPlacement;
   readonly #placed: PlacedMember;
   readonly #health: MemberHealth;
@@ -172,6 +175,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       stepAside: () => this.#stepAside(),
     });
     this.#electionsWarning = new ElectionsWarning(host, group);
+    this.#changes = new ChangeReports(host, group, this.inspect().members.voters);
     this.#removal = new RemovalNotice(group, () => this.inspect());
     // A host with many groups would repeat the warning for each group.
     if (host.warn && coreOptions.quiescence === null)
@@ -205,7 +209,16 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         },
       },
     );
-    this.#removeMetrics = host.measure?.(`${name}_${group}`, () => this.metrics());
+    const description = describeMember(this, {
+      protocol: name,
+      group,
+      members: () => this.inspect().members.all,
+      leadership: {
+        hasStopped: () => this.#log.failure !== null || host.failed.aborted,
+        lagOf: (member) => Math.max(0, this.inspect().commitIndex - this.inspect().matchIndex(member)),
+      },
+    });
+    this.#removeMetrics = host.measure?.(`${name}_${group}`, () => this.metrics(), description);
   }
 
   readonly #explain = (error: unknown): never => {
@@ -429,6 +442,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       this.#transfers.leaderFound(this.#host.id, leader, term);
       this.#host.settle?.(this.inspect().members.voters);
     }
+    this.#changes.leader(leader, term);
     this.#events.emit("role", { role, term, leader });
   }
 
@@ -454,6 +468,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#placement.update(this.#placed);
     // A cluster that has grown from one voter may not have another election for a long time.
     if (this.inspect().leader !== null) this.#host.settle?.(ids(voters));
+    this.#changes.voters(ids(voters));
     this.#events.emit("members", { voters: ids(voters), learners: ids(learners), isJoint });
   }
 

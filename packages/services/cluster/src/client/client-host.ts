@@ -101,7 +101,8 @@ export function clientHost(link: Link, local?: LocalNode, logger?: Logger): Host
     reach() {},
     founderMarks: () => link.marks,
     metrics: () => metrics.read(),
-    measure: (name, source) => metrics.add(name, source),
+    measure: (name, source, description) => metrics.add(name, source, description),
+    measured: () => metrics.parts(),
     [Symbol.asyncDispose]: async () => link[Symbol.dispose](),
   };
 }

@@ -1,8 +1,26 @@
 // The `# HELP` text of each metric, by type. A test compares these tables with docs/reference/metrics.md.
-import { hostCounters, hostGauges } from "@coterie/server-shell/internal";
+import { membershipDescription } from "@coterie/gossip/internal";
+import { healthDescription, transportDescription } from "@coterie/host/internal";
+import { groupsDescription, logDescription } from "@coterie/log-engine/internal";
+import { hostGauges } from "@coterie/server-shell/internal";
+
+/** The parts of a node that describe their own metrics. */
+const parts = [
+  healthDescription,
+  transportDescription,
+  membershipDescription,
+  logDescription("raft"),
+  groupsDescription("raft"),
+];
+
+const ofParts = (type: "gauges" | "counters"): Record<string, string> =>
+  Object.fromEntries(
+    parts.flatMap((part) => Object.entries(part[type]).map(([key, help]) => [`${part.prefix}_${key}`, help])),
+  );
 
 export const gauges: Readonly<Record<string, string>> = {
   ...hostGauges,
+  ...ofParts("gauges"),
   gateway_clients: "Number of clients that are connected to this node.",
   tokens_expiring: "Number of tokens that expire soon, and that clients of this node still use.",
   cluster_ready:
@@ -23,26 +41,6 @@ export const gauges: Readonly<Record<string, string>> = {
   disk_copy_bytes: "Size of the snapshots, and of temporary copies of state files.",
   backup_age_seconds: "The continuous backup can restore all writes that are older than this.",
   backup_failing: "1 if the continuous backup is failing or stale, otherwise 0.",
-  raft_is_leader: "1 if this node leads the group, otherwise 0.",
-  raft_term: "Current term, which increases with each election.",
-  raft_last_index: "Index of the last entry in this node's log.",
-  raft_commit_index: "Index of the last entry that this node knows to be committed.",
-  raft_applied_index: "Index of the last entry that this node has applied.",
-  raft_snapshot_index: "Index of the last entry included in the latest snapshot.",
-  raft_sessions: "Number of open client sessions, which the log uses to detect duplicate commands.",
-  raft_pending_proposals: "Commands proposed on this node that are waiting for a result.",
-  raft_pending_bytes: "Total size of the pending commands, in bytes.",
-  raft_pending_reads: "Reads that are waiting for the leader's confirmation or for this node to catch up.",
-  raft_groups_groups: "Number of groups that are open on this node.",
-  raft_groups_groups_leading: "Number of groups that this node leads.",
-  raft_groups_groups_quiet: "Number of idle groups that have paused their heartbeats.",
-  raft_groups_peers: "Number of other nodes that share a group with this node.",
-  raft_groups_peers_lost: "Number of nodes that share a group with this node and are not responding.",
-  raft_groups_timers: "Number of timers that the groups have scheduled.",
-  raft_groups_journal_kept_bytes: "Size of the records that the journal currently retains, in bytes.",
-  raft_groups_journal_sync_ms_now:
-    "How long the current write of the journal has been running, in milliseconds.",
-  raft_groups_journal_segments: "Number of segment files in the journal.",
   store_bytes: "Total size of the keys and values, in bytes.",
   store_bytes_max: "The limit for store_bytes. Writes that would exceed it fail.",
   store_keys: "Number of keys.",
@@ -74,27 +72,10 @@ export const gauges: Readonly<Record<string, string>> = {
   objects_subscriptions: "Number of open subscriptions to broadcasts.",
   sync_connections: "Number of WebSocket connections from browsers.",
   sync_documents: "Number of documents that are open on this node.",
-  membership_members: "Number of members that are considered up, including this node.",
-  membership_gone: "Number of failed or departed members that are still in this node's member list.",
-  membership_incarnation:
-    "This node's incarnation number, which increases when the node refutes a suspicion that it has failed.",
-  membership_health_multiplier:
-    "Factor by which this node extends its probe timeouts. A value above 1 suggests that the node itself is slow or poorly connected.",
-  membership_news_waiting: "Membership updates that are waiting to be gossiped.",
-  membership_events_waiting: "Application events that are waiting to be gossiped.",
-  membership_queries: "Queries from this node that are still collecting responses.",
-  transport_peers: "Number of known peers.",
-  transport_links: "Number of open links. A peer can have more than one.",
-  transport_reversed_links:
-    "Links that use the peer's connection, because this node cannot connect to the peer's address.",
-  transport_outbox_records: "Messages that are waiting to be sent.",
-  transport_outbox_bytes: "Bytes that are waiting to be sent or are in transit.",
-  transport_round_trip_min_seconds: "Round trip to the nearest connected peer.",
-  transport_round_trip_max_seconds: "Round trip to the farthest connected peer.",
 };
 
 export const counters: Readonly<Record<string, string>> = {
-  ...hostCounters,
+  ...ofParts("counters"),
   backup_uploaded_bytes_total: "Size of the changes and bases that this node has uploaded, in bytes.",
   backup_gaps_total: "Gaps in the continuous backup that this node has noticed.",
   gateway_calls_total: "Calls that clients have sent to this node.",
@@ -102,21 +83,6 @@ export const counters: Readonly<Record<string, string>> = {
   gateway_throttled_total: "Times that this node paused a client, because of its rate or its unread results.",
   gateway_dropped_total:
     "Connections that this node ended, because of malformed messages or too many unread results.",
-  health_scrubbed_bytes: "Bytes that the background check has read.",
-  raft_elections_total: "Number of times this node has become a candidate.",
-  raft_restored_total: "Number of times this node has restored its state from another member's snapshot.",
-  raft_proposals_refused_total: "Commands that this node has refused with BusyError.",
-  raft_proposals_total: "Commands proposed on this node.",
-  raft_reads_total: "Read requests served by this node.",
-  raft_groups_messages_sent_total: "Raft messages sent.",
-  raft_groups_messages_received_total: "Raft messages received.",
-  raft_groups_batches_sent_total: "Batches of Raft messages sent.",
-  raft_groups_batches_received_total: "Batches of Raft messages received.",
-  raft_groups_unknown_group_total: "Messages received for a group that is not open on this node.",
-  raft_groups_journal_syncs_total: "Number of times the journal was synced to disk.",
-  raft_groups_journal_bytes_total: "Bytes written to the journal.",
-  raft_groups_journal_moved_total: "Records that compaction has copied to the end of the journal.",
-  raft_groups_journal_moved_bytes_total: "Bytes that compaction has copied to the end of the journal.",
   queue_put: "Messages added.",
   queue_acknowledged: "Messages acknowledged.",
   queue_refused: "Deliveries that consumers rejected.",
@@ -142,65 +108,6 @@ export const counters: Readonly<Record<string, string>> = {
     "Messages from a run to its parent, child or job that have failed and are sent again.",
   objects_alarms: "Alarms that have run.",
   objects_alarm_failures: "Alarms that have failed.",
-  membership_stalls_total:
-    "Number of times this node detected that it had been paused, for example by a blocked event loop.",
-  membership_probes_total: "Probes sent to check whether a member is alive.",
-  membership_indirect_probes_total: "Requests asking another member to probe on this node's behalf.",
-  membership_failed_probes_total: "Probes that received no reply, either directly or indirectly.",
-  membership_suspicions_total: "Number of times a member was suspected of having failed.",
-  membership_failures_total: "Number of times a member was declared dead.",
-  membership_refutations_total:
-    "Number of times this node corrected a false or outdated report about itself.",
-  membership_conflicts_total:
-    "Number of reports that another live node is using this node's id at a different address.",
-  membership_packets_sent_total: "Gossip packets sent.",
-  membership_news_dropped_total: "Membership updates that were dropped because the gossip queue was full.",
-  membership_strangers_total: "Messages ignored because they came from another cluster.",
-  membership_refused_total:
-    "Membership records and messages that were rejected because they were invalid or because the member list was full.",
-  membership_unbelievable_total:
-    "Membership records rejected because their incarnation number was implausibly high.",
-  membership_events_received_total: "New application events received through gossip.",
-  membership_events_repeated_total: "Duplicate application events received.",
-  membership_events_refused_total: "Application events rejected as invalid.",
-  membership_events_dropped_total:
-    "Application events that were not passed on, because their queue was full.",
-  membership_comparisons_total:
-    "Number of times this node started to compare its full member list with a peer's.",
-  membership_comparisons_agreed_total:
-    "Member list comparisons requested by a peer in which the two lists were identical.",
-  membership_comparisons_referred_total:
-    "Requests to compare member lists that this node redirected to another member.",
-  membership_comparisons_cut_short_total:
-    "Member list comparisons that stopped early because of the bandwidth limit.",
-  transport_records_sent: "Messages sent.",
-  transport_records_received: "Messages received.",
-  transport_frames_sent: "Frames sent. A frame contains one or more messages.",
-  transport_frames_received: "Frames received.",
-  transport_bytes_received: "Bytes received.",
-  transport_reconnects: "Links that were re-established.",
-  transport_link_failures:
-    "Connection attempts that could not be started. A process warning gives the reason.",
-  transport_frames_in_doubt: "Frames that were in transit when a link broke and may have been lost.",
-  transport_dropped_unknown_peer: "Outgoing messages dropped because the peer was unknown.",
-  transport_dropped_oversized: "Outgoing messages dropped because they were too large.",
-  transport_dropped_link_closed: "Outgoing messages dropped because their link was closed.",
-  transport_malformed: "Incoming messages that could not be decoded.",
-  transport_oversized: "Incoming messages that were too large.",
-  transport_unclaimed: "Incoming messages for a channel that has no receiver.",
-  transport_misdirected: "Incoming messages that were addressed to another node.",
-  transport_fenced:
-    "Incoming messages from a peer's previous process, or from a process whose node id is already in use.",
-  transport_receiver_errors: "Errors thrown by message receivers.",
-  transport_refused_peers: "Peers that were ignored because peersMax was reached.",
-  transport_refused_keys: "Connections rejected because the peer's public key was unknown.",
-  transport_refused_handshakes:
-    "Incoming connections whose handshake failed, for example because of a wrong or missing secret.",
-  transport_curve_fallbacks:
-    "Incoming connections that were encrypted with CURVE, although this node has TLS.",
-  transport_unproven: "Frames received on connections whose node id had not been verified.",
-  transport_strange_challenges:
-    "Identity challenges received for links that this node did not open. These challenges indicate that another process is using this node's id.",
   outbox_polls: "Number of times the relay looked for rows to deliver.",
   outbox_delivered: "Rows delivered to their queue.",
   outbox_postponed: "Deliveries that were put off until a later attempt.",

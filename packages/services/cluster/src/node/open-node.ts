@@ -26,6 +26,7 @@ import { withTokenVariable } from "../tokens/token-options.ts";
 import { inStep } from "./aligned-clock.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 import { addressesOfSeeds } from "./founding/seed-search.ts";
+import { withoutMemberLines } from "./members/without-member-lines.ts";
 import { measureMachine } from "./quota/capacity.ts";
 import { startNode } from "./start-cluster.ts";
 import type { NodeStartOptions } from "./start-options.ts";
@@ -109,7 +110,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     useMiddleware(host, options.middleware);
     const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
     // Raft notices a failed leader by itself, so gossip may take its time.
-    const membership = createMembership(seeded, {
+    const membership = createMembership(withoutMemberLines(seeded), {
       cluster,
       seeds,
       seedsAtOnce: 4,

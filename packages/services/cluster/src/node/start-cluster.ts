@@ -15,6 +15,7 @@ import { foundOrJoin } from "./founding/found-or-join.ts";
 import { Origin } from "./founding/origin.ts";
 import { SeedSearch } from "./founding/seed-search.ts";
 import { DecisionLog } from "./members/decision-log.ts";
+import { withoutMemberLines } from "./members/without-member-lines.ts";
 import { openRecord } from "./open-record.ts";
 import { QuotaKeeper } from "./quota/quota-keeper.ts";
 import { type NodeStartOptions, type StartOptions, startSettings } from "./start-options.ts";
@@ -98,7 +99,7 @@ export async function startNode(
     rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
 
     // 4. Open the journal that all groups share.
-    const logHost = logClock ? withHost(host, { clock: logClock }) : host;
+    const logHost = withoutMemberLines(logClock ? withHost(host, { clock: logClock }) : host);
     if (measure) await quotas.disk.measure();
     const raft = await damagedLogs.openAll(
       () => createRaftGroups(logHost, { ...timing, ...quotas.disk.logBounds()?.journal, ...options.journal }),

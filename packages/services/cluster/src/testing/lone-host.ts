@@ -32,7 +32,8 @@ export function loneHost(id: string, { clock, receivers, warn, onWrite }: LoneHo
     },
     reach: () => {},
     metrics: () => metrics.read(),
-    measure: (name, source) => metrics.add(name, source),
+    measure: (name, source, description) => metrics.add(name, source, description),
+    measured: () => metrics.parts(),
     [Symbol.asyncDispose]: async () => {},
   };
 }

@@ -23,7 +23,8 @@ const namedIn = (section) =>
       .match(/\w+/g)
       .map((name) => ({ name, type: type.toLowerCase(), help: gauges[name] ?? counters[name] })),
   );
-const allRows = page.split(/^## /m).flatMap((section) =>
+const sections = page.split(/^## /m).filter((section) => !section.startsWith("Your own stack"));
+const allRows = sections.flatMap((section) =>
   [...describedIn(section), ...namedIn(section)].map((row) => ({
     ...row,
     hasGroup: section.startsWith("Replicated groups"),

@@ -1,5 +1,5 @@
 import { Events } from "@coterie/host";
-import { LogNode, type Opened } from "@coterie/log-engine";
+import { describeMember, LogNode, type Opened } from "@coterie/log-engine";
 import type { BftCore } from "../core/bft-core.ts";
 import type { BftEffect } from "../core/votes/evidence.ts";
 import type { Message } from "../gen/bft.ts";
@@ -19,7 +19,23 @@ export class BftNode<Command, Result, Query, Answer>
     super(opened, { core, events, perform: ({ evidence }) => events.emit("evidence", evidence) });
     this.#core = core;
     this.#events = events;
-    this.#stopMeasuring = opened.host.measure?.(`bft_${opened.options.group}`, () => this.metrics());
+    const {
+      host,
+      options: { group },
+    } = opened;
+    const description = describeMember(this, {
+      protocol: "bft",
+      group,
+      members: () => core.inspection.validators.map(({ id }) => id),
+    });
+    this.#stopMeasuring = host.measure?.(`bft_${group}`, () => this.metrics(), {
+      ...description,
+      gauges: {
+        ...description.gauges,
+        height: "The height that this node is deciding.",
+        round: "The round at that height.",
+      },
+    });
   }
 
   override status(): BftStatus {
@@ -48,8 +64,8 @@ export class BftNode<Command, Result, Query, Answer>
     return this.#core.votes;
   }
 
-  override async [Symbol.asyncDispose](): Promise<void> {
+  override close(leave?: () => Promise<void>): Promise<void> {
     this.#stopMeasuring?.();
-    await this.close();
+    return super.close(leave);
   }
 }

@@ -1,3 +1,4 @@
+import type { MetricsDescription } from "@coterie/host";
 import {
   type Channel,
   type Chosen,
@@ -109,6 +110,24 @@ interface Parts {
   readonly timeoutMs: number;
 }
 
+const description: MetricsDescription = {
+  prefix: "blockchain",
+  gauges: {
+    height: "Height of the best chain.",
+    pending: "Payments that are in no block yet.",
+    coins: "Number of unspent outputs.",
+    headers: "Number of known headers.",
+    blocks_asked: "Blocks that this node has asked a peer for.",
+    waiting: "Calls that are waiting for the disk or for blocks.",
+  },
+  counters: {
+    mined_total: "Blocks that this node has mined.",
+    refused_total: "Blocks and payments that were rejected.",
+    reorganisations_total: "Times that a longer chain has replaced blocks.",
+    blocks_received_total: "Blocks received.",
+  },
+};
+
 class BlockchainNode implements Blockchain {
   readonly #host: Host;
   readonly #parts: Parts;
@@ -138,6 +157,7 @@ class BlockchainNode implements Blockchain {
       persist: async (records) => void (await journal.append(records)),
       perform: (effect) => this.#perform(effect),
       metrics: () => this.metrics(),
+      description: { ...description, label: ["chain", name] },
       stopped: (error) => {
         for (const waiting of [this.#storing, this.#waitingForBlocks]) waiting.refuseAll(() => error);
       },

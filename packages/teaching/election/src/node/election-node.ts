@@ -1,3 +1,4 @@
+import type { MetricsDescription } from "@coterie/host";
 import {
   type Chosen,
   type Driver,
@@ -45,6 +46,19 @@ export function createElection(host: Host, options: ElectionOptions): Election {
 
 const without = { timedOut: (_: number, timeoutMs: number) => new NoLeaderError(timeoutMs) };
 
+const description: MetricsDescription = {
+  prefix: "election",
+  gauges: {
+    term: "The term of the leader that this node follows.",
+    leads: "1 if this node leads, otherwise 0.",
+    has_leader: "1 if this node follows a leader or leads, otherwise 0.",
+  },
+  counters: {
+    leaders_total: "Leaders that this node has followed.",
+    messages_sent_total: "Messages sent.",
+  },
+};
+
 class ElectionNode implements Election {
   readonly #id: NodeId;
   readonly #core: ElectionCore;
@@ -66,13 +80,37 @@ class ElectionNode implements Election {
     this.#id = host.id;
     this.#timeoutMs = timeoutMs;
     this.#waiting = new Waiting(host.clock);
+    let last: NodeId | undefined;
     this.#driver = drive<Message, never, Elected>(host, {
       name: `election:${name}`,
       core: this.#core,
       channel: host.transport.open(`election:${name}`, Message),
       persist: async () => {},
-      perform: (elected) => this.#changed(elected),
+      perform: (elected) => {
+        const { leader: peer, term } = elected;
+        if (peer === null)
+          host.info?.(`Election "${name}" has lost its leader.`, {
+            event: "leader-lost",
+            group: name,
+            peer: last,
+            term,
+          });
+        else
+          host.info?.(`Election "${name}" has the new leader ${peer}.`, {
+            event: "leader",
+            group: name,
+            peer,
+            term,
+          });
+        last = peer ?? undefined;
+        this.#changed(elected);
+      },
       metrics: () => this.metrics(),
+      description: {
+        ...description,
+        label: ["election", name],
+        values: () => ({ ...this.metrics(), has_leader: Number(this.leader() !== null) }),
+      },
       stopped: (error) => this.#waiting.refuseAll(() => error),
     });
   }

@@ -1,3 +1,4 @@
+import type { MetricsDescription } from "@coterie/host";
 import {
   type Channel,
   type Chosen,
@@ -37,6 +38,14 @@ interface Prober {
 /** Limit of the interval at which a process that ends checks for confirmations. */
 const checkEveryMsMax = 50;
 
+const description: MetricsDescription = {
+  prefix: "mpi",
+  gauges: {
+    waiting: "Calls of this rank that are waiting.",
+  },
+  counters: {},
+};
+
 /** This process, shared by all its communicators: drives the core and tracks pending operations. */
 export class Process implements AsyncDisposable {
   readonly rank: number;
@@ -74,6 +83,7 @@ export class Process implements AsyncDisposable {
       persist: async () => {},
       perform: (effect) => this.#perform(effect),
       metrics: () => ({ waiting: this.#waiting.size }),
+      description: { ...description, label: ["mpi", settings.name] },
       stopped: (error) => this.#waiting.refuseAll(() => error),
     });
   }

@@ -1,3 +1,4 @@
+import type { MetricsDescription } from "@coterie/host";
 import {
   type Chosen,
   type Driver,
@@ -59,6 +60,18 @@ async function* verify({ health }: Host, file: AtomicFile): AsyncIterable<number
   yield file.value?.length ?? 0;
 }
 
+const description: MetricsDescription = {
+  prefix: "mutex",
+  gauges: {
+    held: "1 if this node holds the lock, otherwise 0.",
+    waiting: "Callers on this node that are waiting for the lock.",
+  },
+  counters: {
+    entered_total: "Times that a caller on this node got the lock.",
+    messages_sent_total: "Messages sent.",
+  },
+};
+
 class MutexNode implements Mutex {
   readonly #host: Host;
   readonly #core: MutexCore;
@@ -94,6 +107,7 @@ class MutexNode implements Mutex {
       persist: (records) => file!.replace(Joined.encode(records.at(-1)!).finish()),
       perform: (effect) => this.#perform(effect),
       metrics: () => this.metrics(),
+      description: { ...description, label: ["mutex", name] },
       stopped: (error) => {
         endScrub?.();
         this.#waiting.refuseAll(() => error);

@@ -19,7 +19,7 @@ import type { Applier } from "./applier.ts";
 import type { ApplyPause } from "./apply-pause.ts";
 
 export interface FeedParts<Result> {
-  readonly core: { applied(index: number): void };
+  readonly core: { applied(index: number): void; readonly inspection: { readonly leader: NodeId | null } };
   readonly events: Pick<Events<LogEvents>, "emit">;
   readonly applier: Applier;
   readonly pausing: ApplyPause;
@@ -121,8 +121,8 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
   }
 
   restore(): void {
-    const { fail, repair, proposer, pausing, applier, policy, events } = this.#parts;
-    const { durable, options, protocol, replica, isWitness } = this.#opened;
+    const { core, fail, repair, proposer, pausing, applier, policy, events } = this.#parts;
+    const { host, durable, options, protocol, replica, isWitness } = this.#opened;
     const snapshot = durable.snapshots.latest!;
     const refusal = isWitness
       ? undefined
@@ -145,13 +145,22 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
     };
     const thrown = (error: Error): Error =>
       new protocol.errors.StateMachineError(options.group, "restored a snapshot up to", snapshot.meta, error);
+    const peer = core.inspection.leader ?? undefined;
     pausing.restoring();
     applier.restore(snapshot.meta, read).then(
       (done) => {
         if (!done) return;
         this.#opened.replica.raise(snapshot.meta.version ?? 0);
         policy.release();
-        events.emit("restored", { index: snapshot.meta.index });
+        const { group } = options;
+        const { index } = snapshot.meta;
+        host.info?.(`Node ${host.id} has installed a snapshot of group "${group}" up to entry ${index}.`, {
+          event: "snapshot",
+          group,
+          peer,
+          index,
+        });
+        events.emit("restored", { index });
       },
       (error: Error) => {
         if ((isDamage(error) && protocol.trustsMembers) || repair.outlasts(error)) this.beginRepair(error);

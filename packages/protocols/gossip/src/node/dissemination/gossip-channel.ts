@@ -31,6 +31,7 @@ import {
 } from "../../options.ts";
 import { checkedCodec, checkedPeers } from "../callbacks.ts";
 import { floodCodec, idBytesMax, rumorsCodec, treeCodec } from "../codecs.ts";
+import { channelDescription } from "../gossip-metrics.ts";
 import { sendLastMessages } from "../last-messages.ts";
 import { HoldingChannel } from "./holding-channel.ts";
 
@@ -170,6 +171,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
       perform: ({ item, from }) =>
         guarded(`The receiver of "${name}"`, () => this.#receiver(item.message, { id: item.id, from })),
       metrics: () => this.metrics(),
+      description: { ...channelDescription, label: ["topic", settings.name] },
     });
   }
 

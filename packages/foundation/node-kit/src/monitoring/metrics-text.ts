@@ -89,6 +89,11 @@ export class MetricsText {
     this.#numbers(name.endsWith("_total") ? "counter" : "gauge", name, values, help);
   }
 
+  /** Adds a value of which nothing but its name is known. */
+  untyped(name: string, values: number | Series<number>, help?: string): void {
+    this.#numbers("untyped", name, values, help);
+  }
+
   histogram(name: string, values: Histogram | Series<Histogram | HistogramData>, help?: string): void {
     this.#header("histogram", name, help);
     for (const [labels, histogram] of values instanceof Histogram ? [["", values] as const] : values)
