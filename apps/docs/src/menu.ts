@@ -23,7 +23,7 @@ const contents: readonly Item[] = [
   ),
   group(
     "Guides",
-    within("guides", "compose state-machine sharded-bank transactions"),
+    within("guides", "compose run-your-stack state-machine sharded-bank transactions"),
     within(
       "guides",
       "cron-job background-jobs workflows deploying-changes clients queues locks configuration store",

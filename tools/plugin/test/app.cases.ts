@@ -24,7 +24,9 @@ test("an app has the named protocols and the transport, and depends on exactly w
   for (const named of [all, ["transport"], ["raft", "gossip", "raft"], ...all.map((one) => [one])]) {
     const tree = await generate(...named);
     const protocols = [...new Set(["transport", ...named])];
-    const files = [...protocols, "addresses", "node", "stack", "start"].map((name) => `${name}.ts`);
+    const files = [...protocols, "examples", "node", "settings", "stack", "start"].map(
+      (name) => `${name}.ts`,
+    );
     t.deepEqual(tree.children("apps/my-app/src").sort(), files.sort());
     const read = (file: string): string => tree.read(`apps/my-app/${file}`, "utf8")!;
     const sources = files.map((file) => read(`src/${file}`)).join();

@@ -1,0 +1,358 @@
+// Deploys generated apps as the guide "Run your own stack" says, with real processes and a real Prometheus.
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { eventually, freePort, needs, until } from "@coterie/test-support";
+import ava, { type ExecutionContext } from "ava";
+import { parseMetrics } from "../../nodes/test/prometheus.ts";
+import { allProtocols, Deployment, type Node } from "./support/deployment.ts";
+
+const test = ava.serial;
+const isInstalled = ["prometheus", "promtool"].every((name) => spawnSync(name, ["--version"]).status === 0);
+const read = (path: string) => readFileSync(new URL(path, import.meta.url), "utf8");
+const guide = read("../../../docs/guides/run-your-stack.md");
+const dashboard = JSON.parse(read("../../../packages/services/cluster/deploy/grafana.json"));
+
+/** Waits until `get` returns the value. */
+async function becomes(t: ExecutionContext, get: () => unknown, expected: unknown): Promise<void> {
+  let last: unknown;
+  await eventually(async () => {
+    await sleep(100);
+    last = await get();
+    return isDeepStrictEqual(last, expected);
+  }, 60_000);
+  t.deepEqual(last, expected);
+}
+
+function promtool(args: string[], input = "") {
+  const { status, stdout, stderr } = spawnSync("promtool", args, { input, encoding: "utf8" });
+  return { status, lines: `${stdout}${stderr}`.split("\n").filter(Boolean) };
+}
+
+/** Scrapes the nodes with the guide's rules, and returns a function that runs a query. */
+async function startPrometheus(t: ExecutionContext, { folder, machines }: Deployment) {
+  const [rules, config] = [join(folder, "rules.yaml"), join(folder, "prometheus.json")];
+  const written = /```yaml\n(groups:.*?)```/s.exec(guide)[1];
+  writeFileSync(rules, written);
+  t.regex(promtool(["check", "rules", rules]).lines.join(), /SUCCESS: 5 rules found/);
+  // Each minute of a rule's `for` takes three seconds here.
+  writeFileSync(
+    rules,
+    written.replaceAll(/for: (\d+)m/g, (_, minutes) => `for: ${3 * minutes}s`),
+  );
+  const targets = Object.values(machines).map(({ http }) => http);
+  writeFileSync(
+    config,
+    JSON.stringify({
+      global: { scrape_interval: "1s", evaluation_interval: "1s" },
+      rule_files: [rules],
+      scrape_configs: [{ job_name: "mystack", static_configs: [{ targets }] }],
+    }),
+  );
+  const address = `127.0.0.1:${await freePort()}`;
+  const flags = [
+    `--config.file=${config}`,
+    `--storage.tsdb.path=${folder}/series`,
+    `--web.listen-address=${address}`,
+  ];
+  const child = spawn("prometheus", flags, { stdio: "ignore" });
+  const exit = once(child, "exit");
+  t.teardown(() => child.kill("SIGKILL") && exit);
+  await until(async () => (await fetch(`http://${address}/-/ready`).catch(() => {}))?.ok);
+  return async (query: string) => {
+    const response = await fetch(`http://${address}/api/v1/query?${new URLSearchParams({ query })}`);
+    const { data, error } = await response.json();
+    if (error) throw new Error(`${error}: ${query}`);
+    return data.result;
+  };
+}
+
+needs(
+  "Prometheus",
+  isInstalled,
+  test,
+)(
+  "Prometheus: the metrics are valid, the dashboard has data, and the guide's alerts fire only for faults",
+  async (t) => {
+    const cluster = await Deployment.create(t);
+    const { nodes } = cluster;
+    await cluster.found();
+    const query = await startPrometheus(t, cluster);
+    const firing = async () =>
+      [...new Set((await query('ALERTS{alertstate="firing"}')).map(({ metric }) => metric.alertname))].sort();
+
+    await until(async () => {
+      await sleep(200);
+      for (const node of Object.values(nodes)) await node.ask("add");
+      await nodes.n1.ask("transfer", "n2", 1);
+      return (await query("count_over_time(coterie_group_term[5m]) > 12")).length === 3;
+    });
+    t.deepEqual(await query('count_over_time(ALERTS{alertstate="firing"}[5m])'), []);
+    for (const name of guide.match(/\bcoterie_\w+/g)) t.not((await query(name)).length, 0, name);
+
+    for (const node of Object.values(nodes)) {
+      const { text } = await node.get("/metrics");
+      t.notThrows(() => parseMetrics(text));
+      // These names are older than this function, and the dashboard and existing scrapes use them.
+      const isOldName = (line) =>
+        /^coterie_(transport|health)_\w+ .*(suffix|abbreviated units|use base unit)/.test(line);
+      t.deepEqual(
+        promtool(["check", "metrics"], text).lines.filter((line) => !isOldName(line)),
+        [],
+      );
+    }
+    const nextRow = dashboard.panels.findIndex(({ type }, index) => type === "row" && index > 0);
+    const queries = dashboard.panels
+      .slice(0, nextRow)
+      .flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
+    t.true(queries.length > 10);
+    // An application exports the metrics of its process itself.
+    for (const text of queries.filter((text) => !text.includes("process_"))) {
+      const result = await query(text.replaceAll("$job", "mystack").replaceAll("$__rate_interval", "5m"));
+      t.true(
+        result.some(({ value }) => Number.isFinite(Number(value[1]))),
+        text,
+      );
+    }
+
+    // A frozen follower falls behind.
+    const { leader } = await nodes.n1.ask("status");
+    const [follower] = cluster.othersThan(leader);
+    follower.child.kill("SIGSTOP");
+    await nodes[leader].ask("add", 1_500);
+    await becomes(t, firing, ["FollowerLags", "NodeDown"]);
+    t.is((await query('ALERTS{alertname="FollowerLags"}'))[0].metric.peer, follower.id);
+    follower.child.kill("SIGCONT");
+    await becomes(t, firing, []);
+
+    // A coordinator crashes before it sends its decision. It is a follower, because a new leader would report it as lagging too.
+    const [coordinator, participant] = cluster.othersThan((await nodes.n1.ask("status")).leader);
+    await coordinator.ask("crashAt", "commit:send-decision");
+    await t.throwsAsync(coordinator.ask("transfer", participant.id, 1), { message: /has ended/ });
+    await becomes(t, firing, ["NodeDown", "TransactionInDoubt"]);
+    await cluster.start(coordinator.id).ready();
+    await becomes(t, firing, []);
+
+    // The leader loses its majority.
+    const survivor = nodes[(await nodes.n1.ask("status")).leader];
+    const lost = cluster.othersThan(survivor.id);
+    for (const node of lost) await node.stop("SIGKILL");
+    t.is((await survivor.get("/ready")).status, 503);
+    await becomes(t, firing, ["NoLeader", "NodeDown"]);
+    await Promise.all(lost.map(({ id }) => cluster.start(id).ready()));
+    await becomes(t, firing, []);
+  },
+);
+
+test("a rolling restart under steady Raft writes fails no write of the other nodes", async (t) => {
+  const cluster = await Deployment.create(t);
+  const { nodes, ids } = cluster;
+  await cluster.found();
+  let acknowledged = 0;
+  const currentLeader = async () => (await nodes.n1.ask("status")).leader;
+  for (const id of [...ids, currentLeader, currentLeader]) {
+    const node = nodes[typeof id === "string" ? id : await id()];
+    const others = cluster.othersThan(node.id);
+    for (const other of others) await other.ask("startWriting");
+    await sleep(500);
+    t.is(await node.stop(), 0, node.output);
+    for (const other of others) {
+      const { leader, voters } = await other.ask("status");
+      t.not(leader, node.id);
+      t.deepEqual(voters.toSorted(), ids);
+      await becomes(t, async () => (await other.ask("members"))[node.id], "left");
+    }
+    await cluster.start(node.id).ready();
+    for (const other of others) {
+      const outcomes = await other.ask("stopWriting");
+      t.deepEqual([...new Set(outcomes)], ["ok"]);
+      acknowledged += outcomes.length;
+    }
+  }
+  t.log(`${acknowledged} writes`);
+  for (const id of ids) t.is(await nodes[id].ask("total"), acknowledged);
+  const lines = cluster.output
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  t.true(lines.some(({ level, group, msg }) => level === "info" && group === "counter" && /lead/.test(msg)));
+  t.deepEqual(
+    lines.filter(({ level }) => level === "error"),
+    [],
+  );
+  t.false(cluster.output.includes(cluster.secret));
+});
+
+test("each machine is replaced in turn, and only its account and its acceptor are lost", async (t) => {
+  const cluster = await Deployment.create(t);
+  const { nodes, ids } = cluster;
+  await cluster.found();
+  await nodes.n1.ask("propose", "first");
+  const alive = { n1: "alive", n2: "alive", n3: "alive" };
+  await becomes(t, () => nodes.n1.ask("members"), alive);
+  const owners = await nodes.n1.ask("owners");
+  for (const [index, id] of ids.entries()) {
+    const [other] = cluster.othersThan(id);
+    await nodes[id].ask("add", 100);
+    await nodes[id].ask("transfer", other.id, 5);
+    await nodes[id].ask("tag", id);
+    if (id === "n2") await becomes(t, () => other.ask("tags"), ["n1", "n2"]);
+    const node = await cluster.replace(id, id === "n2" ? "SIGKILL" : "SIGTERM");
+    t.deepEqual(await node.ask("tags"), ids.slice(0, index + 1));
+    t.is(await node.ask("total"), 100 * (index + 1));
+    t.is(await node.ask("propose", "second"), "first");
+    t.false(await node.ask("isAcceptor"));
+    t.is((await other.ask("balances"))[index], 100);
+    for (const one of ids) await becomes(t, () => nodes[one].ask("members"), alive);
+    t.deepEqual(await node.ask("owners"), owners);
+  }
+  // No founder is left. Any two of the replacements have all the data.
+  for (const id of ids) t.is(await nodes[id].stop(), 0);
+  await Promise.all(["n2", "n3"].map((id) => cluster.start(id).ready()));
+  t.is(await nodes.n3.ask("total"), 300);
+  t.deepEqual(await nodes.n3.ask("tags"), ids);
+  t.is(await nodes.n3.ask("propose", "third"), "first");
+  t.false(await nodes.n3.ask("isAcceptor"));
+});
+
+test("a folder that moves to a new machine keeps its account and its acceptor", async (t) => {
+  const cluster = await Deployment.create(t);
+  const { nodes, machines } = cluster;
+  await cluster.found();
+  await nodes.n1.ask("transfer", "n2", 5);
+  await nodes.n2.stop();
+  const { data } = machines.n2;
+  await cluster.newMachine("n2");
+  cpSync(data, machines.n2.data, { recursive: true });
+  await cluster.start("n2").ready();
+  t.deepEqual(await nodes.n3.ask("balances"), [95, 105, 100]);
+  t.true(await nodes.n2.ask("isAcceptor"));
+  await nodes.n1.stop();
+  await nodes.n2.ask("add");
+  t.is(await nodes.n2.ask("propose", "first"), "first");
+});
+
+test("a replacement is found by nodes that have restarted with its old address", async (t) => {
+  const cluster = await Deployment.create(t);
+  const { nodes } = cluster;
+  await cluster.found();
+  await nodes.n1.ask("propose", "first");
+  for (const id of cluster.ids) await nodes[id].stop("SIGKILL");
+  await Promise.all(["n1", "n2"].map((id) => cluster.start(id).ready()));
+  await cluster.replace("n3");
+  t.deepEqual(await nodes.n1.ask("balances"), [100, 100, 100]);
+});
+
+test("joining nodes with empty folders begin no second cluster, and are not ready", async (t) => {
+  const cluster = await Deployment.create(t, ["raft"]);
+  const nodes = cluster.ids.map((id) => cluster.start(id, { COTERIE_START: "join" }));
+  for (const node of nodes) await until(() => node.output.includes("has not joined yet"));
+  for (const node of nodes) t.is((await node.get("/ready")).status, 503);
+  for (const node of nodes) t.is(await node.stop(), 0, node.output);
+});
+
+test("a node is not ready while it stops", async (t) => {
+  const cluster = await Deployment.create(t, ["crdt"]);
+  const { n1, n2 } = await cluster.found().then(() => cluster.nodes);
+  // n1 then waits for this peer before it closes.
+  await n2.stop("SIGKILL");
+  const ended = n1.stop();
+  await until(() => n1.output.includes("is stopping"));
+  t.deepEqual(await n1.get("/ready"), { status: 503, text: "The node is stopping.\n" });
+  t.is(await ended, 0);
+});
+
+for (const protocol of ["transport", ...allProtocols])
+  test(`an unchanged app with only ${protocol} starts, gets a new machine, and stops`, async (t) => {
+    const cluster = await Deployment.create(t, [protocol], { keepExamples: true });
+    const hasRun = (node: Node) => until(() => node.output.includes(`"msg":"${protocol}: `));
+    await cluster.found();
+    for (const node of Object.values(cluster.nodes)) await hasRun(node);
+    await hasRun(await cluster.replace("n1"));
+    t.true(parseMetrics((await cluster.nodes.n1.get("/metrics")).text).length > 0);
+    for (const node of Object.values(cluster.nodes)) t.is(await node.stop(), 0, node.output);
+    t.notRegex(cluster.output, /Error/);
+  });
+
+test("values work as people save them, and a node may listen elsewhere than it advertises", async (t) => {
+  const cluster = await Deployment.create(t, ["gossip", "raft"]);
+  const { machines, secret } = cluster;
+  const ipv6 = createServer().listen(0, "::1");
+  const hasIpv6 = await once(ipv6, "listening").then(
+    () => ipv6.close(),
+    () => false,
+  );
+  const listen = machines.n2.address;
+  machines.n2.address = listen.replace("127.0.0.1", "localhost");
+  machines.n1.address = machines.n1.address.replace("127.0.0.1", "localhost");
+  if (hasIpv6)
+    for (const key of ["address", "http"]) machines.n3[key] = machines.n3[key].replace("127.0.0.1", "[::1]");
+  else t.log("This machine has no IPv6.");
+  const peers = `n3=${machines.n3.address}, n1=${machines.n1.address},\n n2=${machines.n2.address},\n`;
+  const nodes = [
+    cluster.start("n1", {
+      COTERIE_ID: " n1\n",
+      COTERIE_SECRET: `${secret}\r\n`,
+      COTERIE_LISTEN: "",
+      COTERIE_PEERS: peers,
+    }),
+    cluster.start("n2", {
+      COTERIE_LISTEN: `${listen} `,
+      COTERIE_START: "found\n",
+      COTERIE_CLUSTER: "production\n",
+    }),
+    cluster.start("n3"),
+  ];
+  for (const node of nodes) await node.ready();
+  for (const node of nodes)
+    await becomes(t, () => node.ask("members"), { n1: "alive", n2: "alive", n3: "alive" });
+});
+
+test("a bad value is refused by its variable's name, and the secret is never printed", async (t) => {
+  const cluster = await Deployment.create(t, ["transport"]);
+  const { machines, secret, app } = cluster;
+  await cluster.start("n2").ready();
+  await cluster.start("n3").ready();
+  await cluster.nodes.n3.stop();
+  const own = `n1=${machines.n1.address}`;
+  const refused = {
+    COTERIE_ID: ["", '"n1"', `n1 ${secret}`],
+    COTERIE_CLUSTER: [" ", "a b"],
+    COTERIE_PEERS: [
+      "",
+      secret,
+      own,
+      `${own},${own}`,
+      `${own},n2=localhost:1`,
+      `${own},n2=tcp://::1:7601`,
+      `${own},n2=tcp://0.0.0.0:7601`,
+      `${own},n2=tcp://localhost:65536`,
+      "n2=tcp://localhost:1,n3=tcp://localhost:2",
+    ],
+    COTERIE_DATA: ["", "data", join(app, "package.json"), machines.n2.data, machines.n3.data],
+    COTERIE_START: ["", "true"],
+    COTERIE_SECRET: ["short", `"${secret}"`, /COTERIE_SECRET=(.*)/.exec(guide)[1]],
+    COTERIE_LISTEN: ["7601", "tcp://127.0.0.1:0", machines.n2.address],
+    COTERIE_HTTP: ["7600", "http://127.0.0.1:7600", machines.n2.http],
+  };
+  const refuses = async (name: string, changes: Record<string, string>) => {
+    const node = cluster.start("n1", changes);
+    t.is(
+      await Promise.race([node.ended, sleep(30_000, "running", { ref: false })]),
+      2,
+      JSON.stringify(changes),
+    );
+    t.regex(node.output, new RegExp(`^${name} `, "m"));
+  };
+  for (const [name, values] of Object.entries(refused))
+    for (const value of values) await refuses(name, { [name]: value });
+  await refuses("COTERIE_SECRET", {
+    COTERIE_SECRET: "",
+    COTERIE_LISTEN: machines.n1.address.replace("127.0.0.1", "0.0.0.0"),
+  });
+  t.false(cluster.output.includes(secret));
+});

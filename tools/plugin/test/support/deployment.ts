@@ -1,0 +1,172 @@
+// Generates an app in a temporary folder, and runs its nodes as real processes on loopback.
+import { type ChildProcess, spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { eventually, freePort, temporaryFolder } from "@coterie/test-support";
+import { createTreeWithEmptyWorkspace } from "@nx/devkit/testing";
+import type { ExecutionContext } from "ava";
+import { packageFolders, root } from "../../../launch/projects.mjs";
+import appGenerator from "../../src/app/generator.ts";
+
+export const allProtocols = ["clocks", "crdt", "gossip", "hashing", "commit", "raft", "paxos"];
+const endWithParent = new URL("../../../nodes/test/end-with-parent.ts", import.meta.url);
+
+/** Returns the app's folder. Its packages are links to this workspace, so it needs no install. */
+export async function generateApp(folder: string, protocols: string[]): Promise<string> {
+  const tree = createTreeWithEmptyWorkspace();
+  tree.write("tsconfig.json", JSON.stringify({ references: [] }));
+  tree.write("apps/docs/src/menu.ts", "");
+  await appGenerator(tree, { name: "mystack", protocols });
+  for (const { path, content } of tree.listChanges()) {
+    if (!path.startsWith("apps/mystack/") || !content) continue;
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), content);
+  }
+  mkdirSync(join(folder, "node_modules/@coterie"), { recursive: true });
+  for (const [name, path] of packageFolders())
+    symlinkSync(join(root, path), join(folder, "node_modules/@coterie", name), "junction");
+  return join(folder, "apps/mystack");
+}
+
+/** One process of a node. */
+export class Node {
+  readonly id: string;
+  readonly env: Record<string, string>;
+  readonly child: ChildProcess;
+  /** Resolves with the exit status, or with the signal that has killed the process. */
+  readonly ended: Promise<number | string>;
+  output = "";
+  #calls = 0;
+
+  constructor(app: string, env: Record<string, string>) {
+    this.id = env.COTERIE_ID;
+    this.env = env;
+    this.child = spawn(
+      process.execPath,
+      ["--conditions=@coterie/source", `--import=${endWithParent}`, join(app, "src/node.ts")],
+      {
+        env: { ...process.env, ...env },
+        stdio: ["pipe", "pipe", "pipe", "ipc"],
+      },
+    );
+    for (const stream of [this.child.stdout, this.child.stderr])
+      stream.setEncoding("utf8").on("data", (text) => (this.output += text));
+    this.ended = once(this.child, "close").then(([status, signal]) => status ?? signal);
+  }
+
+  /** The status is 0 if the node does not answer. */
+  async get(path: string): Promise<{ status: number; text: string }> {
+    try {
+      const response = await fetch(`http://${this.env.COTERIE_HTTP.trim()}${path}`, {
+        headers: { connection: "close" },
+      });
+      return { status: response.status, text: await response.text() };
+    } catch {
+      return { status: 0, text: "" };
+    }
+  }
+
+  async ready(): Promise<void> {
+    const isReady = async () => (await this.get("/ready")).status === 200;
+    const hasEnded = () => this.child.exitCode !== null;
+    if (!(await eventually(async () => hasEnded() || isReady(), 90_000)) || hasEnded())
+      throw new Error(`${this.id} is not ready: ${(await this.get("/ready")).text}\n${this.output}`);
+  }
+
+  /** Calls an action of remote-control.ts. */
+  ask(action: string, ...args: unknown[]): Promise<unknown> {
+    const call = this.#calls++;
+    return new Promise((resolve, reject) => {
+      const listener = (answer) => {
+        if (answer.call !== call) return;
+        this.child.off("message", listener);
+        if (answer.error) reject(new Error(`${action} on ${this.id}: ${answer.error}\n${this.output}`));
+        else resolve(answer.result);
+      };
+      this.child.on("message", listener).send({ call, action, args });
+      void this.ended.then(() => reject(new Error(`${this.id} has ended:\n${this.output}`)));
+    });
+  }
+
+  stop(signal: NodeJS.Signals = "SIGTERM"): Promise<number | string> {
+    this.child.kill(signal);
+    return this.ended;
+  }
+}
+
+const freeAddress = async () => `127.0.0.1:${await freePort()}`;
+
+/** Three machines, operated as the guide "Run your own stack" says. */
+export class Deployment {
+  readonly ids = ["n1", "n2", "n3"];
+  readonly secret = randomBytes(32).toString("hex");
+  /** The latest process of each node. */
+  readonly nodes: Record<string, Node> = {};
+  readonly machines: Record<string, { address: string; http: string; data: string }> = {};
+  readonly #processes: Node[] = [];
+  #isFounded = false;
+  folder: string;
+  app: string;
+
+  /** With `keepExamples`, the app stays as it was generated, and its nodes answer no `ask`. */
+  static async create(t: ExecutionContext, protocols = allProtocols, { keepExamples = false } = {}) {
+    const deployment = new Deployment();
+    deployment.folder = temporaryFolder(t);
+    t.teardown(() => Promise.all(deployment.#processes.map((node) => node.stop("SIGKILL"))));
+    deployment.app = await generateApp(deployment.folder, protocols);
+    if (!keepExamples)
+      copyFileSync(new URL("remote-control.ts", import.meta.url), join(deployment.app, "src/examples.ts"));
+    for (const id of deployment.ids) await deployment.newMachine(id);
+    return deployment;
+  }
+
+  /** The output of all processes so far. */
+  get output(): string {
+    return this.#processes.map((node) => node.output).join("");
+  }
+
+  othersThan(id: string): Node[] {
+    return Object.values(this.nodes).filter((node) => node.id !== id);
+  }
+
+  /** Gives a node a new address and an empty folder, from its next start on. */
+  async newMachine(id: string): Promise<void> {
+    const [address, http] = [await freeAddress(), await freeAddress()];
+    this.machines[id] = {
+      address: `tcp://${address}`,
+      http,
+      data: join(this.folder, `${id}-${address.split(":")[1]}`),
+    };
+  }
+
+  start(id: string, changes: Record<string, string> = {}): Node {
+    const node = new Node(this.app, {
+      COTERIE_ID: id,
+      COTERIE_CLUSTER: "production",
+      COTERIE_PEERS: this.ids.map((peer) => `${peer}=${this.machines[peer].address}`).join(),
+      COTERIE_DATA: this.machines[id].data,
+      COTERIE_SECRET: this.secret,
+      COTERIE_START: this.#isFounded ? "join" : "found",
+      COTERIE_HTTP: this.machines[id].http,
+      ...changes,
+    });
+    this.#processes.push(node);
+    this.nodes[id] = node;
+    return node;
+  }
+
+  async found(): Promise<void> {
+    await Promise.all(this.ids.map((id) => this.start(id).ready()));
+    this.#isFounded = true;
+  }
+
+  async replace(id: string, signal?: NodeJS.Signals): Promise<Node> {
+    for (const other of this.othersThan(id)) await other.ready();
+    await this.nodes[id].stop(signal);
+    await this.newMachine(id);
+    await this.start(id).ready();
+    return this.nodes[id];
+  }
+}
