@@ -6,11 +6,13 @@ const namedMax = 3;
 const listedMax = 10;
 const summaryMs = 2_000;
 
+type Line = readonly [text: string, fields: LogFields];
+
 /** One kind of event, while groups keep having it. */
 interface Burst {
   readonly named: Set<string>;
   /** The latest line of each other group. */
-  readonly held: Map<string, readonly [text: string, fields: LogFields]>;
+  readonly held: Map<string, Line>;
   cancel: Cancel;
 }
 
@@ -28,7 +30,8 @@ export class ChangeLog implements Disposable {
   write(text: string, fields: LogFields = {}): void {
     const { event, group } = fields;
     if (typeof event === "string" && typeof group === "string") {
-      const { named, held } = this.#burstOf(event);
+      // Otherwise a held line about a lost leader could follow the line about the next one.
+      const { named, held } = this.#burstOf(event === "leader-lost" ? "leader" : event);
       if (named.size < namedMax) named.add(group);
       if (!named.has(group)) {
         held.delete(group);
@@ -58,20 +61,10 @@ export class ChangeLog implements Disposable {
   }
 
   #flush({ held }: Burst): void {
-    const lines = [...held.values()];
-    const groups = [...held.keys()];
+    for (const lines of Map.groupBy(held.values(), ([, { event }]) => event).values())
+      for (const [text, fields] of lines.length > namedMax ? [summaryOf(lines)] : lines)
+        this.#log.write("info", text, fields);
     held.clear();
-    if (lines.length <= namedMax) {
-      for (const [text, fields] of lines) this.#log.write("info", text, fields);
-      return;
-    }
-    const [text, fields] = lines.at(-1)!;
-    const others = groups.length - 1;
-    const listed = `${groups.slice(0, Math.min(others, listedMax)).join(", ")}${others > listedMax ? ", …" : ""}`;
-    this.#log.write("info", `${text} ${others} more groups had the same kind of change: ${listed}`, {
-      ...fields,
-      groups: groups.length,
-    });
   }
 
   [Symbol.dispose](): void {
@@ -81,4 +74,14 @@ export class ChangeLog implements Disposable {
     }
     this.#bursts.clear();
   }
+}
+
+function summaryOf(lines: readonly Line[]): Line {
+  const [text, fields] = lines.at(-1)!;
+  const others = lines.slice(0, -1).map(([, { group }]) => group);
+  const listed = `${others.slice(0, listedMax).join(", ")}${others.length > listedMax ? ", …" : ""}`;
+  return [
+    `${text} ${others.length} more groups had the same kind of change: ${listed}`,
+    { ...fields, groups: lines.length },
+  ];
 }

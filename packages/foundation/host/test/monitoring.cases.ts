@@ -39,6 +39,15 @@ test("a few groups lose no line, also if the host closes", (t) => {
   t.is(clock.alarms.size, 0);
 });
 
+test("a group's last line is its latest change", async (t) => {
+  const { clock, lines, tell } = changeLog();
+  for (const group of "abcde") tell(group, "leader-lost");
+  for (const group of "eabc") tell(group);
+  await clock.pass(5_000);
+  const last = (group) => lines.findLast((line) => line.group === group).event;
+  t.deepEqual([..."ade"].map(last), ["leader", "leader-lost", "leader"]);
+});
+
 test("only a host with a logger reports changes", async (t) => {
   const lines = [];
   const note = (fields, text) => lines.push([text, fields]);

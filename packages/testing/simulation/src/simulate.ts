@@ -8,7 +8,6 @@ import { drawDiagram } from "./report/diagram.ts";
 import { shivizLog } from "./report/shiviz.ts";
 import { noChecks, tellStory } from "./report/story.ts";
 import type { Suite } from "./suite.ts";
-import type { SimulatedWarning } from "./world/warnings.ts";
 
 /** Options of `simulate`, in addition to the suite. */
 export interface SimulateOptions<Call = unknown> {
@@ -25,7 +24,6 @@ export interface Report<Call = unknown> extends Outcome<Call> {
   readonly ok: boolean;
   readonly seed: number;
   readonly plan: Plan<Call>;
-  readonly warnings: readonly SimulatedWarning[];
   /** Describes the run. Use it as the message of a failing assertion. */
   readonly story: string;
   /** Searches for a smaller plan with the same violation, and returns its report. Without a violation, returns this report. */

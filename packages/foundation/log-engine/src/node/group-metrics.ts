@@ -102,6 +102,19 @@ export function logDescription(protocol: string): MetricsDescription {
   return { prefix: protocol, gauges: logGauges, counters: logCounters };
 }
 
+/** The values that the metrics of every kind of node have under other names. */
+const repeats = [
+  "is_leader",
+  "term",
+  "commit_index",
+  "applied_index",
+  "pending_proposals",
+  "proposals_refused_total",
+];
+
+const withoutRepeats = (texts: Readonly<Record<string, string>>): Record<string, string> =>
+  Object.fromEntries(Object.entries(texts).filter(([key]) => !repeats.includes(key)));
+
 /**
  * What a protocol knows of its member, besides the status.
  * @internal
@@ -126,7 +139,9 @@ export interface DescribedMember {
 export function describeMember(log: MeasuredLog, member: DescribedMember): MetricsDescription {
   const { protocol, group, members, leadership } = member;
   return {
-    ...logDescription(protocol),
+    prefix: protocol,
+    gauges: withoutRepeats(logGauges),
+    counters: withoutRepeats(logCounters),
     label: ["group", group],
     peers: members,
     more(add) {

@@ -107,7 +107,8 @@ export class MetricsText {
   }
 
   #header(type: string, name: string, help: string | undefined = this.#descriptions[name]): void {
-    if (help !== undefined) this.#lines.push(`# HELP ${name} ${help}`);
+    if (help !== undefined)
+      this.#lines.push(`# HELP ${name} ${help.replaceAll("\\", "\\\\").replaceAll("\n", "\\n")}`);
     this.#lines.push(`# TYPE ${name} ${type}`);
   }
 

@@ -10,7 +10,7 @@ export interface Metric {
   readonly name: string;
   readonly type: "gauge" | "counter" | "histogram";
   readonly help: string;
-  /** How the values of the parts that share the label `(other)` are combined. Default: they are added up. */
+  /** How the gauges of the parts that share the label `(other)` are combined. Default: they are added up. */
   readonly combine?: (one: number, other: number) => number;
 }
 

@@ -7,6 +7,7 @@ import { type HistogramData, labelsOf, MetricsText, type Series } from "./metric
 
 /** How many parts get their own value of one label, such as `group`. All further parts share the value `(other)`. */
 const labelsMax = 2_000;
+const other = "(other)";
 
 /** Each kind of host measures these under their prefix. */
 const ofEveryHost: readonly MetricsDescription[] = [healthDescription, transportDescription];
@@ -43,20 +44,20 @@ function addPart(
   own: string,
 ): void {
   const { prefix, gauges, counters, values = source, more } = description;
+  const isShared = own.endsWith(`="${other}"`);
+  const add: Parameters<NonNullable<typeof more>>[0] = (metric, value, labels) => {
+    // A shared counter would fall when a part leaves it, and Prometheus would take that for a restart.
+    if (isShared && metric.type !== "gauge") return;
+    families.add(metric, labels ? `${own}${own && ","}${labelsOf(labels)}` : own, value);
+  };
   for (const [given, value] of Object.entries(values())) {
     const key = given in gauges || given in counters ? given : snakeCase(given);
     const named = `${key}_total` in counters ? `${key}_total` : key;
     const help = gauges[named] ?? counters[named];
-    if (help === undefined) continue;
-    families.add(
-      { name: `${prefix}_${named}`, type: named in gauges ? "gauge" : "counter", help },
-      own,
-      value,
-    );
+    if (help !== undefined)
+      add({ name: `${prefix}_${named}`, type: named in gauges ? "gauge" : "counter", help }, value);
   }
-  more?.((metric, value, labels) =>
-    families.add(metric, labels ? `${own}${own && ","}${labelsOf(labels)}` : own, value),
-  );
+  more?.(add);
 }
 
 /** Gives each part a label of its own, up to a limit. */
@@ -68,13 +69,15 @@ class PartLabels {
     const [name, wanted] = label;
     const taken = this.#taken.get(name) ?? new Set();
     this.#taken.set(name, taken);
-    if (taken.size >= labelsMax) return labelsOf({ [name]: "(other)" });
+    if (taken.size >= labelsMax) return labelsOf({ [name]: other });
     // Groups of two protocols may have the same name.
     const value = taken.has(wanted) ? part : wanted;
     taken.add(value);
     return labelsOf({ [name]: value });
   }
 }
+
+const sum = (a: number, b: number): number => a + b;
 
 type Value = number | HistogramData;
 
@@ -94,7 +97,11 @@ class Families {
       this.#families.set(metric.name, family);
     }
     const earlier = family.series.get(labels);
-    family.series.set(labels, earlier === undefined ? value : combined(earlier, value, metric.combine));
+    const { combine = sum } = metric;
+    family.series.set(
+      labels,
+      typeof earlier === "number" && typeof value === "number" ? combine(earlier, value) : value,
+    );
   }
 
   addUndescribed(name: string, value: number): void {
@@ -109,13 +116,4 @@ class Families {
       text[metric.type](`coterie_${metric.name}`, series as Series<never>, metric.help);
     return text.toString();
   }
-}
-
-function combined(one: Value, other: Value, combine: Metric["combine"] = (a, b) => a + b): Value {
-  if (typeof one === "number" || typeof other === "number") return combine(one as number, other as number);
-  return {
-    ...one,
-    counts: one.counts.map((count, at) => count + other.counts[at]!),
-    sum: one.sum + other.sum,
-  };
 }

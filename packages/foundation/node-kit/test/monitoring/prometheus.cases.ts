@@ -16,7 +16,7 @@ const times = { name: "shelf_seconds", type: "histogram", help: "Times." };
 const shelf = (name, more) => ({
   prefix: "shelf",
   label: ["shelf", name],
-  gauges: { open_boxes: "Boxes." },
+  gauges: { open_boxes: "Open\nboxes." },
   counters: { sent_total: "Sent." },
   more,
 });
@@ -27,7 +27,7 @@ test("prometheusMetrics: parts of one kind share a metric, with its type, help a
   const remove = host.measure("b", () => ({ openBoxes: 4 }), shelf("b"));
   host.measure("own:part", () => ({ size: 5, done_total: 6 }));
   t.deepEqual(prometheusMetrics(host).split("\n"), [
-    "# HELP coterie_shelf_open_boxes Boxes.",
+    "# HELP coterie_shelf_open_boxes Open\\nboxes.",
     "# TYPE coterie_shelf_open_boxes gauge",
     'coterie_shelf_open_boxes{shelf="a\\"b"} 1',
     'coterie_shelf_open_boxes{shelf="b"} 4',
@@ -53,7 +53,7 @@ test("prometheusMetrics: two parts with the same label stay apart", (t) => {
   t.regex(prometheusMetrics(host), /{shelf="x"} 1\n.*{shelf="paxos_x"} 2\n/);
 });
 
-test("prometheusMetrics: parts beyond the limit share one series", (t) => {
+test("prometheusMetrics: parts beyond the limit share their gauges", (t) => {
   const host = measuredHost();
   for (let n = 0; n < 2_010; n++) {
     const more = (add) => {
@@ -67,10 +67,6 @@ test("prometheusMetrics: parts beyond the limit share one series", (t) => {
   t.deepEqual(text.match(/^.*\(other\).*$/gm), [
     'coterie_shelf_open_boxes{shelf="(other)"} 10',
     'coterie_shelf_leads{shelf="(other)"} 0',
-    'coterie_shelf_seconds_bucket{shelf="(other)",le="1"} 10',
-    'coterie_shelf_seconds_bucket{shelf="(other)",le="+Inf"} 30',
-    'coterie_shelf_seconds_sum{shelf="(other)"} 50',
-    'coterie_shelf_seconds_count{shelf="(other)"} 30',
   ]);
 });
 

@@ -1,4 +1,5 @@
 import type { Host, NodeId } from "@coterie/host";
+import type { LeaderInspection } from "@coterie/log-engine";
 
 /** Tells the host's logger when a group's leader or voters change. */
 export class ChangeReports {
@@ -34,15 +35,17 @@ export class ChangeReports {
     this.#term = term;
   }
 
-  voters(voters: readonly NodeId[]): void {
+  /** Reports only committed voters. A node that has just joined has no earlier ones to compare with. */
+  voters({ members: { voters, index }, commitIndex }: LeaderInspection): void {
+    if (index > commitIndex) return;
     const [group, last] = [this.#group, this.#voters];
     this.#voters = voters;
     const changed = [
       ...voters.filter((id) => !last.includes(id)),
       ...last.filter((id) => !voters.includes(id)),
     ];
-    if (changed.length === 0) return;
-    this.#host.info?.(`The voters of group "${group}" are now ${voters.join(", ") || "unknown"}.`, {
+    if (changed.length === 0 || last.length === 0) return;
+    this.#host.info?.(`The voters of group "${group}" are now ${voters.join(", ")}.`, {
       event: "voters",
       group,
       peer: changed.join(),

@@ -196,7 +196,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         core: this.#core,
         events: this.#events,
         perform: (effect) => this.#perform(effect),
-        applied: (entry) => this.#membership.applied(entry),
+        applied: (entry) => {
+          this.#membership.applied(entry);
+          this.#changes.voters(this.inspect());
+        },
         handOver: () => void this.#stepAside(),
         stopped: (error) => {
           this.#noLeaderWarning?.stop();
@@ -468,7 +471,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#placement.update(this.#placed);
     // A cluster that has grown from one voter may not have another election for a long time.
     if (this.inspect().leader !== null) this.#host.settle?.(ids(voters));
-    this.#changes.voters(ids(voters));
+    this.#changes.voters(this.inspect());
     this.#events.emit("members", { voters: ids(voters), learners: ids(learners), isJoint });
   }
 

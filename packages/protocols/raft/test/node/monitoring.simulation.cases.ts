@@ -42,6 +42,17 @@ test("a change of voters and an installed snapshot are logged, and a restart rep
   t.deepEqual([...new Set(g.lines.map(({ event }) => event))], ["leader"]);
 });
 
+test("a change of voters that has not committed is not logged", async (t) => {
+  const g = watched({ voters: () => all });
+  await g.write("n1", "x");
+  await g.world.runFor(500);
+  const { leader } = g.world.node("n1").status();
+  for (const id of all) if (id !== leader) g.world.crash(id);
+  await t.throwsAsync(g.world.call(leader, (member) => member.remove(leader)));
+  t.false(g.world.node(leader).status().voters.includes(leader));
+  t.false(g.lines.some(({ event }) => event === "voters"));
+});
+
 test("the metrics show a follower's lag, the writes' durations and a lost majority", async (t) => {
   const g = watched({ voters: () => all });
   await g.write("n1", "x");
@@ -72,7 +83,7 @@ test("groups that share a journal have series until they close, and no keys in h
     for (const name of "ab") await groups.open(name, { voters: ["n1"], stateMachine: list() });
     t.deepEqual(Object.keys(host.metrics()), keys);
     t.deepEqual(leaders(), ["g", "a", "b"]);
-    t.regex(prometheusMetrics(host), /^coterie_raft_term{group="a"}/m);
+    t.regex(prometheusMetrics(host), /^coterie_raft_last_index{group="a"}/m);
     await groups.close("a");
     await single.close();
     t.deepEqual(leaders(), ["b"]);
