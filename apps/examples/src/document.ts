@@ -9,7 +9,8 @@ await using running = new AsyncDisposableStack();
 async function start(id: string) {
   const directory = `data/document/${id}`;
   const host = running.use(await createHost({ id, listen: "tcp://127.0.0.1:*", directory }));
-  return { host, documents: running.use(await serveDocuments(host, { content, peers: ["ann", "bob"] })) };
+  const documents = await serveDocuments(host, { content, peers: ["ann", "bob"], keepAll: true });
+  return { host, documents: running.use(documents) };
 }
 
 const [a, b] = [await start("ann"), await start("bob")];

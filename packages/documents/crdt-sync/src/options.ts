@@ -56,7 +56,10 @@ export interface ServeOptions {
   readonly origins?: readonly string[];
   /** Host ids of the servers that share these documents, or a function that returns the current ids. Default: none. */
   readonly peers?: readonly string[] | (() => readonly string[]);
-  /** Replicates all documents from the peers in the background, including those that no client has open. Default: false. */
+  /**
+   * Replicates all documents from the peers in the background, including closed ones. If it is unset on a server with `peers`,
+   * the first change through `open` warns. Default: false.
+   */
   readonly keepAll?: boolean;
   /** How long a document stays open after the last client closes it. Default: 10,000. */
   readonly idleMs?: number;

@@ -109,7 +109,7 @@ export async function serveDocuments(
   const copier =
     documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll, reauthorize);
   const inventory = new Inventory(host.clock, documents);
-  const handles = new Handles(host, documents);
+  const handles = new Handles(host, documents, hasPeers && options.keepAll === undefined);
 
   const server: DocumentServer & DocumentOpener & { [endWrites](): Promise<void> } = {
     open: (document, wait) => handles.open(document, wait),

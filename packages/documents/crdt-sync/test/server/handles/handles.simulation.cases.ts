@@ -225,3 +225,33 @@ for (const [call, winner] of [
         winner,
       );
   });
+
+test("open: the first change warns, only with peers and without a value for keepAll", async (t) => {
+  for (const [options, count] of [
+    [{}, 1],
+    [{ keepAll: undefined, peers: () => ["n1", "n2"] }, 1],
+    [{ keepAll: true }, 0],
+    [{ keepAll: false }, 0],
+    [{ peers: ["n1"] }, 0],
+  ]) {
+    const { world, ask, open, change } = await startNodes(2, options);
+    const warnings = (id) => world.node(id).warnings.filter((text) => text.includes("keepAll")).length;
+    for (const id of ["n1", "n2"]) await open(id);
+    await ask("n1", ({ server }) => server.use("other", ({ root }) => hit(root)));
+    t.is(warnings("n1"), 0);
+    await change("n1", hit);
+    await ask("n1", async ({ server }) => (await server.open("other")).change(hit));
+    await world.runFor(100);
+    t.deepEqual([warnings("n1"), warnings("n2")], [count, 0], JSON.stringify(options));
+  }
+});
+
+test("open: after synchronize, a peer reads the change, even while another peer is down", async (t) => {
+  const { world, peers, ask, open, change, read } = await startNodes(3, { keepAll: true });
+  for (const id of peers) await open(id);
+  world.crash("n3");
+  await change("n1", hit);
+  t.is(read("n2", hits), 0);
+  await ask("n1", ({ server }) => server.synchronize({ except: (peer) => peer !== "n2" }));
+  t.is(read("n2", hits), 1);
+});
