@@ -24,7 +24,10 @@ export const suite: Suite<Node, Call> = calmSuite<Host, Node, Call>({
     const seeds = isStaggered && host.id !== nodes[0] ? nodes.slice(1) : members;
     const membership = createMembership(host, { seeds: seeds.map(simulatedAddress) });
     await membership.ready();
-    const table = await createDht<number>(host, { members: () => membership.alive().map(({ id }) => id) });
+    const table = await createDht<number>(host, {
+      members: () => membership.alive().map(({ id }) => id),
+      keepDeletedMs: Number.POSITIVE_INFINITY,
+    });
     return { membership, table };
   },
   remove: (world, id) =>

@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { Operation, Stage, Suite } from "@coterie/simulation";
 import { createDht, type Dht, type Found, TooFewHoldersError } from "../src/index.ts";
+import { tombstoneOptions, tombstoneSettings } from "./geometries.ts";
 
 type Items = readonly number[];
 
@@ -27,6 +28,7 @@ export const suite: Suite<Dht<Items>, Call> = {
     kind: ["siblings", "merge"],
     outageMs: [0, 1.5 * keepDeletedMs],
     restartsWriter: [false, true],
+    ...tombstoneSettings,
   },
   faults: ["duplicate", "reorder"],
   calls: 100,
@@ -108,6 +110,7 @@ export const suite: Suite<Dht<Items>, Call> = {
             members: () => nodes.filter((id) => id !== lost),
             copies: 1,
             keepDeletedMs,
+            ...tombstoneOptions(settings),
             repairIntervalMs: 2_000,
             ...(siblings ? { siblings } : { merge: union }),
           }),

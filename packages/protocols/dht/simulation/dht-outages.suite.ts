@@ -1,6 +1,7 @@
 import type { Suite } from "@coterie/simulation";
 import { createDht, type Dht } from "../src/index.ts";
 import { suite as fixed } from "./dht.suite.ts";
+import { tombstoneOptions, tombstoneSettings } from "./geometries.ts";
 import { type Call, judge } from "./registers.ts";
 
 const [beginMs, endMs] = [7_000, 17_000];
@@ -12,9 +13,9 @@ export const suite: Suite<Dht<number>, Call> = {
   ...fixed,
   name: "dht-outages",
   nodes: [6, 7, 9],
-  settings: { side: [2, 3, 4] },
+  settings: { side: [2, 3, 4], ...tombstoneSettings },
   faults: ["duplicate", "reorder"],
-  node(host, nodes, { side }) {
+  node(host, nodes, { side, ...settings }) {
     const startedAt = host.clock.now();
     const isFirst = (id: string): boolean => nodes.indexOf(id) < Number(side);
     const near = nodes.filter((id) => isFirst(id) === isFirst(host.id));
@@ -22,7 +23,7 @@ export const suite: Suite<Dht<number>, Call> = {
       const ageMs = host.clock.now() - startedAt;
       return ageMs >= beginMs && ageMs < endMs ? near : nodes;
     };
-    return createDht<number>(host, { members, repairIntervalMs: 2_000 });
+    return createDht<number>(host, { members, repairIntervalMs: 2_000, ...tombstoneOptions(settings) });
   },
   callTimeoutMs: 500,
   workload: {

@@ -1,5 +1,6 @@
 import type { Operation, Suite } from "@coterie/simulation";
 import { createDht, type Dht } from "../src/index.ts";
+import { tombstoneOptions, tombstoneSettings } from "./geometries.ts";
 
 /** A value that names the values that its writer had seen, directly or indirectly. */
 interface Value {
@@ -22,13 +23,15 @@ const restMs = 15_000;
 export const suite: Suite<Member, Call> = {
   name: "dht-siblings",
   nodes: [3, 5],
-  node: async (host, nodes) => {
+  settings: tombstoneSettings,
+  node: async (host, nodes, settings) => {
     const table = await createDht<Value>(host, {
       members: nodes,
       siblings: true,
       repairIntervalMs: 1_000,
       requestTimeoutMs: 100,
       timeoutMs: 5_000,
+      ...tombstoneOptions(settings),
     });
     return Object.assign(table, { table });
   },

@@ -1,17 +1,20 @@
 import type { Suite } from "@coterie/simulation";
 import { createDht, type Dht } from "../src/index.ts";
+import { tombstoneOptions, tombstoneSettings } from "./geometries.ts";
 import { type Call, judge } from "./registers.ts";
 
 /** A table with fixed members and all other kinds of faults: `npm run simulate -- dht`. */
 export const suite: Suite<Dht<number>, Call> = {
   name: "dht",
   nodes: [1, 3, 5],
-  node: (host, nodes) =>
+  settings: tombstoneSettings,
+  node: (host, nodes, settings) =>
     createDht<number>(host, {
       members: nodes,
       repairIntervalMs: 1_000,
       requestTimeoutMs: 100,
       timeoutMs: 5_000,
+      ...tombstoneOptions(settings),
     }),
   heals: "all",
   workload: {

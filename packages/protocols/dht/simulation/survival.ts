@@ -1,6 +1,6 @@
 import type { Operation, Suite } from "@coterie/simulation";
 import type { Dht } from "../src/index.ts";
-import { geometries } from "./geometries.ts";
+import { geometries, tombstoneOptions, tombstoneSettings } from "./geometries.ts";
 import type { Call } from "./registers.ts";
 
 export interface Member {
@@ -44,8 +44,14 @@ export function survivalSuite(
   return {
     name,
     ...about,
-    node: async (host, ids) => {
-      const options = { repairIntervalMs: 1_000, requestTimeoutMs: 100, timeoutMs: 5_000 };
+    settings: tombstoneSettings,
+    node: async (host, ids, settings) => {
+      const options = {
+        repairIntervalMs: 1_000,
+        requestTimeoutMs: 100,
+        timeoutMs: 5_000,
+        ...tombstoneOptions(settings),
+      };
       const table = await geometries[geometry](host, ids, options, () => []);
       return Object.assign(table, { table });
     },

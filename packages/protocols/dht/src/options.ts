@@ -11,6 +11,7 @@ import {
 } from "@coterie/host";
 import { values } from "@coterie/state-machine";
 import { checkedCodec } from "./callbacks.ts";
+import { defaultKeepDeletedMs } from "./core/storage/replica.ts";
 import type { Chord, Ring } from "./node/dht.ts";
 
 /** Options of `createDht`. Durations are in milliseconds and sizes are in bytes. */
@@ -59,7 +60,7 @@ export interface DhtOptions<Value> {
   readonly handoffBytesPerSecond?: number;
   /**
    * How long to keep tombstones. A node that has been offline for longer than this period verifies its values with other
-   * nodes before serving them. Default: 10 days.
+   * nodes before serving them. With `Infinity`, a tombstone is dropped only for room. Default: 10 days.
    */
   readonly keepDeletedMs?: number;
   /** Maximum length of a key in characters. Default: 512. */
@@ -104,7 +105,7 @@ export interface KademliaOptions<Value>
   readonly requestTimeoutMs?: number;
   /**
    * Minimum time to keep tombstones. A node that has been offline for longer than this period verifies its values with other
-   * nodes. Default: 10 days.
+   * nodes. With `Infinity`, tombstones do not count against `bytesMax`, and are dropped only for room. Default: 10 days.
    */
   readonly keepDeletedMs?: number;
 }
@@ -204,7 +205,7 @@ const common = {
   copies: { default: 3, whole: true, min: 1, max: 16 },
   timeoutMs: { default: 10_000 },
   requestTimeoutMs: { default: 200 },
-  keepDeletedMs: { default: 10 * 24 * 3_600_000 },
+  keepDeletedMs: { default: defaultKeepDeletedMs, max: Number.POSITIVE_INFINITY },
   keyLengthMax: { default: 512, whole: true, min: 1, max: 4_096 },
   valueBytesMax: { default: 2 ** 20, whole: true, min: 1, max: 16 * 2 ** 20 },
   bytesMax: { default: 256 * 2 ** 20, whole: true },

@@ -10,6 +10,7 @@ import "./kademlia/kademlia-parts.cases.ts";
 import "./multicast/multicast.cases.ts";
 import "./node/overlay-nodes.cases.ts";
 import "./rebalancing/rebalancing.cases.ts";
+import "./storage/kept-tombstones.cases.ts";
 import "./storage/replica-limits.cases.ts";
 import "./routing.cases.ts";
 import "./storage/storage.cases.ts";

@@ -52,9 +52,11 @@ export function dhtCodec(limits: WireLimits): Codec<DhtMessage> {
       case "read":
         return;
       case "compare":
+        checkTime(kind.value.discardedMs);
         kind.value.handoff?.spans.forEach(checkSpan);
         return kind.value.ranges.forEach(checkRange);
       case "compared":
+        checkTime(kind.value.table?.discardedMs);
         kind.value.table?.complete.forEach(checkSpan);
         kind.value.table?.inherited.forEach(checkSpan);
         for (const { parts, versions } of kind.value.differences) {
@@ -75,8 +77,8 @@ export function kademliaCodec(limits: WireLimits & { readonly contacts: number }
     demand(address.length <= addressLengthMax, "an address is too long");
     if (kind?.$case === "search") checkIdentifier(kind.value.id);
     else if (kind?.$case === "nearby") {
-      const { contacts, entry, forgottenMs = 0 } = kind.value;
-      demand(forgottenMs < 2 ** 48, "a timestamp is out of range");
+      const { contacts, entry, forgottenMs } = kind.value;
+      checkTime(forgottenMs);
       demand(contacts.length <= 2 * limits.contacts, "there are too many contacts");
       contacts.forEach(checkContact);
       if (entry) checkEntry(entry, limits);
@@ -130,6 +132,10 @@ function checkEntry(entry: Entry, { keyLengthMax, valueBytesMax }: WireLimits): 
 function checkStamp(stamp: Stamp | undefined): void {
   const isInRange = stamp !== undefined && stamp.wallMs < 2 ** 48 && stamp.logical < 2 ** 16;
   demand(isInRange, "a timestamp is out of range");
+}
+
+function checkTime(wallMs = 0): void {
+  demand(wallMs < 2 ** 48, "a timestamp is out of range");
 }
 
 function checkSpan({ from, to }: Span): void {

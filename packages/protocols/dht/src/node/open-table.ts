@@ -40,7 +40,10 @@ const recordOverheadBytes = 1_024;
 const batchBytesMax = 2 ** 18;
 
 /** `merge` is required, even if it is undefined, because it must override the caller's function of the same name. */
-type ForCore = Omit<TableCoreOptions, "copies" | "bytesMax" | "keepDeletedMs" | "siblings" | "merge"> & {
+type ForCore = Omit<
+  TableCoreOptions,
+  "copies" | "bytesMax" | "keepDeletedMs" | "repairIntervalMs" | "siblings" | "merge"
+> & {
   readonly merge: Merge | undefined;
 };
 

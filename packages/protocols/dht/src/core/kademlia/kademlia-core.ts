@@ -186,7 +186,11 @@ export class KademliaCore implements TableCore<KademliaMessage> {
 
   #rebalance(): void {
     if (this.isLeaving && !this.#hasAskedNeighbours) return;
-    const state = `${this.replica.store.order} ${this.#router.table.changes} ${this.isLeaving}`;
+    const { replica } = this;
+    // After many deletions, the tombstones must shrink to their limit without a further write.
+    if (replica.keepsForRoom) replica.limitTombstones();
+    const forgottenMs = replica.keepsForRoom ? replica.state.forgottenMs : 0;
+    const state = `${replica.store.order} ${this.#router.table.changes} ${this.isLeaving} ${forgottenMs}`;
     const isSettled =
       this.#settledAt === state || (!this.#rebalancer.isBusy && this.#rebalancer.round(this.#leftWith));
     if (isSettled) {

@@ -5,7 +5,6 @@ import type { Roster } from "./roster.ts";
 
 interface CutOffOptions {
   readonly repairIntervalMs: number;
-  readonly keepDeletedMs: number;
   readonly wall: () => number;
 }
 
@@ -23,23 +22,20 @@ export class CutOff {
     this.#roster = roster;
   }
 
-  get #ageMs(): number {
-    return this.#options.wall() - (this.#replica.state.cutOff?.seenWallMs ?? Number.NEGATIVE_INFINITY);
-  }
-
   /** Records the peers that have replied throughout a round. `beganMs` is undefined unless it compared all arcs. */
   record(peers: readonly NodeId[], beganMs: number | undefined): void {
     if (peers.length === 0) return;
-    const { keepDeletedMs, repairIntervalMs, wall } = this.#options;
+    const { repairIntervalMs, wall } = this.#options;
     const { absent, isCutOff, nodes } = this.#roster;
     const { cutOff } = this.#replica.state;
     const listed = new Set(nodes);
     if (beganMs !== undefined) for (const peer of peers) this.#syncedMs.set(peer, beganMs);
     for (const peer of this.#syncedMs.keys()) if (!listed.has(peer)) this.#syncedMs.delete(peer);
     if (cutOff) {
-      if (this.#ageMs > keepDeletedMs / 100 && this.#ageMs <= keepDeletedMs)
+      const isDue = wall() - cutOff.seenWallMs > this.#replica.contactIntervalMs;
+      if (isDue && !this.#replica.mayHaveDroppedSince(cutOff.seenWallMs))
         this.#replica.updateState({ cutOff: { ...cutOff, seenWallMs: wall() } });
-    } else if (isCutOff && !this.#replica.isStale) {
+    } else if (isCutOff && !this.#replica.wasAway) {
       const times = absent.flatMap((node) => this.#syncedMs.get(node) ?? []);
       // The margin allows for writes in flight, and for writers with slow clocks.
       const syncedMs = times.length > 0 ? Math.max(0, Math.floor(Math.min(...times) - repairIntervalMs)) : 0;
@@ -56,8 +52,10 @@ export class CutOff {
 
   /** Whether the other side may lack the entry without having deleted it. */
   mayBeOnlyHere({ stamp }: Entry, peer: TableStatus | undefined): boolean {
-    const { cutOff } = this.#replica.state;
-    if (!cutOff || this.#ageMs > this.#options.keepDeletedMs) return false;
+    const { cutOff, discardedMs = Number.POSITIVE_INFINITY } = this.#replica.state;
+    // A later deletion would still have its tombstone.
+    if (stamp!.wallMs > discardedMs) return true;
+    if (!cutOff || this.#replica.mayHaveDroppedSince(cutOff.seenWallMs)) return false;
     if ((peer?.lossAcceptedMs ?? 0) > cutOff.syncedMs) return true;
     // A writer on the other side has also sent the entry to the owners there.
     const { wallMs, writer } = stamp!;

@@ -13,6 +13,9 @@ export interface StoredEntry {
   readonly sum: number;
 }
 
+/** Entries that a comparison leaves out. */
+export type Omitted = Pick<WeakSet<Entry>, "has">;
+
 const slots = 4_096;
 const slotWidth = 2 ** identifierBits / slots;
 
@@ -29,6 +32,8 @@ export class EntryStore {
   /** The order of the last entry that was added. */
   order = 0;
   bytes = 0;
+  /** The part of `bytes` that tombstones take. */
+  tombstoneBytes = 0;
 
   get size(): number {
     return this.#byKey.size;
@@ -57,6 +62,7 @@ export class EntryStore {
     this.#slots[slot].add(kept);
     this.#sums[slot] = xor(this.#sums[slot]!, kept.sum);
     this.bytes += bytesOf(entry);
+    if (entry.deleted) this.tombstoneBytes += bytesOf(entry);
     const expiry = expiryOf(entry);
     if (expiry !== undefined) this.expiries.set(entry.key, expiry);
     return true;
@@ -74,6 +80,7 @@ export class EntryStore {
     this.#slots[slot]!.delete(kept);
     this.#sums[slot] = xor(this.#sums[slot]!, kept.sum);
     this.bytes -= bytesOf(kept.entry);
+    if (kept.entry.deleted) this.tombstoneBytes -= bytesOf(kept.entry);
     this.expiries.delete(kept.entry.key);
   }
 
@@ -95,19 +102,23 @@ export class EntryStore {
   }
 
   /** The number of entries in (after, upTo], and the checksum of their versions. */
-  sum(after: Identifier, upTo: Identifier): { readonly count: number; readonly sum: number } {
+  sum(
+    after: Identifier,
+    upTo: Identifier,
+    omitted?: Omitted,
+  ): { readonly count: number; readonly sum: number } {
     let [count, sum] = [0, 0];
     for (const { from, to } of straight(after, upTo))
       for (let slot = slotOf(from), last = slotOf(to - 1); slot <= last; slot++) {
         const entries = this.#slots[slot];
         if (entries === undefined) continue;
-        if (from <= slot * slotWidth && to >= (slot + 1) * slotWidth) {
+        if (!omitted && from <= slot * slotWidth && to >= (slot + 1) * slotWidth) {
           count += entries.size;
           sum = xor(sum, this.#sums[slot]!);
           continue;
         }
         for (const kept of entries)
-          if (kept.id >= from && kept.id < to) {
+          if (kept.id >= from && kept.id < to && !omitted?.has(kept.entry)) {
             count++;
             sum = xor(sum, kept.sum);
           }

@@ -14,13 +14,14 @@ import type {
 import { distance, type Identifier, identifierBits } from "../identifiers.ts";
 import { RangeSet } from "../placement/range-set.ts";
 import { batches, bytesOf, combine, compareStamps, type Merge, stampOf } from "./entry.ts";
-import { EntryStore } from "./entry-store.ts";
+import { EntryStore, type Omitted } from "./entry-store.ts";
 import { entryAt } from "./expiry.ts";
 
 export interface ReplicaOptions {
   readonly bytesMax: number;
   readonly batchBytesMax: number;
   readonly keepDeletedMs: number;
+  readonly repairIntervalMs: number;
   readonly wall: () => number;
   readonly isDiskFull?: () => boolean;
   /** Merges concurrent versions. Without it, the later write wins. */
@@ -29,6 +30,10 @@ export interface ReplicaOptions {
   readonly siblings?: boolean;
 }
 
+export const defaultKeepDeletedMs: number = 10 * 24 * 3_600_000;
+
+/** Even without room, a tombstone stays for this many rounds, so that a node that takes part in them is never stale. */
+const keptRoundsMin = 4;
 /** Ranges with at most this many entries are compared by a list of versions, larger ranges in parts. */
 const versionsMax = 128;
 const parts = 16;
@@ -65,8 +70,58 @@ export class Replica {
 
   /** Whether this node was away so long that it may have missed deletions whose tombstones were dropped. */
   get isStale(): boolean {
+    return this.wasAway && this.mayHaveDroppedSince(this.state.seenWallMs);
+  }
+
+  /** Whether this node was away for longer than the minimum time for which tombstones are kept. */
+  get wasAway(): boolean {
     const { seenWallMs } = this.state;
-    return seenWallMs > 0 && this.#options.wall() - seenWallMs > this.#options.keepDeletedMs;
+    return seenWallMs > 0 && this.#options.wall() - seenWallMs > this.#keptMs;
+  }
+
+  /** Whether tombstones are dropped only for room. They then do not count against `bytesMax`. */
+  get keepsForRoom(): boolean {
+    return this.#options.keepDeletedMs === Number.POSITIVE_INFINITY;
+  }
+
+  /** The minimum time for which tombstones are kept. */
+  get #keptMs(): number {
+    const { keepDeletedMs, repairIntervalMs } = this.#options;
+    return this.keepsForRoom ? keptRoundsMin * repairIntervalMs : keepDeletedMs;
+  }
+
+  /** How often a node records that it is in contact with others. */
+  get contactIntervalMs(): number {
+    return this.keepsForRoom ? this.#options.repairIntervalMs / 2 : this.#keptMs / 100;
+  }
+
+  /** Whether the table may have dropped a tombstone that a round at this time has not seen. */
+  mayHaveDroppedSince(seenWallMs: number): boolean {
+    const { wall, repairIntervalMs } = this.#options;
+    const { discardedMs } = this.state;
+    if (wall() - seenWallMs <= this.#keptMs) return false;
+    // The margin allows for deletions during that round.
+    return discardedMs === undefined || (discardedMs > 0 && discardedMs > seenWallMs - repairIntervalMs);
+  }
+
+  /** Starts or stops recording `discardedMs` if `keepDeletedMs` has changed. Not for Kademlia, which has `forgottenMs`. */
+  trackDiscarded(): void {
+    const { discardedMs, seenWallMs } = this.state;
+    if (this.keepsForRoom === (discardedMs !== undefined)) return;
+    // Until now, this node has dropped tombstones by age.
+    const byAge = Math.max(0, Math.floor(seenWallMs - defaultKeepDeletedMs));
+    this.updateState({ discardedMs: this.keepsForRoom ? byAge : undefined });
+  }
+
+  /** The field that tells peers which tombstones may be dropped. Empty if this node drops them by age. */
+  get discarded(): Pick<ReplicaState, "discardedMs"> {
+    const { discardedMs } = this.state;
+    return discardedMs === undefined ? {} : { discardedMs };
+  }
+
+  /** Nodes that keep tombstones for room drop the same ones, because they would otherwise send them to each other in each round. */
+  learnDiscarded(discardedMs = 0): void {
+    if (discardedMs > (this.state.discardedMs ?? Number.POSITIVE_INFINITY)) this.updateState({ discardedMs });
   }
 
   /** Whether the journal waits for room. The node then accepts no entries, because their records would pile up in memory. */
@@ -120,19 +175,21 @@ export class Replica {
   }
 
   isDroppable(entry: Entry): boolean {
-    const { forgottenMs = Number.POSITIVE_INFINITY } = this.state;
+    const { discardedMs, forgottenMs = discardedMs ?? Number.POSITIVE_INFINITY } = this.state;
     return this.#isOldTombstone(entry) && entry.stamp!.wallMs <= forgottenMs;
   }
 
   #isOldTombstone({ deleted, stamp }: Entry): boolean {
-    return deleted && this.#options.wall() - stamp!.wallMs > this.#options.keepDeletedMs;
+    return deleted && this.#options.wall() - stamp!.wallMs > this.#keptMs;
   }
 
   /** Whether the old tombstones are within their share of `bytesMax`. */
   get hasRoomForTombstones(): boolean {
+    const bytesMax = this.#options.bytesMax * oldTombstonesShare;
+    if (this.store.tombstoneBytes <= bytesMax) return true;
     let bytes = 0;
     for (const { entry } of this.store.values()) if (this.#isOldTombstone(entry)) bytes += bytesOf(entry);
-    return bytes <= this.#options.bytesMax * oldTombstonesShare;
+    return bytes <= bytesMax;
   }
 
   /** Limits the size of old tombstones. If they exceed the limit, the older half may be dropped. */
@@ -140,41 +197,42 @@ export class Replica {
     if (this.hasRoomForTombstones) return;
     const old = [...this.store.values()].flatMap(({ entry }) => (this.#isOldTombstone(entry) ? entry : []));
     const dates = old.map(({ stamp }) => stamp!.wallMs).sort((a, b) => a - b);
-    const forgottenMs = Math.max(this.state.forgottenMs ?? 0, dates[Math.floor(dates.length / 2)]!);
-    this.updateState({ forgottenMs });
+    const middle = dates[Math.floor(dates.length / 2)]!;
+    if (this.state.discardedMs !== undefined) this.learnDiscarded(middle);
+    else if (middle > (this.state.forgottenMs ?? 0)) this.updateState({ forgottenMs: middle });
   }
 
   /**
    * Stores entries that are newer than the stored ones, or merges both. Returns undefined if there is no room. Deletions are
-   * stored nevertheless, because they make room.
+   * stored nevertheless, because they make room. A tombstone that may be dropped is skipped, unless `keepsAll` is set.
    */
-  write(received: readonly Entry[]): Omit<Written, "status" | "full"> | undefined {
+  write(received: readonly Entry[], keepsAll = false): Omit<Written, "status" | "full"> | undefined {
     this.expire();
     const wallMs = this.#options.wall();
     const entries = received.map((entry) => entryAt(entry, wallMs));
-    if (this.#fits(entries)) return this.#write(entries);
-    this.#write(entries.filter(({ deleted }) => deleted));
+    if (this.#fits(entries)) return this.#write(entries, keepsAll);
+    this.#write(
+      entries.filter(({ deleted }) => deleted),
+      keepsAll,
+    );
     return undefined;
   }
 
   #fits(entries: readonly Entry[]): boolean {
-    const { store } = this;
-    const more = ({ key }: Entry, bytes: number): number => {
-      const before = store.get(key);
-      return before ? bytes - bytesOf(before) : bytes;
-    };
-    const bytes = entries.reduce((sum, entry) => sum + more(entry, bytesOf(entry)), 0);
-    return (
-      bytes <= 0 || store.bytes + bytes <= this.#options.bytesMax || entries.every(({ deleted }) => deleted)
-    );
+    const { store, keepsForRoom } = this;
+    const counted = (entry: Entry | undefined): number =>
+      entry === undefined || (keepsForRoom && entry.deleted) ? 0 : bytesOf(entry);
+    const bytes = entries.reduce((sum, entry) => sum + counted(entry) - counted(store.get(entry.key)), 0);
+    const used = keepsForRoom ? store.bytes - store.tombstoneBytes : store.bytes;
+    return bytes <= 0 || used + bytes <= this.#options.bytesMax || entries.every(({ deleted }) => deleted);
   }
 
-  #write(entries: readonly Entry[]): Omit<Written, "status" | "full"> | undefined {
+  #write(entries: readonly Entry[], keepsAll: boolean): Omit<Written, "status" | "full"> | undefined {
     const newer = [];
     const { merge, siblings } = this.#options;
     for (const entry of entries) {
       const before = this.store.get(entry.key);
-      if (before === undefined && this.isDroppable(entry)) continue;
+      if (before === undefined && !keepsAll && this.isDroppable(entry)) continue;
       const kept = before ? combine(before, entry, merge) : entry;
       if (kept === undefined) return undefined;
       const isMerged = merge !== undefined && (siblings || (!before?.deleted && !entry.deleted));
@@ -198,41 +256,43 @@ export class Replica {
     return { entries };
   }
 
-  range(after: Identifier, upTo: Identifier): Range {
-    return { after, upTo, sum: this.store.sum(after, upTo).sum };
+  range(after: Identifier, upTo: Identifier, omitted?: Omitted): Range {
+    return { after, upTo, sum: this.store.sum(after, upTo, omitted).sum };
   }
 
   /** The differences between this node's entries and those of the sender, as far as they fit into one message. */
-  compare({ ranges }: Compare): Compared {
+  compare({ ranges }: Compare, omitted?: Omitted): Compared {
     const differences: Difference[] = [];
     let versions = 0;
     for (const range of ranges) {
       if (versions >= answerVersionsMax) break;
-      const difference = this.#difference(range);
+      const difference = this.#difference(range, omitted);
       versions += difference.versions.length;
       differences.push(difference);
     }
     return { differences };
   }
 
-  #difference({ after, upTo, sum: theirs }: Range): Difference {
+  #difference({ after, upTo, sum: theirs }: Range, omitted: Omitted | undefined): Difference {
     const status = this.status(this.complete.covers(after, upTo));
-    const { count, sum } = this.store.sum(after, upTo);
+    const { count, sum } = this.store.sum(after, upTo, omitted);
     if (sum === theirs) return { status, same: true, parts: [], versions: [] };
     // A single identifier cannot be split, however many keys share it.
     if (count > versionsMax && distance(after, upTo) !== 1)
-      return { status, same: false, parts: this.#parts(after, upTo), versions: [] };
-    const versions = [...this.store.within(after, upTo)].map(({ entry: { key, stamp } }) => ({ key, stamp }));
+      return { status, same: false, parts: this.#parts(after, upTo, omitted), versions: [] };
+    const versions = [...this.store.within(after, upTo)]
+      .filter(({ entry }) => !omitted?.has(entry))
+      .map(({ entry: { key, stamp } }) => ({ key, stamp }));
     return { status, same: false, parts: [], versions };
   }
 
-  #parts(after: Identifier, upTo: Identifier): Range[] {
+  #parts(after: Identifier, upTo: Identifier, omitted: Omitted | undefined): Range[] {
     const whole = distance(after, upTo) || 2 ** identifierBits;
     const width = Math.ceil(whole / parts);
     const ranges: Range[] = [];
     for (let from = after, left = whole; left > 0; left -= width) {
       const to = left > width ? (from + width) % 2 ** identifierBits : upTo;
-      ranges.push(this.range(from, to));
+      ranges.push(this.range(from, to, omitted));
       from = to;
     }
     return ranges;
