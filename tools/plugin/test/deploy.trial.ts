@@ -89,7 +89,7 @@ needs(
       await sleep(200);
       for (const node of Object.values(nodes)) await node.ask("add");
       await nodes.n1.ask("transfer", "n2", 1);
-      return (await query("count_over_time(coterie_group_term[5m]) > 12")).length === 3;
+      return (await query('count_over_time(coterie_group_term{group="counter"}[5m]) > 12')).length === 3;
     });
     t.deepEqual(await query('count_over_time(ALERTS{alertstate="firing"}[5m])'), []);
     for (const name of guide.match(/\bcoterie_\w+/g)) t.not((await query(name)).length, 0, name);
@@ -129,12 +129,12 @@ needs(
     follower.child.kill("SIGCONT");
     await becomes(t, firing, []);
 
-    // A coordinator crashes before it sends its decision. It is a follower, because a new leader would report it as lagging too.
-    const [coordinator, participant] = cluster.othersThan((await nodes.n1.ask("status")).leader);
-    await coordinator.ask("crashAt", "commit:send-decision");
-    await t.throwsAsync(coordinator.ask("transfer", participant.id, 1), { message: /has ended/ });
-    await becomes(t, firing, ["NodeDown", "TransactionInDoubt"]);
-    await cluster.start(coordinator.id).ready();
+    // A coordinator crashes before it sends its decision, and the last node cannot read the decision without a majority.
+    await nodes.n3.stop();
+    await nodes.n1.ask("crashAt", "commit:send-decision");
+    await t.throwsAsync(nodes.n1.ask("transfer", "n2", 1), { message: /has ended/ });
+    await becomes(t, firing, ["NoLeader", "NodeDown", "TransactionInDoubt"]);
+    await Promise.all(["n1", "n3"].map((id) => cluster.start(id).ready()));
     await becomes(t, firing, []);
 
     // The leader loses its majority.
@@ -187,39 +187,84 @@ test("a rolling restart under steady Raft writes fails no write of the other nod
   t.false(cluster.output.includes(cluster.secret));
 });
 
-test("each machine is replaced in turn, and only its account and its acceptor are lost", async (t) => {
-  const cluster = await Deployment.create(t);
+test("each machine is replaced in turn while another cluster inherits its address, and no write is lost or passed on", async (t) => {
+  const [cluster, staging] = [await Deployment.create(t), await Deployment.create(t)];
   const { nodes, ids } = cluster;
+  // So the first nodes of staging also call the old machines that still run.
+  Object.assign(staging, { name: "staging", secret: cluster.secret });
+  for (const id of ids) staging.machines[id].address = cluster.machines[id].address;
+  const stagingTags: Promise<unknown>[] = [];
+  const inherit = async (id: string) => {
+    const heir = staging.start(id);
+    await until(() => heir.output.includes("listens at"));
+    stagingTags.push(heir.ask("tag", `staging-${id}`));
+    // The clusters get time to call each other.
+    await sleep(3_000);
+  };
+
   await cluster.found();
   await nodes.n1.ask("propose", "first");
   const alive = { n1: "alive", n2: "alive", n3: "alive" };
   await becomes(t, () => nodes.n1.ask("members"), alive);
   const owners = await nodes.n1.ask("owners");
+  const balances = [100, 100, 100];
+  let total = 0;
   for (const [index, id] of ids.entries()) {
-    const [other] = cluster.othersThan(id);
+    const next = (index + 1) % ids.length;
+    const other = nodes[ids[next]];
+    const transfer = (amount: number) => {
+      balances[index] -= amount;
+      balances[next] += amount;
+      return nodes[id].ask("transfer", other.id, amount);
+    };
     await nodes[id].ask("add", 100);
-    await nodes[id].ask("transfer", other.id, 5);
+    await transfer(5 + index);
     await nodes[id].ask("tag", id);
-    if (id === "n2") await becomes(t, () => other.ask("tags"), ["n1", "n2"]);
-    const node = await cluster.replace(id, id === "n2" ? "SIGKILL" : "SIGTERM");
+    if (id === "n2") {
+      // This machine crashes after it has decided a transfer, and before it has told the accounts.
+      await becomes(t, () => other.ask("tags"), ["n1", "n2"]);
+      await nodes.n2.ask("crashAt", "commit:send-decision");
+      await t.throwsAsync(transfer(20), { message: /has ended/ });
+    }
+    const node = await cluster.replace(id, async () => {
+      await inherit(id);
+      await other.ask("add", 10);
+    });
+    total += 110;
     t.deepEqual(await node.ask("tags"), ids.slice(0, index + 1));
-    t.is(await node.ask("total"), 100 * (index + 1));
+    t.is(await node.ask("total"), total);
+    t.deepEqual(await node.ask("balances"), balances);
     t.is(await node.ask("propose", "second"), "first");
     t.false(await node.ask("isAcceptor"));
-    t.is((await other.ask("balances"))[index], 100);
     for (const one of ids) await becomes(t, () => nodes[one].ask("members"), alive);
     t.deepEqual(await node.ask("owners"), owners);
   }
-  // No founder is left. Any two of the replacements have all the data.
-  for (const id of ids) t.is(await nodes[id].stop(), 0);
+
+  await Promise.all(stagingTags);
+  for (const node of Object.values(staging.nodes)) {
+    await node.ready();
+    await becomes(t, () => node.ask("tags"), ["staging-n1", "staging-n2", "staging-n3"]);
+    await becomes(t, () => node.ask("members"), alive);
+    t.is(await node.ask("total"), 0);
+    t.deepEqual(await node.ask("balances"), [100, 100, 100]);
+    t.is(await node.ask("propose", "staging"), "staging");
+  }
+  await staging.nodes.n1.ask("add");
+  await staging.nodes.n1.ask("transfer", "n2", 1);
+
+  // No founder is left. Any two of the replacements have all the data on disk.
+  for (const id of ids) await nodes[id].stop("SIGKILL");
   await Promise.all(["n2", "n3"].map((id) => cluster.start(id).ready()));
-  t.is(await nodes.n3.ask("total"), 300);
+  t.is(await nodes.n3.ask("total"), total);
+  t.deepEqual(await nodes.n3.ask("balances"), balances);
   t.deepEqual(await nodes.n3.ask("tags"), ids);
   t.is(await nodes.n3.ask("propose", "third"), "first");
   t.false(await nodes.n3.ask("isAcceptor"));
+  t.regex(cluster.output, /cluster production .*cluster staging/);
+  t.notRegex(cluster.output, /keepAll/);
 });
 
-test("a folder that moves to a new machine keeps its account and its acceptor", async (t) => {
+test("a folder that moves to a new machine keeps its data and its acceptor", async (t) => {
   const cluster = await Deployment.create(t);
   const { nodes, machines } = cluster;
   await cluster.found();

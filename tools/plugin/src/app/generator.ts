@@ -17,7 +17,7 @@ const catalog: Readonly<Record<string, { readonly does: string; readonly imports
   crdt: { does: "replicates a set without coordination", imports: ["crdt-sync"] },
   gossip: { does: "finds out which nodes are alive" },
   hashing: { does: "picks the node that owns a key" },
-  commit: { does: "moves money between the nodes' accounts with two-phase commit" },
+  commit: { does: "moves money between the nodes' accounts with two-phase commit", imports: ["raft"] },
   raft: { does: "replicates a counter", imports: ["state-machine"] },
   paxos: { does: "chooses one value, which never changes" },
 };
@@ -53,7 +53,7 @@ export default async function appGenerator(tree: Tree, options: AppOptions): Pro
     protocols,
     catalog,
     has: (protocol: string): boolean => protocols.includes(protocol),
-    dependencies: ["host", ...protocols, ...imports].sort(),
+    dependencies: [...new Set(["host", ...protocols, ...imports])].sort(),
     folders: packageFolders(),
   };
   generateFiles(tree, join(import.meta.dirname, "files/common"), root, values);

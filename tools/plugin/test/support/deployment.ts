@@ -101,7 +101,8 @@ const freeAddress = async () => `127.0.0.1:${await freePort()}`;
 /** Three machines, operated as the guide "Run your own stack" says. */
 export class Deployment {
   readonly ids = ["n1", "n2", "n3"];
-  readonly secret = randomBytes(32).toString("hex");
+  name = "production";
+  secret = randomBytes(32).toString("hex");
   /** The latest process of each node. */
   readonly nodes: Record<string, Node> = {};
   readonly machines: Record<string, { address: string; http: string; data: string }> = {};
@@ -144,7 +145,7 @@ export class Deployment {
   start(id: string, changes: Record<string, string> = {}): Node {
     const node = new Node(this.app, {
       COTERIE_ID: id,
-      COTERIE_CLUSTER: "production",
+      COTERIE_CLUSTER: this.name,
       COTERIE_PEERS: this.ids.map((peer) => `${peer}=${this.machines[peer].address}`).join(),
       COTERIE_DATA: this.machines[id].data,
       COTERIE_SECRET: this.secret,
@@ -162,9 +163,11 @@ export class Deployment {
     this.#isFounded = true;
   }
 
-  async replace(id: string, signal?: NodeJS.Signals): Promise<Node> {
+  /** `inherit` runs once the old address is free, and before the other nodes can learn the new one. */
+  async replace(id: string, inherit?: () => Promise<void>): Promise<Node> {
     for (const other of this.othersThan(id)) await other.ready();
-    await this.nodes[id].stop(signal);
+    await this.nodes[id].stop();
+    await inherit?.();
     await this.newMachine(id);
     await this.start(id).ready();
     return this.nodes[id];
