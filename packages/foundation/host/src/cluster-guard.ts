@@ -9,6 +9,8 @@ import {
   meet,
   refusalAfterRecovery,
 } from "./cluster-identity.ts";
+import type { ClusterNames } from "./cluster-names.ts";
+import type { Namesakes } from "./namesakes.ts";
 
 /** What a node tells the peer about itself on each new link, as JSON. */
 interface Introduction {
@@ -31,6 +33,12 @@ export interface ClusterGuardParts {
   readonly lineage: ClusterIdentity;
   /** Whether the node may be undecided. See the option of `createHost`. Default: false. */
   readonly undecided?: boolean | undefined;
+  /** Whether peers with another cluster name, or with none, are refused. Default: false. */
+  readonly sameClusterOnly?: boolean | undefined;
+  /** Learns the cluster name of each peer that is not refused. */
+  readonly names?: Pick<ClusterNames, "note">;
+  /** Learns which peers take this node for a namesake. */
+  readonly namesakes?: Pick<Namesakes, "found" | "admitted">;
   /** Called when the identity has changed, to store it for the node's next start. */
   readonly learned: (lineage: ClusterIdentity) => void;
   /** Called when a peer was admitted. */
@@ -79,6 +87,11 @@ export class ClusterGuard implements Greeting {
     return this.#identity;
   }
 
+  /** Whether this node has merged its mark with others that have decided nothing yet. */
+  get mayBeNamesake(): boolean {
+    return !this.#identity.settled && isBound(this.#identity);
+  }
+
   say(): Uint8Array {
     return new TextEncoder().encode(this.#introduction());
   }
@@ -99,16 +112,20 @@ export class ClusterGuard implements Greeting {
     this.judge(peer, new TextEncoder().encode(said), "admits");
   }
 
-  judge(peer: NodeId, bytes: Uint8Array | undefined, how: Encounter): string | undefined {
+  judge(peer: NodeId, bytes: Uint8Array | undefined, how: Encounter, address = ""): string | undefined {
     let said: Introduction | undefined;
     try {
       said = bytes && read(bytes);
     } catch (error) {
       return `it cannot be read which cluster ${peer} belongs to: ${errorText(error)}`;
     }
-    const refusal = said && (this.#outdated(peer, said) ?? this.#foreign(peer, said, how));
+    const refusal =
+      this.#otherName(peer, said?.cluster) ??
+      (said && (this.#outdated(peer, said) ?? this.#foreign(peer, said, how, address)));
+    if (refusal !== undefined) return refusal;
+    this.#parts.names?.note(peer, address, said?.cluster, how !== "found");
     // A peer that `discover` found has not decided yet whether to admit this node, so the two have not met.
-    if (refusal !== undefined || how === "found") return refusal;
+    if (how === "found") return undefined;
     // If the peer runs on a copy of a folder, its epoch is not remembered. The transport may still refuse this peer because the
     // original node is running, and the original must not be refused later because its epoch is lower than the copy's.
     const areUndecided = this.#isUndecided && said?.undecided && !said.lineage.copied;
@@ -168,6 +185,12 @@ export class ClusterGuard implements Greeting {
     if (includesMajority(this.#identity, this.#electors)) this.#learn({ ...this.#identity, settled: true });
   }
 
+  #otherName(peer: NodeId, name: string | undefined): string | undefined {
+    const { id, cluster, sameClusterOnly } = this.#parts;
+    if (!sameClusterOnly || name === cluster) return undefined;
+    return `${id} belongs to cluster ${cluster} and has the option sameClusterOnly, but ${peer} belongs to ${name === undefined ? "none" : `cluster ${name}`}. If an address was reused, there is nothing to do. Otherwise, correct the address or the cluster name`;
+  }
+
   /** The reason for refusing a peer whose folder was reset to an earlier state, so that its later promises are lost. */
   #outdated(peer: NodeId, { epoch, start, lineage }: Introduction): string | undefined {
     const last = this.#met.get(peer);
@@ -181,7 +204,12 @@ export class ClusterGuard implements Greeting {
     return reason.includes(outdatedText(this.#parts.id, this.#parts.epoch));
   }
 
-  #foreign(peer: NodeId, { cluster, lineage, undecided }: Introduction, how: Encounter): string | undefined {
+  #foreign(
+    peer: NodeId,
+    { cluster, lineage, undecided }: Introduction,
+    how: Encounter,
+    address: string,
+  ): string | undefined {
     const { id, cluster: own } = this.#parts;
     const verdict = meet(this.#identity, lineage, how !== "comes");
     if (cluster !== own) {
@@ -191,13 +219,20 @@ export class ClusterGuard implements Greeting {
       return `${id} runs on a copy of its folder, and accepts connections from its cluster only after a node of it has admitted this one. If ${id} was moved or restored from a backup, there is nothing to do`;
     else if (verdict.same) {
       if (how !== "found" && !(undecided && this.#isUndecided)) this.#learn(verdict.identity);
+      if (how !== "found") this.#parts.namesakes?.admitted(peer);
       return undefined;
     }
+    const areNamesakes = cluster === own && verdict.same === false && verdict.areNamesakes;
+    if (areNamesakes && !this.#identity.settled) this.#parts.namesakes?.found(peer, address);
     const recovery = cluster === own ? refusalAfterRecovery(this.#identity, lineage) : undefined;
     if (recovery !== undefined) return recovery;
     const why = "why" in verdict ? verdict.why : "they have different names";
+    const newer = founderIds(lineage.settled ? this.#identity : lineage);
+    const steps = areNamesakes
+      ? `if ${newer} have lost their folders and should join again, stop them all, empty their folders once more, and start them one at a time, each after the one before has connected to the cluster`
+      : `if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;
     // Both nodes report this text, each from its own point of view.
-    return `${id} belongs to cluster ${own} of ${founderIds(this.#identity)}, and ${peer} to another, cluster ${cluster} of ${founderIds(lineage)}: ${why}. Correct the address; or, if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;
+    return `${id} belongs to cluster ${own} of ${founderIds(this.#identity)}, and ${peer} to another, cluster ${cluster} of ${founderIds(lineage)}: ${why}. Correct the address; or, ${steps}`;
   }
 
   #learn(identity: ClusterIdentity): void {

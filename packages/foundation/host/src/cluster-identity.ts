@@ -30,8 +30,8 @@ export type Verdict =
   | { readonly same: true; readonly identity: ClusterIdentity }
   /** This node runs on a copied folder. Until a node of the original cluster admits it, its cluster is unknown. */
   | { readonly same: "unknown" }
-  /** The peer belongs to another cluster; `why` is the reason, as a clause. */
-  | { readonly same: false; readonly why: string };
+  /** The peer belongs to another cluster; `why` is the reason, as a clause. `areNamesakes`: only one side has settled. */
+  | { readonly same: false; readonly why: string; readonly areNamesakes?: true };
 
 const foundersMax = 16;
 /**
@@ -108,7 +108,7 @@ export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: bo
   }
   if (own.settled && theirs.settled) return other("both have decided things on their own");
   if ((own.settled || theirs.settled) && commonNodes(own.founders, theirs.founders) > 1)
-    return other("they have nodes of the same names");
+    return { same: false, why: "they have nodes of the same names", areNamesakes: true };
   // A node that joins a recovered cluster explains refusals in the same way.
   const recoveries = theirs.settled && theirs.recoveries && { recoveries: theirs.recoveries };
   return same({

@@ -38,9 +38,11 @@ import {
 } from "@coterie/transport";
 import { ChangeLog } from "./change-log.ts";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
+import { ClusterNames } from "./cluster-names.ts";
 import { demandKnownFormat } from "./data-format.ts";
 import { HostOptionError, OutdatedFolderError } from "./errors.ts";
 import { birthOf, type Claim, claim } from "./folder.ts";
+import { Namesakes } from "./namesakes.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
 import { measureSyncs } from "./sync-times.ts";
@@ -55,6 +57,11 @@ export interface HostOptions {
   readonly directory: string;
   /** The name of the cluster. A folder that belongs to another cluster is rejected. Default: `coterie`. */
   readonly cluster?: string;
+  /**
+   * Refuses all peers that have another cluster name or none, including clients and bridges with a name of their own. Set it where
+   * addresses are reused. Default: false.
+   */
+  readonly sameClusterOnly?: boolean;
   /** The addresses of peers. More can be added later with `host.transport.connect`. */
   readonly peers?: Readonly<Record<NodeId, string>>;
   /**
@@ -83,6 +90,7 @@ const optionNames: Readonly<Record<keyof HostOptions, true>> = {
   listen: true,
   directory: true,
   cluster: true,
+  sameClusterOnly: true,
   peers: true,
   undecided: true,
   disk: true,
@@ -98,12 +106,16 @@ function checkOptions(options: HostOptions): void {
       'createHost takes an object of options: { id: "a", listen: "tcp://127.0.0.1:*", directory: "data/a" }.',
     );
   warnOfUnknown("createHost", options, optionNames);
-  const { id, directory, cluster = "coterie", peers = {} } = options;
+  const { id, directory, cluster = "coterie", sameClusterOnly = false, peers = {} } = options;
   if (!isNodeId(id)) throw new InvalidNodeIdError(id);
   if (typeof directory !== "string" || directory === "")
     throw new HostOptionError("directory must name the folder for everything durable of this node.");
   if (typeof cluster !== "string" || cluster.length === 0 || cluster.length > 64)
     throw new HostOptionError(`cluster must have 1 to 64 characters, not ${String(cluster)}.`);
+  if (typeof sameClusterOnly !== "boolean")
+    throw new HostOptionError(
+      `sameClusterOnly must be true or false, not ${JSON.stringify(sameClusterOnly)}.`,
+    );
   if (typeof peers !== "object" || peers === null || Array.isArray(peers))
     throw new HostOptionError('peers must map node ids to addresses: { b: "tcp://10.0.0.2:7101" }.');
   refuseAsync("disk", options.disk, HostOptionError);
@@ -135,7 +147,7 @@ export async function createHost(options: HostOptions): Promise<Host & Closable>
 }
 
 async function openHost(options: HostOptions, log: Log): Promise<Host & Closable> {
-  const { id, directory, cluster = "coterie", peers = {} } = options;
+  const { id, directory, cluster = "coterie", peers = {}, undecided, sameClusterOnly, logger } = options;
   const warn = (text: string): void => log.write("warn", text);
   const health = new NodeHealth({ clock: systemClock({ keepAlive: false }), warn });
   const onStall = (text: string): (() => void) => health.impair(`The disk of node ${id} hangs: ${text}.`);
@@ -153,7 +165,7 @@ async function openHost(options: HostOptions, log: Log): Promise<Host & Closable
       claim(files, directory, claimant, reportRepair(id, health)),
     );
     host = new RealHost(
-      { id, cluster, undecided: options.undecided, logger: options.logger },
+      { id, cluster, undecided, sameClusterOnly, logger },
       systemClock({ keepAlive: options.keepAlive ?? true }),
       folder,
       diskOf(options, files),
@@ -182,6 +194,8 @@ class RealHost implements Host, Closable {
   readonly disk: Disk;
   readonly health: NodeHealth;
   readonly info?: (text: string, fields?: LogFields) => void;
+  readonly clusterNames: ClusterNames;
+  readonly #namesakes: Namesakes;
   readonly #changes: ChangeLog;
   readonly #failure: AbortController = new AbortController();
   readonly #fence: WriteFence;
@@ -204,8 +218,10 @@ class RealHost implements Host, Closable {
       id,
       cluster,
       undecided,
+      sameClusterOnly,
       logger,
-    }: Pick<ClusterGuardParts, "id" | "cluster" | "undecided"> & Pick<HostOptions, "logger">,
+    }: Pick<ClusterGuardParts, "id" | "cluster" | "undecided" | "sameClusterOnly"> &
+      Pick<HostOptions, "logger">,
     clock: Clock,
     folder: Claim,
     disk: Disk,
@@ -231,6 +247,14 @@ class RealHost implements Host, Closable {
       yield await folder.verify();
     });
     this.#remembered = new RememberedAddresses(this.clock, folder.moved);
+    const warn = (text: string, fields?: LogFields): void => this.warn(text, fields);
+    this.clusterNames = new ClusterNames(id, cluster, warn);
+    this.#namesakes = new Namesakes({
+      id,
+      clock,
+      warn,
+      discover: (address) => this.transport.discover(address),
+    });
     this.#guard = new ClusterGuard({
       id,
       cluster,
@@ -238,6 +262,9 @@ class RealHost implements Host, Closable {
       start: randomBytes(6).toString("base64url"),
       lineage: folder.lineage,
       undecided,
+      sameClusterOnly,
+      names: this.clusterNames,
+      namesakes: this.#namesakes,
       met: () => this.#remembered.met(),
       // If the write fails, the node learns the identity again from its peers after the next start.
       learned: (lineage) => {
@@ -265,6 +292,8 @@ class RealHost implements Host, Closable {
     const onRefused = (refused: RefusedPeer): void => {
       if (refused.by === "there" && guard.provesOutdated(refused.reason))
         this.#stopAsOutdated(new OutdatedFolderError(directory, refused.peer));
+      if (refused.by === "there" && guard.mayBeNamesake)
+        this.#namesakes.refusedBy(refused.peer, refused.address);
       (transport?.onRefused ?? warnOfRefusal)(refused);
     };
     this.#transport = await createZmqTransport({
@@ -329,6 +358,11 @@ class RealHost implements Host, Closable {
   /** For a founder that listens for its former group. It is not part of the public `Host`. */
   contactPeers(): void {
     this.#guard.contactPeers();
+  }
+
+  /** For a founder that would begin a group without this voter. It is not part of the public `Host`. */
+  isRefusedAsNamesakeBy(voter: NodeId): boolean {
+    return this.#namesakes.holdsBack(voter);
   }
 
   /**

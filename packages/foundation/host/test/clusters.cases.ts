@@ -4,8 +4,8 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { until } from "@coterie/test-support";
-import { jsonCodec, type RefusedPeer } from "@coterie/transport";
+import { temporaryFolder, until } from "@coterie/test-support";
+import { createZmqTransport, jsonCodec, type RefusedPeer } from "@coterie/transport";
 import test from "ava";
 import { adoptFolder, createHost, type Host } from "../src/index.ts";
 
@@ -62,6 +62,17 @@ async function startCluster(directory: string, cluster?: string): Promise<[Node,
   for (const { host } of nodes) host.settle?.(ids);
   return nodes;
 }
+
+test("sameClusterOnly admits its own cluster, and refuses a transport without a name", async (t) => {
+  const options = { listen: "tcp://127.0.0.1:*", transport: { onRefused() {} } };
+  const open = (id, more) => createHost({ id, directory: temporaryFolder(t), ...options, ...more });
+  await t.throwsAsync(open("a", { sameClusterOnly: "false" }), { name: "HostOptionError" });
+  await using strict = await open("a", { sameClusterOnly: true });
+  await using peer = await open("b");
+  await using bare = await createZmqTransport({ id: "c", listen: options.listen });
+  t.is(await strict.transport.discover(peer.transport.address), "b");
+  await t.throwsAsync(strict.transport.discover(bare.address), { message: /c belongs to none/ });
+});
 
 const stop = (nodes: readonly Node[]): Promise<unknown> => Promise.all(nodes.map((node) => node.stop()));
 

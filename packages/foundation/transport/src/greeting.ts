@@ -15,9 +15,10 @@ export interface Greeting {
   say(): Uint8Array;
   /**
    * Returns `undefined` to admit the peer, or the reason for refusing it. The peer gets the reason, and may connect again
-   * later. `said` is the result of the peer's `say`, or undefined if the peer has no greeting.
+   * later. `said` is the result of the peer's `say`, or undefined if the peer has no greeting. `address` is the one that this
+   * node has dialed, or else the one that the peer announces.
    */
-  judge(peer: NodeId, said: Uint8Array | undefined, how: Encounter): string | undefined;
+  judge(peer: NodeId, said: Uint8Array | undefined, how: Encounter, address?: string): string | undefined;
 }
 
 const greetingBytesMax = 1_024;
@@ -46,9 +47,14 @@ export function judge(
   peer: NodeId,
   said: Uint8Array | undefined,
   how: Encounter,
+  address: string,
 ): string | undefined {
   try {
-    const reason = syncResult("greeting.judge", greeting?.judge(peer, said, how), InvalidOptionError);
+    const reason = syncResult(
+      "greeting.judge",
+      greeting?.judge(peer, said, how, address),
+      InvalidOptionError,
+    );
     if (typeof reason !== "boolean" && reason !== null) return reason;
     return `greeting.judge returned ${reason}: return undefined to admit a peer, or the reason for refusing it`;
   } catch (error) {

@@ -29,6 +29,22 @@ async function onHost(act) {
   return world.call("n1", async ({ host }) => act(host));
 }
 
+test("mistakes: ready names seeds that lead only to the node itself", async (t) => {
+  const ready = (isOwn) =>
+    onHost((host) => {
+      host.transport.discover = async (seed) => (isOwn(seed) ? host.id : Promise.reject(new Error("down")));
+      return createMembership(host, { seeds: ["tcp://web:7101", "tcp://other:7101"] }).ready();
+    });
+  await t.throwsAsync(
+    ready(() => true),
+    { message: /only to this node itself.*members: 1.*dns:/ },
+  );
+  await t.throwsAsync(
+    ready((seed) => seed.includes("web")),
+    { message: /one of the seeds is up/ },
+  );
+});
+
 const view = { self: "a", reachable: ["a", "b"], unreachable: ["c", "d"] };
 
 test("mistakes: a callback's wrong result gets an error with its name", async (t) => {

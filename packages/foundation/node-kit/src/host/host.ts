@@ -58,6 +58,16 @@ export interface Host extends AsyncDisposable {
    * stored addresses may then belong to another cluster, so the configured addresses are tried first.
    */
   recall?(): Promise<void>;
+  /**
+   * The cluster names of other hosts. Simulated hosts have none.
+   * @internal
+   */
+  readonly clusterNames?: {
+    /** The name that the peer last gave at this address. Undefined if it has given none there since this host's start. */
+    nameOf(peer: NodeId, address: string): string | undefined;
+    /** Call this when `part` takes data from a peer. It warns, once for each name, if the peer's name is not this host's. */
+    received(peer: NodeId, part: string): void;
+  };
   /** Shows a warning to the operator. Only a logger gets `fields`. A simulation lists the warnings in its report. */
   warn?(text: string, fields?: LogFields): void;
   /**

@@ -175,7 +175,7 @@ class MemoryTransport implements Transport, MessageSender {
   /** Returns the reason for refusing the other node, or undefined to admit it. */
   #judge(other: MemoryTransport, how: Encounter): string | undefined {
     const { id: peer, address } = other;
-    const reason = judge(this.#greeting, peer, greetingOf(other.#greeting), how);
+    const reason = judge(this.#greeting, peer, greetingOf(other.#greeting), how, address);
     if (reason === undefined) this.#refused.admit(peer, "here");
     else {
       this.#counters.refusedHere++;

@@ -158,7 +158,7 @@ export class Admission {
   }
 
   #unwelcome({ from, address }: IncomingConnection, greeting: Uint8Array | undefined): Rejection | undefined {
-    const reason = judge(this.#parts.settings.greeting, from, greeting, "comes");
+    const reason = judge(this.#parts.settings.greeting, from, greeting, "comes", address);
     if (reason === undefined) return undefined;
     this.#parts.refused.refuse({ peer: from, address, reason, by: "here" });
     return { as: "unwelcome", reason };

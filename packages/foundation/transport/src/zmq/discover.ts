@@ -49,7 +49,8 @@ export class Discovery {
       },
     );
     refused.admit(address, "there");
-    const reason = node === settings.id ? undefined : judge(settings.greeting, node, greeting, "found");
+    const reason =
+      node === settings.id ? undefined : judge(settings.greeting, node, greeting, "found", address);
     if (reason === undefined) return node;
     refused.refuse({ peer: node, address, reason, by: "here" });
     throw new PeerRefusedError(node, address, reason);

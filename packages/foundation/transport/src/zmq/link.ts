@@ -271,7 +271,7 @@ export class ZmqLink implements ConnectionUser {
     const { peer } = this.#target;
     if (message.node !== peer) return this.#break(`this is "${message.node}", not "${peer}"`);
     const { settings, refused, counters } = this.#parts;
-    const reason = judge(settings.greeting, peer, message.greeting, "admits");
+    const reason = judge(settings.greeting, peer, message.greeting, "admits", this.#address);
     if (reason !== undefined) {
       counters.refusedHere++;
       refused.refuse({ peer, address: this.#address, reason, by: "here" });

@@ -82,6 +82,7 @@ class ChordNode implements Ring {
       channel: this.#meeting(channel),
       persist: async () => {},
       perform: (effect) => this.#perform(effect),
+      mergesData: true,
       metrics: () => this.metrics(),
       description: { ...chordDescription, label: ["ring", name] },
       stopped: (error) => this.#waiting.refuseAll(() => error),

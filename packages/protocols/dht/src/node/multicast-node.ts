@@ -80,6 +80,7 @@ class MulticastNode<Message> implements Multicast<Message> {
       }),
       persist: async () => {},
       perform: (delivery) => this.#events.emit(delivery.group, delivery),
+      mergesData: true,
       metrics: () => this.metrics(),
       description: { ...multicastDescription, label: ["multicast", name] },
     });

@@ -175,6 +175,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       channel,
       persist: (records) => this.#persist(records),
       perform: (effect) => this.#perform(effect),
+      mergesData: true,
       metrics: () => this.metrics(),
       description: { ...mapDescription, label: ["map", settings.name] },
       stopped: () => {

@@ -57,6 +57,8 @@ export interface LeaderOptions extends Required<TuningOptions> {
         readonly listens: boolean;
         /** How long it listens. Default: one election timeout. */
         readonly listensMs?: number | undefined;
+        /** Whether a voter runs, but refuses all links with this node because it knows other folders of the same ids. */
+        readonly isRefusedBy?: ((voter: NodeId) => boolean) | undefined;
       }
     | undefined;
   /** Whether the size of the state replaces a smaller `catchUpBytesMax`. */

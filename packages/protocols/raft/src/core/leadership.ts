@@ -4,6 +4,7 @@ import { restartElectionTimer } from "./election/election-timeout.ts";
 import { transferToPreferred } from "./election/leadership-transfer.ts";
 import { sendHeartbeats } from "./heartbeats.ts";
 import { isUnconfirmed } from "./lost-disks/disk-identity.ts";
+import { isRefusedFounder } from "./lost-disks/refused-founder.ts";
 import { beginQuietly, noteActivity } from "./quiescence.ts";
 import { Progress } from "./replication/progress.ts";
 import type { ReplicationState } from "./replication-state.ts";
@@ -61,7 +62,8 @@ export function forgetLeader(s: ReplicationState): boolean {
  * other node may be up to date enough to win (thesis §4.2.2). In that case, the node does not count its own vote.
  */
 export function mayCampaign(s: ReplicationState): boolean {
-  if (s.options.isWitness || s.members.isWitness(s.id) || isUnconfirmed(s)) return false;
+  if (s.options.isWitness || s.members.isWitness(s.id) || isUnconfirmed(s) || isRefusedFounder(s))
+    return false;
   return s.members.isVoter(s.id) || s.history.at(s.commit).isVoter(s.id);
 }
 

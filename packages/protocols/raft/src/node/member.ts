@@ -34,7 +34,7 @@ import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember }
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { MemberHealth } from "./member-health.ts";
 import { AddVoterCalls } from "./membership/add-voter.ts";
-import { contactPeers, hasPeers } from "./membership/earlier-groups.ts";
+import { contactPeers, hasPeers, refusalsOf } from "./membership/earlier-groups.ts";
 import { Membership, type MembershipParts } from "./membership/member-changes.ts";
 import { RemovalNotice } from "./membership/removal-notice.ts";
 import {
@@ -129,6 +129,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         firstEntry: durable.firstState?.entryData(drawGroupId(host, group)),
         listens: shared ? shared.listensMs !== undefined : hasPeers(host),
         listensMs: shared?.listensMs?.(isFounder),
+        isRefusedBy: refusalsOf(host),
       },
       ...ownOptions,
     };
@@ -458,8 +459,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       this.#isWitness,
     );
     this.#events.emit("lost-disk", { member, error });
-    if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk)
-      console.error(`${error.name}: ${error.message}`);
+    if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk) {
+      const text = `${error.name}: ${error.message}`;
+      // Only a host with a logger has `info`.
+      if (this.#host.info) this.#host.warn?.(text, { group: this.#group, peer: member });
+      else console.error(text);
+    }
     this.#hasReportedLostDisk = true;
   }
 

@@ -36,10 +36,12 @@ test("a change of voters and an installed snapshot are logged, and a restart rep
   await g.world.runFor(500);
   t.deepEqual(g.linesOf("n1"), ["leader n1", "voters n2"]);
   t.true(g.linesOf("n2").includes("snapshot n1"));
+  await g.world.call("n1", (member) => member.addVoter("n3").then(() => member.remove("n3")));
+  await g.world.runFor(500);
   g.lines.length = 0;
   await g.restart(["n1", "n2"]);
   await g.write("n1", "q");
-  t.deepEqual([...new Set(g.lines.map(({ event }) => event))], ["leader"]);
+  t.true(g.lines.length > 0 && g.lines.every(({ event }) => event.startsWith("leader")));
 });
 
 test("a change of voters that has not committed is not logged", async (t) => {

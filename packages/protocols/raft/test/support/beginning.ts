@@ -133,6 +133,30 @@ export function testBeginning(name, create, beginFrom) {
     t.is(await g.read("n2"), "v,w,x,y,z");
   });
 
+  test(`${name}: founders elect no first leader while a voter refuses them, but a later one`, async (t) => {
+    let isRefusing = true;
+    const before = (host) => (host.isRefusedAsNamesakeBy = (voter) => isRefusing && voter === "n3");
+    const g = scene(create, { voters: () => all, before });
+    g.world.crash("n3");
+    await g.world.runFor(10_000);
+    t.deepEqual(
+      ["n1", "n2"].map((id) => g.world.node(id).status().term),
+      [0, 0],
+    );
+    isRefusing = false;
+    t.true(await g.world.until(() => !g.world.node("n1").inspect().isUnconfirmed, 1_000));
+    // The founders are confirmed now, and have not elected yet.
+    isRefusing = true;
+    await g.restart(["n1", "n2"]);
+    await g.world.runFor(10_000);
+    t.is(g.world.node("n1").status().lastIndex, 0);
+    isRefusing = false;
+    await g.write("n1", "one");
+    isRefusing = true;
+    await g.restart(["n1", "n2"]);
+    t.is(await g.write("n2", "two"), 2);
+  });
+
   test(`${name}: founders take the first state from their first leader`, async (t) => {
     const g = scene(create, { voters: () => all, machine: ({ id }) => list([id]) });
     await g.write("n1", "one");

@@ -159,6 +159,7 @@ export class Peers {
   }
 
   #receive(from: string, message: Uint8Array): void {
+    this.#host.clusterNames?.received(from, "documents");
     const reader = new Reader(message);
     const [kind, name] = [reader.byte(), reader.text()];
     const synced = this.#documents.get(name);

@@ -170,6 +170,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
       persist: async () => {},
       perform: ({ item, from }) =>
         guarded(`The receiver of "${name}"`, () => this.#receiver(item.message, { id: item.id, from })),
+      mergesData: true,
       metrics: () => this.metrics(),
       description: { ...channelDescription, label: ["topic", settings.name] },
     });

@@ -1,4 +1,4 @@
-import type { Channel, NodeId, Transport } from "@coterie/host";
+import type { Channel, NodeId, Receiver, Transport } from "@coterie/host";
 import { bulkBytes } from "../../core/membership/record-sync.ts";
 import { eventBytes } from "../../core/membership/user-events.ts";
 import { Message } from "../../gen/membership.ts";
@@ -15,9 +15,10 @@ function isData({ kind, records, events }: Message): boolean {
 
 /**
  * One membership channel over two lanes. Messages with many records or events use the bulk lane, so that they never delay a ping. Both
- * lanes are droppable: when an outbox is full, messages are dropped, and the protocol sends their content again.
+ * lanes are droppable: when an outbox is full, messages are dropped, and the protocol sends their content again. `overhear` gets each
+ * message before the receiver.
  */
-export function openMembershipChannel(transport: Transport): Channel<Message> {
+export function openMembershipChannel(transport: Transport, overhear: Receiver<Message>): Channel<Message> {
   const control = transport.open("membership", Message, { lane: "control", droppable: true });
   const bulk = transport.open("membership/pages", Message, { lane: "bulk", droppable: true });
   return {
@@ -25,8 +26,11 @@ export function openMembershipChannel(transport: Transport): Channel<Message> {
     send: (to: NodeId, message: Message) =>
       isData(message) ? bulk.send(to, message) : control.send(to, message, urgent),
     receive(receiver) {
-      control.receive(receiver);
-      bulk.receive(receiver);
+      for (const lane of [control, bulk])
+        lane.receive((from, message) => {
+          overhear(from, message);
+          receiver(from, message);
+        });
     },
     drained: (to: NodeId) => control.drained(to),
     [Symbol.dispose]() {

@@ -1,7 +1,7 @@
-import { type Cancel, errorText, type Host } from "@coterie/host";
+import { type Cancel, errorText, type Host, type NodeId } from "@coterie/host";
 import { type AtomicFile, isDamage, openAtomicFile } from "@coterie/storage";
 import { isInService, type Member } from "../../core/membership/member-list.ts";
-import { AddressBook as Stored } from "../../gen/membership.ts";
+import { type MemberRecord, AddressBook as Stored } from "../../gen/membership.ts";
 
 const path = "membership/addresses";
 /** Enough addresses to find the cluster again even if most of them are down. */
@@ -10,6 +10,9 @@ const addressesMax = 32;
 const writeEveryMs = 1_000;
 /** The pause after a failure of the disk. */
 const retryMs = 10_000;
+
+/** Addresses, each with the cluster name of the host there, or with an empty text if that is unknown. */
+export type StoredAddresses = ReadonlyMap<string, string>;
 
 /**
  * Addresses of some members, on this node's disk, as additional seeds after a restart. Best effort: if the file cannot be read
@@ -22,6 +25,8 @@ export class AddressBook {
   /** Settles when the file has been read. It must not be opened a second time before that. */
   #reading: Promise<unknown> | undefined;
   #written = "";
+  /** What was last read or written. A restarted node may list a member before it has met it. */
+  #known: StoredAddresses = new Map();
   #isFailing = false;
   #due = false;
   #closed = false;
@@ -34,7 +39,7 @@ export class AddressBook {
   }
 
   /** The addresses stored before the last restart. */
-  async read(): Promise<readonly string[]> {
+  async read(): Promise<StoredAddresses> {
     const reading = this.#read();
     this.#reading = reading;
     const addresses = await reading;
@@ -42,14 +47,17 @@ export class AddressBook {
     return addresses;
   }
 
-  async #read(): Promise<readonly string[]> {
+  async #read(): Promise<StoredAddresses> {
     try {
       this.#file = await this.#open();
-      return this.#file.value ? Stored.decode(this.#file.value).addresses.slice(0, addressesMax) : [];
+      const { addresses, clusters } = Stored.decode(this.#file.value ?? new Uint8Array());
+      this.#known = new Map(
+        addresses.slice(0, addressesMax).map((address, at) => [address, clusters[at] ?? ""]),
+      );
     } catch (error) {
       this.#failed(error);
-      return [];
     }
+    return this.#known;
   }
 
   async #open(): Promise<AtomicFile> {
@@ -60,7 +68,7 @@ export class AddressBook {
       if (!isDamage(error)) throw error;
       health?.damaged(`${(error as Error).message}. The node relies on its seeds to find the other members.`);
       const file = await openAtomicFile(disk, path, { discardsDamage: true });
-      await file.replace(Stored.encode({ addresses: [] }).finish());
+      await file.replace(Stored.encode({ addresses: [], clusters: [] }).finish());
       health?.repaired(`${path} was replaced.`);
       return file;
     }
@@ -84,6 +92,11 @@ export class AddressBook {
     this.#callOff = clock.wake(clock.now() + pauseMs, () => void this.#write());
   }
 
+  /** Call for each message of a member. This node may have heard of it before the two had a link, and so without its name. */
+  heardFrom({ id, address }: MemberRecord): void {
+    if (this.#known.get(address) === "" && this.#nameOf(id, address) !== undefined) this.changed();
+  }
+
   close(): void {
     this.#closed = true;
     this.#callOff();
@@ -92,24 +105,27 @@ export class AddressBook {
 
   async #write(): Promise<void> {
     await this.#reading;
-    const addresses = this.#choose();
-    const text = addresses.join();
+    const chosen = this.#choose();
+    const text = textOf(chosen);
     // If no members are left, the stored addresses are kept, so that the node can find the cluster again.
-    if (this.#closed || addresses.length === 0 || text === this.#written) {
+    if (this.#closed || chosen.size === 0 || text === this.#written) {
       this.#due = false;
       return;
     }
     try {
       this.#file ??= await this.#open();
-      await this.#file.replace(Stored.encode({ addresses }).finish());
+      const names = [...chosen.values()];
+      const stored = { addresses: [...chosen.keys()], clusters: names.some(Boolean) ? names : [] };
+      await this.#file.replace(Stored.encode(stored).finish());
       this.#written = text;
+      this.#known = chosen;
       this.#isFailing = false;
     } catch (error) {
       this.#failed(error);
     }
     this.#due = false;
     // The write may have failed, or the members may have changed during it.
-    if (this.#choose().join() !== this.#written) this.changed();
+    if (textOf(this.#choose()) !== this.#written) this.changed();
   }
 
   /** After a failure, the content of the file is unknown, and the file refuses all writes until it is opened again. */
@@ -124,12 +140,20 @@ export class AddressBook {
   }
 
   /** Prefers the members that have been known longest, so that newcomers do not change the list. */
-  #choose(): string[] {
-    const addresses: string[] = [];
+  #choose(): StoredAddresses {
+    const chosen = new Map<string, string>();
     for (const member of this.#members()) {
-      if (isInService(member)) addresses.push(member.record.address);
-      if (addresses.length === addressesMax) break;
+      const { id, address } = member.record;
+      if (isInService(member))
+        chosen.set(address, this.#nameOf(id, address) ?? this.#known.get(address) ?? "");
+      if (chosen.size === addressesMax) break;
     }
-    return addresses;
+    return chosen;
+  }
+
+  #nameOf(id: NodeId, address: string): string | undefined {
+    return this.#host.clusterNames?.nameOf(id, address);
   }
 }
+
+const textOf = (addresses: StoredAddresses): string => JSON.stringify([...addresses]);

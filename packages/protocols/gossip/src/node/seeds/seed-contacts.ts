@@ -1,4 +1,5 @@
 import { type Host, type NodeId, Patience } from "@coterie/host";
+import type { StoredAddresses } from "./address-book.ts";
 import { needsLookup } from "./seed-patterns.ts";
 
 /** How many seeds a new member searches, and how many nodes behind a DNS name or a file. */
@@ -29,11 +30,36 @@ export class SeedContacts {
   readonly #searching: Set<string> = new Set();
   /** The nodes that `search` has found. */
   readonly #met: Set<NodeId> = new Set();
+  /** The configured seeds at which the last attempt has found only this node. */
+  readonly #ownSeeds: Set<string> = new Set();
+  /** The cluster names that were stored with addresses. */
+  readonly #recorded: Map<string, string> = new Map();
+  /** The stored addresses whose refusal has been reported. */
+  readonly #refused: Set<string> = new Set();
 
   constructor(parts: SeedContactsParts) {
     this.#parts = parts;
     this.#patience = new Patience(2 * parts.timeoutMs, 8 * parts.timeoutMs);
     this.#unreported = new Set(parts.seeds);
+  }
+
+  /** From now on, a host with another name than the stored one is refused at these addresses. Configured seeds are exempt. */
+  expect(stored: StoredAddresses): void {
+    for (const [address, name] of stored)
+      if (name !== "" && !this.#parts.seeds.includes(address)) this.#recorded.set(address, name);
+  }
+
+  #isReused(id: NodeId, address: string): boolean {
+    const { host } = this.#parts;
+    const [recorded, name] = [this.#recorded.get(address), host.clusterNames?.nameOf(id, address)];
+    if (recorded === undefined || name === undefined || name === recorded) return false;
+    if (!this.#refused.has(address))
+      host.warn?.(
+        `The stored address ${address} belonged to cluster "${recorded}", but now leads to ${id} of cluster "${name}". This node does not use it as a seed.`,
+        { peer: id },
+      );
+    this.#refused.add(address);
+    return true;
   }
 
   /** Looks for a node at an address. If there is none, the core tries again later. */
@@ -51,6 +77,11 @@ export class SeedContacts {
     const first = seeds.length > searchedMax ? host.random.fork("seeds").between(0, seeds.length - 1) : 0;
     for (const seed of [...seeds.slice(first), ...seeds.slice(0, first)].slice(0, searchedMax))
       void this.#searchAt(seed);
+  }
+
+  /** Whether the last attempt at each of these seeds has found only this node. */
+  leadOnlyHere(seeds: readonly string[]): boolean {
+    return seeds.length > 0 && seeds.every((seed) => this.#ownSeeds.has(seed));
   }
 
   /** Whether the search is over, and all nodes that it has found are members. */
@@ -88,11 +119,15 @@ export class SeedContacts {
     const startedAt = host.clock.now();
     try {
       const id = await host.transport.discover(address, { signal, timeoutMs });
+      if (id === host.id && this.#parts.seeds.includes(address)) this.#ownSeeds.add(address);
       if (signal.aborted || id === host.id) return false;
+      this.#ownSeeds.delete(address);
+      if (this.#isReused(id, address)) return false;
       host.transport.connect(id, address);
       found(id, host.clock.now() - startedAt);
       return false;
     } catch (error) {
+      this.#ownSeeds.delete(address);
       const { code, message } = error as Error & { readonly code?: unknown };
       if (code === "ERR_INVALID_ADDRESS" && this.#unreported.delete(address))
         host.warn?.(`A seed's address is invalid: ${message}.`);

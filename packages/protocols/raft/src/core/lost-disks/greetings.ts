@@ -5,6 +5,7 @@ import { foundersIn } from "../fingerprint.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { longestTimeout } from "../timeouts.ts";
 import { lostDiskSeenBy } from "./disk-identity.ts";
+import { isRefusedFounder } from "./refused-founder.ts";
 import {
   asksForReports,
   noteCountingVoter,
@@ -179,7 +180,7 @@ export function tryToConfirm(s: ReplicationState): void {
   const votes = new Map([s.id, ...welcomes].map((id) => [id, true]));
   // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
   const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);
-  const mayBegin = !s.options.needsAllFounders || areAllNew || s.leader !== null;
+  const mayBegin = (!s.options.needsAllFounders || areAllNew || s.leader !== null) && !isRefusedFounder(s);
   const isNew = !identity.isConfirmed && mayConfirm && mayBegin && tally(s.members, votes) === "won";
   if (!isNew && !(identity.isConfirmed && isKnownToAll)) return;
   identity.isConfirmed = true;

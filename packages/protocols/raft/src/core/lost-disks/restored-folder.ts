@@ -4,6 +4,7 @@ import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
 import { appendOwn, becomeFollower, resetProgress } from "../leadership.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { isUnconfirmed, type LogEnd, noteWentBack, type Restored } from "./disk-identity.ts";
+import { isRefusedFounder } from "./refused-founder.ts";
 
 // A folder that was restored from a backup lacks the votes and entries that its member stored after the backup, and other
 // members rely on both. So the member is not part of any quorum until one of two conditions holds:
@@ -32,7 +33,7 @@ export function mayVoteFor(
   index: number | undefined,
   term: number | undefined,
 ): boolean {
-  if (!isUnconfirmed(s)) return true;
+  if (!isUnconfirmed(s)) return !isRefusedFounder(s);
   const floor = s.identity?.copies?.restored?.floor;
   if (!floor || index === undefined || term === undefined) return false;
   return goesAsFar({ index, term }, floor);

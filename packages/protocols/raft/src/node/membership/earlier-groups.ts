@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 
 /** Members without a leader campaign at least once in this many election timeouts. */
 const silentTimeoutsMax = 6;
@@ -12,6 +12,11 @@ export const hasPeers = ({ transport }: Pick<Host, "transport">): boolean =>
 /** Peers may pause for longer than a founder listens before they reconnect, unless the founder dials them. */
 export const contactPeers = (host: Pick<Host, "id"> & { contactPeers?(): void }): void =>
   host.contactPeers?.();
+
+/** Asks the host whether a running voter refuses this node as a namesake. Undefined for a host without a cluster guard. */
+export const refusalsOf = (
+  host: Pick<Host, "id"> & { isRefusedAsNamesakeBy?(voter: NodeId): boolean },
+): ((voter: NodeId) => boolean) | undefined => host.isRefusedAsNamesakeBy?.bind(host);
 
 /**
  * Decides how long a single founder on a host with many groups listens for an earlier group of its own. Such a host begins groups

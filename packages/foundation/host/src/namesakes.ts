@@ -1,0 +1,97 @@
+import type { Clock, Host, NodeId, Transport } from "@coterie/node-kit";
+
+const rememberedMax = 1_000;
+/** The shortest time between two questions to one peer. */
+const askEveryMs = 1_000;
+
+interface Refuser {
+  address: string;
+  /** Whether the peer was running at the last contact, and took this node for a namesake. */
+  isUp: boolean;
+  /** How often the guard has found that. */
+  findings: number;
+  /** Infinity while a question is open. */
+  askAt: number;
+  isReported: boolean;
+}
+
+export interface NamesakesParts {
+  readonly id: NodeId;
+  readonly clock: Clock;
+  readonly discover: Transport["discover"];
+  readonly warn: NonNullable<Host["warn"]>;
+}
+
+/**
+ * The running peers that refuse this node as a namesake: their cluster was founded by other folders with the ids of this node's
+ * founders. No message passes between the two, so a protocol would take such a peer for a node that is down.
+ */
+export class Namesakes {
+  readonly #parts: NamesakesParts;
+  readonly #refusers: Map<NodeId, Refuser> = new Map();
+
+  constructor(parts: NamesakesParts) {
+    this.#parts = parts;
+  }
+
+  /** The guard has compared identities with the peer, and has found that this node is a namesake. */
+  found(peer: NodeId, address: string): void {
+    const refuser = this.#refuserAt(peer, address);
+    if (refuser === undefined) return;
+    refuser.isUp = true;
+    refuser.findings++;
+  }
+
+  /** The peer has refused this node. Its reason is only a text, so this node asks for its identity. */
+  refusedBy(peer: NodeId, address: string): void {
+    const refuser = this.#refuserAt(peer, address);
+    if (refuser !== undefined) this.#ask(refuser);
+  }
+
+  /** A process with this id has been admitted, so the peer has been emptied. */
+  admitted(peer: NodeId): void {
+    this.#refusers.delete(peer);
+  }
+
+  /** For a founder that would begin a group without this voter. It must call again, because each call may ask the peer again. */
+  holdsBack(voter: NodeId): boolean {
+    const refuser = this.#refusers.get(voter);
+    if (refuser === undefined) return false;
+    this.#ask(refuser);
+    const { id, warn } = this.#parts;
+    if (refuser.isUp && !refuser.isReported)
+      warn(
+        `Node ${id} begins no group while the voter ${voter} runs: ${voter} knows other folders of ${id}'s peers, and may have data that they have lost. To keep that data, stop the nodes with new folders, empty them again, and start them one at a time with voters: []. Then call addVoter for each, or recoverQuorum on ${voter} if they were a majority. To begin without the data, stop ${voter} or empty its folder.`,
+        { peer: voter },
+      );
+    refuser.isReported = refuser.isUp;
+    return refuser.isUp;
+  }
+
+  #refuserAt(peer: NodeId, address: string): Refuser | undefined {
+    if (!this.#refusers.has(peer) && this.#refusers.size < rememberedMax)
+      this.#refusers.set(peer, {
+        address,
+        isUp: false,
+        findings: 0,
+        askAt: Number.NEGATIVE_INFINITY,
+        isReported: false,
+      });
+    const refuser = this.#refusers.get(peer);
+    if (refuser?.isUp === false) refuser.address = address;
+    return refuser;
+  }
+
+  /** The guard judges the answer. If it has found nothing by the end of the question, the peer has stopped. */
+  #ask(refuser: Refuser): void {
+    const { clock, discover } = this.#parts;
+    if (clock.now() < refuser.askAt) return;
+    refuser.askAt = Number.POSITIVE_INFINITY;
+    const { findings } = refuser;
+    const ended = (): void => {
+      refuser.isUp = refuser.findings > findings;
+      refuser.askAt = clock.now() + askEveryMs;
+    };
+    discover(refuser.address).then(ended, ended);
+  }
+}
