@@ -1,5 +1,5 @@
 import { createMembership } from "@coterie/gossip";
-import { createRaft, createRaftGroups } from "@coterie/raft";
+import { createRaft, createRaftGroups, recoverQuorum } from "@coterie/raft";
 import { stateMachine } from "@coterie/state-machine";
 import { until } from "@coterie/test-support";
 import test from "ava";
@@ -99,4 +99,43 @@ test("an emptied minority that has met first returns by the steps in its refusal
   }
   await g.stop("ab");
   t.is(await g.add("d", 1, patient), 102);
+});
+
+test("founders that have settled through a group of their own still wait [slow]", async (t) => {
+  const g = await stoppedGroup(t, "abc", { usesSeeds: true });
+  await g.wipe("ab");
+  await g.boot("ab");
+  await g.meet("a", "b");
+  await g.meet("b", "a");
+  const [own] = await Promise.all(
+    [g.nodes.a, g.nodes.b].map(async ({ host, parts }) => {
+      parts.unshift(
+        await createRaft(host, { group: "own", voters: ["a", "b"], ...timing, stateMachine: counting() }),
+      );
+      return parts[0];
+    }),
+  );
+  await own.propose(1, patient);
+  await g.start("c");
+  await g.open("ab");
+  await t.throwsAsync(g.add("a", 1, beyondPatience));
+  t.regex(g.said.join("\n"), /both have decided things on their own/);
+});
+
+test("an emptied majority returns by the steps in its warning [slow]", async (t) => {
+  const g = await stoppedGroup(t, "abc");
+  await g.wipe("ab");
+  await g.startInOrder("abc");
+  await until(() => /recoverQuorum on the survivor/.test(g.said.join()));
+  await g.stop("abc");
+  await g.wipe("ab");
+  await g.boot("c");
+  await recoverQuorum(g.nodes.c.host.disk, { group: "g", id: "c", acceptLoss: true });
+  await g.open("c");
+  for (const id of "ab") {
+    await g.boot(id);
+    await g.open(id, []);
+    await g.nodes.c.counter.addVoter(id, undefined, patient);
+  }
+  t.is(await g.add("a", 1, patient), 101);
 });

@@ -56,6 +56,34 @@ for (const heir of ["s", "a"])
     );
   });
 
+test("a running node refuses a member's address if its namesake in another cluster has inherited it [slow]", async (t) => {
+  const addresses = await addressesFor(["a", "b"]);
+  const production = deployment(t, "production", addresses);
+  await production.start("ab");
+  await production.nodes.a.map.set("database", "production");
+  await until(() => production.nodes.b.map.get("database"));
+  await production.stop("a");
+  const staging = deployment(t, "staging", addresses);
+  await staging.start("a");
+  await staging.nodes.a.map.set("database", "staging");
+  await until(() => production.said.length > 0);
+  await sleep(2_000);
+  t.regex(production.said[0], /as a node of cluster production, but it now belongs to cluster staging/);
+  t.deepEqual([production.nodes.b.map.get("database"), staging.nodes.a.alive()], ["production", ["a"]]);
+});
+
+test("a bridge's stored address is used if it now leads to the node's own cluster [slow]", async (t) => {
+  const addresses = await addressesFor(["a", "b"]);
+  const g = deployment(t, "production", { ...addresses, n: addresses.b });
+  await g.start("a");
+  await g.start("b", { cluster: "bridge" });
+  await g.stored("a", "bridge");
+  await g.stop("ab");
+  await g.boot("an");
+  await g.open("an", []);
+  await t.notThrowsAsync(g.nodes.a.members.ready({ members: 2, timeoutMs: 60_000 }));
+});
+
 test("a cluster with a bridge restarts as a whole while its seeds are down [slow]", async (t) => {
   const g = deployment(t, "production", await addressesFor(["a", "b"]));
   await g.start("a");

@@ -1,11 +1,13 @@
 import { errorText } from "@coterie/node-kit";
 import type { Encounter, Greeting, NodeId } from "@coterie/transport";
 import {
+  areNamesakes,
   type ClusterIdentity,
   founderIds,
   includesMajority,
   isBound,
   isSameCluster,
+  mayHaveReplaced,
   meet,
   refusalAfterRecovery,
 } from "./cluster-identity.ts";
@@ -36,7 +38,7 @@ export interface ClusterGuardParts {
   /** Whether peers with another cluster name, or with none, are refused. Default: false. */
   readonly sameClusterOnly?: boolean | undefined;
   /** Learns the cluster name of each peer that is not refused. */
-  readonly names?: Pick<ClusterNames, "note">;
+  readonly names?: Pick<ClusterNames, "note" | "whyReused">;
   /** Learns which peers take this node for a namesake. */
   readonly namesakes?: Pick<Namesakes, "found" | "admitted">;
   /** Called when the identity has changed, to store it for the node's next start. */
@@ -87,11 +89,6 @@ export class ClusterGuard implements Greeting {
     return this.#identity;
   }
 
-  /** Whether this node has merged its mark with others that have decided nothing yet. */
-  get mayBeNamesake(): boolean {
-    return !this.#identity.settled && isBound(this.#identity);
-  }
-
   say(): Uint8Array {
     return new TextEncoder().encode(this.#introduction());
   }
@@ -121,6 +118,7 @@ export class ClusterGuard implements Greeting {
     }
     const refusal =
       this.#otherName(peer, said?.cluster) ??
+      (how === "admits" ? this.#parts.names?.whyReused(peer, address, said?.cluster) : undefined) ??
       (said && (this.#outdated(peer, said) ?? this.#foreign(peer, said, how, address)));
     if (refusal !== undefined) return refusal;
     this.#parts.names?.note(peer, address, said?.cluster, how !== "found");
@@ -222,15 +220,22 @@ export class ClusterGuard implements Greeting {
       if (how !== "found") this.#parts.namesakes?.admitted(peer);
       return undefined;
     }
-    const areNamesakes = cluster === own && verdict.same === false && verdict.areNamesakes;
-    if (areNamesakes && !this.#identity.settled) this.#parts.namesakes?.found(peer, address);
+    const identity = this.#identity;
+    if (
+      cluster === own &&
+      areNamesakes(identity, lineage) &&
+      mayHaveReplaced(identity, peer) &&
+      !((identity.recoveries ?? 0) > (lineage.recoveries ?? 0))
+    )
+      this.#parts.namesakes?.found(peer, address);
     const recovery = cluster === own ? refusalAfterRecovery(this.#identity, lineage) : undefined;
     if (recovery !== undefined) return recovery;
     const why = "why" in verdict ? verdict.why : "they have different names";
     const newer = founderIds(lineage.settled ? this.#identity : lineage);
-    const steps = areNamesakes
-      ? `if ${newer} have lost their folders and should join again, stop them all, empty their folders once more, and start them one at a time, each after the one before has connected to the cluster`
-      : `if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;
+    const steps =
+      areNamesakes(identity, lineage) !== areNamesakes(lineage, identity)
+        ? `if ${newer} have lost their folders and should join again, stop them all, empty their folders once more, and start them one at a time, each after the one before has connected to the cluster`
+        : `if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;
     // Both nodes report this text, each from its own point of view.
     return `${id} belongs to cluster ${own} of ${founderIds(this.#identity)}, and ${peer} to another, cluster ${cluster} of ${founderIds(lineage)}: ${why}. Correct the address; or, ${steps}`;
   }

@@ -30,8 +30,8 @@ export type Verdict =
   | { readonly same: true; readonly identity: ClusterIdentity }
   /** This node runs on a copied folder. Until a node of the original cluster admits it, its cluster is unknown. */
   | { readonly same: "unknown" }
-  /** The peer belongs to another cluster; `why` is the reason, as a clause. `areNamesakes`: only one side has settled. */
-  | { readonly same: false; readonly why: string; readonly areNamesakes?: true };
+  /** The peer belongs to another cluster; `why` is the reason, as a clause. */
+  | { readonly same: false; readonly why: string };
 
 const foundersMax = 16;
 /**
@@ -107,8 +107,8 @@ export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: bo
     return admitted ? same({ ...own, founders, settled, copied: false }) : { same: "unknown" };
   }
   if (own.settled && theirs.settled) return other("both have decided things on their own");
-  if ((own.settled || theirs.settled) && commonNodes(own.founders, theirs.founders) > 1)
-    return { same: false, why: "they have nodes of the same names", areNamesakes: true };
+  if (areNamesakes(own, theirs) || areNamesakes(theirs, own))
+    return other("they have nodes of the same names");
   // A node that joins a recovered cluster explains refusals in the same way.
   const recoveries = theirs.settled && theirs.recoveries && { recoveries: theirs.recoveries };
   return same({
@@ -117,6 +117,19 @@ export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: bo
     settled: own.settled || theirs.settled,
     ...recoveries,
   });
+}
+
+/**
+ * Whether this node may be one of several that have lost their folders, while the peer has the cluster's data. They can have
+ * settled through a group of their own, but then without the peer's id among their founders.
+ */
+export function mayHaveReplaced(own: ClusterIdentity, peer: NodeId): boolean {
+  return isBound(own) && !(own.settled && own.founders.some((mark) => nodeOf(mark) === peer));
+}
+
+/** Whether a settled cluster knows other marks for several of this side's founders. */
+export function areNamesakes(own: ClusterIdentity, theirs: ClusterIdentity): boolean {
+  return theirs.settled && commonNodes(own.founders, theirs.founders) > 1;
 }
 
 /** Whether the identity includes the marks of more than half of these nodes. */

@@ -38,6 +38,7 @@ import {
 } from "@coterie/transport";
 import { ChangeLog } from "./change-log.ts";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
+import { mayHaveReplaced } from "./cluster-identity.ts";
 import { ClusterNames } from "./cluster-names.ts";
 import { demandKnownFormat } from "./data-format.ts";
 import { HostOptionError, OutdatedFolderError } from "./errors.ts";
@@ -292,7 +293,7 @@ class RealHost implements Host, Closable {
     const onRefused = (refused: RefusedPeer): void => {
       if (refused.by === "there" && guard.provesOutdated(refused.reason))
         this.#stopAsOutdated(new OutdatedFolderError(directory, refused.peer));
-      if (refused.by === "there" && guard.mayBeNamesake)
+      if (refused.by === "there" && mayHaveReplaced(guard.lineage, refused.peer))
         this.#namesakes.refusedBy(refused.peer, refused.address);
       (transport?.onRefused ?? warnOfRefusal)(refused);
     };

@@ -61,7 +61,7 @@ export class Namesakes {
     const { id, warn } = this.#parts;
     if (refuser.isUp && !refuser.isReported)
       warn(
-        `Node ${id} begins no group while the voter ${voter} runs: ${voter} knows other folders of ${id}'s peers, and may have data that they have lost. To keep that data, stop the nodes with new folders, empty them again, and start them one at a time with voters: []. Then call addVoter for each, or recoverQuorum on ${voter} if they were a majority. To begin without the data, stop ${voter} or empty its folder.`,
+        `Node ${id} begins no group while the voter ${voter} runs: ${voter} knows other folders of ${id}'s peers, and may have data that they have lost. To keep that data, stop the nodes with new folders, and empty them again. If they were a majority, call recoverQuorum on the survivor with the latest log, which a dry run on each shows. Then start them one at a time with voters: [], and call addVoter for each. To begin without the data, stop ${voter} or empty its folder.`,
         { peer: voter },
       );
     refuser.isReported = refuser.isUp;

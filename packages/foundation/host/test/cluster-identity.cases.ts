@@ -44,16 +44,8 @@ test("a single node that joins a settled cluster is not one of its founders", (t
 test("a settled cluster refuses nodes of another one that have the names of its own, but not a node with a new disk", (t) => {
   const cluster = settled(fresh("a"), "a/1", "b/2", "c/3");
   const others = { ...fresh("a"), founders: ["a/7", "b/8"] };
-  t.deepEqual(meet(cluster, others, false), {
-    same: false,
-    why: "they have nodes of the same names",
-    areNamesakes: true,
-  });
-  t.deepEqual(meet(others, cluster, false), {
-    same: false,
-    why: "they have nodes of the same names",
-    areNamesakes: true,
-  });
+  t.deepEqual(meet(cluster, others, false), { same: false, why: "they have nodes of the same names" });
+  t.deepEqual(meet(others, cluster, false), { same: false, why: "they have nodes of the same names" });
   t.true(meet(cluster, { ...fresh("a"), founders: ["a/7", "d/8"] }, false).same);
   t.true(meet({ ...cluster, settled: false }, others, false).same);
   t.deepEqual(meet(cluster, settled(fresh("x"), "x/1"), false), {

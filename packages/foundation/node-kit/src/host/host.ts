@@ -63,6 +63,7 @@ export interface Host extends AsyncDisposable {
    * @internal
    */
   readonly clusterNames?: {
+    readonly own: string;
     /** The name that the peer last gave at this address. Undefined if it has given none there since this host's start. */
     nameOf(peer: NodeId, address: string): string | undefined;
     /** Call this when `part` takes data from a peer. It warns, once for each name, if the peer's name is not this host's. */

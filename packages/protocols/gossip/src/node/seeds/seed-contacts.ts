@@ -52,7 +52,8 @@ export class SeedContacts {
   #isReused(id: NodeId, address: string): boolean {
     const { host } = this.#parts;
     const [recorded, name] = [this.#recorded.get(address), host.clusterNames?.nameOf(id, address)];
-    if (recorded === undefined || name === undefined || name === recorded) return false;
+    if (recorded === undefined || name === undefined || name === recorded || name === host.clusterNames?.own)
+      return false;
     if (!this.#refused.has(address))
       host.warn?.(
         `The stored address ${address} belonged to cluster "${recorded}", but now leads to ${id} of cluster "${name}". This node does not use it as a seed.`,
