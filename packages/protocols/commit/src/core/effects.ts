@@ -49,7 +49,12 @@ export type OwnEffect =
       readonly operations: number;
     }
   /** A participant asks for an outcome, but this node has lost the log that contained it. */
-  | { readonly type: "unanswerable"; readonly transaction: TransactionId; readonly site: Site }
+  | {
+      readonly type: "unanswerable";
+      readonly transaction: TransactionId;
+      readonly site: Site;
+      readonly isForced?: true;
+    }
   | { readonly type: "task"; readonly name: string; readonly task: Task }
   /** A node asks the replicated log to decide, through this member of the log. Pass the result to `answered`. */
   | {
@@ -61,12 +66,13 @@ export type OwnEffect =
     }
   /** An operator's decision is durable: call `forced`. */
   | { readonly type: "forced"; readonly name: string; readonly transaction: TransactionId }
-  /** An operator's decision differs from the coordinator's. */
+  /** An operator's decision differs from the coordinator's (`isForced`), or a participant has lost prepared changes. */
   | {
       readonly type: "damage";
       readonly name: string;
       readonly transaction: TransactionId;
       readonly commit: boolean;
+      readonly isForced?: true;
     };
 
 export type CommitEffect = Effect<Message, LogRecord, OwnEffect>;
@@ -80,6 +86,11 @@ export function sendTo(
   kind: MessageKind,
   participant: string = "",
   unsure: boolean = false,
+  forced: boolean = false,
 ): CommitEffect {
-  return { type: "send", to, message: { transaction, participant, kind, ...(unsure && { unsure }) } };
+  return {
+    type: "send",
+    to,
+    message: { transaction, participant, kind, ...(unsure && { unsure }), ...(forced && { forced }) },
+  };
 }

@@ -15,6 +15,7 @@ export const commitDescription: MetricsDescription = {
     three_phase_total: "Transactions that ran three-phase commit.",
     paxos_total: "Transactions that ran Paxos Commit.",
     replicated_total: "Transactions whose decision went to the replicated log.",
+    damage_total: "Wrong manual decisions and lost prepared transactions at this node's participants.",
   },
 };
 

@@ -78,6 +78,8 @@ export class CoordinatorNode implements Coordinator {
   readonly #doubts: DoubtReports;
   /** Transactions of this node's participants that only an operator can end. */
   readonly #unanswerable: Set<TransactionId> = new Set();
+  /** Calls of `decide` that wait for their participant. */
+  readonly #deciding: Set<Pick<InDoubt, "participant" | "transaction"> & { resolve(): void }> = new Set();
   #closing: Promise<void> | undefined;
   #hasStopped = false;
   /** Set while closing waits for transactions. */
@@ -119,6 +121,7 @@ export class CoordinatorNode implements Coordinator {
       trouble: (participant, transaction, error) => {
         if (transaction !== undefined && core.participants.isConfirming(participant, transaction))
           this.#doubts.unconfirmed(transaction, participant, error);
+        this.#resolveDecide(participant, transaction);
         this.#events.emit("trouble", { participant, transaction, error });
       },
     });
@@ -144,7 +147,10 @@ export class CoordinatorNode implements Coordinator {
         more: (add) =>
           add(
             oldestDoubtMetric,
-            this.inDoubt().reduce((ms, { forMs }) => Math.max(ms, Math.round(forMs)), 0) / 1_000,
+            [...core.participants.inDoubt(true)].reduce(
+              (ms, { since }) => Math.max(ms, Math.round(host.clock.now() - since)),
+              0,
+            ) / 1_000,
           ),
       },
       stopped: (error) => this.#stop(error),
@@ -318,6 +324,9 @@ export class CoordinatorNode implements Coordinator {
       case "forced":
         return this.#core.participants.forced(effect.name, effect.transaction);
       case "damage":
+        this.#totals.count("damage");
+        // The task runner has warned of lost changes.
+        if (effect.isForced) this.#doubts.contradicted(effect.transaction, effect.name, effect.commit);
         return this.#events.emit("damage", {
           participant: effect.name,
           transaction: effect.transaction,
@@ -325,7 +334,7 @@ export class CoordinatorNode implements Coordinator {
         });
       case "unanswerable":
         if (effect.site.node === this.id) this.#unanswerable.add(effect.transaction);
-        this.#doubts.lost(effect.transaction, effect.site.node);
+        if (!effect.isForced) this.#doubts.lost(effect.transaction, effect.site.node);
         return this.#events.emit("unanswerable", {
           transaction: effect.transaction,
           participant: effect.site,
@@ -337,6 +346,7 @@ export class CoordinatorNode implements Coordinator {
   step(transaction: TransactionId, state: StepState, participant?: string): void {
     if (state === "prepared") this.#doubts.watch();
     if (state === "forcing") this.#unanswerable.delete(transaction);
+    if (state === "forced") this.#resolveDecide(participant, transaction);
     if (participant !== undefined && released.has(state))
       this.#operations.admission.leave(transaction, participant);
     this.#changed?.();
@@ -384,11 +394,29 @@ export class CoordinatorNode implements Coordinator {
   ): Promise<void> {
     if (decision !== "commit" && decision !== "abort")
       throw new OptionError(`The decision must be commit or abort, not ${String(decision)}.`);
-    if (!this.#core.participants.force(participant, transaction, decision === "commit"))
+    const { participants } = this.#core;
+    const commit = decision === "commit";
+    if (
+      !participants.force(participant, transaction, commit) &&
+      !participants.hasDecision(participant, transaction, commit)
+    )
       throw new OptionError(
-        `${participant} is not in doubt about ${transaction}. Call inDoubt() for the transactions that are.`,
+        `${participant} is not in doubt about ${transaction}. Call inDoubt() for the transactions that are, and skip those with forcedTo.`,
       );
     this.#driver.touch();
+    if (this.#hasStopped || !participants.isForcing(participant, transaction)) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const call = { participant, transaction, resolve };
+    const cancel = this.#host.clock.wake(this.#host.clock.now() + decideMs, resolve);
+    this.#deciding.add(call);
+    await promise;
+    this.#deciding.delete(call);
+    cancel();
+  }
+
+  #resolveDecide(participant: string | undefined, transaction: TransactionId | undefined): void {
+    for (const call of this.#deciding)
+      if (call.participant === participant && call.transaction === transaction) call.resolve();
   }
 
   async addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void> {
@@ -411,7 +439,7 @@ export class CoordinatorNode implements Coordinator {
     return {
       open: this.#core.coordinator.size,
       undelivered: this.#core.coordinator.undelivered,
-      in_doubt: this.inDoubt().length,
+      in_doubt: [...this.#core.participants.inDoubt(true)].length,
       ...this.#totals.metrics,
     };
   }
@@ -419,6 +447,7 @@ export class CoordinatorNode implements Coordinator {
   #stop(error: StoppedError): void {
     this.#hasStopped = true;
     this.#changed?.();
+    for (const call of this.#deciding) call.resolve();
     this.#doubts.stop();
     this.#retries.stop();
     this.#tasks.stop();
@@ -487,6 +516,8 @@ export class CoordinatorNode implements Coordinator {
 /** The longest time that closing waits for participants and decisions. */
 const closeMs = 10_000;
 const closeCheckMs = 50;
+/** The longest time that `decide` waits for its participant. */
+const decideMs = 10_000;
 
 /** The states in which a transaction no longer has a connection at a participant. */
 const released: ReadonlySet<StepState> = new Set(["committed", "aborted", "read-only", "forced"]);

@@ -51,11 +51,15 @@ export interface Coordinator extends AsyncDisposable {
     work: (transaction: Transaction) => Result | Promise<Result>,
     options?: TransactionOptions,
   ): Promise<Outcome<Result>>;
-  /** In-doubt transactions: participants of this node have prepared them and wait for the decision. */
+  /**
+   * In-doubt transactions: participants of this node have prepared them and wait for the decision. After `decide`, an item has
+   * `forcedTo`, and stays until the coordinator's decision arrives.
+   */
   inDoubt(): readonly (InDoubt & { readonly forMs: number })[];
   /**
    * Decides an in-doubt transaction for one participant of this node. If the coordinator's decision turns out to differ, the
-   * event `damage` is emitted. Throws `OptionError` if the participant is not in doubt.
+   * event `damage` is emitted. Resolves once the locks are released, or earlier if the participant fails or takes 10 seconds;
+   * the node then keeps trying. Throws `OptionError` if the participant is not in doubt, unless it already has this decision.
    */
   decide(inDoubt: Pick<InDoubt, "participant" | "transaction">, decision: "commit" | "abort"): Promise<void>;
   /**

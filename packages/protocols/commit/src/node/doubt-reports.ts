@@ -52,6 +52,14 @@ export class DoubtReports {
     );
   }
 
+  /** Called when the coordinator's decision contradicts the operator's. */
+  contradicted(transaction: string, participant: string, commit: boolean): void {
+    const [real, manual] = commit ? ["committed", "aborted"] : ["aborted", "committed"];
+    this.#host.warn?.(
+      `Transaction ${transaction} was ${real}, but a manual decision has ${manual} it at ${participant}. Repair the data of ${participant}.`,
+    );
+  }
+
   /** Called when a participant rejects a commit of which the node has no record. */
   unconfirmed(transaction: string, participant: string, error: unknown): void {
     const now = this.#host.clock.now();
@@ -80,5 +88,5 @@ export function warnOfRemoved(host: Host, names: readonly string[], unconfirmed:
 }
 
 export function byHand(node: string): string {
-  return `check the outcome at the other participants, and call coordinator.decide(doubt, "commit" or "abort") for each item of coordinator.inDoubt() on node ${node}.`;
+  return `check the outcome at the other participants, and call coordinator.decide(doubt, "commit" or "abort") for each item of coordinator.inDoubt() without forcedTo on node ${node}.`;
 }

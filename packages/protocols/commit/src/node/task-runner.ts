@@ -1,4 +1,4 @@
-import { type Host, isError } from "@coterie/host";
+import { errorText, type Host, isError } from "@coterie/host";
 import type { Task } from "../core/effects.ts";
 import type { ParticipantsCore } from "../core/two-phase/participants-core.ts";
 import { LostError } from "../errors.ts";
@@ -30,11 +30,20 @@ export function isConflict(error: unknown): boolean {
   return conflicts.has(remoteCode ?? code);
 }
 
+/** Time after which a failing task causes a warning. A server's restart is usually quicker. */
+const lastingMs = 10_000;
+const repeatMs = 600_000;
+/** So soon after a failure, `recover` of a database resolves without asking its server. */
+const searchPauseMs = 2_000;
+
 /** Carries out the core's tasks at this node's participants, one at a time for each transaction. */
 export class TaskRunner {
   readonly #parts: TaskRunnerParts;
   readonly #underWay: Set<string> = new Set();
   readonly lastErrors: Map<string, unknown> = new Map();
+  /** The times of the first and the latest failure of each task that has not succeeded since. */
+  readonly #failing: Map<string, { readonly first: number; readonly latest: number }> = new Map();
+  readonly #warnedAt: Map<string, number> = new Map();
   /** Whether the node has stopped. Later results are ignored. */
   #stopped = false;
 
@@ -52,7 +61,14 @@ export class TaskRunner {
     let report = (): void => {};
     try {
       report = await this.#do(this.#parts.participants.get(name)!, name, task);
+      const failing = this.#failing.get(key);
+      if (
+        failing &&
+        (task.type !== "recover" || this.#parts.host.clock.now() > failing.latest + searchPauseMs)
+      )
+        this.#failing.delete(key);
     } catch (error) {
+      if (!this.#stopped) this.#warnIfLasting(key, name, task, error);
       this.lastErrors.set(name, error);
       if (task.type === "commit") report = () => this.#parts.core.failed(name, task.transaction);
       if (!this.#stopped) this.#parts.trouble(name, transaction, error);
@@ -63,6 +79,22 @@ export class TaskRunner {
     this.#parts.host.reach(`commit:${task.type}-done`);
     report();
     this.#parts.touch();
+  }
+
+  #warnIfLasting(key: string, name: string, task: Task, error: unknown): void {
+    const { host, core } = this.#parts;
+    const now = host.clock.now();
+    const first = this.#failing.get(key)?.first ?? now;
+    this.#failing.set(key, { first, latest: now });
+    if (now < first + lastingMs || now < (this.#warnedAt.get(name) ?? -repeatMs) + repeatMs) return;
+    // `trouble` warns of these at once.
+    if (task.type === "commit" && core.isConfirming(name, task.transaction)) return;
+    this.#warnedAt.set(name, now);
+    const what =
+      task.type === "recover" ? "list its prepared transactions" : `${task.type} ${task.transaction}`;
+    host.warn?.(
+      `${name} has failed to ${what} for ${Math.round((now - first) / 1_000)} s, so locks may still be held. The node keeps trying. Cause: ${errorText(error)}`,
+    );
   }
 
   /** Returns a function that reports the result to the core. */

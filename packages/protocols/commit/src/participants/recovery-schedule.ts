@@ -65,6 +65,11 @@ export class RecoverySchedule {
     this.#searchWithin(intervalMsMin);
   }
 
+  /** Called when a search has reached a replica, which may not have received all of the primary's transactions. */
+  sawReplica(): void {
+    this.#searchWithin(intervalMsInUse);
+  }
+
   began(): void {
     this.#searchWithin(intervalMsInUse);
   }

@@ -217,8 +217,11 @@ test("MySQL: old versions are refused, risky settings warn, and a connection who
   };
   for (const version of ["5.7.6", "5.6.51-log", "10.5.1-MariaDB", "10.4.34-MariaDB"])
     t.is(await outcomeOf([version, 1, 0, 0]), "OptionError");
-  for (const version of ["5.7.7", "8.0.0", "10.5.2-MariaDB"])
+  for (const version of ["8.0.30", "8.4.0-log", "10.5.2-MariaDB"])
     t.is(await outcomeOf([version, 1, 1, 1]), "0 1");
+  // These lose prepared transactions only with a binary log.
+  for (const version of ["5.7.7", "5.7.44-log", "8.0.0", "8.0.29-21"])
+    t.deepEqual([await outcomeOf([version, 1, 1, 1]), await outcomeOf([version, 1, 0, 1])], ["1 1", "0 1"]);
   t.deepEqual([await outcomeOf(["8.4.0", 1, 1, 0]), await outcomeOf(["8.4.0", 1, 0, 0], 0)], ["1 1", "0 0"]);
 });
 

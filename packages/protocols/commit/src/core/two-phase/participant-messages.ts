@@ -23,11 +23,17 @@ export class ParticipantMessages {
     this.#emit = emit;
   }
 
-  vote({ name, transaction, recovered, peers }: Branch, now: number): void {
+  vote({ name, transaction, recovered, peers, phase }: Branch, now: number): void {
     const members = this.#arbiters.membersOf(transaction);
     if (arbiterOf(transaction) !== "acceptors") {
       const unsure = recovered && predatesLog(this.#age, transaction);
-      return this.sendToCoordinator(name, transaction, { $case: "yes", value: members.length === 0 }, unsure);
+      return this.sendToCoordinator(
+        name,
+        transaction,
+        { $case: "yes", value: members.length === 0 },
+        unsure,
+        phase === "forced",
+      );
     }
     // After a crash, the participant may not know all other participants whose votes the acceptors must wait for.
     if (recovered) return this.#arbiters.terminate(transaction, members, now);
@@ -73,9 +79,10 @@ export class ParticipantMessages {
     transaction: TransactionId,
     kind: MessageKind,
     unsure: boolean = false,
+    forced: boolean = false,
   ): void {
     const coordinator = originOf(transaction)?.node;
-    if (coordinator !== undefined) this.#emit(sendTo(coordinator, transaction, kind, name, unsure));
+    if (coordinator !== undefined) this.#emit(sendTo(coordinator, transaction, kind, name, unsure, forced));
   }
 
   send(to: NodeId, participant: string, transaction: TransactionId, kind: MessageKind): void {

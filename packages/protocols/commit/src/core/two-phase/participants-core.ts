@@ -76,9 +76,10 @@ export class ParticipantsCore {
     return this.#options.names.includes(name) && !this.#recovering.has(name);
   }
 
-  *inDoubt(): Iterable<InDoubt> {
+  /** `lockedOnly` leaves out the transactions whose participant has carried out an operator's decision. */
+  *inDoubt(lockedOnly: boolean = false): Iterable<InDoubt> {
     for (const { transaction, name, phase, preparedAt, forcedTo } of this.#branches.values())
-      if (phase === "prepared" || phase === "forcing" || phase === "forced")
+      if (phase === "prepared" || phase === "forcing" || (phase === "forced" && !lockedOnly))
         yield {
           transaction,
           participant: name,
@@ -276,7 +277,13 @@ export class ParticipantsCore {
     const first = this.#recovering.delete(name);
     if (!first && !this.#options.shared.has(name)) return;
     for (const { transaction, participants } of prepared) {
-      if (this.#branches.has(keyOf(name, transaction))) continue;
+      const known = this.#branchOf(name, transaction);
+      // A failover has taken back the operator's decision.
+      if (known?.phase === "forced") {
+        this.#enter(known, "forcing");
+        this.forced(name, transaction);
+      }
+      if (known !== undefined) continue;
       const branch = this.#begin(name, transaction, now);
       this.#enter(branch, "prepared");
       branch.recovered = true;
@@ -351,6 +358,20 @@ export class ParticipantsCore {
 
   // --- Operators -----------------------------------------------------------------------------------------------------
 
+  /** Returns whether a transaction that is no longer undecided has this decision: the operator's, or else the coordinator's. */
+  hasDecision(name: string, transaction: TransactionId, commit: boolean): boolean {
+    const branch = this.#branchOf(name, transaction);
+    if (branch?.forcedTo !== undefined) return branch.forcedTo === commit;
+    const state = branch?.phase ?? this.#outcomes.get(keyOf(name, transaction));
+    return commit
+      ? state === "committing" || state === "committed"
+      : state === "aborting" || state === "aborted";
+  }
+
+  isForcing(name: string, transaction: TransactionId): boolean {
+    return this.#branchOf(name, transaction)?.phase === "forcing";
+  }
+
   /** Applies an operator's decision to an in-doubt transaction. Returns false if it is not in doubt. */
   force(name: string, transaction: TransactionId, commit: boolean): boolean {
     const branch = this.#branchOf(name, transaction);
@@ -380,7 +401,7 @@ export class ParticipantsCore {
     this.#setOutcome(name, transaction, commit ? "committed" : "aborted");
     const value: Heuristic = { transaction, participant: name, commit: forcedTo === true };
     this.#emit({ type: "persist", records: [{ kind: { $case: "settled", value } }], whenDurable: [] });
-    if (damage) this.#emit({ type: "damage", name, transaction, commit });
+    if (damage) this.#emit({ type: "damage", name, transaction, commit, isForced: true });
     if (commit) this.#messages.done(name, transaction, damage);
   }
 

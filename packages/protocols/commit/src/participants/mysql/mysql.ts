@@ -15,7 +15,7 @@ import type { MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { mysqlView } from "./mysql-view.ts";
 import { XaBranch } from "./xa-branch.ts";
-import { XaServer } from "./xa-server.ts";
+import { isReplica, XaServer } from "./xa-server.ts";
 import { databasePrefixOf, namesOf, prefixOf, sessionLock } from "./xid.ts";
 
 export interface MysqlOptions {
@@ -31,6 +31,9 @@ const table: OptionTable<MysqlOptions> = {
   name: { is: [isNodeId, "be 1 to 64 characters of [A-Za-z0-9._-]"] },
   pool: { is: [(pool) => typeof (pool as MysqlPool)?.getConnection === "function", "be a Pool of mysql2"] },
 };
+
+/** A server can become a replica while a transaction is prepared. Asking costs a round trip, so a quick decision does not ask. */
+const switchoverMsMin = 250;
 
 /** Makes a MySQL or MariaDB database a participant. The server stores prepared transactions (`XA PREPARE`). */
 export function mysql(options: MysqlOptions): Participant<MysqlSession> {
@@ -76,7 +79,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
     const server = this.#server;
     return this.#schedule.search(async (isFirst) => {
       const prefix = await this.#ownPrefix();
-      const names = await server.prepared();
+      const names = await server.prepared(() => this.#schedule!.sawReplica());
       if (isFirst) for (const warning of await server.inspect()) host.warn?.(warning);
       const others = names.filter(
         (name) => !name.startsWith(prefix) && !name.startsWith(this.#earlierPrefix),
@@ -159,6 +162,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
     branch.hasEnded = true;
     await server.within(branch.run(`XA END ${xid}`));
     const last = isReadOnly ? `XA COMMIT ${xid} ONE PHASE` : `XA PREPARE ${xid}`;
+    if (!isReadOnly) branch.preparedAt = this.#host!.clock.now();
     await server.whileBusy(branch.run(last), () => server.isBusy(branch.names));
     if (!isReadOnly) return "yes";
     await this.#release(id, branch);
@@ -182,7 +186,8 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
     branch?.close();
     if (branch === undefined || branch.hasSession) {
       this.#schedule!.searchSoon();
-      await this.#server!.finish(namesOf(await this.#ownPrefix(), id), verb);
+      if (branch !== undefined && branch.preparedAt === undefined) await this.#server!.end(branch.names);
+      else await this.#server!.finish(namesOf(await this.#ownPrefix(), id), verb);
       if (branch === undefined) await this.#server!.finish(namesOf(this.#earlierPrefix, id), verb);
     }
     this.#forget(id);
@@ -191,7 +196,10 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
   async #finishOnOwnConnection(branch: XaBranch, verb: "COMMIT" | "ROLLBACK"): Promise<boolean> {
     const server = this.#server!;
     const { xid } = branch.names;
+    const now = this.#host!.clock.now();
     try {
+      const hasWaited = now - (branch.preparedAt ?? now) >= switchoverMsMin;
+      if (hasWaited && (await isReplica((sql) => server.within(branch.run(sql))))) return false;
       // XA END fails after a deadlock, but XA ROLLBACK is still needed.
       if (!branch.hasEnded) await server.within(branch.run(`XA END ${xid}`).catch(ignore));
       await server.whileBusy(branch.run(`XA ${verb} ${xid}`), () => server.isBusy(branch.names));

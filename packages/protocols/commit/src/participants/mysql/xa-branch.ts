@@ -22,6 +22,8 @@ export class XaBranch {
   failure: unknown;
   /** Whether XA END was sent. */
   hasEnded = false;
+  /** When XA PREPARE was sent. */
+  preparedAt: number | undefined;
   #latest: Promise<unknown> | undefined;
   readonly #pool: ConnectionQueue<MysqlConnection>;
   readonly #claim: Claim;

@@ -20,7 +20,7 @@ export class XaServer extends DatabaseServer {
   }
 
   /** Closes the connection after any failure, so that the next attempt gets another connection. */
-  async #connected<Result>(act: (ask: Ask) => Promise<Result>): Promise<Result> {
+  async #connected<Result>(act: (ask: Ask, discard: () => void) => Promise<Result>): Promise<Result> {
     const connection = await this.within(this.#pool.first(), connectMs, (late) =>
       this.#pool.giveBack(late, true),
     );
@@ -30,8 +30,9 @@ export class XaServer extends DatabaseServer {
       // Without autocommit, the server does not let a session end the transactions of other sessions.
       const hasAutocommit = (await ask("SELECT @@autocommit + 0"))[0]![0] === "1";
       if (!hasAutocommit) await ask("SET autocommit = 1");
-      const result = await act(ask);
-      isReusable = hasAutocommit;
+      let isDiscarded = false;
+      const result = await act(ask, () => (isDiscarded = true));
+      isReusable = hasAutocommit && !isDiscarded;
       return result;
     } finally {
       if (!isReusable) connection.destroy();
@@ -59,6 +60,11 @@ export class XaServer extends DatabaseServer {
         warnings.push(
           `${name} can lose its part of a committed transaction in a power failure. Set innodb_flush_log_at_trx_commit = 1 and sync_binlog = 1 on the server.`,
         );
+      // See "Restrictions on XA Transactions" in MySQL's manual, and its bug 98709. MariaDB's numbers are all higher.
+      if (hasBinlog === "1" && numberOf(version!) < 8_000_030)
+        warnings.push(
+          `${name} runs ${version} with a binary log, so it can lose its part of a committed transaction in a crash. Use MySQL 8.0.30 or newer.`,
+        );
       const tables = await ask(
         `SELECT table_name FROM information_schema.tables JOIN information_schema.engines USING (engine)
          WHERE table_schema = DATABASE() AND xa = 'NO' ORDER BY 1 LIMIT 10`,
@@ -71,9 +77,15 @@ export class XaServer extends DatabaseServer {
     });
   }
 
-  /** Returns the XA ids of this package's prepared transactions. */
-  prepared(): Promise<string[]> {
-    return this.#connected(listPrepared);
+  /** Returns the XA ids of this package's prepared transactions. A replica's list may lag, so its connection is closed. */
+  prepared(onReplica?: () => void): Promise<string[]> {
+    return this.#connected(async (ask, discard) => {
+      if (await isReplica(ask)) {
+        discard();
+        onReplica?.();
+      }
+      return listPrepared(ask);
+    });
   }
 
   /** Returns the pool's default database; empty if it has none. */
@@ -94,10 +106,19 @@ export class XaServer extends DatabaseServer {
     return this.#connected(async (ask) => (await ask(sql)).length > 0).catch(() => false);
   }
 
+  /** Ends the session of a transaction that was never prepared, which rolls it back. */
+  end(names: Names): Promise<void> {
+    return this.#connected((ask) => this.#endSession(ask, names));
+  }
+
   /** Ends the transaction's session, and then the transaction if it is prepared. Idempotent. */
   finish(names: Names, verb: "COMMIT" | "ROLLBACK"): Promise<void> {
     return this.#connected(async (ask) => {
       await this.#endSession(ask, names);
+      if (await isReplica(ask))
+        throw new Error(
+          `${this.#name} is read-only. The ${verb.toLowerCase()} will be retried until the pool reaches the primary.`,
+        );
       try {
         await ask(`XA ${verb} ${names.xid}`);
       } catch (error) {
@@ -106,11 +127,6 @@ export class XaServer extends DatabaseServer {
         if (errorNumberOf(error) !== errors.unknownXid) throw error;
         // The server also reports an unknown id while another session still owns the transaction.
         if ((await listPrepared(ask)).includes(names.name)) throw this.#stillConnected();
-        // A replica may not have received the transaction yet.
-        if (verb === "COMMIT" && !/^(?:0|OFF)$/.test((await ask("SELECT @@read_only"))[0]![0]!))
-          throw new Error(
-            `${this.#name} is read-only. The commit will be retried until the pool reaches the primary.`,
-          );
       }
     });
   }
@@ -135,6 +151,11 @@ export class XaServer extends DatabaseServer {
   }
 }
 
+/** A replica accepts XA COMMIT and XA ROLLBACK. The primary then keeps its locks, and its own statement stops the replication. */
+export async function isReplica(ask: Ask): Promise<boolean> {
+  return !/^(?:0|OFF)$/.test((await ask("SELECT @@read_only"))[0]![0]!);
+}
+
 async function listPrepared(ask: Ask): Promise<string[]> {
   const rows = await ask("XA RECOVER").catch((cause: unknown) => {
     // MySQL reports the missing privilege as a fatal error, and advises checking the data.
@@ -148,6 +169,10 @@ async function listPrepared(ask: Ask): Promise<string[]> {
 }
 
 function keepsPrepared(version: string): boolean {
+  return numberOf(version) >= (/MariaDB/i.test(version) ? 10_005_002 : 5_007_007);
+}
+
+function numberOf(version: string): number {
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
-  return major * 1e6 + minor * 1e3 + patch >= (/MariaDB/i.test(version) ? 10_005_002 : 5_007_007);
+  return major * 1e6 + minor * 1e3 + patch;
 }
