@@ -28,6 +28,7 @@ export {
   type QueryAnswer,
   type QueryResult,
 } from "./participants/postgres/postgres-session.ts";
+export { asPrismaAdapter, type PrismaAdapter } from "./participants/prisma/as-prisma-adapter.ts";
 export * from "./participants/replicated/replicated-key-values.ts";
 export { type SqliteOptions, sqlite } from "./participants/sqlite/sqlite.ts";
 export type { SqliteDatabase, SqliteStatement } from "./participants/sqlite/sqlite-database.ts";
