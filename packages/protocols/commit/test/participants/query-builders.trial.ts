@@ -10,8 +10,8 @@ import { needs } from "@coterie/test-support";
 import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
 import test from "ava";
 import knex from "knex";
-import type { Pool as MysqlPool } from "mysql2/promise";
-import type { Pool } from "pg";
+import { createPool, type Pool as MysqlPool } from "mysql2/promise";
+import { Pool } from "pg";
 import {
   asMysqlPool,
   asPgPool,
@@ -287,6 +287,26 @@ onServers("functions and classes work on this node, and abort on another", async
   t.like(await send("local"), { result: { rows: [{ url: "a:b" }] } });
   t.regex((await send("remote")).error.message, /URL/);
 });
+
+for (const dialect of dialects)
+  onServers(
+    `${dialect}: a library that takes the pool for settings fails, and aborts everything`,
+    async (t) => {
+      const update = "UPDATE account SET money = 0";
+      const address = dialect === "pg" ? { connectionString: urls.WEST_URL } : { uri: urls.EAST_URL };
+      for (const act of [
+        (settings) => (dialect === "pg" ? new Pool(settings) : createPool(settings)).query(update),
+        (connection) => knex({ client: dialect, connection, log: { warn() {} } }).raw(update),
+      ]) {
+        const outcome = await run(async (tx) => {
+          const settings = { ...poolOf(tx, dialect, "local"), ...address };
+          await t.throwsAsync(async () => act(settings), { message: /for connection settings/ });
+        });
+        t.like(outcome, { status: "aborted", reason: "refused" });
+        t.deepEqual(await totals(), [100, 100]);
+      }
+    },
+  );
 
 onServers("a pool, a participant or the other kind of session is refused", (t) => {
   for (const wrong of [undefined, pools.pg, participants()[0], mysqlSession(async () => {})])

@@ -9,6 +9,7 @@ import {
   refuse,
   sendDriverQuery,
 } from "../driver-query.ts";
+import { notSettings } from "../not-settings.ts";
 import type { Perform } from "../participant.ts";
 import type { MysqlCallbackPool } from "./mysql-pool.ts";
 import { type MysqlSession, PerformingMysqlSession } from "./mysql-session.ts";
@@ -50,6 +51,7 @@ export function asMysqlPool<Pool extends object = MysqlCallbackPool>(session: My
     destroy: () => void refuse(perform, abandoned),
   };
   return {
+    ...notSettings(perform),
     query,
     getConnection: (callback: Callback) => callback(null, checkouts.take(connection)),
     end: (callback?: Callback) => callback?.(null),
