@@ -18,7 +18,9 @@ export type TableOptions = Pick<
 /** The setting that the suites draw for `keepDeletedMs`. A saved plan is JSON, which has no `Infinity`. */
 export const tombstoneSettings = { tombstones: ["by age", "for room"] } as const;
 
-export function tombstoneOptions({ tombstones }: Readonly<Record<string, unknown>>): TableOptions {
+export function tombstoneOptions({
+  tombstones,
+}: Readonly<Record<string, unknown>>): Pick<TableOptions, "keepDeletedMs"> {
   return tombstones === "for room" ? { keepDeletedMs: Number.POSITIVE_INFINITY } : {};
 }
 

@@ -24,6 +24,8 @@ export class TooFewHoldersError extends TimeoutError {
       readonly needed: number;
       /** This node's seeds, if it has any. */
       readonly seeds?: readonly string[] | undefined;
+      /** Whether all seeds lead to this node itself, and it has asked no other node. */
+      readonly foundOnlyItself?: boolean | undefined;
       /** Former members that may hold values, if the table waits for such nodes. */
       readonly absent?: readonly NodeId[] | undefined;
       /** Whether a write was not sent, because the links to the replicas are overloaded. */
@@ -38,12 +40,16 @@ export class TooFewHoldersError extends TimeoutError {
       asked.length === 0 && seeds.length > 0
         ? `No other node was found ${time} through the seeds ${seeds.join(", ")}. Check that one of them is up.`
         : `${answered.length} holders answered ${time}, but ${needed} are needed (asked: ${asked.join(", ") || "none"}). Check that the members are up and connected.`;
+    const itself =
+      about.foundOnlyItself &&
+      seeds.length > 0 &&
+      `No other node was found ${time}, because the seeds ${seeds.join(", ")} lead only to this node itself. Add another node's address to seeds, or start a node that has this one as its seed. To begin a new table with one node, pass seeds: [] and use a new folder.`;
     const overload = `The links to the key's holders are too busy to carry this write ${time}, so it was not sent. Write less at a time, or raise timeoutMs.`;
     const names = absent?.length ? ` Former members may have the key: ${absent.join(", ")}.` : "";
     const loss = absent
       ? `${names} If holders are lost permanently, call acceptLoss() on one node to continue without their values.`
       : "";
-    super(about.isOverloaded ? overload : what + loss, { mayCommit });
+    super(about.isOverloaded ? overload : (itself || what) + loss, { mayCommit });
     this.asked = asked;
     this.answered = answered;
   }

@@ -9,6 +9,7 @@ import "./identifiers.cases.ts";
 import "./kademlia/kademlia-parts.cases.ts";
 import "./multicast/multicast.cases.ts";
 import "./node/overlay-nodes.cases.ts";
+import "./rebalancing/handover.cases.ts";
 import "./rebalancing/rebalancing.cases.ts";
 import "./storage/kept-tombstones.cases.ts";
 import "./storage/replica-limits.cases.ts";

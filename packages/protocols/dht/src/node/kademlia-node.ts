@@ -28,9 +28,11 @@ export async function createKademlia<Value = unknown>(
   const { address } = host.transport;
   const seeds = settings.seeds.filter((seed) => seed !== address);
   const core = new KademliaCore({ ...settings, ...forCore, address, isFirst: seeds.length === 0 });
-  const node = new TableNode<Value, KademliaMessage>(host, { settings, journal, core, channel, seeds });
+  const ownSeeds = new Set<string>();
+  const parts = { settings, journal, core, channel, seeds, ownSeeds };
+  const node = new TableNode<Value, KademliaMessage>(host, parts);
   const closing = new AbortController();
-  for (const seed of seeds) void contactSeed(host, core, node, seed, closing.signal);
+  for (const seed of seeds) void contactSeed(host, core, node, seed, ownSeeds, closing.signal);
   const stop = node[Symbol.asyncDispose].bind(node);
   return Object.assign(closable(node), {
     [Symbol.asyncDispose]: async (): Promise<void> => {
@@ -43,12 +45,13 @@ export async function createKademlia<Value = unknown>(
 /** Interval at which seeds are contacted again, because others may have removed this node during a long partition. */
 const seedsIntervalMs = 60_000;
 
-/** Contacts a seed until the node is closed. */
+/** Contacts a seed until the node is closed. Keeps the seed in `ownSeeds` while it leads to this node. */
 async function contactSeed(
   host: Host,
   core: KademliaCore,
   node: { touch(): void },
   address: string,
+  ownSeeds: Set<string>,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted && !host.failed.aborted) {
@@ -56,12 +59,15 @@ async function contactSeed(
     try {
       const id = await host.transport.discover(address, { signal });
       if (signal.aborted) return;
+      if (id === host.id) ownSeeds.add(address);
+      else ownSeeds.delete(address);
       core.addContact(id, address, host.clock.now());
       node.touch();
     } catch (error) {
       if ((error as { readonly code?: unknown }).code === "ERR_INVALID_ADDRESS")
         return host.warn?.(`A seed's address is invalid: ${(error as Error).message}.`);
       // No node listens there at the moment.
+      ownSeeds.delete(address);
       pauseMs = 100;
     }
     await sleep(host.clock, pauseMs, signal).catch(() => {});

@@ -332,6 +332,27 @@ test("kademlia: leave waits for a seed after a restart, unless the node has no v
   await (await start(hosts.host("c"), { seeds: ["hand://absent"] })).leave();
 });
 
+test("kademlia: a timeout says if the seeds lead only to the node itself, and its advice works", async (t) => {
+  const hosts = new HandHosts();
+  const start = (id, seeds) => {
+    const host = hosts.host(id);
+    const discover = host.transport.discover.bind(host.transport);
+    host.transport.discover = async (seed, wait) => (seed === "hand://alias" ? id : discover(seed, wait));
+    return createKademlia(host, { seeds, timeoutMs: 1_000 });
+  };
+  const a = await start("a", ["hand://alias"]);
+  for (const call of [() => a.put("k", 1), () => a.get("k")])
+    await t.throwsAsync(hosts.finish(call()), {
+      code: "DHT_TOO_FEW_HOLDERS",
+      message: /seeds hand:..alias lead only to this node itself\. Add another/,
+    });
+  const mixed = await start("c", ["hand://alias", "hand://absent"]);
+  t.notRegex((await t.throwsAsync(hosts.finish(mixed.get("k")))).message, /itself/);
+  await start("b", ["hand://a"]);
+  await hosts.finish(a.put("k", 2));
+  await hosts.finish((await start("d", [])).put("k", 3));
+});
+
 for (const [late, which] of Object.entries({ c: "has missed writes", d: "is new" }))
   test(`after all nodes were off for long, a node that ${which} erases no values and restores no deleted ones`, async (t) => {
     const { hosts, clock, start, finish, a, b, c } = await open("members", "abc", { keepDeletedMs: 60_000 });

@@ -149,6 +149,20 @@ export class Replica {
     this.updateState({ inherited: { spans: [...inherited.spans] } }, complete);
   }
 
+  /** Records that other nodes have taken over the entries that this node still has. */
+  recordHandover(): void {
+    let handedOverMs: number | undefined;
+    for (const { entry } of this.store.values())
+      handedOverMs = Math.max(handedOverMs ?? 0, entry.stamp!.wallMs);
+    if (handedOverMs !== this.state.handedOverMs) this.updateState({ handedOverMs });
+  }
+
+  /** Whether this node has an entry for the key that it has not handed over. The new holder may have changed the others. */
+  hasSinceHandover(key: string): boolean {
+    const entry = this.store.get(key);
+    return entry !== undefined && entry.stamp!.wallMs > (this.state.handedOverMs ?? Number.NEGATIVE_INFINITY);
+  }
+
   /** The status sent with replies about a range. `isComplete`: this node has all values in the range. */
   status(isComplete: boolean): ReplicaStatus {
     const stale = this.isStale;
