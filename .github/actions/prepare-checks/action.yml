@@ -13,7 +13,7 @@ runs:
     - name: Allow user namespaces, for the tests with containers and mounts
       run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash
-    - name: Install micromamba, which installs actionlint, Docker Compose and SeaweedFS
+    - name: Install micromamba, which installs actionlint, Docker Compose, MySQL and SeaweedFS
       run: |
         "$CONDA/bin/conda" create --quiet --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba
         sudo ln -sf "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/micromamba

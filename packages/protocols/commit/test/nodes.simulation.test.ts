@@ -5,6 +5,7 @@ import "./node/crash-points.simulation.cases.ts";
 import "./node/full-disk.simulation.cases.ts";
 import "./node/interrupted.simulation.cases.ts";
 import "./node/leaks.simulation.cases.ts";
+import "./node/manual-decisions.simulation.cases.ts";
 import "./node/missing-records.simulation.cases.ts";
 import "./node/remote-work.simulation.cases.ts";
 import "./paxos-commit/non-blocking.simulation.cases.ts";

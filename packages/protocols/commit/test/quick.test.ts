@@ -19,3 +19,4 @@ import "./participants/sqlite.cases.ts";
 import "./participants/key-values/store.cases.ts";
 import "./deadlocks/wait-for-graph.cases.ts";
 import "./participants/exact-changes.cases.ts";
+import "./participants/replicas.cases.ts";

@@ -1,4 +1,4 @@
-// These tests run one after another, because they share a server.
+// These tests run one after another, because they share a server. The trials run them on MySQL too.
 import { setTimeout as sleep } from "node:timers/promises";
 import { needs } from "@coterie/test-support";
 import test from "ava";
@@ -10,9 +10,10 @@ import { type MysqlOptions, type MysqlPool, type MysqlSession, mysql } from "../
 import { isConflict } from "../../src/node/task-runner.ts";
 import { databasePrefixOf, namesOf, prefixOf } from "../../src/participants/mysql/xid.ts";
 import { diskHost } from "../support/disk-host.ts";
-import { hasMariadb, MariadbServer } from "../support/mariadb-server.ts";
+import { isInstalled, MariadbServer } from "../support/mariadb-server.ts";
 import { runExample } from "../support/run-example.ts";
 
+const flavor = import.meta.url.endsWith("?MySQL") ? "MySQL" : "MariaDB";
 let server: MariadbServer;
 let pool: Pool;
 let serial = 0;
@@ -58,27 +59,26 @@ test("XA ids keep their format, because servers store them", (t) => {
   t.is(databasePrefixOf("shop", "stock", "production"), "3mpgev2upuyt2:");
 });
 
-const onMariadb = needs("MariaDB", hasMariadb, test.serial);
+const onServer = needs(flavor, isInstalled[flavor], test.serial);
 
 test.before(async () => {
-  if (!hasMariadb) return;
-  server = await MariadbServer.create();
+  if (!isInstalled[flavor]) return;
+  server = await MariadbServer.create(flavor);
   pool = server.pool();
-  await rows(
-    "CREATE TABLE account (id int PRIMARY KEY, money int) SELECT seq AS id, 100 AS money FROM seq_0_to_99",
-  );
+  await rows("CREATE TABLE account (id int PRIMARY KEY, money int)");
+  await rows(`INSERT INTO account VALUES ${Array.from({ length: 100 }, (_, id) => `(${id}, 100)`)}`);
   await rows("CREATE TABLE x (id int AUTO_INCREMENT PRIMARY KEY, value text)");
 });
 test.after.always(() => server?.[Symbol.asyncDispose]());
 
-onMariadb("MariaDB: the example in the documentation commits", async (t) => {
+onServer(`${flavor}: the example in the documentation commits`, async (t) => {
   await rows("CREATE TABLE stock (apples int) SELECT 10 AS apples");
   const STOCK_URL = `mysql://root@localhost/test?socketPath=${server.address.socketPath}`;
   t.is(await runExample("docs/participants.md", { STOCK_URL }), "committed");
   t.deepEqual(await rows("SELECT apples FROM stock"), [[9]]);
 });
 
-onMariadb("MariaDB: the whole contract", async (t) => {
+onServer(`${flavor}: the whole contract`, async (t) => {
   for (const { name, run } of participantContract) {
     await rows("DELETE FROM x");
     await run<MysqlSession>({
@@ -91,7 +91,7 @@ onMariadb("MariaDB: the whole contract", async (t) => {
   }
 });
 
-onMariadb("results have rows, rowCount and insertId, with any options of the pool", async (t) => {
+onServer("results have rows, rowCount and insertId, with any options of the pool", async (t) => {
   const options = { namedPlaceholders: true, nestTables: true, bigNumberStrings: true };
   const callbacks = createPool({ ...server.address, ...options });
   t.teardown(() => callbacks.end());
@@ -104,7 +104,7 @@ onMariadb("results have rows, rowCount and insertId, with any options of the poo
   await participant.abort(id);
 });
 
-onMariadb(
+onServer(
   "a half-open connection at any statement leaves no locks and no undecided transaction [slow]",
   async (t) => {
     const statements = [/^XA START/, /^UPDATE/, /^XA END/, /^XA PREPARE/, /^XA COMMIT/, /^DO RELEASE/];
@@ -126,7 +126,7 @@ onMariadb(
   },
 );
 
-onMariadb(
+onServer(
   "prepared transactions survive SIGKILL, with the longest names and without autocommit",
   async (t) => {
     const [node, name] = ["n".repeat(64), "p".repeat(64)];
@@ -147,8 +147,8 @@ onMariadb(
   },
 );
 
-onMariadb("a SELECT that writes through a function is prepared, and can be rolled back", async (t) => {
-  await rows(`CREATE FUNCTION pay() RETURNS int BEGIN ${add(2)}; RETURN 1; END`);
+onServer("a SELECT that writes through a function is prepared, and can be rolled back", async (t) => {
+  await rows(`CREATE FUNCTION pay() RETURNS int DETERMINISTIC BEGIN ${add(2)}; RETURN 1; END`);
   const { participant, on } = await open();
   const id = next();
   await on(id).query("SELECT pay()");
@@ -157,7 +157,7 @@ onMariadb("a SELECT that writes through a function is prepared, and can be rolle
   t.is(await moneyOf(2), 100);
 });
 
-onMariadb("a deadlock is a conflict, and both connections can be used again", async (t) => {
+onServer("a deadlock is a conflict, and both connections can be used again", async (t) => {
   const { participant, on } = await open(server.pool({ connectionLimit: 2 }));
   const ids = [next(), next()];
   await Promise.all(ids.map((id, index) => on(id).query(add(3 + index))));
@@ -174,7 +174,7 @@ onMariadb("a deadlock is a conflict, and both connections can be used again", as
   t.deepEqual([await moneyOf(3), await moneyOf(4)], [101, 100]);
 });
 
-onMariadb("statements that would commit a part of the transaction are rejected", async (t) => {
+onServer("statements that would commit a part of the transaction are rejected", async (t) => {
   const { participant, on } = await open();
   const id = next();
   await on(id).query(add(5));
@@ -192,7 +192,7 @@ onMariadb("statements that would commit a part of the transaction are rejected",
   t.is(await moneyOf(5), 100);
 });
 
-onMariadb(
+onServer(
   "a read-only server does not confirm the commit of a transaction that it does not know",
   async (t) => {
     const { participant } = await open();
@@ -202,26 +202,23 @@ onMariadb(
   },
 );
 
-onMariadb(
-  "a participant with the same names does not see the transactions of another database",
-  async (t) => {
-    await rows("CREATE DATABASE IF NOT EXISTS staging");
-    const { participant, on } = await open(pool, "orders");
-    const id = next();
-    await on(id).query(add(90));
-    await participant.prepare(id, []);
-    t.deepEqual((await open(server.pool({ database: "staging" }), "orders")).found, []);
-    t.deepEqual((await open(pool, "orders")).found, [id]);
-    await participant.commit(id);
-    t.is(await moneyOf(90), 101);
-  },
-);
+onServer("a participant with the same names does not see the transactions of another database", async (t) => {
+  await rows("CREATE DATABASE IF NOT EXISTS staging");
+  const { participant, on } = await open(pool, "orders");
+  const id = next();
+  await on(id).query(add(90));
+  await participant.prepare(id, []);
+  t.deepEqual((await open(server.pool({ database: "staging" }), "orders")).found, []);
+  t.deepEqual((await open(pool, "orders")).found, [id]);
+  await participant.commit(id);
+  t.is(await moneyOf(90), 101);
+});
 
 for (const [row, end, money] of [
   [91, "commit", 101],
   [92, "abort", 100],
 ] as const)
-  onMariadb(`a transaction of an earlier release is found in its own database, and can ${end}`, async (t) => {
+  onServer(`a transaction of an earlier release is found in its own database, and can ${end}`, async (t) => {
     await rows("CREATE DATABASE IF NOT EXISTS staging");
     const id = next();
     const { xid, lock } = namesOf(prefixOf("a", "earlier"), id);
@@ -244,7 +241,7 @@ for (const [row, end, money] of [
     t.deepEqual([await moneyOf(row), (await open(pool, "earlier")).found], [money, []]);
   });
 
-onMariadb("MySQL's answer to a user who may not list transactions names the privilege", async (t) => {
+onServer("MySQL's answer to a user who may not list transactions names the privilege", async (t) => {
   const refusal = Object.assign(new Error("XAER_RMERR: Fatal error occurred"), {
     errno: 1401,
     sqlState: "XAE03",
@@ -263,7 +260,7 @@ onMariadb("MySQL's answer to a user who may not list transactions names the priv
   await t.throwsAsync(open(refusing), { message: /GRANT XA_RECOVER_ADMIN/ });
 });
 
-onMariadb("settings and tables that break atomicity are reported", async (t) => {
+onServer("settings and tables that break atomicity are reported", async (t) => {
   t.deepEqual((await open()).warnings, []);
   await rows("CREATE TABLE old (id int) ENGINE = MyISAM");
   await rows("SET GLOBAL innodb_flush_log_at_trx_commit = 2");

@@ -1,6 +1,7 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { existsSync, realpathSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,19 +14,44 @@ const installer = findProgram("mariadb-install-db");
 
 export const hasMariadb: boolean = server !== undefined && installer !== undefined;
 
-/** A MariaDB server in a temporary folder that listens only on a socket there. */
+/** .ci/install puts MySQL into out/mysql. MariaDB installs a link with the name `mysqld` too. */
+const mysqld = [join(import.meta.dirname, "../../../../../out/mysql/bin/mysqld"), findProgram("mysqld")].find(
+  (file) => file !== undefined && existsSync(file) && !realpathSync(file).endsWith("mariadbd"),
+);
+
+export type Flavor = "MariaDB" | "MySQL";
+export const isInstalled: Readonly<Record<Flavor, boolean>> = {
+  MariaDB: hasMariadb,
+  MySQL: mysqld !== undefined,
+};
+
+/** A MariaDB or MySQL server in a temporary folder. By default, it listens only on a socket there. */
 export class MariadbServer implements AsyncDisposable {
   readonly folder: string;
   readonly #pools: Pool[] = [];
   #process: ChildProcess | undefined;
 
-  private constructor(folder: string) {
+  readonly #flavor: Flavor;
+  readonly #settings: readonly string[];
+
+  private constructor(folder: string, flavor: Flavor, settings: readonly string[]) {
     this.folder = folder;
+    this.#flavor = flavor;
+    this.#settings = settings;
   }
 
-  static async create(): Promise<MariadbServer> {
-    const made = new MariadbServer(await mkdtemp(join(tmpdir(), "mariadb-")));
-    await promisify(execFile)(installer!, [...made.#options, "--auth-root-authentication-method=normal"]);
+  static async create(
+    flavor: Flavor = "MariaDB",
+    settings: readonly string[] = ["--skip-networking"],
+  ): Promise<MariadbServer> {
+    const made = new MariadbServer(await mkdtemp(join(tmpdir(), "mariadb-")), flavor, settings);
+    if (flavor === "MariaDB")
+      await promisify(execFile)(installer!, [...made.#options, "--auth-root-authentication-method=normal"]);
+    else {
+      const init = join(made.folder, "init.sql");
+      await writeFile(init, "CREATE DATABASE test;\n");
+      await promisify(execFile)(mysqld!, [...made.#options, "--initialize-insecure", `--init-file=${init}`]);
+    }
     await made.start();
     return made;
   }
@@ -39,17 +65,21 @@ export class MariadbServer implements AsyncDisposable {
       `--tmpdir=${this.folder}`,
       `--user=${userInfo().username}`,
       "--innodb-buffer-pool-size=16M",
-      "--innodb-log-file-size=4M",
       "--innodb-log-buffer-size=2M",
       "--innodb-use-native-aio=0",
-      "--aria-pagecache-buffer-size=1M",
+      ...(this.#flavor === "MariaDB"
+        ? ["--innodb-log-file-size=4M", "--aria-pagecache-buffer-size=1M"]
+        : ["--loose-mysqlx=0"]),
       "--key-buffer-size=64K",
     ];
   }
 
   async start(): Promise<void> {
-    const options = [...this.#options, "--skip-networking", `--socket=${this.address.socketPath}`];
-    this.#process = spawn(server!, options, { cwd: this.folder, stdio: "ignore" });
+    const options = [...this.#options, ...this.#settings, `--socket=${this.address.socketPath}`];
+    this.#process = spawn(this.#flavor === "MariaDB" ? server! : mysqld!, options, {
+      cwd: this.folder,
+      stdio: "ignore",
+    });
     for (let tries = 0; ; tries++) {
       try {
         return await (await createConnection(this.address)).end();
