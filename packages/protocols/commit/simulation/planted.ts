@@ -80,6 +80,26 @@ export const planted: readonly PlantedBug[] = [
   },
   {
     ...bug(
+      "ignores-the-registration",
+      "takes over the branches of another deployment",
+      "core/replicated/registrations.ts",
+      { find: "{ isRegistered, until }", replace: "{ isRegistered: true, until }" },
+      10,
+    ),
+    suite: "commit-takeover",
+  },
+  {
+    ...bug(
+      "takes-nothing-over",
+      "leaves a dead node's branches prepared",
+      "participants/takeover/takeover.ts",
+      { find: "now - at >= adoptAfterMs", replace: "now < at" },
+      60,
+    ),
+    suite: "commit-takeover",
+  },
+  {
+    ...bug(
       "runs-late-work",
       "carries out an operation that was meant for an earlier process",
       "node/remote-work.ts",

@@ -20,3 +20,4 @@ import "./node/timeline.simulation.cases.ts";
 import "./node/tree.simulation.cases.ts";
 import "./node/slow-links.simulation.cases.ts";
 import "./node/mistakes.simulation.cases.ts";
+import "./replicated/takeover.simulation.cases.ts";

@@ -19,6 +19,10 @@ export interface Arbiters {
   gather(id: TransactionId, members: readonly NodeId[], now: number): void;
   /** Called when no participant has changed anything, so no decision is needed. */
   release(id: TransactionId, members: readonly NodeId[], now: number): void;
+  /** Whether the coordinator may ask for votes. If not, it is told later with `resume`. */
+  mayPrepare(id: TransactionId, now: number): boolean;
+  /** Whether `terminate` may be called for a transaction that was found prepared. Undefined: not known yet, so call again. */
+  isDecidedHere(id: TransactionId, now: number): boolean | undefined;
   /** Proposes to commit. Called when all participants have prepared. */
   propose(id: TransactionId, members: readonly NodeId[], now: number): void;
   /** Finds the outcome, or aborts an undecided transaction. Called when the coordinator does not respond or cannot continue. */

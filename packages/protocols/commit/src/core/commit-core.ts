@@ -2,6 +2,12 @@ import type { Core, NodeId } from "@coterie/host";
 import type { LogRecord, Message } from "../gen/commit.ts";
 import type { Arbiters } from "./arbiters.ts";
 import type { CommitEffect, OwnEffect } from "./effects.ts";
+import {
+  hasRun,
+  Registrations,
+  type RegistrationsOptions,
+  registrationOf,
+} from "./replicated/registrations.ts";
 import { ReplicatedDecisions, type ReplicatedDecisionsOptions } from "./replicated/replicated-decisions.ts";
 import { QuorumCore, type QuorumOptions } from "./three-phase/quorum-core.ts";
 import { type Arbiter, arbiterOf, type TransactionId } from "./transaction-id.ts";
@@ -17,10 +23,11 @@ import { ParticipantsCore, type ParticipantsCoreOptions } from "./two-phase/part
 export type Termination = "coordinator" | "replicated" | "paxos" | "quorum" | "skeen-synchronous";
 
 export interface CommitCoreOptions
-  extends Omit<CoordinatorCoreOptions, "arbiters" | "arbiter" | "persistLater">,
+  extends Omit<CoordinatorCoreOptions, "arbiters" | "arbiter" | "run" | "persistLater">,
     Omit<ParticipantsCoreOptions, "arbiters">,
     Omit<QuorumOptions, "synchronous" | "learned" | "persistLater">,
-    Omit<ReplicatedDecisionsOptions, "learned"> {
+    Omit<ReplicatedDecisionsOptions, "learned">,
+    RegistrationsOptions {
   readonly termination: Termination;
 }
 
@@ -33,6 +40,9 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
   readonly participants: ParticipantsCore;
   readonly decisions: ReplicatedDecisions;
   readonly #quorum: QuorumCore;
+  readonly #registrations: Registrations;
+  /** The registration of this node's run, once it has been proposed. */
+  #own: { readonly id: TransactionId; isCommitted: boolean } | undefined;
   /** Log records that need not be durable at once: losing them costs only extra messages. */
   #deferred: LogRecord[] = [];
   #flushAt = Number.POSITIVE_INFINITY;
@@ -45,15 +55,23 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       if (this.#deferred.push(record) === 1) this.#flushAt = at + flushAfterMs;
     };
     const learned = (id: TransactionId, commit: boolean, at: number): void => {
+      if (id === this.#own?.id && commit && !this.#own.isCommitted) {
+        this.#own.isCommitted = true;
+        this.coordinator.resume(at);
+      }
       this.coordinator.learned(id, commit, at);
       this.participants.learned(id, commit, at);
     };
     const synchronous = termination === "skeen-synchronous";
     this.#quorum = new QuorumCore({ ...options, synchronous, learned, persistLater }, emit);
     this.decisions = new ReplicatedDecisions({ ...options, learned }, emit);
+    this.#registrations = new Registrations(options, emit);
     const arbiters = this.#arbiters(options);
     const arbiter = arbiterBy[termination];
-    this.coordinator = new CoordinatorCore({ ...options, arbiters, persistLater, arbiter }, emit);
+    this.coordinator = new CoordinatorCore(
+      { ...options, arbiters, persistLater, arbiter, run: options.deployment?.run },
+      emit,
+    );
     this.participants = new ParticipantsCore({ ...options, arbiters }, emit, now);
   }
 
@@ -71,7 +89,7 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
   }
 
   /** Routes each request to the group that decides the transaction. The transaction's id names the group. */
-  #arbiters({ termination, acceptors, voters, node }: CommitCoreOptions): Arbiters {
+  #arbiters({ termination, acceptors, voters, node, deployment }: CommitCoreOptions): Arbiters {
     const quorum = this.#quorum;
     const decisions = this.decisions;
     const inLog = (id: TransactionId): boolean => arbiterOf(id) === "replicas";
@@ -97,6 +115,13 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       join: (...membership) => quorum.join(...membership),
       gather: (...transaction) => quorum.gather(...transaction),
       release: (...transaction) => quorum.release(...transaction),
+      mayPrepare: (id, now) => {
+        if (deployment === undefined || !hasRun(id)) return true;
+        this.#own ??= { id: registrationOf(deployment.name, id), isCommitted: false };
+        if (!this.#own.isCommitted) decisions.ask(this.#own.id, true, now);
+        return this.#own.isCommitted;
+      },
+      isDecidedHere: (id, now) => this.#registrations.isDecidedHere(id, now),
       propose: (id, members, now) =>
         inLog(id) ? decisions.ask(id, true, now) : quorum.propose(id, members, now),
       terminate: (id, members, now) =>
@@ -131,6 +156,8 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       case "done":
       case "unconfirmed":
         return this.coordinator.receive({ node: from, name: message.participant }, message, now);
+      case "registered":
+        return this.#registrations.answered(message.transaction, message.kind.value, now);
       default:
         if (arbiterOf(message.transaction) === "replicas") this.decisions.receive(from, message, now);
         else this.#quorum.receive(from, message, now);

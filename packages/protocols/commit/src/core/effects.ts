@@ -64,6 +64,8 @@ export type OwnEffect =
       readonly ended: readonly TransactionId[];
       readonly asker: NodeId;
     }
+  /** A node asks whether the replicated log has a registration. Pass the result to `lookedUp`. */
+  | { readonly type: "look-up"; readonly transaction: TransactionId; readonly asker: NodeId }
   /** An operator's decision is durable: call `forced`. */
   | { readonly type: "forced"; readonly name: string; readonly transaction: TransactionId }
   /** An operator's decision differs from the coordinator's (`isForced`), or a participant has lost prepared changes. */

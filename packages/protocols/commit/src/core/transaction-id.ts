@@ -70,3 +70,8 @@ export function siteOf(key: string): Site {
   const slash = key.indexOf("/");
   return { node: key.slice(0, slash), name: key.slice(slash + 1) };
 }
+
+/** The name of the participant that finishes the branches which other nodes have prepared in a database. No user can choose it. */
+export const takeoverName = (participant: string): string => `${participant}/peers`;
+
+export const isTakeover = (name: string): boolean => name.endsWith(takeoverName(""));

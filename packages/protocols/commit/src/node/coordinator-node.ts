@@ -321,6 +321,8 @@ export class CoordinatorNode implements Coordinator {
       }
       case "decide":
         return void this.#questions.decide(this.#decisionLog!, effect);
+      case "look-up":
+        return void this.#questions.lookUp(this.#decisionLog!, effect);
       case "forced":
         return this.#core.participants.forced(effect.name, effect.transaction);
       case "damage":

@@ -14,6 +14,19 @@ export class LogQuestions {
     this.#touch = touch;
   }
 
+  async lookUp(
+    log: DecisionLog,
+    { transaction, asker }: Extract<OwnEffect, { type: "look-up" }>,
+  ): Promise<void> {
+    try {
+      const { commits } = await log.read(transaction as never, { consistency: "linearizable" });
+      this.#core.decisions.lookedUp(asker, transaction, commits > 0);
+      this.#touch();
+    } catch {
+      // The log has no majority. The node that asked will ask again.
+    }
+  }
+
   async decide(log: DecisionLog, effect: Extract<OwnEffect, { type: "decide" }>): Promise<void> {
     const { transaction, commit, ended, asker } = effect;
     // A node repeats its question while the log is slow. An entry for each repetition would keep the log from catching up.

@@ -2,8 +2,10 @@ import { type Closable, closable, type Host, nextOpening, requireHost } from "@c
 import { diskRoomOf } from "@coterie/storage";
 import { CommitCore } from "../core/commit-core.ts";
 import { decisionMachine } from "../core/replicated/decision-machine.ts";
+import { drawRun } from "../core/replicated/registrations.ts";
 import { Message } from "../gen/commit.ts";
 import { type CoordinatorOptions, chooseCoordinatorOptions } from "../options.ts";
+import { takeoversOf } from "../participants/takeover/takeover.ts";
 import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { CoordinatorNode } from "./coordinator-node.ts";
@@ -33,7 +35,9 @@ export async function createCoordinator(
   options: CoordinatorOptions = {},
 ): Promise<Coordinator & Closable> {
   requireHost("createCoordinator", host);
-  const chosen = chooseCoordinatorOptions(options);
+  const given = chooseCoordinatorOptions(options);
+  const { deployment, takeovers } = takeoversOf(host, given);
+  const chosen = { ...given, participants: [...given.participants, ...takeovers] };
   // Opened before the log, so that a second coordinator fails here and never writes to the first coordinator's journal.
   const channel = host.transport.open("commit", Message);
   const log = await CoordinatorLog.open(host, chosen.keysMax).catch((error: unknown) => {
@@ -48,7 +52,8 @@ export async function createCoordinator(
     : undefined;
   // If the disk was wiped, the epoch starts again at 1. The random part keeps incarnations distinct even then.
   const incarnation = (host.random.uint32() % 2 ** 31) * 2 ** 21 + host.epoch;
-  const skipped = (nextOpening(host, "commit").number * serialsPerOpening) % (serialsPerStart / 2);
+  const opening = nextOpening(host, "commit");
+  const skipped = (opening.number * serialsPerOpening) % (serialsPerStart / 2);
   const names = [...participants.map(({ name }) => name), subordinateName];
   warnOfRemoved(host, names, [...log.commits.values()]);
   const partners = new Partners(host);
@@ -72,6 +77,10 @@ export async function createCoordinator(
       termination,
       acceptors,
       voters,
+      deployment:
+        deployment === undefined
+          ? undefined
+          : { name: deployment, run: drawRun(opening.random.fork("commit/run"), log.name) },
       memberships: [...log.memberships.values()],
       horizon: log.horizon,
       membershipsMax,

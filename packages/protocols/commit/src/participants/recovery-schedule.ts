@@ -1,6 +1,8 @@
 import type { Host } from "@coterie/host";
 import { originOf, type TransactionId } from "../core/transaction-id.ts";
 import type { ParticipantHost, PreparedTransaction } from "./participant.ts";
+import { PeerWarning } from "./takeover/peer-warning.ts";
+import type { PeerBranch } from "./takeover/takeover.ts";
 
 const intervalMsMin = 1_000;
 /** Maximum time from the start of a transaction to the next search. */
@@ -21,6 +23,7 @@ export class RecoverySchedule {
 
   /** The transactions under other names that the first search has found. */
   #others: { readonly since: number; names: readonly string[] } | undefined;
+  readonly #peers: PeerWarning = new PeerWarning();
 
   constructor(clock: Host["clock"]) {
     this.#clock = clock;
@@ -57,6 +60,10 @@ export class RecoverySchedule {
     host.warn?.(
       `The server of ${participant} has prepared transactions of node ${host.id} under another participant's name, such as ${left[0]}. They hold their locks. If you have renamed or removed a participant, start the node once with the former name too.`,
     );
+  }
+
+  sawPeers(host: ParticipantHost, participant: string, branches: readonly PeerBranch[]): void {
+    if (this.#peers.saw(host, participant, branches)) this.#searchWithin(intervalMsInUse / 2);
   }
 
   /** Called when a connection was lost. */

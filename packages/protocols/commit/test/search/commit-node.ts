@@ -28,11 +28,12 @@ export class CommitNode extends SearchedNode {
   constructor(id, setup) {
     super(id);
     this.setup = setup;
-    const log = { paxos: "log.acceptors", replicated: "log.replicas" }[setup.termination] ?? "log";
+    const log =
+      { paxos: "log.acceptors", replicated: `${setup.run ?? "log"}.replicas` }[setup.termination] ?? "log";
     this.transaction = transactionId({ node: "a", log, startedAt: 1_000, serial: 1_000 });
   }
 
-  open() {
+  open(more = {}) {
     const { log, starts, setup } = this;
     const { termination, acceptors, voters = "", shared, recoversAgain } = setup;
     this.done = 0;
@@ -44,7 +45,7 @@ export class CommitNode extends SearchedNode {
       ...{ incarnation: starts, firstSerial: starts * 1_000, horizon: log.horizon },
       ...{ undelivered: [...log.commits.values()], memberships: [...log.memberships.values()] },
     };
-    return newCore(this.id, options, this.now);
+    return newCore(this.id, { ...options, ...more }, this.now);
   }
 
   restart() {

@@ -5,6 +5,27 @@ import { planted as inTests } from "../planted.ts";
 /** Bugs that take a missing record for a fact. */
 const own = [
   {
+    name: "takes-over-any-branch",
+    scope: "takeover-other-deployment",
+    file: "src/core/two-phase/participants-core.ts",
+    find: "!(hasRun(transaction) && isDecidedHere)",
+    replace: "!hasRun(transaction)",
+  },
+  {
+    name: "asks-a-new-log",
+    scope: "takeover-new-log",
+    file: "src/core/two-phase/participants-core.ts",
+    find: "members.length > 0 && isDecidedHere",
+    replace: "members.length > 0",
+  },
+  {
+    name: "prepares-unregistered",
+    scope: "takeover-registration",
+    file: "src/core/commit-core.ts",
+    find: "return this.#own.isCommitted;",
+    replace: "return true;",
+  },
+  {
     name: "counts-a-new-folder",
     scope: "paxos-commit-replaced",
     file: "src/core/three-phase/quorum-core.ts",

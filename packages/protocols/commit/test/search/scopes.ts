@@ -1,5 +1,6 @@
 import { InputCoverage } from "@coterie/test-support/search/inputs";
 import { CommitCore } from "../../src/core/commit-core.ts";
+import { Registrations } from "../../src/core/replicated/registrations.ts";
 import { ReplicatedDecisions } from "../../src/core/replicated/replicated-decisions.ts";
 import { QuorumCore } from "../../src/core/three-phase/quorum-core.ts";
 import { CoordinatorCore } from "../../src/core/two-phase/coordinator-core.ts";
@@ -8,6 +9,7 @@ import { Message } from "../../src/gen/commit.ts";
 import { commitScope } from "./commit-scope.ts";
 import { inputScopes } from "./input-scopes.ts";
 import { missingRecordScopes } from "./missing-record-scopes.ts";
+import { takeoverScopes } from "./takeover-scopes.ts";
 
 export const small = [
   {
@@ -47,9 +49,16 @@ export const small = [
   },
 ]
   .map(commitScope)
-  .concat(inputScopes, missingRecordScopes);
+  .concat(inputScopes, missingRecordScopes, takeoverScopes);
 
-const classes = [CommitCore, CoordinatorCore, ParticipantsCore, QuorumCore, ReplicatedDecisions];
+const classes = [
+  CommitCore,
+  CoordinatorCore,
+  ParticipantsCore,
+  QuorumCore,
+  ReplicatedDecisions,
+  Registrations,
+];
 export const cores = { "atomic commit": new InputCoverage({ classes, codec: Message }, small) };
 
 export const large = [

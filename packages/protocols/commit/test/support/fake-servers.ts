@@ -168,9 +168,7 @@ export class FakePostgres extends FakeServer {
     else if (text.startsWith("SELECT state"))
       return answer(...named.map(({ isActive }) => ({ state: isActive ? "active" : "idle" })));
     else if (text.startsWith("SELECT gid"))
-      return answer(
-        ...[...this.prepared.keys()].filter((gid) => gid.startsWith(values[0])).map((gid) => ({ gid })),
-      );
+      return answer(...[...this.prepared.keys()].map((gid) => ({ gid })));
     else if (text.startsWith("SELECT pg_terminate_backend"))
       return answer(...named.map((one) => this.kill(one)));
     else if (text.startsWith("SELECT")) return answer({ standbys: "" });

@@ -47,7 +47,11 @@ export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
       if (aborts.size > abortsMax) discardOldAborts(state);
       return commit;
     },
-    query: ({ commits, aborts }, _: null): DecisionCounts => ({ commits: commits.size, aborts: aborts.size }),
+    // A query may also be an id, and then counts only that id. The public type of the option `log` leaves this out.
+    query: ({ commits, aborts }, id: null): DecisionCounts =>
+      typeof id === "string"
+        ? { commits: Number(commits.has(id)), aborts: Number(aborts.has(id)) }
+        : { commits: commits.size, aborts: aborts.size },
   });
 }
 

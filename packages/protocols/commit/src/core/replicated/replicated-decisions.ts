@@ -76,11 +76,17 @@ export class ReplicatedDecisions {
       this.#options.learned(transaction, kind.value, now);
     } else if (kind?.$case === "decide" && this.#options.voters.includes(this.#options.node))
       this.#emit({ type: "decide", transaction, ...kind.value, asker: from });
+    else if (kind?.$case === "lookUp" && this.#options.voters.includes(this.#options.node))
+      this.#emit({ type: "look-up", transaction, asker: from });
   }
 
   /** Sends the log's decision to the node that asked. */
   answered(asker: NodeId, transaction: TransactionId, commit: boolean): void {
     this.#emit(sendTo(asker, transaction, { $case: "outcome", value: commit }));
+  }
+
+  lookedUp(asker: NodeId, registration: TransactionId, isRegistered: boolean): void {
+    this.#emit(sendTo(asker, registration, { $case: "registered", value: isRegistered }));
   }
 
   advance(now: number): void {

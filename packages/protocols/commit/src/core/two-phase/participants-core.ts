@@ -5,7 +5,15 @@ import type { Arbiters } from "../arbiters.ts";
 import type { CommitEffect, Observe, Task } from "../effects.ts";
 import type { LogAge } from "../log-age.ts";
 import { setLimited } from "../maps.ts";
-import { arbiterOf, originOf, type Site, siteKey, type TransactionId } from "../transaction-id.ts";
+import { hasRun } from "../replicated/registrations.ts";
+import {
+  arbiterOf,
+  isTakeover,
+  originOf,
+  type Site,
+  siteKey,
+  type TransactionId,
+} from "../transaction-id.ts";
 import { type Branch, type BranchOutcome, keyOf } from "./branches.ts";
 import { ParticipantMessages } from "./participant-messages.ts";
 
@@ -101,8 +109,8 @@ export class ParticipantsCore {
 
   /** The transactions that may still hold locks at a participant. */
   get unfinished(): TransactionId[] {
-    return [...this.#branches.values()].flatMap(({ phase, transaction, isUnconfirmed }) =>
-      phase === "forced" || isUnconfirmed ? [] : transaction,
+    return [...this.#branches.values()].flatMap(({ name, phase, transaction, isUnconfirmed }) =>
+      phase === "forced" || isUnconfirmed || isTakeover(name) ? [] : transaction,
     );
   }
 
@@ -284,6 +292,9 @@ export class ParticipantsCore {
         this.forced(name, transaction);
       }
       if (known !== undefined) continue;
+      const isDecidedHere = this.#options.arbiters.isDecidedHere(transaction, now);
+      // Another node's branch may belong to another deployment, or be decided by its coordinator alone.
+      if (isTakeover(name) && !(hasRun(transaction) && isDecidedHere)) continue;
       const branch = this.#begin(name, transaction, now);
       this.#enter(branch, "prepared");
       branch.recovered = true;
@@ -442,7 +453,10 @@ export class ParticipantsCore {
         this.#messages.sendToCoordinator(name, transaction, { $case: "yes", value: false });
       if (backoff.count < 2) return;
       const members = this.#options.arbiters.membersOf(transaction);
-      if (members.length > 0) this.#options.arbiters.terminate(transaction, members, now);
+      const isDecidedHere = !branch.recovered || this.#options.arbiters.isDecidedHere(transaction, now);
+      if (isDecidedHere === false)
+        this.#emit({ type: "unanswerable", transaction, site: { node: this.#options.node, name } });
+      if (members.length > 0 && isDecidedHere) this.#options.arbiters.terminate(transaction, members, now);
       this.#messages.askPeers(branch);
     }
   }

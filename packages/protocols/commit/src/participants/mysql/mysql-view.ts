@@ -1,7 +1,7 @@
 import { ignore } from "../database-server.ts";
 import type { Claim, View } from "../pool-observer.ts";
 import { type Position, resourceOf } from "../waits.ts";
-import { type MysqlCallbackPool, run } from "./mysql-pool.ts";
+import { type MysqlCallbackPool, type MysqlPool, run } from "./mysql-pool.ts";
 import { sessionLock } from "./xid.ts";
 
 /** Lists the posts, and the sessions of all coordinators' transactions with their place in `claims`. */
@@ -11,16 +11,21 @@ const lookQuery = (claims: readonly Claim[]): string => `
     FIELD(id, ${[...claims.map(({ session }) => `IS_USED_LOCK(${session})`), 0]})
   FROM information_schema.processlist HAVING post IS NOT NULL OR held IS NOT NULL`;
 
+/** Returns another pool with the settings of a pooled connection, for up to two connections. */
+export function poolLike(model: object): MysqlPool {
+  const settings = (model as { connection?: { config?: { pool?: object } } }).connection?.config;
+  if (settings?.pool === undefined) throw new Error("The connection is not one of mysql2.");
+  const Pool = settings.pool.constructor as new (options: object) => MysqlCallbackPool;
+  const connectionConfig = Object.assign(Object.create(Object.getPrototypeOf(settings)), settings);
+  return new Pool({ config: { connectionLimit: 2, connectionConfig } }).promise();
+}
+
 /**
  * InnoDB's list of waits needs a privilege, and is not refreshed while it is read often. So this view takes the whole database
  * for one resource, and compares the number of waits with the number of running statements.
  */
 export function mysqlView(model: object): View {
-  const settings = (model as { connection?: { config?: { pool?: object } } }).connection?.config;
-  if (settings?.pool === undefined) throw new Error("The connection is not one of mysql2.");
-  const Pool = settings.pool.constructor as new (options: object) => MysqlCallbackPool;
-  const connectionConfig = Object.assign(Object.create(Object.getPrototypeOf(settings)), settings);
-  const pool = new Pool({ config: { connectionLimit: 2, connectionConfig } }).promise();
+  const pool = poolLike(model);
   const connections = [pool.getConnection(), pool.getConnection()];
   const connected = Promise.all(connections);
   const ask = async (sql: string, on = 0): Promise<(string | null)[][]> => run((await connected)[on]!, sql);

@@ -1,3 +1,4 @@
+import type { Host, NodeId } from "@coterie/host";
 import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
 import { getOrCreate } from "../../core/maps.ts";
 import type { TransactionId } from "../../core/transaction-id.ts";
@@ -9,8 +10,10 @@ import type { Participant, ParticipantHost, PreparedTransaction } from "../parti
 import type { Claim } from "../pool-observer.ts";
 import { checkQuery } from "../query.ts";
 import { idsOf, RecoverySchedule } from "../recovery-schedule.ts";
+import { deploymentRule, type PeerBranches, type SharesDatabase } from "../takeover/takeover.ts";
 import type { ReportsWaits, Spans, Waits, WaitsRequest } from "../waits.ts";
 import { mysqlOptionsOf, plainMysqlResult } from "./as-mysql-pool.ts";
+import { mysqlPeers, peersAmong } from "./mysql-peers.ts";
 import type { MysqlCallbackPool, MysqlConnection, MysqlPool } from "./mysql-pool.ts";
 import { type MysqlSession, mysqlSession } from "./mysql-session.ts";
 import { mysqlView } from "./mysql-view.ts";
@@ -23,6 +26,11 @@ export interface MysqlOptions {
   readonly name: string;
   /** A `Pool` of npm's `mysql2`, with promises or callbacks. Each transaction holds one connection until it has ended. */
   readonly pool: MysqlPool | MysqlCallbackPool;
+  /**
+   * With `termination: "replicated"`, lets this node finish the prepared transactions of failed nodes in this database. The name
+   * must be the same on all nodes, and unique: a copy of the deployment needs another. Default: none.
+   */
+  readonly deployment?: string | undefined;
 }
 
 type InnerPool = Partial<MysqlCallbackPool & { config: { connectionLimit: number }; _connectionQueue: [] }>;
@@ -30,6 +38,7 @@ type InnerPool = Partial<MysqlCallbackPool & { config: { connectionLimit: number
 const table: OptionTable<MysqlOptions> = {
   name: { is: [isNodeId, "be 1 to 64 characters of [A-Za-z0-9._-]"] },
   pool: { is: [(pool) => typeof (pool as MysqlPool)?.getConnection === "function", "be a Pool of mysql2"] },
+  deployment: deploymentRule,
 };
 
 /** A server can become a replica while a transaction is prepared. Asking costs a round trip, so a quick decision does not ask. */
@@ -38,27 +47,30 @@ const switchoverMsMin = 250;
 /** Makes a MySQL or MariaDB database a participant. The server stores prepared transactions (`XA PREPARE`). */
 export function mysql(options: MysqlOptions): Participant<MysqlSession> {
   refuseConnectionString("mysql", options);
-  const { name, pool } = chooseOptions("mysql", options, table);
-  return new Mysql(name, "promise" in pool ? pool.promise() : pool);
+  const { name, pool, deployment } = chooseOptions("mysql", options, table);
+  return new Mysql(name, "promise" in pool ? pool.promise() : pool, deployment);
 }
 
 /** Has no `commitAlone`: if the result of a one-phase commit is lost, the server cannot report the outcome later. */
-class Mysql implements Participant<MysqlSession>, ReportsWaits {
+class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
   readonly name: string;
+  readonly deployment: string | undefined;
   readonly session: typeof mysqlSession = mysqlSession;
   readonly recoversAgain = true;
   readonly connections: ConnectionQueue<MysqlConnection>;
   readonly #branches: Map<TransactionId, XaBranch> = new Map();
   #host: ParticipantHost | undefined;
-  /** Empty until the server has named the database. */
+  /** Both are empty until the server has named the database. */
+  #database = "";
   #prefix = "";
   /** Whether the operator was told about transactions of an earlier release. */
   #hasWarned = false;
   #server: XaServer | undefined;
   #schedule: RecoverySchedule | undefined;
 
-  constructor(name: string, pool: MysqlPool) {
+  constructor(name: string, pool: MysqlPool, deployment: string | undefined) {
     this.name = name;
+    this.deployment = deployment;
     // Each call of `promise()` returns another wrapper of the same pool. A wrapper of the user's is not shared.
     const inner = (pool as { pool?: InnerPool }).pool;
     this.connections = ConnectionQueue.of(
@@ -89,13 +101,21 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits {
         this.name,
         others.filter((name) => name.split(":")[1] === host.id),
       );
+      const place = { node: host.id, participant: this.name, database: this.#database };
+      this.#schedule!.sawPeers(host, this.name, peersAmong(others, place));
       return [...idsOf(names, prefix), ...(await this.#ofEarlierRelease(names, host))];
     });
   }
 
+  peerBranches(host: Pick<Host, "id" | "clock">, voters: readonly NodeId[]): PeerBranches {
+    return mysqlPeers(host, this.name, this.connections, voters);
+  }
+
   /** `XA RECOVER` lists the whole server, where another deployment may use the same node id and participant name. */
   async #ownPrefix(): Promise<string> {
-    this.#prefix ||= databasePrefixOf(this.#host!.id, this.name, await this.#server!.database());
+    if (this.#prefix !== "") return this.#prefix;
+    this.#database = await this.#server!.database();
+    this.#prefix = databasePrefixOf(this.#host!.id, this.name, this.#database);
     return this.#prefix;
   }
 

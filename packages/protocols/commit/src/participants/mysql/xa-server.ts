@@ -1,6 +1,6 @@
 import { type Host, OptionError } from "@coterie/host";
-import type { ConnectionQueue } from "../connection-queue.ts";
 import { connectMs, DatabaseServer } from "../database-server.ts";
+import type { Connections } from "../takeover/spare-connections.ts";
 import { errorNumberOf, type MysqlConnection, run } from "./mysql-pool.ts";
 import { formatId, type Names } from "./xid.ts";
 
@@ -11,9 +11,9 @@ const errors = { noSuchThread: 1094, unknownXid: 1397, resourceManager: 1401, ro
 /** Uses another connection of the pool to inspect the server, and to end transactions that have lost their connection. */
 export class XaServer extends DatabaseServer {
   readonly #name: string;
-  readonly #pool: ConnectionQueue<MysqlConnection>;
+  readonly #pool: Connections<MysqlConnection>;
 
-  constructor(name: string, pool: ConnectionQueue<MysqlConnection>, clock: Host["clock"]) {
+  constructor(name: string, pool: Connections<MysqlConnection>, clock: Host["clock"]) {
     super(name, clock);
     this.#name = name;
     this.#pool = pool;

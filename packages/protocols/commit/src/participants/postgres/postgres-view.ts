@@ -24,12 +24,18 @@ const lookQuery = (post: readonly number[]): string => `BEGIN ISOLATION LEVEL RE
   FROM pg_locks JOIN pg_stat_get_activity(NULL) USING (pid)
   WHERE pid <> pg_backend_pid() AND mode <> 'SIReadLock' GROUP BY pid, virtualtransaction, application_name`;
 
-/** Shows which transaction blocks which. `options` are those of the pool, unless it is wrapped. */
-export function postgresView(model: object, options: object | undefined): View {
+/** Returns an unconnected client with the settings of a pooled one. `options` are those of the pool, unless it is wrapped. */
+export function clientLike(model: object, options: object | undefined): Client {
   const settings = options ?? (model as Client).connectionParameters;
   if (!("connectionParameters" in model)) throw new Error("The connection is not a client of pg.");
   const client = new (model.constructor as new (settings: object) => Client)(settings);
   client.on("error", ignore);
+  return client;
+}
+
+/** Shows which transaction blocks which. */
+export function postgresView(model: object, options: object | undefined): View {
+  const client = clientLike(model, options);
   const begun = client.connect().then(() => client.query("BEGIN"));
   let hasPooler = false;
   return {

@@ -1,0 +1,116 @@
+import type { Host, NodeId } from "@coterie/host";
+import { createRaft } from "@coterie/raft";
+import type { Suite } from "@coterie/simulation";
+import { getOrCreate } from "../src/core/maps.ts";
+import { arbiterOf, type Site } from "../src/core/transaction-id.ts";
+import { type Coordinator, createCoordinator, type Participant } from "../src/index.ts";
+import type { SharesDatabase } from "../src/participants/takeover/takeover.ts";
+import { Database } from "./database.ts";
+import { commitInvariants } from "./invariants.ts";
+import { type Act, joinWorld } from "./member.ts";
+
+/** The branches that each node has in each database, by `NAME/OWNER`. */
+type Servers = Map<string, Database>;
+
+interface Node {
+  readonly coordinator: Coordinator;
+  readonly acts: readonly Act[];
+  readonly servers: Servers;
+}
+
+interface Call {
+  readonly op: "transaction";
+  /** A site without a node is the caller's own. */
+  readonly sites: readonly (Pick<Site, "name"> & Partial<Site>)[];
+  readonly key?: string;
+}
+
+const worlds: WeakMap<readonly NodeId[], Servers> = new WeakMap();
+const names = ["west", "east"];
+const own: Call["sites"] = names.map((name) => ({ name }));
+/** A branch of another deployment, whose node has the id of one of ours. */
+const foreign = "n1:Foreign.replicas:1:1";
+
+function connect(host: Host, name: string, servers: Servers): Participant & SharesDatabase {
+  const others = (): [NodeId, Database][] =>
+    [...servers].flatMap(([site, database]) => {
+      const [of, owner] = site.split("/");
+      return of === name && owner !== host.id ? [[owner!, database] as [NodeId, Database]] : [];
+    });
+  return {
+    ...servers.get(`${name}/${host.id}`)!.connect(host),
+    name,
+    recoversAgain: true,
+    deployment: "shop",
+    peerBranches: () => ({
+      list: async () =>
+        others().flatMap(([owner, { prepared }]) =>
+          [...prepared.keys()].map((transaction) => ({ owner, transaction })),
+        ),
+      async finish(id, verb) {
+        for (const [, database] of others())
+          await database.connect(host)[verb === "COMMIT" ? "commit" : "abort"](id);
+      },
+    }),
+  };
+}
+
+/** Three copies of a program use the same two databases. No branch without a key may wait for a failed node. */
+export const suite: Suite<Node, Call> = {
+  name: "commit-takeover",
+  nodes: 3,
+  async node(host, voters) {
+    const acts = joinWorld(host, voters);
+    const servers: Servers = worlds.get(voters) ?? new Map();
+    worlds.set(voters, servers);
+    for (const site of names.map((name) => `${name}/${host.id}`))
+      getOrCreate(servers, site, () => new Database(site, acts));
+    if (!servers.has("west/stranger")) {
+      servers.set("west/stranger", new Database("stranger", acts));
+      servers.get("west/stranger")!.prepared.set(foreign, { listedAt: 0, readyAt: 0 });
+    }
+    const coordinator = await createCoordinator(host, {
+      participants: names.map((name) => connect(host, name, servers)),
+      termination: "replicated",
+      log: createRaft,
+      voters,
+      resendIntervalMs: 100,
+    });
+    return { coordinator, acts, servers };
+  },
+  workload: {
+    draw(random) {
+      const remote = random.float() < 0.3 ? [{ node: `n${random.between(1, 3)}`, name: "west" }] : [];
+      return {
+        op: "transaction",
+        sites: [...own, ...remote],
+        ...(random.float() < 0.1 && { key: `${random.uint32()}` }),
+      };
+    },
+    async perform({ coordinator }, { sites, key }) {
+      const outcome = await coordinator.transaction(
+        (tx) => Promise.all(sites.map((site) => tx.on({ ...site, session: (perform) => perform })("write"))),
+        { timeoutMs: 5_000, answer: "decided", key },
+      );
+      if (outcome.status !== "committed") throw new Error(`${outcome.status}: ${outcome.reason}`);
+    },
+    // The other node may stay down.
+    mayGoUnanswered: ({ sites }) => sites.length > own.length,
+    probe: { op: "transaction", sites: own },
+  },
+  callTimeoutMs: 6_000,
+  invariants: () => [
+    ...commitInvariants(),
+    {
+      name: "no node ends a branch of another deployment",
+      check: ({ servers }) =>
+        servers.get("west/stranger")!.prepared.has(foreign) ? undefined : `${foreign} has ended`,
+    },
+  ],
+  heals: "majority",
+  livenessMs: 120_000,
+  converged: ([node]) =>
+    [...node!.servers.values()].every(({ prepared }) =>
+      [...prepared.keys()].every((id) => id === foreign || arbiterOf(id) === undefined),
+    ),
+};

@@ -1,0 +1,57 @@
+import type { Host, NodeId } from "@coterie/host";
+import { originOf } from "../../core/transaction-id.ts";
+import { type Connections, withSpare } from "../takeover/spare-connections.ts";
+import type { PeerBranch, PeerBranches } from "../takeover/takeover.ts";
+import type { MysqlConnection } from "./mysql-pool.ts";
+import { poolLike } from "./mysql-view.ts";
+import { XaServer } from "./xa-server.ts";
+import { databasePrefixOf, namesOf } from "./xid.ts";
+
+interface Place {
+  readonly node: NodeId;
+  readonly participant: string;
+  readonly database: string;
+}
+
+/** Picks the XA ids that the participant has on other nodes. An id has only a hash of its node, so each candidate is tried. */
+export function peersAmong(
+  names: readonly string[],
+  { node, participant, database }: Place,
+  voters: readonly NodeId[] = [],
+): (PeerBranch & { prefix: string })[] {
+  return names.flatMap((name) => {
+    const [, prefix = "", transaction = ""] = /^(\w+:)([\w.:-]+)$/.exec(name) ?? [];
+    const coordinator = originOf(transaction)?.node;
+    if (coordinator === undefined) return [];
+    const owner = [coordinator, ...voters].find(
+      (one) => databasePrefixOf(one, participant, database) === prefix,
+    );
+    return owner === undefined || owner === node ? [] : { prefix, owner, transaction };
+  });
+}
+
+export function mysqlPeers(
+  { id: node, clock }: Pick<Host, "id" | "clock">,
+  participant: string,
+  pool: Connections<MysqlConnection>,
+  voters: readonly NodeId[],
+): PeerBranches {
+  const connections = withSpare(pool, clock, async (model) => {
+    const connection = await poolLike(model).getConnection();
+    return Object.assign(connection, { release: () => connection.destroy() });
+  });
+  const server = new XaServer(participant, connections, clock);
+  let database: string | undefined;
+  const list = async (): Promise<ReturnType<typeof peersAmong>> => {
+    database ??= await server.database();
+    return peersAmong(await server.prepared(), { node, participant, database }, voters);
+  };
+  return {
+    list,
+    async finish(id, verb) {
+      // This also ends the session of a paused owner, which would keep the branch.
+      for (const { prefix, transaction } of await list())
+        if (transaction === id) await server.finish(namesOf(prefix, id), verb);
+    },
+  };
+}

@@ -1,0 +1,135 @@
+import { createRaft } from "@coterie/raft";
+import { World } from "@coterie/simulation";
+import test from "ava";
+import { createCoordinator, postgres } from "../../src/index.ts";
+
+/** As much of a PostgreSQL server as prepares transactions. `hook` sees each statement first. */
+function server() {
+  const [prepared, ended] = [new Set(), []];
+  const state = { prepared, ended, hook() {} };
+  const query = async (text) => {
+    await state.hook(text);
+    const [command] = text.split(" ");
+    const gid = /'(coterie:[^%]*)'$/.exec(text)?.[1];
+    if (command === "PREPARE") prepared.add(gid);
+    else if (gid && prepared.delete(gid)) ended.push(command);
+    else if (gid) throw Object.assign(new Error("unknown"), { code: "42704", severity: "ERROR" });
+    const row = { pid: 1, xid: "1", position: null, standbys: "", status: "committed" };
+    const rows = text.startsWith("SELECT gid") ? [...prepared].map((gid) => ({ gid })) : [row];
+    return { command, rows: text.includes("pg_terminate") ? [] : rows, rowCount: 1 };
+  };
+  const connect = async () => ({ processID: 1, query, release() {}, on() {}, off() {} });
+  return Object.assign(state, { pool: () => ({ connect, query }) });
+}
+
+async function copies(program = { deployment: "shop" }) {
+  const servers = [server(), server()];
+  const world = new World({
+    seed: 1,
+    nodes: 3,
+    async start(host, voters) {
+      const { deployment } = program;
+      const participants = servers.map((one, i) =>
+        postgres({ name: `db${i}`, pool: one.pool(), deployment }),
+      );
+      const coordinator = await createCoordinator(host, {
+        participants,
+        termination: "replicated",
+        log: createRaft,
+        voters,
+      });
+      const work = (tx) => Promise.all(participants.map((one) => tx.on(one).query("UPDATE t")));
+      return { coordinator, transfer: (options) => coordinator.transaction(work, options) };
+    },
+  });
+  await world.runFor(5_000);
+  return {
+    ...{ world, servers },
+    /** Lets n1 die with its second branch prepared, and the first one committed. */
+    async halve(options) {
+      servers[1].hook = (text) => text.startsWith("COMMIT") && new Promise(() => {});
+      world.on("n1", (node) => void node.transfer(options).catch(() => {}));
+      await world.until(() => servers[0].ended.length > 0, 5_000);
+      world.crash("n1");
+      servers[1].hook = () => {};
+    },
+    endings: () => servers.map(({ ended }) => ended.join()),
+    hasWarned: (text) => world.warnings.some((one) => text.test(one.text)),
+  };
+}
+
+test("the survivors finish a dead node's commit", async (t) => {
+  const g = await copies();
+  await g.halve();
+  t.true(await g.world.until(() => g.servers[1].prepared.size === 0, 10_000));
+  t.deepEqual([g.endings(), g.world.warnings], [["COMMIT", "COMMIT"], []]);
+});
+
+test("the survivors leave the branch of a node that responds", async (t) => {
+  const g = await copies();
+  const statements = [];
+  g.servers[1].hook = (text) => text.startsWith("PREPARE") && new Promise(() => {});
+  g.servers[0].hook = (text) => void statements.push(text);
+  g.world.on("n1", (node) => void node.transfer({ timeoutMs: 60_000 }));
+  await g.world.runFor(4_500);
+  t.like(g.world.node("n2").coordinator.inDoubt(), [{ participant: "db0/peers", coordinator: "n1" }]);
+  t.false(statements.some((text) => /^(COMMIT|ROLLBACK)/.test(text)));
+});
+
+for (const [why, program, options] of [
+  ["without the option", {}],
+  ["if it has a key", { deployment: "shop" }, { key: "order" }],
+])
+  test(`a dead node's branch stays, with a warning, ${why}`, async (t) => {
+    const g = await copies(program);
+    await g.halve(options);
+    await g.world.runFor(30_000);
+    t.deepEqual(g.endings(), ["COMMIT", ""]);
+    t.true(g.hasWarned(/of node n1 has stayed prepared in db1/));
+  });
+
+for (const [what, change] of Object.entries({
+  "a log that was begun anew": ({ world }, id) => world.wipe(id),
+  "a copy with another name": (_, __, program) => (program.deployment = "copy"),
+}))
+  test(`${what} ends no branch of the original`, async (t) => {
+    const program = { deployment: "shop" };
+    const g = await copies(program);
+    await g.halve();
+    for (const id of ["n2", "n3"]) g.world.crash(id);
+    for (const id of g.world.ids) change(g, id, program);
+    for (const id of what.includes("log") ? g.world.ids : ["n2", "n3"]) g.world.start(id);
+    await g.world.runFor(30_000);
+    t.deepEqual(g.endings(), ["COMMIT", ""]);
+    t.is((await g.world.call("n2", (node) => node.transfer())).status, "committed");
+  });
+
+test("an owner recovers its branch without the option, and its ids are no longer with it", async (t) => {
+  const program = { deployment: "shop" };
+  const g = await copies(program);
+  await g.halve();
+  const [gid] = g.servers[1].prepared;
+  for (const id of ["n2", "n3"]) g.world.crash(id);
+  program.deployment = undefined;
+  for (const id of g.world.ids) g.world.start(id);
+  await g.world.runFor(10_000);
+  t.deepEqual(g.endings(), ["COMMIT", "COMMIT"]);
+  const { transaction } = await g.world.call("n1", (node) => node.transfer());
+  t.is(gid.split(":")[4].length, transaction.split(":")[1].length);
+});
+
+test("the option needs one name, and warns without a replicated log", async (t) => {
+  const world = new World({ seed: 1, nodes: 1, start: (host) => ({ host }) });
+  const open = (...names) =>
+    world.call("n1", ({ host }) =>
+      createCoordinator(host, {
+        participants: names.map((deployment, i) =>
+          postgres({ name: `db${i}`, pool: server().pool(), deployment }),
+        ),
+      }),
+    );
+  await t.throwsAsync(open("a:b"), { message: /deployment/ });
+  await t.throwsAsync(open("shop", "other"), { message: /the deployments shop and other/ });
+  await open("shop");
+  t.regex(world.warnings[0].text, /has no effect/);
+});
