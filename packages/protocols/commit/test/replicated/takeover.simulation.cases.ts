@@ -80,7 +80,7 @@ for (const [why, program, options] of [
   ["without the option", {}],
   ["if it has a key", { deployment: "shop" }, { key: "order" }],
 ])
-  test(`a dead node's branch stays, with a warning, ${why}`, async (t) => {
+  test(`a dead node's branch stays, with a warning, ${why} [slow]`, async (t) => {
     const g = await copies(program);
     await g.halve(options);
     await g.world.runFor(30_000);
@@ -92,7 +92,7 @@ for (const [what, change] of Object.entries({
   "a log that was begun anew": ({ world }, id) => world.wipe(id),
   "a copy with another name": (_, __, program) => (program.deployment = "copy"),
 }))
-  test(`${what} ends no branch of the original`, async (t) => {
+  test(`${what} ends no branch of the original [slow]`, async (t) => {
     const program = { deployment: "shop" };
     const g = await copies(program);
     await g.halve();
