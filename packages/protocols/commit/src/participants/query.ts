@@ -19,7 +19,7 @@ export function checkQuery(operation: unknown): PostgresOperation {
   const { text, values } = receivedQuery(operation) as Partial<PostgresOperation>;
   if (typeof text !== "string")
     throw new OptionError(
-      "A database session expects query(text, values), with the SQL text as a string. For Drizzle, Kysely or Knex, wrap the session in asPgPool or asMysqlPool. These do not work with SQLite.",
+      "A database session expects query(text, values), with the SQL text as a string. For Drizzle, Kysely or Knex, wrap the session in asPgPool or asMysqlPool, and for Prisma in asPrismaAdapter. These do not work with SQLite.",
     );
   if (ending.test(text))
     throw new OptionError(

@@ -2,6 +2,7 @@
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createCoordinator, LostError } from "../../src/index.ts";
+import { node, sent } from "../support/core.ts";
 
 /** A database that outlives its node. It fails while it has an `error`, and takes `delayMs` to finish a transaction. */
 function database(name) {
@@ -154,4 +155,14 @@ test("trouble warns once it has lasted for 10 seconds", async (t) => {
     }
     t.regex(warnings.join("\n"), message);
   }
+});
+
+test("after a restart, a manually decided participant gives the acceptors no vote that omits the others", (t) => {
+  const transaction = "a:log.acceptors:1:1";
+  const heuristics = [{ transaction, participant: "store", commit: false }];
+  const core = node("b", { termination: "paxos", acceptors: ["a", "b", "c"], heuristics });
+  core.participants.followed("store", transaction, 0);
+  const effects = core.drain();
+  t.true(effects.length > 0);
+  t.false(sent(effects).some(({ kind }) => kind.$case === "vote"));
 });

@@ -306,6 +306,8 @@ export class ParticipantsCore {
       if (participant !== name) continue;
       const branch = this.#branchOf(name, transaction) ?? this.#begin(name, transaction, now);
       branch.forcedTo = commit;
+      // The node no longer knows the other participants.
+      branch.recovered = true;
       this.#enter(branch, "forcing");
       this.#alarm.by(branch.backoff.at);
       this.forced(name, transaction);

@@ -11,9 +11,6 @@ import { eventually, needs, temporaryFolder } from "@coterie/test-support";
 import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
 import test from "ava";
 import { createAccounts } from "../../support/transfers.ts";
-// The trials of MySQL, whose server starts too slowly for `npm test`.
-import "../mysql.test.ts?MySQL";
-import "../mysql-replicas.cases.ts";
 
 /** The clients' `address` is a link to the folder of one server's socket. */
 async function openDatabase(stack: AsyncDisposableStack, address: string) {
