@@ -490,6 +490,12 @@ importers:
       '@coterie/browser':
         specifier: workspace:*
         version: link:../../tools/browser
+      '@coterie/crdt-sync':
+        specifier: workspace:^
+        version: link:../../packages/documents/crdt-sync
+      '@coterie/dht':
+        specifier: workspace:^
+        version: link:../../packages/protocols/dht
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../tools/test-support
@@ -1529,6 +1535,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1621,6 +1630,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1658,6 +1670,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -2404,6 +2419,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/service-blocks':
         specifier: workspace:*
         version: link:../../foundation/service-blocks
@@ -2493,6 +2511,9 @@ importers:
       '@coterie/host':
         specifier: workspace:*
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/queue':
         specifier: workspace:*
         version: link:../queue

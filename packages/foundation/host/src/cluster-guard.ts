@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/node-kit";
+import { deleteOldest, errorText } from "@coterie/node-kit";
 import type { Encounter, Greeting, NodeId } from "@coterie/transport";
 import {
   areNamesakes,
@@ -254,7 +254,7 @@ export class ClusterGuard implements Greeting {
 
   #remember(peer: NodeId, said: Introduction | undefined): void {
     this.#met.delete(peer);
-    if (this.#met.size >= rememberedMax) this.#met.delete(this.#met.keys().next().value!);
+    if (this.#met.size >= rememberedMax) deleteOldest(this.#met);
     this.#met.set(peer, {
       epoch: said?.epoch ?? 0,
       start: said?.start,

@@ -1,4 +1,5 @@
 import type { Host, NodeId } from "@coterie/node-kit";
+import { deleteOldest } from "@coterie/node-kit";
 
 const rememberedMax = 10_000;
 const warningsMax = 100;
@@ -68,6 +69,6 @@ export class ClusterNames implements NonNullable<Host["clusterNames"]> {
 function remember<Name>(names: Map<string, Name>, key: string, name: Name | undefined): void {
   names.delete(key);
   if (name === undefined) return;
-  if (names.size >= rememberedMax) names.delete(names.keys().next().value!);
+  if (names.size >= rememberedMax) deleteOldest(names);
   names.set(key, name);
 }

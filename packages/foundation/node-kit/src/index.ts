@@ -45,6 +45,7 @@ export {
   snakeCase,
 } from "./monitoring/metrics.ts";
 export { prometheusMetrics } from "./monitoring/prometheus.ts";
+export { HoldingChannel, isStalled } from "./network/holding-channel.ts";
 export { allowingForLinks, LateAnswers } from "./network/late-answers.ts";
 export { checkNode } from "./node-version.ts";
 export { type Random, seededRandom } from "./random.ts";
@@ -55,6 +56,7 @@ export { Deadline, endsWithin, sleep, sleepUntil, within, withTimeLimit } from "
 export { type WaitFailures, Waiting, type Without } from "./time/waiting.ts";
 export { describeError, type ErrorInfo, messagesOf, rebuildError } from "./values/error-info.ts";
 export { findJsonLoss, type JsonLossOptions } from "./values/json-loss.ts";
+export { deleteOldest, oldestKey } from "./values/oldest.ts";
 export type { CannotBeStored, NoFaults, Storable } from "./values/storable.ts";
 export { isBytes, isDate, isError, kindOfValue, type ValueKind } from "./values/value-kind.ts";
 export { bytesCodec } from "./wire/bytes-codec.ts";

@@ -27,3 +27,4 @@ import "./time/waiting.model.cases.ts";
 import "./with-host.cases.ts";
 import "./wire/writer.cases.ts";
 import "./monitoring/prometheus.cases.ts";
+import "./values/oldest.cases.ts";

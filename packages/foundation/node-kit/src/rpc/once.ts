@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/ports";
+import { deleteOldest } from "../values/oldest.ts";
 import type { Envelope } from "./envelope.ts";
 
 /** Stores the responses to calls that must be executed only once. The oldest responses are discarded first. */
@@ -15,10 +16,7 @@ export class Once {
     const key = keyOf(from, request);
     const known = this.#answers.get(key);
     if (known !== undefined) return known;
-    if (this.#answers.size >= this.#max) {
-      const oldest = this.#answers.keys().next().value;
-      if (oldest !== undefined) this.#answers.delete(oldest);
-    }
+    if (this.#answers.size >= this.#max) deleteOldest(this.#answers);
     this.#answers.set(key, "underway");
     return "new";
   }

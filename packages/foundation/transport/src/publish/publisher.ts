@@ -1,4 +1,4 @@
-import { emitWarning } from "@coterie/node-kit";
+import { deleteOldest, emitWarning } from "@coterie/node-kit";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { Channel, Clock, Codec, NodeId } from "@coterie/ports";
 import { PublishKind, type PublishMessage } from "../gen/publish.ts";
@@ -117,9 +117,6 @@ export class Publisher<Message> {
     if (this.#bounds.retainedMax === 0) return;
     this.#retained.delete(topic);
     this.#retained.set(topic, body);
-    if (this.#retained.size > this.#bounds.retainedMax) {
-      const oldest = this.#retained.keys().next().value;
-      if (oldest !== undefined) this.#retained.delete(oldest);
-    }
+    if (this.#retained.size > this.#bounds.retainedMax) deleteOldest(this.#retained);
   }
 }

@@ -1,3 +1,5 @@
+import { deleteOldest } from "@coterie/node-kit";
+
 /** Returns the value of a key, and creates it if necessary. */
 export function getOrCreate<Key, Value extends object>(
   map: Map<Key, Value>,
@@ -14,5 +16,5 @@ export function getOrCreate<Key, Value extends object>(
 /** Sets a value, and discards the oldest entry if there are more than `max`. */
 export function setLimited<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, max: number): void {
   map.set(key, value);
-  if (map.size > max) map.delete(map.keys().next().value!);
+  if (map.size > max) deleteOldest(map);
 }

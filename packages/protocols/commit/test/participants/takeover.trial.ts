@@ -105,7 +105,7 @@ for (const [flavor, faults] of Object.entries({ MySQL: 50, MariaDB: 12 }))
         t.is(Number(debited.sum) + Number(credited.sum), 0);
       }
       const ledgers = (await ask("SELECT id FROM ledger")).map((rows) => new Set(rows.map(({ id }) => id)));
-      t.deepEqual(ledgers[0], ledgers[1]);
+      t.deepEqual([...ledgers[0].symmetricDifference(ledgers[1])], []);
       t.deepEqual(
         [
           said.committed.filter((id) => !ledgers[0].has(id)),

@@ -13,17 +13,10 @@ export function linksOf({ transport }: { readonly transport: Transport }): Links
 const roundTripsOfReply = 10;
 /** Probes and heartbeats alone move fewer bytes than this between two checks. */
 const dataBytesMin = 4_096;
-/** A running peer acknowledges each second. */
-const silentMsMax = 3_000;
 
 /** How long a reply over this link may take; 0 if that is unknown. A recent reply corrects a round trip that included a pause. */
 export function replyMsOf(link: LinkStatus | undefined, tookMs: number = Number.POSITIVE_INFINITY): number {
   return roundTripsOfReply * Math.min(link?.roundTripMs ?? 0, tookMs);
-}
-
-/** Whether the peer seems to be down, given that messages have waited for it for `waitedMs`. */
-export function isStalled(link: LinkStatus, waitedMs: number): boolean {
-  return Math.min(link.silentMs, waitedMs) > silentMsMax + replyMsOf(link);
 }
 
 /**

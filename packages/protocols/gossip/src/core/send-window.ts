@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
-import { isStalled, type Links } from "./links.ts";
+import { isStalled } from "@coterie/node-kit";
+import type { Links } from "./links.ts";
 
 const peerBytesMax = 64 * 1_024;
 const totalBytesMax = 192 * 1_024;

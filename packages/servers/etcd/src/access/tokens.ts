@@ -1,5 +1,6 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Clock } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import type { Accounts } from "./accounts.ts";
 
 /** As in etcd, a token expires after five minutes without use. */
@@ -59,7 +60,7 @@ export class Tokens {
     const claim = JSON.parse(Buffer.from(body, "base64url").toString()) as Claim;
     if (this.#clock.wall() - claim.issued > ttlMs) return undefined;
     const seen: Seen = { ...claim, used: now };
-    if (this.#seen.size >= rememberedMax) this.#seen.delete(this.#seen.keys().next().value!);
+    if (this.#seen.size >= rememberedMax) deleteOldest(this.#seen);
     this.#seen.set(token, seen);
     return seen;
   }

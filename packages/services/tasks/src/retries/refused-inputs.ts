@@ -1,4 +1,5 @@
 import type { Random } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import type { HeldMessage } from "@coterie/queue/internal";
 import type { InvalidInputError } from "@coterie/service-blocks/internal";
 import type { TaskMessage } from "../stored-tasks.ts";
@@ -38,7 +39,7 @@ export class RefusedInputs {
       return "last";
     }
     if (!stored) this.#counts.set(id, count);
-    if (this.#counts.size > countedMax) this.#counts.delete(this.#counts.keys().next().value!);
+    if (this.#counts.size > countedMax) deleteOldest(this.#counts);
     const delayMs = Math.min(delayMsMax, delayMsMin * growth ** (attempt - failures - 1));
     const text = `Refusal ${count} of ${refusalsMax}, in attempt ${attempt}: ${error.message}`;
     const shown = Object.assign(new Error(text), { name: error.name, code: error.code, stack: undefined });

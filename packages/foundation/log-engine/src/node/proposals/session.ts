@@ -1,4 +1,5 @@
 import { BusyError, type Clock, TimeoutError, Waiting } from "@coterie/host";
+import { oldestKey } from "@coterie/node-kit";
 import { ResultNotKeptError, SessionExpiredError, type Urgency } from "@coterie/state-machine";
 import { OptionError, OutcomeUnknownError } from "../../errors.ts";
 import type { Limits, ProposeOptions } from "../../options.ts";
@@ -104,9 +105,9 @@ export class Session<Command, Result> {
   /** Whether members have room for the command's result in addition to all results that may still be requested. */
   #mayGo(sequence: number): boolean {
     while (sequence - this.#answered - this.#refused.size > (this.#parts.answersMax + 1) / 2) {
-      const [oldest] = this.#unanswered;
-      if (oldest === undefined || oldest[1] > 0) return false;
-      this.#settle(oldest[0]);
+      const oldest = oldestKey(this.#unanswered);
+      if (oldest === undefined || this.#unanswered.get(oldest)! > 0) return false;
+      this.#settle(oldest);
     }
     return true;
   }
@@ -231,7 +232,7 @@ export class Session<Command, Result> {
   #settle(sequence: number): void {
     this.#unanswered.delete(sequence);
     // The first entry is the oldest.
-    const oldest = this.#unanswered.keys().next().value ?? this.#sequence + 1;
+    const oldest = oldestKey(this.#unanswered) ?? this.#sequence + 1;
     while (this.#refused.size > 0 && this.#answered < oldest - 1) this.#refused.delete(++this.#answered);
     this.#answered = oldest - 1;
   }

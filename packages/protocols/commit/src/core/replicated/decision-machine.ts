@@ -1,3 +1,4 @@
+import { deleteOldest } from "@coterie/node-kit";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import { startOf, type TransactionId } from "../transaction-id.ts";
 
@@ -37,10 +38,7 @@ export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
     apply(state, { transaction, commit, ended }: DecisionCommand): boolean {
       const { commits, followed, aborts } = state;
       for (const id of ended) if (commits.delete(id)) followed.add(id);
-      for (const id of followed) {
-        if (followed.size <= followedMax) break;
-        followed.delete(id);
-      }
+      while (followed.size > followedMax) deleteOldest(followed);
       if (commits.has(transaction) || followed.has(transaction)) return true;
       if (aborts.has(transaction) || startOf(transaction) <= state.horizon) return false;
       (commit ? commits : aborts).add(transaction);

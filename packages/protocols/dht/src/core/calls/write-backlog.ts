@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { oldestKey } from "@coterie/node-kit";
 import type { Entry } from "../../gen/dht.ts";
 import { bytesOf } from "../storage/entry.ts";
 import type { QuorumCall } from "./quorum-call.ts";
@@ -65,7 +66,7 @@ export class WriteBacklog {
   #waitMs(node: NodeId, oldMs: number, now: number): number {
     const line = this.#lines.get(node);
     if (line === undefined) return 0;
-    const waitedMs = now - line.writes.values().next().value!.sentAt;
+    const waitedMs = now - oldestKey(line.writes)!.sentAt;
     const rate = waitedMs >= oldMs ? this.#bytesPerSecond(node) : undefined;
     // Other channels may share the link. The oldest write then shows that the rate promises too much.
     return rate ? Math.max(waitedMs, (1_000 * line.bytes) / rate) : 0;

@@ -1,3 +1,5 @@
+import { oldestKey } from "@coterie/node-kit";
+
 export interface ForwardedItem<Item> {
   readonly item: Item;
   /** Number of nodes that forwarded the item before this node. */
@@ -30,10 +32,11 @@ export class ItemCache<Item> {
     if (this.#items.has(id)) return;
     this.#items.set(id, { carried, at: now });
     this.bytes += this.#bytesOf(carried.item);
-    for (const [oldest, kept] of this.#items) {
-      if (this.bytes <= this.#bytesMax || oldest === id) return;
+    let oldest = oldestKey(this.#items)!;
+    while (this.bytes > this.#bytesMax && oldest !== id) {
+      this.bytes -= this.#bytesOf(this.get(oldest)!.item);
       this.#items.delete(oldest);
-      this.bytes -= this.#bytesOf(kept.carried.item);
+      oldest = oldestKey(this.#items)!;
     }
   }
 }

@@ -1,3 +1,5 @@
+import { deleteOldest } from "@coterie/node-kit";
+
 /** The last `max` ids that were added. Older ids are forgotten and count as new again. */
 export class RecentIds {
   readonly #max: number;
@@ -17,8 +19,7 @@ export class RecentIds {
 
   add(id: string): void {
     if (this.#ids.has(id)) return;
-    const [oldest] = this.#ids;
-    if (this.#ids.size >= this.#max && oldest !== undefined) this.#ids.delete(oldest);
+    if (this.#ids.size >= this.#max) deleteOldest(this.#ids);
     this.#ids.add(id);
   }
 }

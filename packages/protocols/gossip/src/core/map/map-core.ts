@@ -1,6 +1,7 @@
 import type { HybridStamp, WallClock } from "@coterie/clocks";
 import { murmur3 } from "@coterie/hashing";
 import type { Core, Effect, NodeId, Random } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import type { Entry, ReplicaRecord } from "../../gen/replica.ts";
 import type { MapSettings } from "../../options.ts";
 import { RumorCore, type RumorCoreOptions, type RumorMessage } from "../dissemination/rumor-core.ts";
@@ -185,7 +186,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     // Twice the limit, so that clocks near the limit do not fill the log with warnings.
     if (Math.abs(aheadMs) > 2 * this.#options.driftMaxMs && !this.#apart.has(peer)) {
       this.#apart.add(peer);
-      if (this.#apart.size > apartMax) this.#apart.delete(this.#apart.values().next().value!);
+      if (this.#apart.size > apartMax) deleteOldest(this.#apart);
       this.#changes.push({ type: "clocks", peer, aheadMs });
     }
     return false;

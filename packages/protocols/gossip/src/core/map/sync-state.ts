@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import type { ReplicaRecord, SyncState as SyncStateRecord } from "../../gen/replica.ts";
 import { compareTimes, type Time } from "./entry.ts";
 
@@ -95,8 +96,7 @@ export class SyncState {
     // Keeps peers in the order of their last sync. The peer with the oldest sync is dropped first and has to yield again.
     this.#heard.delete(id);
     this.#heard.set(id, advanced ? { store, revision } : before);
-    const [oldest] = this.#heard.keys();
-    if (this.#heard.size > this.#heardMax && oldest !== undefined) this.#heard.delete(oldest);
+    if (this.#heard.size > this.#heardMax) deleteOldest(this.#heard);
     return advanced;
   }
 

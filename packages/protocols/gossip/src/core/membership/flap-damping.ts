@@ -1,4 +1,5 @@
 import type { NodeId } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 
 interface Penalty {
   readonly points: number;
@@ -27,8 +28,7 @@ export class FlapDamping {
     const points = this.#points(id, now) + 1;
     this.#penalties.delete(id);
     this.#penalties.set(id, { points, at: now });
-    const [oldest] = this.#penalties.keys();
-    if (this.#penalties.size > remembered && oldest !== undefined) this.#penalties.delete(oldest);
+    if (this.#penalties.size > remembered) deleteOldest(this.#penalties);
     if (points <= this.#max) return now;
     return now + this.#halfLifeMs * Math.log2(points / (this.#max / 2));
   }

@@ -1,4 +1,5 @@
 import { isNodeId, type NodeId, utf8Length } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import type { UserEvent } from "../../gen/membership.ts";
 import { BroadcastQueue } from "./broadcast-queue.ts";
 import { isBelievable } from "./incarnation.ts";
@@ -80,7 +81,7 @@ export class UserEvents {
     // The origin that has been silent longest is dropped first.
     this.#heard.delete(key);
     this.#heard.set(key, heard);
-    if (this.#heard.size > originsMax) this.#heard.delete(this.#heard.keys().next().value!);
+    if (this.#heard.size > originsMax) deleteOldest(this.#heard);
     return heard.add(event.number);
   }
 

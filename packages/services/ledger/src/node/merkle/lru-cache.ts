@@ -1,3 +1,5 @@
+import { deleteOldest } from "@coterie/node-kit";
+
 /** A cache that keeps the most recently used values. */
 export class LruCache<Value> {
   readonly #max: number;
@@ -14,7 +16,7 @@ export class LruCache<Value> {
     this.#values.delete(key);
     this.#values.set(key, value);
     if (found === undefined) value.catch(() => this.#values.delete(key));
-    if (this.#values.size > this.#max) this.#values.delete(this.#values.keys().next().value!);
+    if (this.#values.size > this.#max) deleteOldest(this.#values);
     return value;
   }
 }

@@ -1,4 +1,5 @@
 import { errorText } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { type Base, fullnessOf } from "@coterie/store/face";
 import { isClient } from "../../core/addresses.ts";
@@ -52,7 +53,7 @@ export class FinishedRuns {
     else sessions.delete(session);
     if (sessions.size > 0) this.#awaited.set(record, sessions);
     else this.#awaited.delete(record);
-    if (this.#awaited.size > awaitedMax) this.#awaited.delete(this.#awaited.keys().next().value!);
+    if (this.#awaited.size > awaitedMax) deleteOldest(this.#awaited);
   }
 
   /** Runs until the node stops, and never rejects. */

@@ -1,6 +1,8 @@
 // A new run has new idempotency keys. So a start must not replace a failed run whose completed work it would repeat.
+
 import { isDeepStrictEqual } from "node:util";
 import { type Host, kindOfValue } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import { ObjectKeys } from "../../core/keys.ts";
 import { runtimeOf } from "../../core/runtime.ts";
 import { copy, decode } from "../../core/values/json.ts";
@@ -50,7 +52,7 @@ export function warnOfRefusal(object: RunObject): void {
   const keys = warned.get(host) ?? new Set<string>();
   if (keys.has(key)) return;
   warned.set(host, keys.add(key));
-  if (keys.size > warnedMax) keys.delete(keys.values().next().value!);
+  if (keys.size > warnedMax) deleteOldest(keys);
   runtimeOf(object).warn(
     `start does not replace the failed run "${object.name}" of ${object.type}, because a new run could repeat its completed work. Call its retry to continue it. If a start should repeat all steps, including completed ones, give the workflow keepMs.`,
   );

@@ -1,3 +1,4 @@
+import { deleteOldest } from "@coterie/node-kit";
 import type { HeldMessage } from "./delivery.ts";
 
 /** The attempts of one worker that have succeeded, but whose acknowledgements the group has not counted. */
@@ -22,7 +23,7 @@ export class LateSuccesses<Body> {
   #add(message: HeldMessage<Body>): void {
     // The next delivery restarts the stream, so its handler must write the chunks again.
     if (message.hasSucceeded && !message.hasWritten) this.#all.set(message.id, message);
-    if (this.#all.size > this.#countMax) this.#all.delete(this.#all.keys().next().value!);
+    if (this.#all.size > this.#countMax) deleteOldest(this.#all);
   }
 
   /** Acknowledges a message whose work is done already, and returns whether it did. */

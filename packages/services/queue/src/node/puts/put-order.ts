@@ -1,7 +1,9 @@
 // The group adds or refuses each put by itself. So a put could overtake an earlier one that has found no room. That must not happen
 // within a key, or among the replacements of an id. A put that may find no room therefore holds back the later ones until it has
 // ended. While there is plenty of room, puts do not wait for each other.
+
 import { BusyError, type Clock } from "@coterie/host";
+import { oldestKey } from "@coterie/node-kit";
 import type { Put } from "../../core/commands.ts";
 import { QueueFullError } from "../../errors.ts";
 import type { PutOptions } from "../../options.ts";
@@ -73,7 +75,7 @@ function namesOf({ name, messages, usesReserve }: OrderedCall): string[] {
 
 const fullError = ({ queue, lacks, limit }: Lack): Error => new QueueFullError(queue, lacks, limit);
 const lackIn = (lines: readonly Line[]): Lack | undefined => lines.find(({ lack }) => lack)?.lack;
-const firstOf = ({ waiters }: Line): Waiter | undefined => waiters.values().next().value;
+const firstOf = ({ waiters }: Line): Waiter | undefined => oldestKey(waiters);
 
 export class PutOrder<Call extends OrderedCall> {
   readonly #clock: Clock;

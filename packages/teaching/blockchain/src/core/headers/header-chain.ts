@@ -1,4 +1,4 @@
-import { type Chosen, chooseOptions, OptionError } from "@coterie/node-kit";
+import { type Chosen, chooseOptions, deleteOldest, OptionError } from "@coterie/node-kit";
 import { RefusedError } from "../../errors.ts";
 import { type HeaderChainOptions, headerChainTable } from "../../options.ts";
 import { ancestorOf, type ChainHeader, changeBetween, jumpFrom } from "./chain-header.ts";
@@ -151,8 +151,7 @@ export class HeaderChain {
 
   #addCondemned(hash: Hash): void {
     this.#condemned.add(hash);
-    const [oldest] = this.#condemned;
-    if (this.#condemned.size > condemnedMax) this.#condemned.delete(oldest!);
+    if (this.#condemned.size > condemnedMax) deleteOldest(this.#condemned);
   }
 
   #drop(entry: TreeEntry): void {
