@@ -1,0 +1,99 @@
+// npm run bench -- aging [ROW...]
+// Checks that a late call costs what an early one did, and that a burst costs no more than its calls.
+// An argument selects a row, such as `raft.propose`, or all rows of a package, such as `raft`.
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Bench } from "@coterie/bench";
+import type { Age, Burst, Result } from "./aging/measure.ts";
+import { rows } from "./aging/rows.ts";
+
+export const peers = {};
+
+const AGE_RATIO_MAX = 1.5;
+const BURST_RATIO_MAX = 15;
+/** Smaller figures are noise, such as newly compiled code. */
+const NOISE = { growthBytes: 500_000, burstBytes: 200_000, burstMs: 2 };
+
+export async function run(bench: Bench): Promise<void> {
+  const failed: string[] = [];
+  const names = bench.args.length > 0 ? bench.args.flatMap(select) : Object.keys(rows);
+  let cpuMs = 0;
+  for (const name of names) {
+    const result = measureApart(name);
+    const { age, bursts, failure, warning } = result;
+    const misses = [
+      ...(age ? ageMisses(age, rows[name]!.grows) : []),
+      ...(bursts ? burstMisses(...bursts) : []),
+      ...(failure ? [failure] : []),
+    ];
+    bench.note(`${name}: ${misses.length > 0 ? `MISSED: ${misses.join("; ")}` : "met"}`);
+    if (age) bench.note(`  age: ${describeAge(age, rows[name]!.grows)}`);
+    for (const burst of bursts ?? []) bench.note(`  burst: ${describeBurst(burst)}`);
+    if (warning) bench.note(`  first warning: ${warning}`);
+    if (misses.length > 0) failed.push(name);
+    cpuMs += result.cpuMs ?? 0;
+  }
+  bench.note(`The rows took ${whole(cpuMs / 1_000)} s of CPU time.`);
+  bench.note(failed.length > 0 ? `These rows miss a goal: ${failed.join(" ")}` : "All rows meet the goals.");
+  bench.report({ case: `${names.length} rows`, unit: "that miss", better: "lower", ours: failed.length });
+}
+
+function select(wanted: string): string[] {
+  const names = Object.keys(rows).filter((name) => `${name}.`.startsWith(`${wanted}.`));
+  if (names.length > 0) return names;
+  throw new Error(`there is no row "${wanted}"; there are: ${Object.keys(rows).join(", ")}`);
+}
+
+function measureApart(name: string): Result {
+  const folder = mkdtempSync(join(tmpdir(), "aging-"));
+  // Threads that collect in the background would add their time to whichever calls come next.
+  const flags = [...process.execArgv, "--expose-gc", "--single-threaded-gc", "--max-old-space-size=512"];
+  const script = join(import.meta.dirname, "aging/row-process.ts");
+  const child = spawnSync(process.execPath, [...flags, script, name, folder], {
+    encoding: "utf8",
+    timeout: 300_000,
+    killSignal: "SIGKILL",
+  });
+  rmSync(folder, { recursive: true, force: true });
+  const lines = child.stdout.split("\n").filter((line) => line.startsWith("{"));
+  const result: Result = Object.assign({}, ...lines.map((line) => JSON.parse(line)));
+  if (child.status === 0) return result;
+  const reason = child.error?.message ?? /^.*error\b.*: .*/im.exec(child.stderr)?.[0] ?? child.stderr;
+  return { ...result, failure: `the process ended: ${reason}` };
+}
+
+function ageMisses({ earlyUs, lateUs, growthBytes, bytesPerCall }: Age, grows?: string): string[] {
+  const misses: string[] = [];
+  if (lateUs > AGE_RATIO_MAX * earlyUs)
+    misses.push(`a late call takes ${tenths(lateUs / earlyUs)} times the CPU time`);
+  if (!grows && growthBytes > NOISE.growthBytes) misses.push(`each call keeps ${whole(bytesPerCall)} bytes`);
+  return misses;
+}
+
+function burstMisses(small: Burst, large: Burst): string[] {
+  const misses = [small, large]
+    .filter(({ lost }) => lost > 0)
+    .map(({ lost, calls }) => `${whole(lost)} of ${whole(calls)} calls are lost and not counted`);
+  const time = large.cpuMs / Math.max(small.cpuMs, NOISE.burstMs);
+  const memory = large.bytes / Math.max(small.bytes, NOISE.burstBytes);
+  if (time > BURST_RATIO_MAX) misses.push(`ten times the burst takes ${whole(time)} times the CPU time`);
+  if (memory > BURST_RATIO_MAX) misses.push(`ten times the burst takes ${whole(memory)} times the memory`);
+  return misses;
+}
+
+function describeAge({ calls, earlyUs, lateUs, bytesPerCall }: Age, grows?: string): string {
+  const heap = `${whole(bytesPerCall)} bytes per call${grows ? ` (${grows})` : ""}`;
+  return `${whole(calls)} calls, ${tenths(earlyUs)} µs early, ${tenths(lateUs)} µs late, ${heap}`;
+}
+
+function describeBurst({ calls, cpuMs, bytes, refused, dropped }: Burst): string {
+  const parts = [`${whole(calls)} calls`, `${tenths(cpuMs)} ms`, `${tenths(bytes / 1e6)} MB`];
+  for (const [code, count] of Object.entries(refused)) parts.push(`${whole(count)} refused with ${code}`);
+  if (dropped > 0) parts.push(`${whole(dropped)} counted as dropped`);
+  return parts.join(", ");
+}
+
+const whole = (figure: number): string => (Math.round(figure) || 0).toLocaleString("en-US");
+const tenths = (figure: number): string => Math.max(figure, 0).toFixed(1);

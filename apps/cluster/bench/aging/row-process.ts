@@ -1,0 +1,20 @@
+// Measures one row. It prints each part of the result at once, because a burst may exhaust the heap.
+import { join } from "node:path";
+import { Fixture } from "./fixture.ts";
+import { cpuMs, Meter, type Result } from "./measure.ts";
+import { rows } from "./rows.ts";
+
+const [name, folder] = process.argv.slice(2) as [string, string];
+const print = (part: Result): void => console.log(JSON.stringify({ ...part, cpuMs: cpuMs() }));
+process.once("warning", ({ message }) => print({ warning: message }));
+
+const row = rows[name]!;
+async function start(subject: string): Promise<Meter> {
+  const fixture = new Fixture(join(folder, subject));
+  return new Meter(await row.start(fixture), fixture.deliveries);
+}
+
+const meter = await start("old");
+print({ age: await meter.age(row.calls, () => start("young")) });
+print({ bursts: await meter.bursts() });
+process.exit(0);
