@@ -11,6 +11,7 @@ import "./monitoring/events.cases.ts";
 import "./handler-signal.cases.ts";
 import "./monitoring/health.cases.ts";
 import "./dns-fallback.cases.ts";
+import "./holding-channel.cases.ts";
 import "./web/link.cases.ts";
 import "./monitoring/metrics.cases.ts";
 import "./rpc/once.cases.ts";

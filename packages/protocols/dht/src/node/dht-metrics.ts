@@ -35,6 +35,8 @@ export const multicastDescription: MetricsDescription = {
   },
   counters: {
     forwarded_total: "Messages forwarded.",
+    dropped_total:
+      "Messages that this node dropped, because too many waited for a peer or the peer was unreachable.",
     undecodable_total: "Messages that the codec could not decode.",
   },
 };

@@ -3,7 +3,7 @@ import {
   closable,
   type Driver,
   drive,
-  Events,
+  guarded,
   type Host,
   type NodeId,
   nextOpening,
@@ -11,6 +11,7 @@ import {
   processIdOf,
   requireHost,
 } from "@coterie/host";
+import { HoldingChannel } from "@coterie/node-kit";
 import { checkedDelay } from "../callbacks.ts";
 import { type Delivery, MulticastCore } from "../core/multicast/multicast-core.ts";
 import { ValueTooLargeError } from "../errors.ts";
@@ -23,7 +24,7 @@ import { membersOf } from "./validate-members.ts";
 /** Where a message comes from. */
 export interface Origin {
   readonly from: NodeId;
-  /** Number of messages of the group that were lost before this one. */
+  /** Number of messages of the group that were lost before this one, on their way from the root of the tree. */
   readonly missed: number;
 }
 
@@ -34,7 +35,10 @@ export interface Multicast<Message> extends AsyncDisposable {
    * `StoppedError`.
    */
   join(group: string, listener: (message: Message, origin: Origin) => void): () => void;
-  /** Sends to all members of a group. The sender need not be a member. Throws like `join`, and `ValueTooLargeError`. */
+  /**
+   * Sends to all members of a group. The sender need not be a member. If too many messages wait, it warns and drops the message.
+   * Throws like `join`, and `ValueTooLargeError`.
+   */
   send(group: string, message: Message): void;
   /** Counters and gauges by name. */
   metrics(): Readonly<Record<string, number>>;
@@ -51,12 +55,21 @@ export function createMulticast<Message = unknown>(
 
 const groupLengthMax = 256;
 
+/** A subscription would expire while its renewal waits behind a burst. */
+class SubscriptionsFirst extends HoldingChannel<MulticastMessage> {
+  override send(to: NodeId, message: MulticastMessage): boolean {
+    const kind = message.kind?.$case;
+    return super.send(to, message, kind === "join" || kind === "leave" ? { urgent: true } : undefined);
+  }
+}
+
 class MulticastNode<Message> implements Multicast<Message> {
   readonly #host: Host;
   readonly #settings: ReturnType<typeof multicastSettingsOf<Message>>;
   readonly #core: MulticastCore;
   readonly #driver: Driver;
-  readonly #events: Events<Record<string, Delivery>> = new Events();
+  readonly #channel: HoldingChannel<MulticastMessage>;
+  readonly #listeners: Map<string, Set<(delivery: Delivery) => void>> = new Map();
   #undecodable = 0;
 
   constructor(host: Host, options: MulticastOptions<Message>) {
@@ -71,15 +84,15 @@ class MulticastNode<Message> implements Multicast<Message> {
       delay: options.delay && checkedDelay(options.delay),
     });
     const channel = `multicast:${name}`;
+    const wire = multicastCodec(groupLengthMax, messageBytesMax);
+    const opened = host.transport.open(channel, wire, { lane: "bulk", droppable: true });
+    this.#channel = new SubscriptionsFirst(host, opened, wire);
     this.#driver = drive<MulticastMessage, never, Delivery>(host, {
       name: channel,
       core: this.#core,
-      channel: host.transport.open(channel, multicastCodec(groupLengthMax, messageBytesMax), {
-        lane: "bulk",
-        droppable: true,
-      }),
+      channel: this.#channel,
       persist: async () => {},
-      perform: (delivery) => this.#events.emit(delivery.group, delivery),
+      perform: (delivery) => this.#deliver(delivery),
       mergesData: true,
       metrics: () => this.metrics(),
       description: { ...multicastDescription, label: ["multicast", name] },
@@ -88,15 +101,18 @@ class MulticastNode<Message> implements Multicast<Message> {
 
   join(group: string, listener: (message: Message, origin: Origin) => void): () => void {
     this.#check(group);
-    const stop = this.#events.on(group, ({ payload, from, missed }) => {
+    const own = ({ payload, from, missed }: Delivery): void => {
       const read = this.#read(payload);
-      if (read) listener(read.message, { from, missed });
-    });
+      // `guarded` needs the promise of an async listener.
+      return read && listener(read.message, { from, missed });
+    };
+    const listeners = this.#listeners.get(group) ?? new Set();
+    this.#listeners.set(group, listeners.add(own));
     this.#core.join(group, this.#host.clock.now());
     this.#driver.touch();
     return () => {
-      stop();
-      if (this.#events.count(group) > 0) return;
+      if (!listeners.delete(own) || listeners.size > 0) return;
+      this.#listeners.delete(group);
       this.#core.leave(group);
       this.#driver.touch();
     };
@@ -113,7 +129,7 @@ class MulticastNode<Message> implements Multicast<Message> {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return { ...this.#core.metrics(), undecodable: this.#undecodable };
+    return { ...this.#core.metrics(), undecodable: this.#undecodable, dropped_total: this.#channel.dropped };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -126,10 +142,17 @@ class MulticastNode<Message> implements Multicast<Message> {
     this.#driver.demandRunning();
   }
 
+  #deliver(delivery: Delivery): void {
+    for (const listener of this.#listeners.get(delivery.group) ?? [])
+      guarded(`A listener of "${delivery.group}"`, () => listener(delivery));
+  }
+
   /** Decodes a message. Messages from other nodes that cannot be decoded are counted and skipped. */
   #read(payload: Uint8Array): { readonly message: Message } | undefined {
     try {
-      return { message: this.#settings.codec.decode(payload) };
+      // Decoded bytes can be views, which a listener may change while the message is still held for a child.
+      const bytes = this.#channel.heldBytes > 0 ? new Uint8Array(payload) : payload;
+      return { message: this.#settings.codec.decode(bytes) };
     } catch {
       this.#undecodable++;
       return undefined;

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/host";
-import { World, type WorldOptions } from "@coterie/simulation";
+import { divertWarnings, type NodeId } from "@coterie/host";
+import { collectionSizes, World, type WorldOptions } from "@coterie/simulation";
 import test from "ava";
 import { identifierOf } from "../../src/core/identifiers.ts";
 import { KnownRing } from "../../src/core/known-ring.ts";
@@ -138,4 +138,54 @@ test("invalid group names and messages are rejected", async (t) => {
   t.throws(() => (node as Multicast<unknown>).send("x", "y".repeat(2 ** 21)), {
     code: "DHT_VALUE_TOO_LARGE",
   });
+});
+
+test("a burst waits at the sender, the root and the forwarders, while subscriptions are renewed", async (t) => {
+  const groups = new Groups(6, 8, { linkBytesMax: 500, bytesPerMs: 5 });
+  const { world, members, root } = groups;
+  await world.run(10);
+  for (const id of members) groups.join(id);
+  await world.runFor(500);
+  t.true(world.node(root)!.metrics().children! < members.length - 1);
+  const child = members.find((id) => id !== root)!;
+  const numbers = Array.from({ length: 200 }, (_, i) => i);
+  for (const sender of [child, root]) {
+    world.on(sender, (node) => {
+      for (const number of numbers) node.send("news", number);
+    });
+    await world.runFor(4_000);
+    for (const id of members) t.deepEqual(groups.heard.get(id)!.splice(0), numbers, id);
+  }
+  t.is(groups.sum("dropped_total"), 0);
+});
+
+test("messages for a root that is down are dropped and counted", async (t) => {
+  const groups = new Groups(7, 2, { linkBytesMax: 500, bytesPerMs: 5 });
+  const { world, members, root } = groups;
+  await world.run(10);
+  const sender = members.find((id) => id !== root)!;
+  world.host(sender)!.transport.disconnect(root);
+  await groups.send(sender, 1);
+  t.is(world.node(sender)!.metrics().dropped_total, 1);
+});
+
+test.serial("the rejection of an async listener becomes a warning", async (t) => {
+  const warnings: string[] = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  const groups = new Groups(8, 1);
+  await groups.world.run(10);
+  groups.world.on("n1", (node) => node.join("news", () => Promise.reject(new Error("no reader"))));
+  await groups.send("n1", 1);
+  t.regex(warnings.join(), /A listener of "news" threw.*no reader/);
+});
+
+test("a group that was left leaves nothing behind, whatever its name", async (t) => {
+  const { world } = new Groups(9, 1);
+  await world.run(10);
+  const before = collectionSizes(world.node("n1")!, [world.host("n1"), world]);
+  world.on("n1", (node) => {
+    for (const group of ["a", "b", "constructor"]) node.join(group, () => {})();
+  });
+  await world.runFor(10);
+  t.deepEqual(collectionSizes(world.node("n1")!, [world.host("n1"), world]), before);
 });

@@ -20,6 +20,8 @@ export const channelDescription: MetricsDescription = {
     crowded_out_total: "Rumors that ended early to make room for newer ones.",
     forwarded_total: "Copies that flooding has sent.",
     spared_total: "Copies that flooding has left out at random.",
+    dropped_total:
+      "Messages that this node dropped, because too many waited for a peer or the peer was unreachable.",
     grafts_total: "Links added to the tree.",
     prunes_total: "Links removed from the tree.",
     optimised_total: "Links of the tree that a shorter path has replaced.",

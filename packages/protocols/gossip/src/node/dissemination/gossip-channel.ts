@@ -13,6 +13,7 @@ import {
   processIdOf,
   requireHost,
 } from "@coterie/host";
+import { HoldingChannel } from "@coterie/node-kit";
 import type { DisseminationCore, Heard, Item } from "../../core/dissemination/dissemination-core.ts";
 import { FloodingCore } from "../../core/dissemination/flooding-core.ts";
 import { PlumtreeCore } from "../../core/dissemination/plumtree-core.ts";
@@ -33,7 +34,6 @@ import { checkedCodec, checkedPeers } from "../callbacks.ts";
 import { floodCodec, idBytesMax, rumorsCodec, treeCodec } from "../codecs.ts";
 import { channelDescription } from "../gossip-metrics.ts";
 import { sendLastMessages } from "../last-messages.ts";
-import { HoldingChannel } from "./holding-channel.ts";
 
 /** Where a received message comes from. */
 export interface MessageOrigin {
@@ -162,7 +162,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     const name = `gossip:${settings.name}`;
     const wire = wireCodec(this.#settings.codec, settings.payloadBytesMax);
     const channel = host.transport.open(name, wire, { droppable: true, ...options });
-    this.#channel = new HoldingChannel(channel, wire, linksOf(host), host.clock);
+    this.#channel = new HoldingChannel(host, channel, wire, { expectsAbsentPeers: true });
     this.#driver = drive<Wire, never, Heard<Item<Message>>>(host, {
       name,
       core,
@@ -200,7 +200,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return this.#core.metrics();
+    return { ...this.#core.metrics(), dropped_total: this.#channel.dropped };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
