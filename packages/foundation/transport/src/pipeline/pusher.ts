@@ -63,6 +63,9 @@ interface Worker {
 
 const empty = PipelineMessage.decode(new Uint8Array(0));
 
+const lateAdvice =
+  ". If that worker still runs, lower its credit or raise leaseMs on both sides: credit times a task's computing time must stay below half of leaseMs";
+
 /** Opens the channel for tasks. A transport can open each channel name only once at a time. */
 export function createPusher<Task>(
   dependencies: { readonly transport: Transport; readonly clock: Clock },
@@ -136,9 +139,9 @@ export function createPusher<Task>(
     queue = [...retried, ...queue];
   };
 
-  const lose = (id: NodeId, worker: Worker): void => {
+  const lose = (id: NodeId, worker: Worker, advice = ""): void => {
     workers.delete(id);
-    retry(worker.jobs.values(), "ERR_WORKER_LOST", `its worker "${id}" was lost`);
+    retry(worker.jobs.values(), "ERR_WORKER_LOST", `its worker "${id}" was lost${advice}`);
   };
 
   /** If a task was sent at least one lease ago and is missing from the worker's report, the task or its result was lost. */
@@ -162,7 +165,8 @@ export function createPusher<Task>(
   };
 
   const check = (): void => {
-    for (const [id, worker] of [...workers]) if (worker.leaseEnds <= clock.now()) lose(id, worker);
+    for (const [id, worker] of [...workers])
+      if (worker.leaseEnds <= clock.now()) lose(id, worker, lateAdvice);
     dispatch();
     cancelCheck = clock.wake(clock.now() + leaseMs / 3, check);
   };

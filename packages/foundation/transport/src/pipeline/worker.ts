@@ -1,4 +1,4 @@
-import { type Closable, closable, warnOfUnknown, withoutContext } from "@coterie/node-kit";
+import { type Closable, closable, warnOfSetting, warnOfUnknown, withoutContext } from "@coterie/node-kit";
 import { sendWhenRoom } from "@coterie/node-kit/internal";
 import { failureOf, requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded } from "@coterie/node-kit/wire";
@@ -64,6 +64,8 @@ export function createWorker<Task>(
   let cancelReady: Cancel = () => {};
   let reportsAt = 0;
   let busyAt = 0;
+  /** Whether this worker has had a task since its last report. */
+  let hasWorked = false;
   let isDraining = false;
   let isClosed = false;
 
@@ -75,6 +77,11 @@ export function createWorker<Task>(
     }
   };
   const ready = (): void => {
+    if (hasWorked && clock.now() - reportsAt > leaseMs / 2)
+      warnOfSetting(
+        `The pipeline worker "${transport.id}" has reported late, so its pushers may count it as lost. credit (${credit}) times a task's computing time must stay below half of leaseMs (${leaseMs}). Lower credit, or raise leaseMs on both sides.`,
+      );
+    hasWorked = [...held.values()].some(({ tasks }) => tasks.size > 0);
     say(isDraining ? 0 : credit);
     reportsAt = clock.now() + leaseMs / 3;
     cancelReady = clock.wake(reportsAt, ready);
@@ -127,6 +134,7 @@ export function createWorker<Task>(
     if (message.kind !== PipelineKind.TASK || !pushers.includes(from)) return;
     const ofPusher = heldFor(from, message.incarnation);
     ofPusher.tasks.add(message.id);
+    hasWorked = true;
     starts.add(() => start(from, message, ofPusher));
   });
 

@@ -1,4 +1,5 @@
 // What a pusher does with tasks that are lost, late or refused.
+import { divertWarnings } from "@coterie/node-kit";
 import { outcomeOf } from "@coterie/test-support";
 import { createPusher, createWorker } from "@coterie/transport";
 import test from "ava";
@@ -127,3 +128,29 @@ test("a worker ignores pushers that it was not given, and a closed pusher takes 
   await network.calm();
   t.is(late.error.code, "ERR_TRANSPORT_CLOSED");
 });
+
+test.serial(
+  "a worker with tasks warns if it reports late, and its pusher's error names the remedy",
+  async (t) => {
+    const warnings = [];
+    t.teardown(divertWarnings((text) => warnings.push(text)));
+    const { network, pusher, worker } = open();
+    worker("late", 7);
+    const block = (ms) => {
+      const { now } = network.clock;
+      const until = network.clock.now() + ms;
+      network.clock.now = () => until;
+      network.clock.pass(ms);
+      network.clock.now = now;
+      return network.calm();
+    };
+    await block(290);
+    const pushed = outcomeOf(pusher.push("1"));
+    await network.calm();
+    await block(250);
+    t.deepEqual(warnings, []);
+    await block(400);
+    t.regex(warnings.join(), /"late" has reported late.*credit \(7\).*leaseMs \(300\)/);
+    t.regex(pushed.error.message, /credit.*leaseMs.*ERR_WORKER_LOST/);
+  },
+);
