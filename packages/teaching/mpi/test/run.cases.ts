@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { divertWarnings } from "@coterie/host";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { launch } from "../src/run/launch.ts";
@@ -137,3 +138,12 @@ test.skipIf(process.platform === "win32")(
     t.deepEqual([await code, existsSync(dirname(await readlink(note)))], [143, false]);
   },
 );
+
+test("the rejection of an async onFailure becomes a warning", async (t) => {
+  const warnings: string[] = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  const file = join(temporaryFolder(t), "program.cjs");
+  await writeFile(file, "process.exit(3)");
+  t.is(await launch({ size: 1, file, args: [] }, undefined, () => Promise.reject(new Error("no log"))), 3);
+  t.regex(warnings.join(), /onFailure threw.*no log/);
+});

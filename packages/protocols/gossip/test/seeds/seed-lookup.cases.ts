@@ -2,7 +2,7 @@ import dns from "node:dns/promises";
 import { writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
-import { type Host, systemClock, type Wait } from "@coterie/host";
+import { divertWarnings, type Host, systemClock, type Wait } from "@coterie/host";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { addressesOfSeed, isSeed, withSeedLookup } from "../../src/index.ts";
@@ -45,6 +45,14 @@ test("a seed file may be written in any common way", async (t) => {
       "tcp://a:1",
       "tcp://[::1]:2",
     ]);
+});
+
+test.serial("the rejection of an async warn becomes a warning", async (t) => {
+  const warnings: string[] = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  const { transport } = withSeedLookup(hostAmong(["a"]).host, () => Promise.reject(new Error("no log")));
+  await transport.discover(seedFile(t, "b\na:1"));
+  t.regex(warnings.join(), /warn threw.*no log/);
 });
 
 test("each entry of a seed file that cannot be used is named once", async (t) => {

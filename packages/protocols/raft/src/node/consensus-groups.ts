@@ -1,6 +1,7 @@
 import {
   type Chosen,
   chooseOptions,
+  guarded,
   type Host,
   type NodeId,
   type OptionTable,
@@ -179,7 +180,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
     weigh: weighMessage,
     onUnknownGroup: (group, from) => {
       earlier.heard(group);
-      settings.onUnknownGroup(group, from);
+      guarded("The function given as onUnknownGroup", () => settings.onUnknownGroup(group, from));
     },
     start: async (groupHost, group, groupOptions, open) => {
       if (groupOptions instanceof Filling) {

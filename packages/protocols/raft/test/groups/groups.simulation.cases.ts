@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import { divertWarnings, type Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { type NetworkModel, World } from "@coterie/simulation";
 import test from "ava";
@@ -378,4 +378,13 @@ test("invalid options are rejected and leave nothing open", async (t) => {
   await t.throwsAsync(createRaftGroups(host), { code: "ERR_CHANNEL_IN_USE" });
   for (const options of [{ electionTimeoutMs: 100 }, { journalBytesMax: 0 }, { commandBytesMax: Number.NaN }])
     await t.throwsAsync(createRaftGroups(host, options), { instanceOf: OptionError });
+});
+
+test.serial("the rejection of an async onUnknownGroup becomes a warning", async (t) => {
+  const warnings: string[] = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  const world = start(9, [], { onUnknownGroup: () => Promise.reject(new Error("not here")) });
+  await world.until(() => rooms(world).length === 3, 5_000);
+  await ask(world, "n1", (room) => room.open("b"));
+  t.true(await world.until(() => /onUnknownGroup threw.*not here/.test(warnings.join()), 2_000));
 });

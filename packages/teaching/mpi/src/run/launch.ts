@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { type Cancel, systemClock } from "@coterie/host";
+import { type Cancel, guarded, systemClock } from "@coterie/host";
 
 export interface Program {
   readonly size: number;
@@ -79,7 +79,8 @@ export async function launch(
         child.once("exit", (code, by) => {
           if (failure === 0 && (code !== 0 || by)) {
             failure = code ?? 128 + constants.signals[by!];
-            if (!signal?.aborted) onFailure?.(rank, by ?? `exit code ${code}`);
+            if (!signal?.aborted)
+              guarded("The function given as onFailure", () => onFailure?.(rank, by ?? `exit code ${code}`));
             endAll();
           }
           resolve();

@@ -1,5 +1,6 @@
 import {
   type Closable,
+  guarded,
   type Host,
   type NodeId,
   requireHost,
@@ -33,7 +34,7 @@ export function withSeedLookup(host: Host, warn: (problem: string) => void): Hos
   const warnOnce = (problem: string, about: string = problem): void => {
     if (reported.has(about) || reported.size >= warningsMax) return;
     reported.add(about);
-    warn(problem);
+    guarded("The function given as warn", () => warn(problem));
   };
   const discover: Transport["discover"] = async (seed, wait = {}) => {
     if (!needsLookup(seed)) return seed === transport.address ? host.id : transport.discover(seed, wait);
