@@ -82,8 +82,8 @@ export const planted: readonly PlantedBug[] = [
     ...bug(
       "ignores-the-registration",
       "takes over the branches of another deployment",
-      "core/replicated/registrations.ts",
-      { find: "{ isRegistered, until }", replace: "{ isRegistered: true, until }" },
+      "node/log-questions.ts",
+      { find: "return commits + aborts > 0;", replace: "return true;" },
       10,
     ),
     suite: "commit-takeover",

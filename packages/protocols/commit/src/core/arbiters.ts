@@ -21,8 +21,8 @@ export interface Arbiters {
   release(id: TransactionId, members: readonly NodeId[], now: number): void;
   /** Whether the coordinator may ask for votes. If not, it is told later with `resume`. */
   mayPrepare(id: TransactionId, now: number): boolean;
-  /** Whether `terminate` may be called for a transaction that was found prepared. Undefined: not known yet, so call again. */
-  isDecidedHere(id: TransactionId, now: number): boolean | undefined;
+  /** Whether the replicated log is known to decide another node's branch. Call it again, because it may first have to ask. */
+  mayTakeOver(id: TransactionId, now: number): boolean;
   /** Proposes to commit. Called when all participants have prepared. */
   propose(id: TransactionId, members: readonly NodeId[], now: number): void;
   /** Finds the outcome, or aborts an undecided transaction. Called when the coordinator does not respond or cannot continue. */

@@ -121,7 +121,7 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
         if (!this.#own.isCommitted) decisions.ask(this.#own.id, true, now);
         return this.#own.isCommitted;
       },
-      isDecidedHere: (id, now) => this.#registrations.isDecidedHere(id, now),
+      mayTakeOver: (id, now) => this.#registrations.isRegistered(id, now),
       propose: (id, members, now) =>
         inLog(id) ? decisions.ask(id, true, now) : quorum.propose(id, members, now),
       terminate: (id, members, now) =>
@@ -157,6 +157,7 @@ export class CommitCore implements Core<Message, LogRecord, OwnEffect> {
       case "unconfirmed":
         return this.coordinator.receive({ node: from, name: message.participant }, message, now);
       case "registered":
+        if (this.decisions.refused(message.transaction)) this.participants.undecidable(message.transaction);
         return this.#registrations.answered(message.transaction, message.kind.value, now);
       default:
         if (arbiterOf(message.transaction) === "replicas") this.decisions.receive(from, message, now);

@@ -53,6 +53,8 @@ export type OwnEffect =
       readonly type: "unanswerable";
       readonly transaction: TransactionId;
       readonly site: Site;
+      /** It is the replicated log that does not know the coordinator's run. */
+      readonly isUnregistered?: true;
       readonly isForced?: true;
     }
   | { readonly type: "task"; readonly name: string; readonly task: Task }
@@ -62,6 +64,8 @@ export type OwnEffect =
       readonly transaction: TransactionId;
       readonly commit: boolean;
       readonly ended: readonly TransactionId[];
+      /** If the log has neither this registration nor a decision, propose nothing, and pass false to `lookedUp`. */
+      readonly registration?: TransactionId | undefined;
       readonly asker: NodeId;
     }
   /** A node asks whether the replicated log has a registration. Pass the result to `lookedUp`. */

@@ -336,7 +336,8 @@ export class CoordinatorNode implements Coordinator {
         });
       case "unanswerable":
         if (effect.site.node === this.id) this.#unanswerable.add(effect.transaction);
-        if (!effect.isForced) this.#doubts.lost(effect.transaction, effect.site.node);
+        if (effect.isUnregistered) this.#doubts.unregistered(effect.transaction);
+        else if (!effect.isForced) this.#doubts.lost(effect.transaction, effect.site.node);
         return this.#events.emit("unanswerable", {
           transaction: effect.transaction,
           participant: effect.site,

@@ -60,6 +60,16 @@ export class DoubtReports {
     );
   }
 
+  /** Called when the replicated log refuses to decide a transaction of this node's participant. */
+  unregistered(transaction: string): void {
+    const now = this.#host.clock.now();
+    if (now < this.#lostAt + repeatMs) return;
+    this.#lostAt = now;
+    this.#host.warn?.(
+      `Transaction ${transaction} is in doubt and holds its locks, because the log of decisions does not know it under this node's deployment. If it began under another name, start the node with that name. If another deployment uses the same node ids and database, leave it. If the log was begun anew, ${byHand(this.#host.id)}`,
+    );
+  }
+
   /** Called when a participant rejects a commit of which the node has no record. */
   unconfirmed(transaction: string, participant: string, error: unknown): void {
     const now = this.#host.clock.now();

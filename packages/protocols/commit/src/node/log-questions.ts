@@ -19,8 +19,7 @@ export class LogQuestions {
     { transaction, asker }: Extract<OwnEffect, { type: "look-up" }>,
   ): Promise<void> {
     try {
-      const { commits } = await log.read(transaction as never, { consistency: "linearizable" });
-      this.#core.decisions.lookedUp(asker, transaction, commits > 0);
+      this.#core.decisions.lookedUp(asker, transaction, await knows(log, transaction));
       this.#touch();
     } catch {
       // The log has no majority. The node that asked will ask again.
@@ -28,14 +27,16 @@ export class LogQuestions {
   }
 
   async decide(log: DecisionLog, effect: Extract<OwnEffect, { type: "decide" }>): Promise<void> {
-    const { transaction, commit, ended, asker } = effect;
+    const { transaction, commit, ended, asker, registration } = effect;
     // A node repeats its question while the log is slow. An entry for each repetition would keep the log from catching up.
     const question = `${asker}/${transaction}/${ended.length}`;
     if (this.#deciding.has(question)) return;
     this.#deciding.add(question);
     try {
-      const holds = await log.propose({ transaction, commit, ended });
-      this.#core.decisions.answered(asker, transaction, holds);
+      const { decisions } = this.#core;
+      if (registration === undefined || (await knows(log, registration)) || (await knows(log, transaction)))
+        decisions.answered(asker, transaction, await log.propose({ transaction, commit, ended }));
+      else decisions.lookedUp(asker, transaction, false);
       this.#touch();
     } catch {
       // The log has no majority or is busy. The node that asked will ask again.
@@ -43,4 +44,10 @@ export class LogQuestions {
       this.#deciding.delete(question);
     }
   }
+}
+
+/** Whether the log has a decision or a registration with this id. */
+async function knows(log: DecisionLog, id: string): Promise<boolean> {
+  const { commits, aborts } = await log.read(id as never, { consistency: "linearizable" });
+  return commits + aborts > 0;
 }

@@ -26,9 +26,9 @@ async function copies(program = { deployment: "shop" }) {
   const servers = [server(), server()];
   const world = new World({
     seed: 1,
-    nodes: 3,
-    async start(host, voters) {
-      const { deployment } = program;
+    nodes: program.nodes ?? 3,
+    async start(host, ids) {
+      const { deployment, voters = ids } = program;
       const participants = servers.map((one, i) =>
         postgres({ name: `db${i}`, pool: one.pool(), deployment }),
       );
@@ -39,7 +39,7 @@ async function copies(program = { deployment: "shop" }) {
         voters,
       });
       const work = (tx) => Promise.all(participants.map((one) => tx.on(one).query("UPDATE t")));
-      return { coordinator, transfer: (options) => coordinator.transaction(work, options) };
+      return { coordinator, participants, transfer: (options) => coordinator.transaction(work, options) };
     },
   });
   await world.runFor(5_000);
@@ -103,6 +103,55 @@ for (const [what, change] of Object.entries({
     t.deepEqual(g.endings(), ["COMMIT", ""]);
     t.is((await g.world.call("n2", (node) => node.transfer())).status, "committed");
   });
+
+const apart = { deployment: "shop", nodes: 3, voters: ["n3"] };
+
+test("a survivor's open question does not reach a log that was begun anew", async (t) => {
+  const g = await copies(apart);
+  await g.halve();
+  await g.world.until(() => g.world.node("n2").coordinator.inDoubt().length > 0, 10_000);
+  g.world.crash("n3");
+  await g.world.runFor(5_000);
+  t.is(g.world.node("n2").coordinator.inDoubt().length, 1);
+  g.world.wipe("n3");
+  g.world.start("n3");
+  await g.world.runFor(20_000);
+  t.deepEqual([g.endings(), g.world.node("n2").coordinator.inDoubt()], [["COMMIT", ""], []]);
+});
+
+test("an owner that has outlived its log still learns what the new log has decided", async (t) => {
+  const g = await copies(apart);
+  await g.world.call("n1", (node) => node.transfer());
+  for (const { ended } of g.servers) ended.length = 0;
+  g.world.crash("n3");
+  g.world.wipe("n3");
+  g.world.start("n3");
+  await g.world.runFor(2_000);
+  await g.halve();
+  g.world.start("n1");
+  await g.world.runFor(10_000);
+  t.deepEqual(g.endings(), ["COMMIT", "COMMIT"]);
+});
+
+test("a coordinator's node does not take over the branch of an owner that responds", async (t) => {
+  const g = await copies();
+  const [vote, commits] = [Promise.withResolvers(), []];
+  g.servers[0].hook = (text) => text.startsWith("COMMIT") && commits.push(text) && vote.later();
+  g.servers[1].hook = (text) => text.startsWith("PREPARE") && vote.promise;
+  vote.later = () =>
+    new Promise((resolve) => g.world.host("n2").clock.wake(g.world.host("n2").clock.now() + 50, resolve));
+  g.world.on("n1", ({ coordinator, participants: [west, east] }) => {
+    const remote = { node: "n2", name: west.name, session: west.session };
+    void coordinator.transaction((tx) =>
+      Promise.all([remote, east].map((one) => tx.on(one).query("UPDATE t"))),
+    );
+  });
+  await g.world.runFor(4_500);
+  t.like(g.world.node("n1").coordinator.inDoubt(), [{ participant: "db0/peers" }]);
+  g.world.on("n1", vote.resolve);
+  await g.world.runFor(5_000);
+  t.deepEqual([g.endings(), commits.length], [["COMMIT", "COMMIT"], 1]);
+});
 
 test("an owner recovers its branch without the option, and its ids are no longer with it", async (t) => {
   const program = { deployment: "shop" };

@@ -52,6 +52,8 @@ class TakeoverNode extends OperatedNode {
     const { decisions, participants } = this.core;
     if (type === "look-up")
       decisions.lookedUp(asker, transaction, this.isRegistered && transaction.startsWith("shop@a:Run."));
+    else if (type === "decide" && effect.registration && !this.isRegistered && this.logged === undefined)
+      decisions.lookedUp(asker, transaction, false);
     else if (type === "decide" && transaction !== this.transaction) {
       this.isRegistered ||= !this.isReplaced;
       decisions.answered(asker, transaction, true);
@@ -117,12 +119,12 @@ export const takeoverScopes = [
     prepare(scene) {
       prepared(scene);
       scene.settle("ac", /yes/);
-      scene.settle("ac", /a>c.*decide/);
+      scene.settle("ac", /decide/);
       scene.act("c", "suspect");
       scene.act("a", "restart");
       scene.act("c", "beginAnew");
     },
-    budgets: { "list b": 2, "suspect ab": 2 },
+    budgets: { "list b": 2, "suspect ab": 2, "stall a": 1 },
     lost: /outcome|decision/,
     situations: ["log denies the registration", "operator is told"],
   },

@@ -46,9 +46,9 @@ export function decisionMachine(abortsMax: number = 100_000): DecisionMachine {
       return commit;
     },
     // A query may also be an id, and then counts only that id. The public type of the option `log` leaves this out.
-    query: ({ commits, aborts }, id: null): DecisionCounts =>
+    query: ({ commits, followed, aborts }, id: null): DecisionCounts =>
       typeof id === "string"
-        ? { commits: Number(commits.has(id)), aborts: Number(aborts.has(id)) }
+        ? { commits: Number(commits.has(id) || followed.has(id)), aborts: Number(aborts.has(id)) }
         : { commits: commits.size, aborts: aborts.size },
   });
 }

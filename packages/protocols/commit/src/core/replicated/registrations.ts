@@ -46,25 +46,28 @@ const rememberedMax = 1_000;
 export class Registrations {
   readonly #options: RegistrationsOptions;
   readonly #emit: (effect: CommitEffect) => void;
-  /** `isRegistered` is undefined while a question is open. */
-  readonly #known: Map<TransactionId, { readonly isRegistered?: boolean; readonly until: number }> =
-    new Map();
+  readonly #known: Map<TransactionId, { readonly isRegistered: boolean; readonly until: number }> = new Map();
 
   constructor(options: RegistrationsOptions, emit: (effect: CommitEffect) => void) {
     this.#options = options;
     this.#emit = emit;
   }
 
-  /** Whether the log may be asked about a transaction that was found prepared. Undefined: call again after the log has answered. */
-  isDecidedHere(id: TransactionId, now: number): boolean | undefined {
+  /** Whether the log has the transaction's run. False until the log has answered. */
+  isRegistered(id: TransactionId, now: number): boolean {
     const { deployment, voters } = this.#options;
-    if (deployment === undefined || !hasRun(id)) return true;
+    if (deployment === undefined || !hasRun(id)) return false;
     const registration = registrationOf(deployment.name, id);
     const known = this.#known.get(registration);
     if (known !== undefined && now < known.until) return known.isRegistered;
-    setLimited(this.#known, registration, { until: now + intervalOf(this.#options) }, rememberedMax);
+    setLimited(
+      this.#known,
+      registration,
+      { isRegistered: false, until: now + intervalOf(this.#options) },
+      rememberedMax,
+    );
     for (const voter of voters) this.#emit(sendTo(voter, registration, { $case: "lookUp", value: true }));
-    return undefined;
+    return false;
   }
 
   answered(registration: TransactionId, isRegistered: boolean, now: number): void {

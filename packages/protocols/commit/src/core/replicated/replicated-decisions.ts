@@ -3,10 +3,12 @@ import type { Message } from "../../gen/commit.ts";
 import { Alarm, Backoff, intervalOf, type Pace } from "../alarm.ts";
 import { type CommitEffect, sendTo } from "../effects.ts";
 import type { TransactionId } from "../transaction-id.ts";
+import { type Deployment, hasRun, registrationOf } from "./registrations.ts";
 
 export interface ReplicatedDecisionsOptions extends Pace {
   readonly node: NodeId;
   readonly voters: readonly NodeId[];
+  readonly deployment?: Deployment | undefined;
   readonly learned: (transaction: TransactionId, commit: boolean, now: number) => void;
 }
 
@@ -60,14 +62,23 @@ export class ReplicatedDecisions {
   }
 
   #send(id: TransactionId, question: Question): void {
-    const { voters } = this.#options;
+    const { voters, deployment } = this.#options;
     const to = voters[question.turn++ % voters.length];
     if (to === undefined) return;
     question.ended = [...question.ended, ...this.#ended].slice(-endedMax);
     this.#ended = [];
     const { commit, ended } = question;
-    this.#emit(sendTo(to, id, { $case: "decide", value: { commit, ended: [...ended] } }));
+    // The voter checks this, because the log may be begun anew while the question is repeated.
+    const proof = !commit &&
+      deployment &&
+      hasRun(id) && { registration: registrationOf(deployment.name, id) };
+    this.#emit(sendTo(to, id, { $case: "decide", value: { commit, ended: [...ended], ...proof } }));
     this.#alarm.by(question.backoff.at);
+  }
+
+  /** Ends a request to abort that the log has refused. Returns whether there was one. */
+  refused(id: TransactionId): boolean {
+    return this.#questions.get(id)?.commit === false && this.#questions.delete(id);
   }
 
   receive(from: NodeId, { transaction, kind }: Message, now: number): void {

@@ -5,7 +5,6 @@ import type { Arbiters } from "../arbiters.ts";
 import type { CommitEffect, Observe, Task } from "../effects.ts";
 import type { LogAge } from "../log-age.ts";
 import { setLimited } from "../maps.ts";
-import { hasRun } from "../replicated/registrations.ts";
 import {
   arbiterOf,
   isTakeover,
@@ -233,8 +232,23 @@ export class ParticipantsCore {
 
   /** Called when the deciding nodes have reached a decision. */
   learned(transaction: TransactionId, commit: boolean, now: number): void {
-    for (const name of this.#options.names)
-      if (this.#branches.has(keyOf(name, transaction))) this.#applyDecision(name, transaction, commit, now);
+    for (const name of this.#options.names) {
+      const branch = this.#branchOf(name, transaction);
+      // While the coordinator answers a takeover, the owner gets the decision too, and applies it itself.
+      if (branch !== undefined && !(isTakeover(name) && branch.backoff.count < 2))
+        this.#applyDecision(name, transaction, commit, now);
+    }
+  }
+
+  /** Called when the replicated log refuses to decide, because it does not know the transaction's run. */
+  undecidable(transaction: TransactionId): void {
+    const { names, node } = this.#options;
+    for (const name of names) {
+      const branch = this.#branchOf(name, transaction);
+      if (branch?.phase !== "prepared") continue;
+      if (isTakeover(name)) this.#end(branch, "read-only");
+      else this.#emit({ type: "unanswerable", transaction, site: { node, name }, isUnregistered: true });
+    }
   }
 
   /** Handles a decision from the coordinator or from another participant that knows it. */
@@ -292,9 +306,8 @@ export class ParticipantsCore {
         this.forced(name, transaction);
       }
       if (known !== undefined) continue;
-      const isDecidedHere = this.#options.arbiters.isDecidedHere(transaction, now);
       // Another node's branch may belong to another deployment, or be decided by its coordinator alone.
-      if (isTakeover(name) && !(hasRun(transaction) && isDecidedHere)) continue;
+      if (isTakeover(name) && !this.#options.arbiters.mayTakeOver(transaction, now)) continue;
       const branch = this.#begin(name, transaction, now);
       this.#enter(branch, "prepared");
       branch.recovered = true;
@@ -455,10 +468,7 @@ export class ParticipantsCore {
         this.#messages.sendToCoordinator(name, transaction, { $case: "yes", value: false });
       if (backoff.count < 2) return;
       const members = this.#options.arbiters.membersOf(transaction);
-      const isDecidedHere = !branch.recovered || this.#options.arbiters.isDecidedHere(transaction, now);
-      if (isDecidedHere === false)
-        this.#emit({ type: "unanswerable", transaction, site: { node: this.#options.node, name } });
-      if (members.length > 0 && isDecidedHere) this.#options.arbiters.terminate(transaction, members, now);
+      if (members.length > 0) this.#options.arbiters.terminate(transaction, members, now);
       this.#messages.askPeers(branch);
     }
   }

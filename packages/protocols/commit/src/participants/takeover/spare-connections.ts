@@ -1,4 +1,4 @@
-import { endsWithin, type Host } from "@coterie/host";
+import { type Host, within } from "@coterie/host";
 import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 
@@ -21,10 +21,16 @@ export function withSpare<Connection extends { release(): void }>(
 ): Connections<Connection> {
   const spares = new WeakSet<Connection>();
   let model: Connection | undefined;
+  /** A takeover needs several connections in a row, and waits for the pool only once. */
+  let exhaustedUntil = Number.NEGATIVE_INFINITY;
   return {
     async first() {
       const pooled = pool.first().then((connection) => (model = connection));
-      if (model === undefined || (await endsWithin(clock, pooled, { timeoutMs: poolMs }))) return pooled;
+      if (model === undefined) return pooled;
+      const timeoutMs = clock.now() < exhaustedUntil ? 1 : poolMs;
+      const connection = await within(clock, pooled, { timeoutMs }, ignore).catch(ignore);
+      if (connection !== undefined) return connection;
+      exhaustedUntil = clock.now() + poolMs;
       // A wrapped pool may hide its settings, and the server may be at its limit.
       const spare = await connectLike(model).catch(ignore);
       if (spare === undefined) return pooled;

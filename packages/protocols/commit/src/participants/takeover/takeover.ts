@@ -1,6 +1,7 @@
 import { type Chosen, type Host, isNodeId, type NodeId, OptionError, type OptionRule } from "@coterie/host";
 import { type TransactionId, takeoverName } from "../../core/transaction-id.ts";
 import type { CoordinatorOptions } from "../../options.ts";
+import { ignore } from "../database-server.ts";
 import type { Participant, PreparedTransaction } from "../participant.ts";
 
 /** A transaction that another node's participant of the same name has prepared in the same database. */
@@ -62,6 +63,13 @@ export function takeoversOf(
 /** Offers the branches that stay prepared. The core chooses those that the replicated log decides, and asks their coordinator first. */
 function takeover(name: string, branches: PeerBranches, { clock }: Host): Participant {
   let firstSeen = new Map<TransactionId, number>();
+  let last: Promise<unknown> = Promise.resolve();
+  // One at a time, because each may need a connection beside the pool.
+  const finish = (id: TransactionId, verb: "COMMIT" | "ROLLBACK"): Promise<void> => {
+    const done = last.then(() => branches.finish(id, verb));
+    last = done.catch(ignore);
+    return done;
+  };
   const refuse = (): never => {
     throw new OptionError(`${takeoverName(name)} only finishes the transactions of other nodes.`);
   };
@@ -77,7 +85,7 @@ function takeover(name: string, branches: PeerBranches, { clock }: Host): Partic
       firstSeen = new Map(found.map(({ transaction: id }) => [id, firstSeen.get(id) ?? now]));
       return [...firstSeen].flatMap(([transaction, at]) => (now - at >= adoptAfterMs ? { transaction } : []));
     },
-    commit: (id) => branches.finish(id, "COMMIT"),
-    abort: (id) => branches.finish(id, "ROLLBACK"),
+    commit: (id) => finish(id, "COMMIT"),
+    abort: (id) => finish(id, "ROLLBACK"),
   };
 }
