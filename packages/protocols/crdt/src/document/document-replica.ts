@@ -6,6 +6,7 @@ import { type Undo, type UndoOptions, undoOptions } from "../sequence/undo/undo.
 import { covers, type Tally } from "../sequence/version.ts";
 import type { ValuePath } from "./assign/assignment.ts";
 import { assign } from "./assign/plan.ts";
+import { latticeAccess } from "./contents/writing.ts";
 import type { DocumentState, OpenOptions } from "./document-state.ts";
 import type { DocumentListener } from "./events.ts";
 import { expanded } from "./exchange/apply-update.ts";
@@ -180,6 +181,7 @@ export class DocumentReplica {
     const held = applied < 0 ? 1 : 0;
     let total = Math.max(0, applied);
     if (total > 0 || state.epoch !== epoch) total += applyWaiting(state);
+    latticeAccess.provided?.dropRemovedKeys(state.writing);
     const report = { applied: total, held, missing: pending.missing };
     events.notify();
     return report;

@@ -1,7 +1,7 @@
 import { enableWinsFlag } from "../flags/flags.ts";
 import { OrderedLookup } from "../kernel/ordered-lookup.ts";
 import { planLattice } from "./assign/plan-lattices.ts";
-import { dropEmpty, marksOf, recordValue } from "./contents/reading.ts";
+import { dropEmpty, dropRemovedKeys, marksOf, recordValue } from "./contents/reading.ts";
 import { latticeAccess } from "./contents/writing.ts";
 import { markShape } from "./entries/entry.ts";
 import { recordLookup } from "./entries/key-lookup.ts";
@@ -55,6 +55,7 @@ export function includeLattices(): void {
     removalCheck,
     marksOf,
     markKeysAbove,
+    dropRemovedKeys,
     plan: planLattice,
   };
 }

@@ -28,6 +28,7 @@ export interface LatticeAccess {
   /** The missing presence marks that a write to a part sets. */
   marksOf(part: Entry): readonly Entry[];
   markKeysAbove(writing: Writing, marks: readonly Entry[]): void;
+  dropRemovedKeys(writing: Writing): void;
   /** Compares a lattice, a record or a list of nested values with a value that is assigned to it. */
   plan(target: Target): Write;
 }
@@ -218,7 +219,13 @@ export class Writing extends UndoSteps<Step> {
     mutate: (state: Causal<unknown>) => Causal<unknown>,
     inverse: (() => void) | undefined,
   ): void {
-    const delta = mutate(opened(entry));
+    let delta: Causal<unknown>;
+    try {
+      delta = mutate(opened(entry));
+    } finally {
+      // A refused write leaves an empty key, too.
+      if (entry.shape.dots!.isBottom(opened(entry).store)) this.contents.lattices.emptied++;
+    }
     if (entry.delta !== undefined && !this.contents.lattices.addToBatch(entry, delta)) this.#endBatch();
     if (entry.delta === undefined) {
       entry.delta = delta;
@@ -264,6 +271,7 @@ export class Writing extends UndoSteps<Step> {
     this.mode = "edit";
     this.#isIgnored = false;
     this.#events.raise("local");
+    latticeAccess.provided?.dropRemovedKeys(this);
   }
 
   #endBatch(): void {

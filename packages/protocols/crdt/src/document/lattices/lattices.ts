@@ -41,6 +41,8 @@ export class Lattices {
   readonly #context: SharedContext = new SharedContext();
   /** Whether to skip parts that the schema lacks, if their lengths are known. */
   skipsUnknown = false;
+  /** Counts the changes that left a part empty. `dropRemovedKeys` restarts it below zero, by the work that it has done. */
+  emptied = 0;
 
   constructor(shape: Shape) {
     this.top = new Entry(undefined, "", shape, this.#context);
@@ -65,6 +67,7 @@ export class Lattices {
         dots.joinFew !== undefined && events.length <= FEW
           ? dots.joinFew(entry.store, this.#context, delta.store, events)
           : dots.join(entry.store, this.#context, delta.store, delta.context);
+      if (dots.isBottom(entry.store)) this.emptied++;
       for (const event of events) seen.push(event);
     }
     // In the order of their entries, the events of a long transaction would leave too many gaps on the way.
@@ -90,6 +93,7 @@ export class Lattices {
       const dots = entry.shape.dots!;
       const size = dots.size(entry.store);
       entry.store = dots.join(entry.store, this.#context, store, theirs);
+      if (dots.isBottom(entry.store)) this.emptied++;
       if (!dots.isBottom(store) || dots.size(entry.store) !== size) touched.push(entry);
     };
     let ownValues = 0;

@@ -17,6 +17,7 @@ const nothing = { places: [], others: [] } as unknown as ForeignLattices;
 export class NoLattices implements AnyLattices {
   readonly top: Entry;
   skipsUnknown = false;
+  emptied = 0;
 
   constructor(shape: Shape) {
     this.top = new Entry(undefined, "", shape, { isEmpty: true } as MutableCausalContext);
