@@ -1,5 +1,6 @@
 import { checkDuration, checkOptions } from "../arguments.ts";
 import { refuseAsync, syncResult } from "../callbacks.ts";
+import { areEqual } from "../collections.ts";
 import { CrdtError, HistoryForgottenError, ReplicaReusedError } from "../errors.ts";
 import { type BytesChannel, type Closable, requireHost, type SyncHost } from "./channel.ts";
 import { createLongMessages, type LongMessages } from "./long/long-messages.ts";
@@ -44,8 +45,15 @@ const TELL = 2;
 const UPDATE = 3;
 /** "I have discarded the history that you lack." */
 const FORGOTTEN = 4;
-/** "I am online": a minimal reply while missing data is already arriving. */
+/**
+ * "I am online": a minimal reply while missing data is already arriving. With a body: "This is the digest of my version."
+ * Earlier releases ignore the body.
+ */
 const HERE = 5;
+/** Like ASK, with a digest instead of the version. It goes only to a peer that has just replied with the same digest. */
+const ASK_BRIEFLY = 6;
+/** A version has an entry for each past writer. Beyond this size, replicas that agree exchange only its digest. */
+const VERSION_BYTES_MAX = 64;
 
 interface Peer {
   nextMs: number;
@@ -55,6 +63,9 @@ interface Peer {
   unanswered: number;
   /** Whether a reused replica id in its updates has been reported. The peer sends them again and again. */
   isReported?: boolean;
+  /** The digest in the reply to the last request. Without a reply, the peer may have returned to an earlier release. */
+  digest?: Uint8Array | undefined;
+  wasAskedBriefly?: boolean;
 }
 
 const OPTIONS = [
@@ -219,7 +230,15 @@ class Exchange implements AntiEntropy {
     state.nextMs = now + this.#pause(state.unanswered);
     state.overdueMs ??= now + this.#answerTimeoutMs;
     this.#counts.asked++;
-    this.#send(peer, ASK, syncResult("source.version", this.#source.version()));
+    const [version, { digest }] = [this.#version(), state];
+    state.digest = undefined;
+    state.wasAskedBriefly = digest !== undefined && areEqual(digest, digestOf(version));
+    if (state.wasAskedBriefly) this.#send(peer, ASK_BRIEFLY, digest!);
+    else this.#send(peer, ASK, version);
+  }
+
+  #version(): Uint8Array {
+    return syncResult("source.version", this.#source.version());
   }
 
   #push(): void {
@@ -239,6 +258,8 @@ class Exchange implements AntiEntropy {
     const kind = message[0] === FRAME ? message[1] : undefined;
     try {
       if (kind === ASK || kind === TELL) this.#answer(from, body, kind === ASK);
+      else if (kind === ASK_BRIEFLY) this.#answerBriefly(from, body);
+      else if (kind === HERE && body.length > 0) this.#compare(from, peer, body);
       else if (kind === UPDATE) this.#apply(from, body);
       else if (kind === FORGOTTEN) this.#onForgotten?.(from);
       else if (kind !== HERE) this.#counts.refused++;
@@ -252,7 +273,7 @@ class Exchange implements AntiEntropy {
       }
     }
     peer.unanswered = 0;
-    if (kind !== ASK && peer.overdueMs !== undefined) {
+    if (kind !== ASK && kind !== ASK_BRIEFLY && peer.overdueMs !== undefined) {
       peer.overdueMs = undefined;
       this.#counts.answered++;
     }
@@ -269,8 +290,28 @@ class Exchange implements AntiEntropy {
     if (!asked) {
       if (lacks) this.#askSoon(from);
     } else if (this.#messages.receiving()) this.#send(from, HERE, nothing);
-    else if (lacks || update === undefined)
-      this.#send(from, TELL, syncResult("source.version", this.#source.version()));
+    else if (lacks || update === undefined) {
+      const own = this.#version();
+      this.#send(from, TELL, own);
+      if (own.length > VERSION_BYTES_MAX && areEqual(own, version)) this.#send(from, HERE, digestOf(own));
+    }
+  }
+
+  #answerBriefly(from: string, theirs: Uint8Array): void {
+    const version = this.#version();
+    const digest = digestOf(version);
+    if (areEqual(digest, theirs)) this.#answer(from, version, false);
+    this.#send(from, HERE, digest);
+  }
+
+  /** Handles the digest of a peer's version. If a brief request has found a difference, a full one follows at once. */
+  #compare(from: string, peer: Peer, digest: Uint8Array): void {
+    peer.digest = new Uint8Array(digest);
+    if (!peer.wasAskedBriefly) return;
+    peer.wasAskedBriefly = false;
+    const version = this.#version();
+    if (areEqual(digest, digestOf(version))) this.#answer(from, version, false);
+    else peer.nextMs = this.#host.clock.now();
   }
 
   #since(from: string, version: Uint8Array): Uint8Array | undefined {
@@ -289,8 +330,7 @@ class Exchange implements AntiEntropy {
       this.#counts.applied += this.#source.apply(update);
     } catch (error) {
       // The update was written before history was discarded here. Its writer rebases its changes after receiving this version.
-      if (error instanceof HistoryForgottenError)
-        this.#send(from, TELL, syncResult("source.version", this.#source.version()));
+      if (error instanceof HistoryForgottenError) this.#send(from, TELL, this.#version());
       throw error;
     }
   }
@@ -325,6 +365,18 @@ function framed(kind: number, body: Uint8Array): Uint8Array {
   message[1] = kind;
   message.set(body, 2);
   return message;
+}
+
+/** A hash of 64 bits. A CRC would not do, because a version ends with its own CRC. */
+function digestOf(version: Uint8Array): Uint8Array {
+  let [a, b] = [version.length, 0x9e3779b9];
+  for (const byte of version) {
+    a = Math.imul(a ^ byte, 0x85ebca6b);
+    a ^= a >>> 15;
+    b = Math.imul(b ^ a, 0xc2b2ae35);
+    b ^= b >>> 13;
+  }
+  return Uint8Array.of(a, a >> 8, a >> 16, a >> 24, b, b >> 8, b >> 16, b >> 24);
 }
 
 const nothing = new Uint8Array(0);

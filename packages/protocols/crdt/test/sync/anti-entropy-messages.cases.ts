@@ -168,3 +168,64 @@ test("a source tells replicas with the same changes apart if only one has discar
   second.apply(first.since(second.version()));
   t.deepEqual([second.version(), first.since(second.version())], [first.version(), undefined]);
 });
+
+/** Two replicas of a counter with many past writers. An `isOld` peer neither sends nor reads digests. */
+function idlePair(writers) {
+  const content = schema.counter();
+  const nodes = ["a", "b"].map((replica) =>
+    Object.assign(channelEnd(), { document: createDocument(content, { replica }) }),
+  );
+  for (let at = 0; at < writers; at++) {
+    const past = createDocument(content, { replica: `past writer ${at}` });
+    past.root.add(1);
+    const update = past.takeUpdate();
+    for (const { document } of nodes) document.apply(update);
+  }
+  const pair = { nodes, isOld: false, observed: 0, run };
+  for (const node of nodes) {
+    const source = { ...documentSource(node.document), observe: () => pair.observed++ };
+    const peers = [node === nodes[0] ? "b" : "a"];
+    node.exchange = createAntiEntropy(node.host, { channel: node.channel, source, peers });
+  }
+  /** Returns the bytes that were sent. */
+  function run(ms) {
+    let bytes = 0;
+    for (let left = ms; left > 0; left -= 50)
+      for (const [at, node] of nodes.entries()) {
+        node.pass(50);
+        for (const { message } of node.sent.splice(0)) {
+          bytes += message.length;
+          if (!pair.isOld || message[2] < kinds.indexOf("here")) nodes[1 - at].hear("ab"[at], message);
+        }
+      }
+    return bytes;
+  }
+  run(2_500);
+  return pair;
+}
+
+test("idle replicas exchange digests instead of long versions, and still repair a lost push", (t) => {
+  const [few, many] = [10, 100].map(idlePair);
+  const bytes = many.run(5_000);
+  t.true(bytes > 0 && bytes <= 20 * 11, `${bytes} bytes`);
+  t.is(few.run(5_000), bytes);
+  t.true(many.observed >= 28, "each request and reply reports the peer's version");
+  const [a, b] = many.nodes;
+  a.document.root.add(1);
+  many.run(1_000);
+  t.is(b.document.root.value, 101);
+  many.run(2_000);
+  t.is(many.run(5_000), bytes);
+  t.like(a.exchange.metrics(), { refused: 0, timeouts: 0 });
+});
+
+test("a peer that no longer reads digests gets whole versions again", (t) => {
+  const pair = idlePair(10);
+  const [a, b] = pair.nodes;
+  pair.isOld = true;
+  pair.run(1_000);
+  a.document.root.add(1);
+  pair.run(1_000);
+  t.is(b.document.root.value, 11);
+  t.true(pair.run(2_000) > 4 * 150);
+});
