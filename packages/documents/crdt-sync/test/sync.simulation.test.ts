@@ -14,6 +14,7 @@ import "./server/replication/peers.simulation.cases.ts";
 import "./server/documents/calls.simulation.cases.ts";
 import "./server/replication/servers.simulation.cases.ts";
 import "./server/handles/handles.simulation.cases.ts";
+import "./server/handles/bursts.simulation.cases.ts";
 import "./server/failing-ports.cases.ts";
 
 for (const seed of [1])

@@ -1,3 +1,5 @@
+import { deleteOldest } from "@coterie/node-kit";
+
 /** Runs a limited number of tasks at a time, in the order of the calls. */
 export class Turns {
   readonly #waiting = new Set<() => void>();
@@ -13,12 +15,9 @@ export class Turns {
     try {
       return await task();
     } finally {
-      const [next] = this.#waiting;
+      const next = deleteOldest(this.#waiting);
       if (next === undefined) this.#free++;
-      else {
-        this.#waiting.delete(next);
-        next();
-      }
+      else next();
     }
   }
 }

@@ -69,9 +69,13 @@ export class ChangeReports {
 
   async #reportAll(name: string): Promise<void> {
     const { debounceMs, debounceMsMax } = this.#settings;
+    // Without a pause before each call, an `onChange` that writes would never let the event loop turn.
+    let hasPaused = false;
     for (let changes = this.#changes.get(name); changes !== undefined; changes = this.#changes.get(name)) {
+      const now = this.#host.clock.now();
       const dueMs = Math.min(changes.lastMs + debounceMs, changes.firstMs + debounceMsMax);
-      if (dueMs > this.#host.clock.now()) await this.#sleepUntil(dueMs);
+      hasPaused = !hasPaused || dueMs > now;
+      if (hasPaused) await this.#sleepUntil(Math.max(dueMs, now + 1));
       else await this.#report(name, changes);
       // The document stays due, so the next start reports it.
       if (this.#isClosed) return;

@@ -18,6 +18,8 @@ import type { Observer, SharedDocument } from "./shared-document.ts";
 
 /** The pause before a document is opened again after a failed write. */
 const REOPEN_MS = 1_000;
+/** After this many notifications in which no timer could fire, the next ones wait for a timer. */
+const ROUNDS_MAX = 100;
 
 type RootOf<C> = C extends { readonly root: infer Root } ? Root : C;
 
@@ -123,6 +125,10 @@ class Handle implements Observer {
   #cancelRetry: (() => void) | undefined;
   #hasWarned = false;
   #isNotifying = false;
+  /** The notifications that may have caused each other, and the calls of listeners that have not finished. */
+  #rounds = 0;
+  #calls = 0;
+  #cancelTick: (() => void) | undefined;
   #ended: Error | undefined;
 
   constructor(host: Host, documents: Documents, name: string, onEnd: () => void) {
@@ -171,7 +177,16 @@ class Handle implements Observer {
   onChange(listener: () => unknown): () => void {
     checkFunction("The listener of onChange", listener);
     this.#current();
-    const call = async (): Promise<unknown> => listener();
+    const call = async (): Promise<void> => {
+      this.#calls++;
+      try {
+        await listener();
+      } catch (error) {
+        this.#host.warn?.(`A listener of the document ${this.#name} has failed: ${errorText(error)}`);
+      } finally {
+        this.#calls--;
+      }
+    };
     this.#listeners.add(call);
     return () => void this.#listeners.delete(call);
   }
@@ -180,14 +195,26 @@ class Handle implements Observer {
   changed(): void {
     if (this.#isNotifying || this.#listeners.size === 0) return;
     this.#isNotifying = true;
-    void Promise.resolve().then(() => {
-      this.#isNotifying = false;
-      for (const call of [...this.#listeners])
-        if (this.#listeners.has(call))
-          call().catch((error: unknown) =>
-            this.#host.warn?.(`A listener of the document ${this.#name} has failed: ${errorText(error)}`),
-          );
+    if (this.#calls === 0 && !this.#shared?.whenStored()) this.#rounds = 0;
+    if (++this.#rounds > ROUNDS_MAX / 2) this.#awaitTick(0);
+    if (this.#rounds <= ROUNDS_MAX) void Promise.resolve().then(() => this.#notify());
+  }
+
+  /** A listener that always writes would never let the event loop turn. It gets one call for each tick instead. */
+  #awaitTick(inMs: number): void {
+    const { clock } = this.#host;
+    this.#cancelTick ??= clock.wake(clock.now() + inMs, () => {
+      this.#cancelTick = undefined;
+      if (this.#isNotifying && this.#rounds > ROUNDS_MAX) {
+        this.#awaitTick(1);
+        this.#notify();
+      } else this.#rounds = 0;
     });
+  }
+
+  #notify(): void {
+    this.#isNotifying = false;
+    for (const call of [...this.#listeners]) if (this.#listeners.has(call)) void call();
   }
 
   closed(): void {
@@ -201,6 +228,7 @@ class Handle implements Observer {
   end(reason: Error): void {
     this.#ended ??= reason;
     this.#cancelRetry?.();
+    this.#cancelTick?.();
     this.#listeners.clear();
     this.#shared?.removeObserver(this);
     this.#shared = undefined;

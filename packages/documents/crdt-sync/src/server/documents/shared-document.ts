@@ -59,8 +59,9 @@ export class SharedDocument {
   readonly #compact = new WeakSet<Sender>();
   /** Presence states by replica, of members here and on other servers. */
   readonly #presences = new Map<string, Presence>();
-  /** Updates that are being written to disk. */
-  readonly #storing = new Set<Promise<void>>();
+  /** The number of updates that are being written to disk, and one promise for all of them. */
+  #writes = 0;
+  #stored: Promise<void> | undefined;
 
   constructor(name: string, source: PackedContent, hooks: DocumentHooks, recorder?: Recorder) {
     this.recorder = recorder;
@@ -139,7 +140,7 @@ export class SharedDocument {
 
   /** Resolves once all changes so far are on disk; rejects if that fails. Undefined if they already are. */
   whenStored(): Promise<void> | undefined {
-    return this.#storing.size === 0 ? undefined : Promise.all(this.#storing).then(() => {});
+    return this.#stored;
   }
 
   /** Applies an update from another server or from a backup. */
@@ -214,10 +215,14 @@ export class SharedDocument {
 
   #store(update: Uint8Array): Promise<void> {
     const storing = this.#hooks.store(update);
-    this.#storing.add(storing);
-    const finish = (): void => void this.#storing.delete(storing);
-    // A failure closes the document, so callers may ignore the promise.
+    this.#writes++;
+    const finish = (): void => {
+      if (--this.#writes === 0) this.#stored = undefined;
+    };
+    // A failure closes the document, so callers may ignore the promises.
     storing.then(finish, finish);
+    this.#stored = Promise.all([this.#stored, storing]).then(() => {});
+    this.#stored.catch(() => {});
     return storing;
   }
 

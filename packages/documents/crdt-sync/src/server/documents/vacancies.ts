@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/node-kit";
+import { type Clock, oldestKey } from "@coterie/node-kit";
 
 /** A caller gives up when no document was closed for this long. */
 const PATIENCE_MS = 10_000;
@@ -33,8 +33,7 @@ export class Vacancies {
 
   /** Called when a document was closed. */
   freed(): void {
-    const [next] = this.#clients.size > 0 ? this.#clients : this.#others;
-    next?.(true);
+    oldestKey(this.#clients.size > 0 ? this.#clients : this.#others)?.(true);
   }
 
   close(): void {

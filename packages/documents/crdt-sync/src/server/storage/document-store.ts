@@ -1,5 +1,5 @@
 import { Reader, Writer } from "@coterie/crdt";
-import { type Disk, type Health, journalExtent } from "@coterie/node-kit";
+import { type Disk, type Health, journalExtent, oldestKey } from "@coterie/node-kit";
 import { isDamage, type Journal, openHealingJournal, openSnapshots, peekJournal } from "@coterie/storage";
 import { folderOf, nameOf } from "../names.ts";
 import { Turns } from "../turns.ts";
@@ -54,12 +54,10 @@ export class DocumentStore implements AsyncDisposable {
   readonly #saves = new Turns(8);
   /** The folders of discarded history, by the folder of their document. */
   #past: Promise<Map<string, number[]>> | undefined;
-  /** Updates that are being written, with lower bounds for their positions. */
-  readonly #writing = new Set<{
-    readonly name: string;
-    readonly from: number;
-    readonly written: Promise<void>;
-  }>();
+  /** Updates that are being written, with lower bounds for their positions, in ascending order. */
+  readonly #writing = new Set<{ readonly from: number }>();
+  /** For each document with such updates, a promise that resolves once all its writes so far have ended. */
+  readonly #written = new Map<string, Promise<void>>();
 
   private constructor({ disk, health, journal, room, index, unsaved, saved, loss }: StoreParts) {
     this.catalog = new Catalog([...saved.names, ...unsaved.names]);
@@ -148,8 +146,7 @@ export class DocumentStore implements AsyncDisposable {
   }
 
   async #whenWritten(name: string): Promise<void> {
-    const writes = [...this.#writing].filter((update) => update.name === name);
-    await this.#room.unlessFull(Promise.allSettled(writes.map(({ written }) => written)));
+    await this.#room.unlessFull(this.#written.get(name) ?? Promise.resolve());
   }
 
   /** Removes the files of a document. Its updates stay in the journal until the journal is truncated. */
@@ -197,9 +194,14 @@ export class DocumentStore implements AsyncDisposable {
   /** Appends an update to the journal. Resolves once it is durable. */
   async append(name: string, update: Uint8Array): Promise<void> {
     this.#room.demand();
-    const inFlight = { name, from: this.#journal.end, written: this.#write(name, update) };
+    const inFlight = { from: this.#journal.end };
     this.#writing.add(inFlight);
-    await this.#room.unlessFull(inFlight.written.finally(() => this.#writing.delete(inFlight)));
+    const written = this.#write(name, update).finally(() => this.#writing.delete(inFlight));
+    const all: Promise<void> = Promise.allSettled([this.#written.get(name), written]).then(() => {
+      if (this.#written.get(name) === all) this.#written.delete(name);
+    });
+    this.#written.set(name, all);
+    await this.#room.unlessFull(written);
   }
 
   async #write(name: string, update: Uint8Array): Promise<void> {
@@ -261,9 +263,8 @@ export class DocumentStore implements AsyncDisposable {
   }
 
   async #trimJournal(): Promise<void> {
-    let needed = this.#unsaved.oldest?.position ?? this.#journal.end;
-    for (const { from } of this.#writing) needed = Math.min(needed, from);
-    await this.#journal.trim(needed);
+    const needed = this.#unsaved.oldest?.position ?? this.#journal.end;
+    await this.#journal.trim(Math.min(needed, oldestKey(this.#writing)?.from ?? needed));
   }
 
   #listPast(): Promise<Map<string, number[]>> {

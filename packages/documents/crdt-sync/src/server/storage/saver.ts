@@ -26,6 +26,8 @@ export class Saver {
   readonly #store: DocumentStore;
   readonly #hooks: SaverHooks;
   #savedBytes = 0;
+  /** Whether a save for the size of the updates is pending. Until it ends, they still count as unsaved. */
+  #isShortening = false;
   /** A failure closes the document. It may then be opened again, so this copy must not be saved any more. */
   #hasFailed = false;
 
@@ -48,9 +50,15 @@ export class Saver {
     // If the document was closed during the write, the next one to open it saves it.
     if (
       !shared.isClosed &&
+      !this.#isShortening &&
       this.#store.unsaved.bytes(shared.name) > Math.max(UNSAVED_BYTES, this.#savedBytes)
-    )
-      void this.save(shared);
+    ) {
+      this.#isShortening = true;
+      const end = (): void => {
+        this.#isShortening = false;
+      };
+      this.save(shared).then(end, end);
+    }
   }
 
   /** Saves the whole document after earlier saves. Resolves with false if that is not possible yet. */

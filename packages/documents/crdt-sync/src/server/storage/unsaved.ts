@@ -1,4 +1,5 @@
 import { Reader, Writer } from "@coterie/crdt";
+import { oldestKey } from "@coterie/node-kit";
 
 /** Consecutive updates of one document. They share a buffer, because an array for each update takes ten times the memory. */
 interface Run {
@@ -22,7 +23,7 @@ export class Unsaved {
   }
 
   get oldest(): { readonly name: string; readonly position: number } | undefined {
-    return this.#runs.values().next().value;
+    return oldestKey(this.#runs);
   }
 
   has(name: string): boolean {
