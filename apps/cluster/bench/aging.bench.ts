@@ -2,12 +2,12 @@
 // Checks that a late call costs what an early one did, and that a burst costs no more than its calls.
 // An argument selects a row, such as `raft.propose`, or all rows of a package, such as `raft`.
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Bench } from "@coterie/bench";
 import type { Age, Burst, Result } from "./aging/measure.ts";
-import { rows } from "./aging/rows.ts";
+import type { Row } from "./aging/row.ts";
 
 export const peers = {};
 
@@ -15,6 +15,12 @@ const AGE_RATIO_MAX = 1.5;
 const BURST_RATIO_MAX = 15;
 /** Smaller figures are noise, such as newly compiled code. */
 const NOISE = { growthBytes: 500_000, burstBytes: 200_000, burstMs: 2 };
+
+/** The rows are in several files, so that a row's process loads only the packages that it needs. */
+const rows: Record<string, Row & { readonly file: string }> = {};
+const rowsUrl = new URL("aging/rows/", import.meta.url);
+for (const file of readdirSync(rowsUrl).map((name) => new URL(name, rowsUrl).href))
+  for (const [name, row] of Object.entries<Row>((await import(file)).rows)) rows[name] = { ...row, file };
 
 export async function run(bench: Bench): Promise<void> {
   const failed: string[] = [];
@@ -28,7 +34,9 @@ export async function run(bench: Bench): Promise<void> {
       ...(bursts ? burstMisses(...bursts) : []),
       ...(failure ? [failure] : []),
     ];
-    bench.note(`${name}: ${misses.length > 0 ? `MISSED: ${misses.join("; ")}` : "met"}`);
+    bench.note(
+      `${name}: ${misses.length > 0 ? `MISSED: ${misses.join("; ")}` : "met"} (${whole((result.cpuMs ?? 0) / 1_000)} s)`,
+    );
     if (age) bench.note(`  age: ${describeAge(age, rows[name]!.grows)}`);
     for (const burst of bursts ?? []) bench.note(`  burst: ${describeBurst(burst)}`);
     if (warning) bench.note(`  first warning: ${warning}`);
@@ -51,8 +59,9 @@ function measureApart(name: string): Result {
   // Threads that collect in the background would add their time to whichever calls come next.
   const flags = [...process.execArgv, "--expose-gc", "--single-threaded-gc", "--max-old-space-size=512"];
   const script = join(import.meta.dirname, "aging/row-process.ts");
-  const child = spawnSync(process.execPath, [...flags, script, name, folder], {
+  const child = spawnSync(process.execPath, [...flags, script, name, folder, rows[name]!.file], {
     encoding: "utf8",
+    env: { NODE_COMPILE_CACHE: join(tmpdir(), "coterie-aging-cache"), ...process.env },
     timeout: 300_000,
     killSignal: "SIGKILL",
   });

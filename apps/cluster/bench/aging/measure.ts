@@ -115,9 +115,10 @@ export class Meter {
     return promise.finally(() => clearTimeout(timer));
   }
 
-  /** Takes the medians of three bursts, because one may include a snapshot. A loss in any of them counts. */
+  /** Takes the medians of three bursts if they are short, because one may include a snapshot. A loss in any of them counts. */
   async #typicalBurst(calls: number): Promise<Burst> {
-    const all = [await this.#burst(calls), await this.#burst(calls), await this.#burst(calls)];
+    const all = [await this.#burst(calls)];
+    if (all[0]!.cpuMs < 1_000) all.push(await this.#burst(calls), await this.#burst(calls));
     return {
       ...all.reduce((worst, burst) => (burst.lost > worst.lost ? burst : worst)),
       cpuMs: median(all.map((burst) => burst.cpuMs)),

@@ -2,13 +2,14 @@
 import { join } from "node:path";
 import { Fixture } from "./fixture.ts";
 import { cpuMs, Meter, type Result } from "./measure.ts";
-import { rows } from "./rows.ts";
+import type { Row } from "./row.ts";
 
-const [name, folder] = process.argv.slice(2) as [string, string];
+const [name, folder, file] = process.argv.slice(2) as [string, string, string];
 const print = (part: Result): void => console.log(JSON.stringify({ ...part, cpuMs: cpuMs() }));
 process.once("warning", ({ message }) => print({ warning: message }));
 
-const row = rows[name]!;
+const row: Row = (await import(file)).rows[name];
+
 async function start(subject: string): Promise<Meter> {
   const fixture = new Fixture(join(folder, subject));
   return new Meter(await row.start(fixture), fixture.deliveries);

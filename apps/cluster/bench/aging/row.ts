@@ -1,0 +1,22 @@
+import { jsonCodec } from "@coterie/transport/codecs";
+import type { Fixture } from "./fixture.ts";
+import type { Call } from "./measure.ts";
+
+export interface Row {
+  /** At least three times the operation's largest limit, but at most eight times, so that the young subject stays below it. */
+  readonly calls: number;
+  /** Why the heap must grow. The package's manual then states the bytes per call. */
+  readonly grows?: string;
+  start(fixture: Fixture): Call | Promise<Call>;
+}
+
+export const row = (calls: number, start: Row["start"]): Row => ({ calls, start });
+export const growing = (grows: string, calls: number, start: Row["start"]): Row => ({ calls, grows, start });
+
+/** The number of keys that exist at a time. */
+export const LIVE = 100;
+export const two = ["a", "b"] as const;
+export const three = ["a", "b", "c"] as const;
+export const codec = jsonCodec<unknown>();
+/** 1,000 of these overflow an outbox. */
+export const large = new Uint8Array(10_000);

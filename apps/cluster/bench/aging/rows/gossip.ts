@@ -1,0 +1,52 @@
+import * as gossip from "@coterie/gossip";
+import type { Host } from "@coterie/host";
+import type { Fixture } from "../fixture.ts";
+import type { Call } from "../measure.ts";
+import { codec, LIVE, type Row, row, two } from "../row.ts";
+
+export const rows: Readonly<Record<string, Row>> = {
+  "gossip.flooding": row(240_000, async (fixture) => {
+    const hosts = await fixture.hosts(two);
+    return tell(fixture, hosts, (host) => gossip.createFlooding(host, { neighbours: two, codec }));
+  }),
+  "gossip.broadcast": row(240_000, async (fixture) => {
+    const options = { neighbours: two, codec, keepBytesMax: 1_000_000 };
+    return tell(fixture, await fixture.hosts(two), (host) => gossip.createBroadcast(host, options));
+  }),
+  "gossip.rumors": row(210_000, async (fixture) => {
+    const options = { peers: two, codec, periodMs: 2, k: 1 };
+    return tell(fixture, await fixture.hosts(two), (host) => gossip.createRumors(host, options));
+  }),
+  "gossip.map.set": row(90_000, async (fixture) => {
+    const map = await replicatedMap(fixture);
+    return (at) => map.set(`key ${at % LIVE}`, at);
+  }),
+  "gossip.map.delete": row(60_000, async (fixture) => {
+    const map = await replicatedMap(fixture);
+    return (at) => Promise.all([map.set(`key ${at}`, at), map.delete(`key ${at - LIVE}`)]);
+  }),
+  "gossip.membership.update": row(60_000, async (fixture) => {
+    const [a, b] = await fixture.hosts(two);
+    gossip.createMembership(a, { seeds: [] });
+    const members = gossip.createMembership(b, { seeds: [a.transport.address] });
+    await members.ready();
+    return (at) => members.update({ load: String(at) });
+  }),
+};
+
+function tell(
+  fixture: Fixture,
+  [a, b]: readonly [Host, Host],
+  create: (host: Host) => ReturnType<typeof gossip.createFlooding<unknown>>,
+): Call {
+  const sender = create(a);
+  create(b).receive(fixture.receiver(sender));
+  return (at) => sender.tell(at);
+}
+
+async function replicatedMap(fixture: Fixture) {
+  // Tombstones expire within the run.
+  const options = { peers: two, codec, certificateMs: 200, dormantMs: 0, intervalMs: 100 };
+  const hosts = await fixture.hosts(two);
+  return (await Promise.all(hosts.map((host) => gossip.createReplicatedMap(host, options))))[0]!;
+}
