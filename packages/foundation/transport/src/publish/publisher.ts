@@ -82,14 +82,14 @@ export class Publisher<Message> {
         `"${from}" subscribes to ${wanted.length} prefixes, and gets only the first ${prefixesMax}: raise the publisher's prefixesMax`,
       );
     }
-    const had = known?.prefixes ?? [];
+    const had = new Set(known?.prefixes);
     // Incarnations are far apart, so that this publisher does not assign the same numbers again after a restart.
     if (known === undefined) this.#lastIncarnation = (this.#lastIncarnation + 0x9e37_79b9) >>> 0;
     const subscriber = known ?? { incarnation: this.#lastIncarnation, prefixes, sequence: 0, leaseEnds: 0 };
     subscriber.prefixes = prefixes;
     subscriber.leaseEnds = this.#clock.now() + leaseMs;
     this.#subscribers.set(from, subscriber);
-    const fresh = prefixes.filter((prefix) => !had.includes(prefix));
+    const fresh = prefixes.filter((prefix) => !had.has(prefix));
     if (fresh.length === 0 && (subscription === 0 || !prefixes.includes(added))) return;
     for (const [topic, body] of this.#retained) {
       const matching = fresh.filter((prefix) => topic.startsWith(prefix));

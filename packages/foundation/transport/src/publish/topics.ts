@@ -54,6 +54,8 @@ interface Subscription<Message> {
 /** This node's subscriptions to one publisher, and the number of the last message that it has received. */
 interface Heard<Message> {
   readonly subscriptions: Set<Subscription<Message>>;
+  /** The number of subscriptions with each prefix. */
+  readonly prefixes: Map<string, number>;
   incarnation: number;
   sequence: number;
 }
@@ -97,7 +99,7 @@ export function createTopics<Message>(
   let closed = false;
 
   const ask = (node: NodeId, subscription = 0, topic = "", how: SendOptions = { urgent: true }): void => {
-    const prefixes = [...new Set([...(wanted.get(node)?.subscriptions ?? [])].map(({ prefix }) => prefix))];
+    const prefixes = [...(wanted.get(node)?.prefixes.keys() ?? [])];
     channel.send(node, { ...empty, kind: PublishKind.SUBSCRIBE, prefixes, subscription, topic }, how);
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
@@ -152,14 +154,23 @@ export function createTopics<Message>(
   return closable<Topics<Message>>({
     publish: (topic, message) => (closed ? 0 : publisher.publish(topic, message)),
     subscribe(node, prefix, receiver) {
-      const heard = wanted.get(node) ?? { subscriptions: new Set(), incarnation: 0, sequence: 0 };
+      const heard: Heard<Message> = wanted.get(node) ?? {
+        subscriptions: new Set(),
+        prefixes: new Map(),
+        incarnation: 0,
+        sequence: 0,
+      };
       wanted.set(node, heard);
       const subscription = { number: ++lastNumber, prefix, receiver };
       heard.subscriptions.add(subscription);
+      heard.prefixes.set(prefix, (heard.prefixes.get(prefix) ?? 0) + 1);
       ask(node, subscription.number, prefix);
       return {
         [Symbol.dispose]() {
           if (!heard.subscriptions.delete(subscription)) return;
+          const others = heard.prefixes.get(prefix)! - 1;
+          if (others > 0) heard.prefixes.set(prefix, others);
+          else heard.prefixes.delete(prefix);
           ask(node);
           if (heard.subscriptions.size === 0) wanted.delete(node);
         },

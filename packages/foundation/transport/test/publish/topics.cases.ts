@@ -186,3 +186,23 @@ test("a prefix above the limit does not end the earlier subscriptions", async (t
     [1, 1, 0],
   );
 });
+
+test("subscribing and unsubscribing do not visit the other subscriptions", async (t) => {
+  const { publisher, subscriber } = pair(t, {}, 10_000);
+  const iterate = Set.prototype[Symbol.iterator];
+  let visited = 0;
+  Set.prototype[Symbol.iterator] = function (this: Set<unknown>) {
+    visited += this.size;
+    return iterate.call(this);
+  };
+  const subscriptions: Disposable[] = [];
+  try {
+    for (let i = 0; i < 300; i++) subscriptions.push(subscriber.subscribe("a", `${i % 2}/`, () => {}));
+    for (const subscription of subscriptions.slice(0, -1)) subscription[Symbol.dispose]();
+  } finally {
+    Set.prototype[Symbol.iterator] = iterate;
+  }
+  t.true(visited < 3_000, `${visited} entries were visited`);
+  await travel();
+  t.deepEqual([publisher.publish("0/", "ended"), publisher.publish("1/", "remains")], [0, 1]);
+});
