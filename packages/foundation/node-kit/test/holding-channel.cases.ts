@@ -3,7 +3,7 @@ import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 
 /** Each message counts as 1 MiB. */
-const codec = { encode: () => ({ finish: () => ({ length: 2 ** 20 - 128 }) }) };
+const bytesOf = () => 2 ** 20 - 128;
 const range = (length) => Array.from({ length }, (_, i) => i);
 
 /** A channel whose outbox takes `link.room` more messages. */
@@ -23,7 +23,7 @@ function open(options) {
     link.wake();
     return idle();
   };
-  return { channel: new HoldingChannel(host, inner, codec, options), link, clock, sent, warnings, drain };
+  return { channel: new HoldingChannel(host, inner, bytesOf, options), link, clock, sent, warnings, drain };
 }
 
 test("a holding channel drops what exceeds its limit, warns once, and lets nothing overtake", async (t) => {

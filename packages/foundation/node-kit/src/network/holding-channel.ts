@@ -1,4 +1,4 @@
-import type { Channel, Codec, LinkStatus, NodeId, SendOptions } from "@coterie/ports";
+import type { Channel, LinkStatus, NodeId, SendOptions } from "@coterie/ports";
 import type { Host } from "../host/host.ts";
 import { sendWhenRoom } from "./outbox-room.ts";
 
@@ -49,7 +49,7 @@ export class HoldingChannel<Message> implements Channel<Message> {
   readonly name: string;
   readonly #host: Pick<Host, "clock" | "transport" | "warn">;
   readonly #channel: Channel<Message>;
-  readonly #codec: Codec<Message>;
+  readonly #bytesOf: (message: Message) => number;
   readonly #expectsAbsentPeers: boolean;
   readonly #held: Map<NodeId, Held<Message>> = new Map();
   readonly #warnedAt: Map<string, number> = new Map();
@@ -60,13 +60,13 @@ export class HoldingChannel<Message> implements Channel<Message> {
   constructor(
     host: Pick<Host, "clock" | "transport" | "warn">,
     channel: Channel<Message>,
-    codec: Codec<Message>,
+    bytesOf: (message: Message) => number,
     { expectsAbsentPeers = false }: { readonly expectsAbsentPeers?: boolean } = {},
   ) {
     this.name = channel.name;
     this.#host = host;
     this.#channel = channel;
-    this.#codec = codec;
+    this.#bytesOf = bytesOf;
     this.#expectsAbsentPeers = expectsAbsentPeers;
   }
 
@@ -92,7 +92,7 @@ export class HoldingChannel<Message> implements Channel<Message> {
     // The outbox may have room by now. But a receiver would take the held messages for duplicates if this one overtook them.
     if (!this.#isDraining(to, since)) return this.#drop(to, "refused");
     if (held !== undefined && held.bytes >= heldBytesMax) return this.#drop(to, "full");
-    const bytes = this.#codec.encode(message).finish().length + overheadBytes;
+    const bytes = this.#bytesOf(message) + overheadBytes;
     const entry = { message, bytes, next: undefined };
     if (held === undefined) void this.#sendHeld(to, { first: entry, last: entry, bytes, since });
     else {

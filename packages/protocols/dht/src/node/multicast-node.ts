@@ -55,6 +55,9 @@ export function createMulticast<Message = unknown>(
 
 const groupLengthMax = 256;
 
+const bytesOf = ({ kind }: MulticastMessage): number =>
+  kind?.$case === "post" || kind?.$case === "parcel" ? kind.value.payload.length : 0;
+
 /** A subscription would expire while its renewal waits behind a burst. */
 class SubscriptionsFirst extends HoldingChannel<MulticastMessage> {
   override send(to: NodeId, message: MulticastMessage): boolean {
@@ -86,7 +89,7 @@ class MulticastNode<Message> implements Multicast<Message> {
     const channel = `multicast:${name}`;
     const wire = multicastCodec(groupLengthMax, messageBytesMax);
     const opened = host.transport.open(channel, wire, { lane: "bulk", droppable: true });
-    this.#channel = new SubscriptionsFirst(host, opened, wire);
+    this.#channel = new SubscriptionsFirst(host, opened, bytesOf);
     this.#driver = drive<MulticastMessage, never, Delivery>(host, {
       name: channel,
       core: this.#core,

@@ -140,27 +140,41 @@ test("invalid group names and messages are rejected", async (t) => {
   });
 });
 
-test("a burst waits at the sender, the root and the forwarders, while subscriptions are renewed", async (t) => {
-  const groups = new Groups(6, 8, { linkBytesMax: 500, bytesPerMs: 5 });
+test("a burst waits at the sender, the root and the forwarders", async (t) => {
+  const groups = new Groups(6, 5, { linkBytesMax: 300, bytesPerMs: 2 });
   const { world, members, root } = groups;
   await world.run(10);
   for (const id of members) groups.join(id);
   await world.runFor(500);
   t.true(world.node(root)!.metrics().children! < members.length - 1);
   const child = members.find((id) => id !== root)!;
-  const numbers = Array.from({ length: 200 }, (_, i) => i);
+  const numbers = Array.from({ length: 60 }, (_, i) => i);
   for (const sender of [child, root]) {
     world.on(sender, (node) => {
       for (const number of numbers) node.send("news", number);
     });
-    await world.runFor(4_000);
+    await world.runFor(2_000);
     for (const id of members) t.deepEqual(groups.heard.get(id)!.splice(0), numbers, id);
   }
   t.is(groups.sum("dropped_total"), 0);
 });
 
-test("messages for a root that is down are dropped and counted", async (t) => {
-  const groups = new Groups(7, 2, { linkBytesMax: 500, bytesPerMs: 5 });
+test("a subscription does not expire while its node sends a burst", async (t) => {
+  const groups = new Groups(6, 2, { linkBytesMax: 300, bytesPerMs: 1 });
+  const { world, members, root } = groups;
+  const sender = members.find((id) => id !== root)!;
+  await world.run(10);
+  groups.join(sender);
+  await world.runFor(200);
+  world.on(sender, (node) => {
+    for (let number = 0; number < 60; number++) node.send("news", number);
+  });
+  await world.runFor(5_000);
+  t.is(groups.heard.get(sender)!.length, 60);
+});
+
+test("messages for a root without an address are dropped and counted", async (t) => {
+  const groups = new Groups(7, 2);
   const { world, members, root } = groups;
   await world.run(10);
   const sender = members.find((id) => id !== root)!;

@@ -162,7 +162,8 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     const name = `gossip:${settings.name}`;
     const wire = wireCodec(this.#settings.codec, settings.payloadBytesMax);
     const channel = host.transport.open(name, wire, { droppable: true, ...options });
-    this.#channel = new HoldingChannel(host, channel, wire, { expectsAbsentPeers: true });
+    const wireBytesOf = (message: Wire): number => wire.encode(message).finish().length;
+    this.#channel = new HoldingChannel(host, channel, wireBytesOf, { expectsAbsentPeers: true });
     this.#driver = drive<Wire, never, Heard<Item<Message>>>(host, {
       name,
       core,
