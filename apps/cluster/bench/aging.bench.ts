@@ -16,6 +16,15 @@ const BURST_RATIO_MAX = 15;
 /** Smaller figures are noise, such as newly compiled code. */
 const NOISE = { growthBytes: 500_000, burstBytes: 200_000, burstMs: 2 };
 
+const FLAGS = [
+  "--expose-gc",
+  "--max-old-space-size=512",
+  // Threads that collect in the background would add their time to whichever calls come next.
+  "--single-threaded-gc",
+  // A forced collection would otherwise shrink the young generation, and slow down the next calls.
+  "--min-semi-space-size=32",
+];
+
 /** The rows are in several files, so that a row's process loads only the packages that it needs. */
 const rows: Record<string, Row & { readonly file: string }> = {};
 const rowsUrl = new URL("aging/rows/", import.meta.url);
@@ -56,15 +65,17 @@ function select(wanted: string): string[] {
 
 function measureApart(name: string): Result {
   const folder = mkdtempSync(join(tmpdir(), "aging-"));
-  // Threads that collect in the background would add their time to whichever calls come next.
-  const flags = [...process.execArgv, "--expose-gc", "--single-threaded-gc", "--max-old-space-size=512"];
   const script = join(import.meta.dirname, "aging/row-process.ts");
-  const child = spawnSync(process.execPath, [...flags, script, name, folder, rows[name]!.file], {
-    encoding: "utf8",
-    env: { NODE_COMPILE_CACHE: join(tmpdir(), "coterie-aging-cache"), ...process.env },
-    timeout: 300_000,
-    killSignal: "SIGKILL",
-  });
+  const child = spawnSync(
+    process.execPath,
+    [...process.execArgv, ...FLAGS, script, name, folder, rows[name]!.file],
+    {
+      encoding: "utf8",
+      env: { NODE_COMPILE_CACHE: join(tmpdir(), "coterie-aging-cache"), ...process.env },
+      timeout: 300_000,
+      killSignal: "SIGKILL",
+    },
+  );
   rmSync(folder, { recursive: true, force: true });
   const lines = child.stdout.split("\n").filter((line) => line.startsWith("{"));
   const result: Result = Object.assign({}, ...lines.map((line) => JSON.parse(line)));

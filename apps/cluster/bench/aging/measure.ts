@@ -33,7 +33,7 @@ export interface Result {
   readonly cpuMs?: number;
 }
 
-const WINDOWS = 24;
+const HEAP_SAMPLES = 10;
 const CONCURRENT_CALLS = 100;
 const AGE_CPU_MS_MAX = 45_000;
 
@@ -59,25 +59,26 @@ export class Meter {
 
   /** Ages the subject, and then lets it take turns with a young one, so that the machine's varying speed affects both alike. */
   async age(calls: number, startYoung: () => Promise<Meter>): Promise<Age> {
-    const size = Math.ceil(calls / WINDOWS / CONCURRENT_CALLS) * CONCURRENT_CALLS;
     const heaps: number[] = [];
-    while (heaps.length < WINDOWS && (heaps.length < 3 || cpuMs() < AGE_CPU_MS_MAX)) {
+    await this.#microseconds(calls / 3);
+    const [first, size] = [this.#next, (2 * this.#next) / HEAP_SAMPLES];
+    while (heaps.length < HEAP_SAMPLES && (heaps.length < 2 || cpuMs() < AGE_CPU_MS_MAX)) {
       await this.#microseconds(size);
       heaps.push(heapBytes());
     }
     // A log or a cache grows and shrinks in cycles, so the lowest points are compared.
-    const third = Math.floor(heaps.length / 3);
-    const growthBytes = Math.min(...heaps.slice(-third)) - Math.min(...heaps.slice(-2 * third, -third));
+    const half = Math.floor(heaps.length / 2);
+    const growthBytes = Math.min(...heaps.slice(-half)) - Math.min(...heaps.slice(0, half));
+    const bytesPerCall = growthBytes / ((this.#next - first) / 2);
 
     const young = await startYoung();
     const turn = this.#next / 80;
     const [early, late]: [number[], number[]] = [[], []];
-    await young.#microseconds(turn);
+    await young.#microseconds(4 * turn);
     for (let turns = 0; turns < 9; turns++) {
       early.push(await young.#microseconds(turn));
       late.push(await this.#microseconds(turn));
     }
-    const bytesPerCall = growthBytes / (third * size);
     return { calls: this.#next, earlyUs: median(early), lateUs: median(late), growthBytes, bytesPerCall };
   }
 
@@ -118,7 +119,7 @@ export class Meter {
   /** Takes the medians of three bursts if they are short, because one may include a snapshot. A loss in any of them counts. */
   async #typicalBurst(calls: number): Promise<Burst> {
     const all = [await this.#burst(calls)];
-    if (all[0]!.cpuMs < 1_000) all.push(await this.#burst(calls), await this.#burst(calls));
+    if (all[0]!.cpuMs < 500) all.push(await this.#burst(calls), await this.#burst(calls));
     return {
       ...all.reduce((worst, burst) => (burst.lost > worst.lost ? burst : worst)),
       cpuMs: median(all.map((burst) => burst.cpuMs)),

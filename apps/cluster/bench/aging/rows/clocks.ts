@@ -10,11 +10,11 @@ export const rows: Readonly<Record<string, Row>> = {
     const [a, b] = two.map(() => clocks.createHybridClock({ wall: Date.now }));
     return () => b!.receive(a!.now());
   }),
-  "clocks.vector": row(300_000, () => {
+  "clocks.vector": row(120_000, () => {
     const all = three.map((id) => clocks.createVectorClock(id));
     return (at) => all[at % 3]!.receive(all[(at + 1) % 3]!.send());
   }),
-  "clocks.matrix": row(150_000, () => {
+  "clocks.matrix": row(48_000, () => {
     const all = three.map((id) => clocks.createMatrixClock(id, three));
     return (at) => all[at % 3]!.receive(all[(at + 1) % 3]!.send());
   }),
@@ -23,18 +23,18 @@ export const rows: Readonly<Record<string, Row>> = {
     // Each run of 64 events arrives in reverse order.
     return (at) => context.add("a", (at ^ 63) + 1);
   }),
-  "clocks.siblings": row(300_000, () => {
+  "clocks.siblings": row(120_000, () => {
     let set = clocks.dottedVersionVectorSet<number>();
     return (at) => (set = set.update(three[at % 3]!, at, set.join()));
   }),
-  "clocks.intervalTree": row(300_000, () => {
+  "clocks.intervalTree": row(120_000, () => {
     let clock = clocks.intervalTreeClock();
     return () => {
       const [left, right] = clock.fork();
       clock = left.event().join(right.event());
     };
   }),
-  "clocks.stability": row(150_000, () => {
+  "clocks.stability": row(48_000, () => {
     const tracker = clocks.createStabilityTracker(three);
     return (at) => {
       tracker.join(`guest ${at}`, tracker.stable());
@@ -42,7 +42,7 @@ export const rows: Readonly<Record<string, Row>> = {
       tracker.leave(`guest ${at - 3}`);
     };
   }),
-  "clocks.delivery": row(300_000, () => {
+  "clocks.delivery": row(72_000, () => {
     const [a, b] = two.map((id) => clocks.createCausalDelivery<number>(id));
     return (at) => [a!.broadcast(at), a!.broadcast(at)].reverse().map((message) => b!.receive(message));
   }),

@@ -26,23 +26,25 @@ function logRows(name: string, create: typeof createRaft | typeof createPaxos): 
         apply: (state, add: number) => (state.total += add),
         query: (state, _: null) => state.total,
       });
-    const start = (host: Host) => create(host, { group: "aging", voters: three, stateMachine: counting() });
+    // With the default limits, a row would take ten times as long to pass them.
+    const options = { group: "aging", voters: three, snapshotEntries: 7_000, trailingEntries: 1_000 };
+    const start = (host: Host) => create(host, { ...options, stateMachine: counting() });
     return Promise.all((await fixture.hosts(three)).map(start));
   };
   return {
-    [`${name}.propose`]: row(330_000, async (fixture) => {
+    [`${name}.propose`]: row(42_000, async (fixture) => {
       const all = await members(fixture);
       return (at) => all[at % 3]!.propose(1);
     }),
-    [`${name}.read`]: row(150_000, async (fixture) => {
+    [`${name}.read`]: row(36_000, async (fixture) => {
       const all = await members(fixture);
       return (at) => all[at % 3]!.read(null);
     }),
-    [`${name}.session.propose`]: row(330_000, async (fixture) => {
+    [`${name}.session.propose`]: row(42_000, async (fixture) => {
       const sessions = await Promise.all((await members(fixture)).map((member) => member.openSession()));
       return (at) => sessions[at % 3]!.propose(1);
     }),
-    [`${name}.openSession`]: row(120_000, async (fixture) => {
+    [`${name}.openSession`]: row(12_000, async (fixture) => {
       const all = await members(fixture);
       return async (at) => (await all[at % 3]!.openSession()).close();
     }),

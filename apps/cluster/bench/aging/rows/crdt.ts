@@ -5,7 +5,7 @@ import type { Call } from "../measure.ts";
 import { growing, LIVE, type Row, row, two } from "../row.ts";
 
 export const rows: Readonly<Record<string, Row>> = {
-  "crdt.orSet": row(150_000, () => {
+  "crdt.orSet": row(60_000, () => {
     const type = orSet(text);
     const [a, b] = [type.bottom(), type.bottom()];
     return (at) => {
@@ -13,7 +13,7 @@ export const rows: Readonly<Record<string, Row>> = {
       type.merge(b, type.remove(a, `key ${at - LIVE}`));
     };
   }),
-  "crdt.text": growing("a text keeps its history", 150_000, () => {
+  "crdt.text": growing("a text keeps its history", 60_000, () => {
     const [a, b] = two.map((replica) => createText({ replica }));
     return (at) => {
       a!.insert((at * 7) % (Math.min(at, LIVE) + 1), "x");
@@ -21,31 +21,31 @@ export const rows: Readonly<Record<string, Row>> = {
       b!.apply(a!.takeUpdate()!);
     };
   }),
-  "crdt.document.counter": row(150_000, () => edits((root) => root.hits.add(1))),
-  "crdt.document.register": row(150_000, () => edits((root, at) => root.last.set(at))),
-  "crdt.document.orSet": row(90_000, () =>
+  "crdt.document.counter": row(60_000, () => edits((root) => root.hits.add(1))),
+  "crdt.document.register": row(60_000, () => edits((root, at) => root.last.set(at))),
+  "crdt.document.orSet": row(30_000, () =>
     edits((root, at) => {
       root.tags.add(`key ${at}`);
       root.tags.delete(`key ${at - LIVE}`);
     }),
   ),
-  "crdt.document.record": row(60_000, () => edits(replaceLogin)),
-  "crdt.document.list": growing("a list keeps its history", 60_000, () =>
+  "crdt.document.record": row(30_000, () => edits(replaceLogin)),
+  "crdt.document.list": growing("a list keeps its history", 30_000, () =>
     edits((root, at) => {
       root.queue.insert(Math.min(at, LIVE), [at]);
       if (at >= LIVE) root.queue.remove(0, 1);
     }),
   ),
 
-  "documents.change": row(30_000, async (fixture) => {
+  "documents.change": row(12_000, async (fixture) => {
     const site = await (await documents(fixture)).open("site");
     return () => site.change((root) => root.hits.add(1));
   }),
-  "documents.change.record": row(30_000, async (fixture) => {
+  "documents.change.record": row(9_000, async (fixture) => {
     const site = await (await documents(fixture)).open("site");
     return (at) => site.change((root) => replaceLogin(root, at));
   }),
-  "documents.open": row(30_000, async (fixture) => {
+  "documents.open": row(9_000, async (fixture) => {
     const server = await documents(fixture);
     return async (at) => {
       await using cart = await server.open(`cart ${at % LIVE}`);

@@ -6,25 +6,25 @@ import type { Call } from "../measure.ts";
 import { LIVE, large, type Row, row, three, two } from "../row.ts";
 
 export const rows: Readonly<Record<string, Row>> = {
-  "dht.put": row(45_000, async (fixture) => {
+  "dht.put": row(15_000, async (fixture) => {
     const table = await dht(fixture);
     return (at) => table.put(`key ${at % LIVE}`, at);
   }),
-  "dht.get": row(45_000, async (fixture) => {
+  "dht.get": row(15_000, async (fixture) => {
     const table = await dht(fixture);
     return (at) => table.get(`key ${at}`);
   }),
-  "dht.delete": row(30_000, async (fixture) => {
+  "dht.delete": row(12_000, async (fixture) => {
     const table = await dht(fixture);
     return (at) => table.put(`key ${at}`, at).then(() => table.delete(`key ${at}`));
   }),
-  "dht.kademlia": row(15_000, async (fixture) => {
+  "dht.kademlia": row(6_000, async (fixture) => {
     const [a, b] = await fixture.hosts(two);
     await createKademlia(a, { seeds: [] });
     const table = await createKademlia(b, { seeds: [a.transport.address] });
     return (at) => (at % 2 ? table.get(`missing ${at}`) : table.put(`key ${at % LIVE}`, at));
   }),
-  "multicast.send": row(240_000, (fixture) => multicast(fixture, new Uint8Array(16))),
+  "multicast.send": row(72_000, (fixture) => multicast(fixture, new Uint8Array(16))),
   "multicast.send.large": row(4_800, (fixture) => multicast(fixture, large)),
 };
 

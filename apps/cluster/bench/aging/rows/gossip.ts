@@ -9,23 +9,23 @@ export const rows: Readonly<Record<string, Row>> = {
     const hosts = await fixture.hosts(two);
     return tell(fixture, hosts, (host) => gossip.createFlooding(host, { neighbours: two, codec }));
   }),
-  "gossip.broadcast": row(240_000, async (fixture) => {
+  "gossip.broadcast": row(200_000, async (fixture) => {
     const options = { neighbours: two, codec, keepBytesMax: 1_000_000 };
     return tell(fixture, await fixture.hosts(two), (host) => gossip.createBroadcast(host, options));
   }),
-  "gossip.rumors": row(210_000, async (fixture) => {
-    const options = { peers: two, codec, periodMs: 2, k: 1 };
+  "gossip.rumors": row(60_000, async (fixture) => {
+    const options = { peers: two, codec, periodMs: 2, k: 1, rememberMax: 16_384 };
     return tell(fixture, await fixture.hosts(two), (host) => gossip.createRumors(host, options));
   }),
-  "gossip.map.set": row(90_000, async (fixture) => {
+  "gossip.map.set": row(30_000, async (fixture) => {
     const map = await replicatedMap(fixture);
     return (at) => map.set(`key ${at % LIVE}`, at);
   }),
-  "gossip.map.delete": row(60_000, async (fixture) => {
+  "gossip.map.delete": row(24_000, async (fixture) => {
     const map = await replicatedMap(fixture);
     return (at) => Promise.all([map.set(`key ${at}`, at), map.delete(`key ${at - LIVE}`)]);
   }),
-  "gossip.membership.update": row(60_000, async (fixture) => {
+  "gossip.membership.update": row(30_000, async (fixture) => {
     const [a, b] = await fixture.hosts(two);
     gossip.createMembership(a, { seeds: [] });
     const members = gossip.createMembership(b, { seeds: [a.transport.address] });

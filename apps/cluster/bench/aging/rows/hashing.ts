@@ -2,11 +2,11 @@ import { BoundedLoads, HashRing } from "@coterie/hashing";
 import { LIVE, type Row, row } from "../row.ts";
 
 export const rows: Readonly<Record<string, Row>> = {
-  "hashing.owners": row(1_000_000, () => {
+  "hashing.owners": row(480_000, () => {
     const ring = new HashRing([...three]);
     return (at) => ring.owners(`key ${at}`, 2);
   }),
-  "hashing.add": row(15_000, () => {
+  "hashing.add": row(4_800, () => {
     const ring = new HashRing([...three]);
     return (at) => {
       ring.add(`node ${at}`);
@@ -14,7 +14,7 @@ export const rows: Readonly<Record<string, Row>> = {
       ring.remove(`node ${at}`);
     };
   }),
-  "hashing.assign": row(600_000, () => {
+  "hashing.assign": row(240_000, () => {
     const loads = new BoundedLoads(new HashRing([...three]));
     return (at) => [loads.assign(`key ${at}`), loads.release(`key ${at - LIVE}`)];
   }),

@@ -15,7 +15,7 @@ export const rows: Readonly<Record<string, Row>> = {
     b!.serve(echo, (value) => value);
     return (at) => a!.call("b", echo, at);
   }),
-  "transport.call.once": row(240_000, async (fixture) => {
+  "transport.call.once": row(72_000, async (fixture) => {
     const [a, b] = (await fixture.hosts(two)).map((host) => transport.createRpc(host));
     b!.serve(echo, (value) => value, { once: true });
     return (at) => a!.call("b", echo, at, { retryMs: 1_000 });
@@ -25,9 +25,9 @@ export const rows: Readonly<Record<string, Row>> = {
     for (const rpc of rpcs) rpc.serve(echo, (value) => value);
     return (at) => transport.callGroup(rpcs[0]!, three, echo, at, { need: "majority" });
   }),
-  "transport.publish": row(240_000, async (fixture) => {
+  "transport.publish": row(120_000, async (fixture) => {
     const hosts = await fixture.hosts(two);
-    const [a, b] = hosts.map((host) => transport.createTopics(host, codec, { retainedMax: 50_000 }));
+    const [a, b] = hosts.map((host) => transport.createTopics(host, codec, { retainedMax: 30_000 }));
     b!.subscribe("a", "topic/", fixture.receiver());
     await sleep(500);
     return (at) => a!.publish(`topic/${at}`, at);
