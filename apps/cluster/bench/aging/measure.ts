@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { median } from "@coterie/bench";
 import type { Deliveries } from "./fixture.ts";
+import type { Row } from "./row.ts";
 
 /** Makes one call. Each call gets a new number, from which it derives its key. */
 export type Call = (at: number) => unknown;
@@ -9,7 +10,7 @@ export interface Age {
   readonly calls: number;
   readonly earlyUs: number;
   readonly lateUs: number;
-  /** How much the heap has grown from the second third of the calls to the last. */
+  /** How much the heap has grown from the first half of the calls beyond the limit to the second. */
   readonly growthBytes: number;
   readonly bytesPerCall: number;
 }
@@ -58,10 +59,13 @@ export class Meter {
   }
 
   /** Ages the subject, and then lets it take turns with a young one, so that the machine's varying speed affects both alike. */
-  async age(calls: number, startYoung: () => Promise<Meter>): Promise<Age> {
+  async age(
+    { calls, limit = calls / 3 }: Pick<Row, "calls" | "limit">,
+    startYoung: () => Promise<Meter>,
+  ): Promise<Age> {
     const heaps: number[] = [];
-    await this.#microseconds(calls / 3);
-    const [first, size] = [this.#next, (2 * this.#next) / HEAP_SAMPLES];
+    await this.#microseconds(limit);
+    const [first, size] = [this.#next, (calls - limit) / HEAP_SAMPLES];
     while (heaps.length < HEAP_SAMPLES && (heaps.length < 2 || cpuMs() < AGE_CPU_MS_MAX)) {
       await this.#microseconds(size);
       heaps.push(heapBytes());

@@ -16,6 +16,6 @@ async function start(subject: string): Promise<Meter> {
 }
 
 const meter = await start("old");
-print({ age: await meter.age(row.calls, () => start("young")) });
+print({ age: await meter.age(row, () => start("young")) });
 print({ bursts: await meter.bursts() });
 process.exit(0);

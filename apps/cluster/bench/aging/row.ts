@@ -3,8 +3,10 @@ import type { Fixture } from "./fixture.ts";
 import type { Call } from "./measure.ts";
 
 export interface Row {
-  /** At least three times the operation's largest limit, but at most eight times, so that the young subject stays below it. */
+  /** At most six times the operation's largest limit, so that the young subject stays below it. */
   readonly calls: number;
+  /** The number of calls that fill every bounded collection. The default is a third of `calls`. */
+  readonly limit?: number;
   /** Why the heap must grow. The package's manual then states the bytes per call. */
   readonly grows?: string;
   start(fixture: Fixture): Call | Promise<Call>;
