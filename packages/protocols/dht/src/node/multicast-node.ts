@@ -136,6 +136,10 @@ class MulticastNode<Message> implements Multicast<Message> {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    // The driver would discard the messages of this turn without counting them.
+    if (!this.#host.failed.aborted)
+      for (const effect of this.#core.drain())
+        if (effect.type === "send") this.#channel.send(effect.to, effect.message);
     this.#driver[Symbol.dispose]();
   }
 

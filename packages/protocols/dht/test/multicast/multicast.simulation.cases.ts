@@ -173,6 +173,22 @@ test("a subscription does not expire while its node sends a burst", async (t) =>
   t.is(groups.heard.get(sender)!.length, 60);
 });
 
+test("a node that closes right after a burst sends or counts each message", async (t) => {
+  const groups = new Groups(6, 2, { linkBytesMax: 300, bytesPerMs: 10 });
+  const { world, members, root } = groups;
+  const sender = members.find((id) => id !== root)!;
+  await world.run(10);
+  groups.join(root);
+  world.on(sender, (node) => {
+    for (let number = 0; number < 30; number++) node.send("news", number);
+    void node[Symbol.asyncDispose]();
+  });
+  await world.runFor(200);
+  const { length } = groups.heard.get(root)!;
+  t.true(length > 0 && length < 30);
+  t.is(groups.sum("dropped_total"), 30 - length);
+});
+
 test("messages for a root without an address are dropped and counted", async (t) => {
   const groups = new Groups(7, 2);
   const { world, members, root } = groups;
