@@ -55,6 +55,7 @@ export { type SystemClockOptions, systemClock } from "./time/system-clock.ts";
 export { Deadline, endsWithin, sleep, sleepUntil, within, withTimeLimit } from "./time/time-limits.ts";
 export { type WaitFailures, Waiting, type Without } from "./time/waiting.ts";
 export { describeError, type ErrorInfo, messagesOf, rebuildError } from "./values/error-info.ts";
+export { Fifo } from "./values/fifo.ts";
 export { findJsonLoss, type JsonLossOptions } from "./values/json-loss.ts";
 export { deleteOldest, oldestKey } from "./values/oldest.ts";
 export type { CannotBeStored, NoFaults, Storable } from "./values/storable.ts";

@@ -5,6 +5,7 @@ import "./rpc/call-table.cases.ts";
 import "./certificates.cases.ts";
 import "./context.cases.ts";
 import "./values/descriptions.cases.ts";
+import "./values/fifo.cases.ts";
 import "./driver.cases.ts";
 import "./rpc/envelope.cases.ts";
 import "./monitoring/events.cases.ts";

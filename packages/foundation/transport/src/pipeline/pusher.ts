@@ -1,4 +1,4 @@
-import { type Closable, closable, warnOfUnknown } from "@coterie/node-kit";
+import { type Closable, closable, Fifo, warnOfUnknown } from "@coterie/node-kit";
 import { requireDependencies, Sending } from "@coterie/node-kit/rpc";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
@@ -81,7 +81,7 @@ export function createPusher<Task>(
   const incarnation = Math.floor(clock.wall()) >>> 0;
   const writer = new FastWriter();
   const workers = new Map<NodeId, Worker>();
-  let queue: Job[] = [];
+  const queue = new Fifo<Job>();
   let lastId = 0;
   let sent = 0;
   let cancelCheck: Cancel = () => {};
@@ -136,7 +136,7 @@ export function createPusher<Task>(
       if (job.attempts < attemptsMax) retried.push(job);
       else job.reject(Object.assign(new TaskFailedError(code, why), { mayCommit }));
     }
-    queue = [...retried, ...queue];
+    for (const job of retried.reverse()) queue.unshift(job);
   };
 
   const lose = (id: NodeId, worker: Worker, advice = ""): void => {

@@ -1,5 +1,6 @@
 import { type HybridClock, hybridStamp } from "@coterie/clocks";
 import type { NodeId } from "@coterie/host";
+import { Fifo } from "@coterie/node-kit";
 import type { Entry } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
 import type { Content, Merge } from "../storage/entry.ts";
@@ -25,7 +26,7 @@ export class ClientCalls {
   readonly #options: ClientCallsOptions;
   readonly #calls: Map<number, QuorumCall> = new Map();
   /** Paused calls, in the order in which they continue. */
-  #paused: { readonly at: number; readonly go: (now: number) => void }[] = [];
+  readonly #paused: Fifo<{ readonly at: number; readonly go: (now: number) => void }> = new Fifo();
   #numbered = 0;
 
   constructor(options: ClientCallsOptions) {
@@ -38,11 +39,11 @@ export class ClientCalls {
   }
 
   get deadline(): number {
-    return this.#paused[0]?.at ?? Number.POSITIVE_INFINITY;
+    return this.#paused.first?.at ?? Number.POSITIVE_INFINITY;
   }
 
   advance(now: number): void {
-    while (this.#paused[0] && this.#paused[0].at <= now) this.#paused.shift()!.go(now);
+    while (this.#paused.first && this.#paused.first.at <= now) this.#paused.shift()!.go(now);
   }
 
   pause(now: number, go: (now: number) => void): void {

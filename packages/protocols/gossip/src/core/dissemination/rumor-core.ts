@@ -1,4 +1,5 @@
 import type { Core, Effect, NodeId, Random } from "@coterie/host";
+import { Fifo } from "@coterie/node-kit";
 import type { ProtocolSettings, RumorsOptions } from "../../options.ts";
 import { type Links, noLinks } from "../links.ts";
 import { listOf, samplePeers } from "../peers.ts";
@@ -54,7 +55,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   readonly #options: RumorCoreOptions<Item>;
   readonly #hot: Map<string, Hot<Item>> = new Map();
   readonly #seen: RecentIds;
-  readonly #waiting: Item[] = [];
+  readonly #waiting: Fifo<Item> = new Fifo();
   #waitingBytes = 0;
   readonly #window: SendWindow;
   deadline: number = Number.POSITIVE_INFINITY;
