@@ -58,6 +58,7 @@ export async function run(bench: Bench): Promise<void> {
 }
 
 function select(wanted: string): string[] {
+  if (wanted in rows) return [wanted];
   const names = Object.keys(rows).filter((name) => `${name}.`.startsWith(`${wanted}.`));
   if (names.length > 0) return names;
   throw new Error(`there is no row "${wanted}"; there are: ${Object.keys(rows).join(", ")}`);

@@ -27,6 +27,7 @@ function logRows(name: string, create: typeof createRaft | typeof createPaxos): 
         query: (state, _: null) => state.total,
       });
     // With the default limits, a row would take ten times as long to pass them.
+    // The heap is sampled over whole periods between snapshots, or the samples would show the log's growth.
     const options = { group: "aging", voters: three, snapshotEntries: 7_000, trailingEntries: 1_000 };
     const start = (host: Host) => create(host, { ...options, stateMachine: counting() });
     return Promise.all((await fixture.hosts(three)).map(start));
@@ -44,9 +45,13 @@ function logRows(name: string, create: typeof createRaft | typeof createPaxos): 
       const sessions = await Promise.all((await members(fixture)).map((member) => member.openSession()));
       return (at) => sessions[at % 3]!.propose(1);
     }),
-    [`${name}.openSession`]: row(12_000, async (fixture) => {
-      const all = await members(fixture);
-      return async (at) => (await all[at % 3]!.openSession()).close();
-    }),
+    [`${name}.openSession`]: {
+      calls: 11_000,
+      limit: 4_000,
+      async start(fixture) {
+        const all = await members(fixture);
+        return async (at) => (await all[at % 3]!.openSession()).close();
+      },
+    },
   };
 }

@@ -4,12 +4,15 @@ import type { Fixture } from "../fixture.ts";
 import type { Call } from "../measure.ts";
 import { codec, LIVE, type Row, row, two } from "../row.ts";
 
+/** Nodes remember 65,536 ids, and each id gains a digit at the 100,000th message. */
+const messages = (start: Row["start"]): Row => ({ calls: 220_000, limit: 170_000, start });
+
 export const rows: Readonly<Record<string, Row>> = {
-  "gossip.flooding": row(240_000, async (fixture) => {
+  "gossip.flooding": messages(async (fixture) => {
     const hosts = await fixture.hosts(two);
     return tell(fixture, hosts, (host) => gossip.createFlooding(host, { neighbours: two, codec }));
   }),
-  "gossip.broadcast": row(200_000, async (fixture) => {
+  "gossip.broadcast": messages(async (fixture) => {
     const options = { neighbours: two, codec, keepBytesMax: 1_000_000 };
     return tell(fixture, await fixture.hosts(two), (host) => gossip.createBroadcast(host, options));
   }),
