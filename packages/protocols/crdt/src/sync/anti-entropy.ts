@@ -54,6 +54,7 @@ const HERE = 5;
 const ASK_BRIEFLY = 6;
 /** A version has an entry for each past writer. Beyond this size, replicas that agree exchange only its digest. */
 const VERSION_BYTES_MAX = 64;
+const DIGEST_BYTES = 9;
 
 interface Peer {
   nextMs: number;
@@ -258,8 +259,8 @@ class Exchange implements AntiEntropy {
     const kind = message[0] === FRAME ? message[1] : undefined;
     try {
       if (kind === ASK || kind === TELL) this.#answer(from, body, kind === ASK);
-      else if (kind === ASK_BRIEFLY) this.#answerBriefly(from, body);
-      else if (kind === HERE && body.length > 0) this.#compare(from, peer, body);
+      else if (kind === ASK_BRIEFLY && body.length === DIGEST_BYTES) this.#answerBriefly(from, body);
+      else if (kind === HERE && body.length === DIGEST_BYTES) this.#compare(from, peer, body);
       else if (kind === UPDATE) this.#apply(from, body);
       else if (kind === FORGOTTEN) this.#onForgotten?.(from);
       else if (kind !== HERE) this.#counts.refused++;
@@ -367,16 +368,16 @@ function framed(kind: number, body: Uint8Array): Uint8Array {
   return message;
 }
 
-/** A hash of 64 bits. A CRC would not do, because a version ends with its own CRC. */
+/** One byte of the length, and a hash of 64 bits. A CRC would not do, because a version ends with its own CRC. */
 function digestOf(version: Uint8Array): Uint8Array {
-  let [a, b] = [version.length, 0x9e3779b9];
+  let [a, b] = [1, 0x9e3779b9];
   for (const byte of version) {
     a = Math.imul(a ^ byte, 0x85ebca6b);
     a ^= a >>> 15;
     b = Math.imul(b ^ a, 0xc2b2ae35);
     b ^= b >>> 13;
   }
-  return Uint8Array.of(a, a >> 8, a >> 16, a >> 24, b, b >> 8, b >> 16, b >> 24);
+  return Uint8Array.of(version.length, a, a >> 8, a >> 16, a >> 24, b, b >> 8, b >> 16, b >> 24);
 }
 
 const nothing = new Uint8Array(0);

@@ -80,6 +80,7 @@ test("discarding keys changes no result of an undo, and spares only the keys of 
     ann.root.delete("a");
     send(ann, bob);
     if (isBusy) churn(bob, login, () => send(bob, ann));
+    t.true(DocumentReplica.stateOf(ann).contents.top.keys.has("a"));
     ann.root.at("a").set(3);
     undo.undo();
     ann.root.at("a").set(4);

@@ -207,7 +207,7 @@ function idlePair(writers) {
 test("idle replicas exchange digests instead of long versions, and still repair a lost push", (t) => {
   const [few, many] = [10, 100].map(idlePair);
   const bytes = many.run(5_000);
-  t.true(bytes > 0 && bytes <= 20 * 11, `${bytes} bytes`);
+  t.true(bytes > 0 && bytes <= 20 * 12, `${bytes} bytes`);
   t.is(few.run(5_000), bytes);
   t.true(many.observed >= 28, "each request and reply reports the peer's version");
   const [a, b] = many.nodes;
@@ -224,8 +224,8 @@ test("a peer that no longer reads digests gets whole versions again", (t) => {
   const [a, b] = pair.nodes;
   pair.isOld = true;
   pair.run(1_000);
+  t.true(pair.run(1_000) > 4 * 150);
   a.document.root.add(1);
   pair.run(1_000);
   t.is(b.document.root.value, 11);
-  t.true(pair.run(2_000) > 4 * 150);
 });
