@@ -32,7 +32,7 @@ export const rows: Readonly<Record<string, Row>> = {
   "crdt.document.record": row(30_000, () => edits(replaceLogin)),
   "crdt.document.list": growing("a list keeps its history", 30_000, () =>
     edits((root, at) => {
-      root.queue.insert(Math.min(at, LIVE), [at]);
+      root.queue.insert(Math.min(at, LIVE), at);
       if (at >= LIVE) root.queue.remove(0, 1);
     }),
   ),

@@ -1,5 +1,5 @@
 import { BoundedLoads, HashRing } from "@coterie/hashing";
-import { LIVE, type Row, row } from "../row.ts";
+import { LIVE, type Row, row, three } from "../row.ts";
 
 export const rows: Readonly<Record<string, Row>> = {
   "hashing.owners": row(480_000, () => {
