@@ -1,8 +1,10 @@
+import { Fifo } from "@coterie/node-kit";
+
 /** Items for a reader that uses `for await`. If more than `itemsMax` are queued, the oldest are dropped. */
 export class AsyncQueue<Item> implements AsyncIterableIterator<Item> {
   readonly #itemsMax: number;
   readonly #ended: () => void;
-  #items: Item[] = [];
+  #items: Fifo<Item> = new Fifo();
   #waiting: (() => void)[] = [];
   #isOver = false;
   #error: unknown;
@@ -15,7 +17,8 @@ export class AsyncQueue<Item> implements AsyncIterableIterator<Item> {
 
   push(item: Item): void {
     if (this.#isOver) return;
-    if (this.#items.push(item) > this.#itemsMax) this.#items.shift();
+    this.#items.push(item);
+    if (this.#items.length > this.#itemsMax) this.#items.shift();
     this.#wake();
   }
 
@@ -44,7 +47,7 @@ export class AsyncQueue<Item> implements AsyncIterableIterator<Item> {
 
   async return(): Promise<IteratorResult<Item>> {
     this.end();
-    this.#items = [];
+    this.#items = new Fifo();
     return { value: undefined, done: true };
   }
 
