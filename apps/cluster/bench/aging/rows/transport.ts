@@ -46,7 +46,9 @@ export const rows: Readonly<Record<string, Row>> = {
     return (at) => pusher.push(at);
   }),
   "transport.fetch": row(12_000, async (fixture) => {
-    const [a, b] = (await fixture.hosts(two)).map((host) => transport.createStreams(host));
+    const [a, b] = (await fixture.hosts(two)).map((host) =>
+      transport.createStreams(host, { outgoingMax: 200 }),
+    );
     return async (at) => {
       using _ = a!.offer(`file ${at}`, (offset) => large.subarray(offset, 100));
       for await (const _piece of b!.fetch("a", `file ${at}`));
