@@ -1,5 +1,5 @@
 import { HoldingChannel } from "@coterie/node-kit";
-import { idle, ManualClock } from "@coterie/test-support";
+import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 
 /** Each message counts as 1 MiB. */
@@ -9,19 +9,17 @@ const range = (length) => Array.from({ length }, (_, i) => i);
 /** A channel whose outbox takes `link.room` more messages. */
 function open(options) {
   const [sent, warnings] = [[], []];
-  const link = { room: 0, queuedBytes: 1, silentMs: 0, wake() {} };
+  const link = { room: 0, queuedBytes: 1, silentMs: 0 };
   const inner = {
     name: "news",
     send: (_, message) => link.room > 0 && link.room-- > 0 && sent.push(message) > 0,
-    drained: () => new Promise((wake) => Object.assign(link, { wake })),
     [Symbol.dispose]() {},
   };
   const clock = new ManualClock();
   const host = { clock, transport: { link: () => link }, warn: (text) => warnings.push(text) };
   const drain = (room) => {
     link.room = room;
-    link.wake();
-    return idle();
+    return clock.pass(128);
   };
   return { channel: new HoldingChannel(host, inner, bytesOf, options), link, clock, sent, warnings, drain };
 }
@@ -45,6 +43,30 @@ test("a holding channel counts what it drops for a silent peer, and warns unless
     clock.time = 3_001;
     t.false(channel.send("b", 1));
     t.deepEqual([channel.dropped, warnings.length], [1, expectsAbsentPeers ? 0 : 1]);
+  }
+});
+
+test("a holding channel keeps the order if the outbox has just emptied", async (t) => {
+  const { channel, link, sent, drain } = open();
+  channel.send("b", 0);
+  Object.assign(link, { queuedBytes: 0, room: 9 });
+  channel.send("b", 1);
+  await drain(9);
+  t.deepEqual(sent, [0, 1]);
+});
+
+test("a holding channel lets go of a dead peer's messages", async (t) => {
+  for (const [silentMs, queuedBytes, dropped] of [
+    [29_000, 1, 0],
+    [31_000, 1, 3],
+    [8_000, 0, 3],
+  ]) {
+    const { channel, link, clock } = open();
+    for (const message of range(3)) channel.send("b", message);
+    Object.assign(link, { silentMs, queuedBytes });
+    clock.time = silentMs;
+    await clock.pass(100);
+    t.deepEqual([channel.dropped, channel.holdsFor("b")], [dropped, dropped === 0]);
   }
 });
 

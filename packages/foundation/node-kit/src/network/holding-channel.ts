@@ -1,6 +1,5 @@
-import type { Channel, LinkStatus, NodeId, SendOptions } from "@coterie/ports";
+import type { Cancel, Channel, LinkStatus, NodeId, SendOptions } from "@coterie/ports";
 import type { Host } from "../host/host.ts";
-import { sendWhenRoom } from "./outbox-room.ts";
 
 /** The limit for each peer. Messages for different peers share their payloads. */
 const heldBytesMax = 128 * 2 ** 20;
@@ -10,6 +9,9 @@ const overheadBytes = 128;
 const silentMsMax = 3_000;
 /** A request and its reply may each need a new connection, which takes four round trips. */
 const roundTripsOfReply = 10;
+/** The messages for a peer that stays silent for this long are dropped. */
+const heldMsMax = 30_000;
+const pauseMsMax = 64;
 const warningIntervalMs = 60_000;
 
 const causes = {
@@ -38,6 +40,7 @@ interface Held<Message> {
   last: Entry<Message>;
   bytes: number;
   readonly since: number;
+  cancel?: Cancel;
 }
 
 /**
@@ -53,7 +56,6 @@ export class HoldingChannel<Message> implements Channel<Message> {
   readonly #expectsAbsentPeers: boolean;
   readonly #held: Map<NodeId, Held<Message>> = new Map();
   readonly #warnedAt: Map<string, number> = new Map();
-  readonly #closing: AbortController = new AbortController();
   #dropped = 0;
 
   /** With `expectsAbsentPeers`, messages for a peer that is down or unknown are dropped without a warning. */
@@ -74,8 +76,12 @@ export class HoldingChannel<Message> implements Channel<Message> {
   get heldBytes(): number {
     let most = 0;
     for (const [to, { bytes, since }] of this.#held)
-      if (this.#isDraining(to, since)) most = Math.max(most, bytes);
+      if (this.#isRunning(to, since)) most = Math.max(most, bytes);
     return most;
+  }
+
+  holdsFor(to: NodeId): boolean {
+    return this.#held.has(to);
   }
 
   /** The number of messages that were neither sent nor held. Report it as `dropped_total`. */
@@ -87,15 +93,22 @@ export class HoldingChannel<Message> implements Channel<Message> {
   send(to: NodeId, message: Message, options?: SendOptions): boolean {
     if (options?.urgent) return this.#channel.send(to, message, options);
     const held = this.#held.get(to);
-    if (held === undefined && this.#channel.send(to, message)) return true;
+    if (held === undefined) {
+      if (this.#channel.send(to, message)) return true;
+      // If an empty outbox rejects the message, waiting would not help it.
+      if (this.#queuedBytes(to) === 0) return this.#drop(to, "refused");
+    }
     const since = held?.since ?? this.#host.clock.now();
     // The outbox may have room by now. But a receiver would take the held messages for duplicates if this one overtook them.
-    if (!this.#isDraining(to, since)) return this.#drop(to, "refused");
+    if (!this.#isRunning(to, since)) return this.#drop(to, "refused");
     if (held !== undefined && held.bytes >= heldBytesMax) return this.#drop(to, "full");
     const bytes = this.#bytesOf(message) + overheadBytes;
     const entry = { message, bytes, next: undefined };
-    if (held === undefined) void this.#sendHeld(to, { first: entry, last: entry, bytes, since });
-    else {
+    if (held === undefined) {
+      const begun = { first: entry, last: entry, bytes, since };
+      this.#held.set(to, begun);
+      this.#awaitRoom(to, begun, this.#queuedBytes(to));
+    } else {
       held.last.next = entry;
       held.last = entry;
       held.bytes += bytes;
@@ -103,27 +116,51 @@ export class HoldingChannel<Message> implements Channel<Message> {
     return true;
   }
 
-  #isDraining(to: NodeId, since: number): boolean {
+  #isRunning(to: NodeId, since: number): boolean {
     const link = this.#host.transport.link?.(to);
-    return link !== undefined && link.queuedBytes > 0 && !isStalled(link, this.#host.clock.now() - since);
+    return link !== undefined && !isStalled(link, this.#host.clock.now() - since);
   }
 
-  async #sendHeld(to: NodeId, held: Held<Message>): Promise<void> {
-    this.#held.set(to, held);
-    const { signal } = this.#closing;
-    for (let hasRoom = false; ; ) {
-      const { message, bytes } = held.first;
-      hasRoom &&= this.#channel.send(to, message);
-      if (!hasRoom) {
-        hasRoom = await sendWhenRoom(this.#channel, to, message, signal).catch(() => false);
-        if (signal.aborted) return;
-        if (!hasRoom) this.#drop(to, "refused");
+  /** Polls the link. A wait in `drained` cannot be ended, and would make the transport dial a dead peer for good. */
+  #awaitRoom(to: NodeId, held: Held<Message>, fullBytes: number, pauseMs = 1): void {
+    const { clock, transport } = this.#host;
+    held.cancel = clock.wake(clock.now() + pauseMs, () => {
+      const [link, waitedMs] = [transport.link?.(to), clock.now() - held.since];
+      if (link === undefined) return this.#dropAll(to, held, "refused");
+      if (isStalled(link, waitedMs)) {
+        // An outbox that has emptied without an acknowledgement was given up by the transport.
+        if (link.queuedBytes === 0 || Math.min(link.silentMs, waitedMs) > heldMsMax)
+          return this.#dropAll(to, held, "refused");
+      } else if (link.queuedBytes <= fullBytes / 2 || pauseMs === pauseMsMax) return this.#sendHeld(to, held);
+      this.#awaitRoom(to, held, fullBytes, Math.min(2 * pauseMs, pauseMsMax));
+    });
+  }
+
+  #sendHeld(to: NodeId, held: Held<Message>): void {
+    for (let entry: Entry<Message> | undefined = held.first; entry; entry = entry.next) {
+      held.first = entry;
+      try {
+        if (!this.#channel.send(to, entry.message)) {
+          const queuedBytes = this.#queuedBytes(to);
+          if (queuedBytes > 0) return this.#awaitRoom(to, held, queuedBytes);
+          this.#drop(to, "refused");
+        }
+      } catch {
+        this.#drop(to, "refused");
       }
-      // More messages may have been added during the wait.
-      if (held.first.next === undefined) return void this.#held.delete(to);
-      held.first = held.first.next;
-      held.bytes -= bytes;
+      held.bytes -= entry.bytes;
     }
+    this.#held.delete(to);
+  }
+
+  #queuedBytes(to: NodeId): number {
+    return this.#host.transport.link?.(to)?.queuedBytes ?? 0;
+  }
+
+  #dropAll(to: NodeId, held: Held<Message>, cause: keyof typeof causes): void {
+    held.cancel?.();
+    this.#held.delete(to);
+    for (let entry: Entry<Message> | undefined = held.first; entry; entry = entry.next) this.#drop(to, cause);
   }
 
   #drop(to: NodeId, cause: keyof typeof causes): false {
@@ -147,12 +184,8 @@ export class HoldingChannel<Message> implements Channel<Message> {
   }
 
   [Symbol.dispose](): void {
-    for (const [to, { first, since }] of this.#held) {
-      const cause = this.#isDraining(to, since) ? "closed" : "refused";
-      for (let entry: Entry<Message> | undefined = first; entry; entry = entry.next) this.#drop(to, cause);
-    }
-    this.#held.clear();
-    this.#closing.abort();
+    for (const [to, held] of this.#held)
+      this.#dropAll(to, held, this.#isRunning(to, held.since) ? "closed" : "refused");
     this.#channel[Symbol.dispose]();
   }
 }

@@ -30,7 +30,10 @@ function cursorOf<Key>(collection: Keyed<Key>): Cursor<Key> {
  * @internal
  */
 export function oldestKey<Key>(collection: Keyed<Key>): Key | undefined {
-  if (collection.size <= smallMax) return collection.keys().next().value;
+  if (collection.size <= smallMax) {
+    cursors.delete(collection);
+    return collection.keys().next().value;
+  }
   const cursor = cursorOf(collection);
   if (cursor.first === undefined || !collection.has(cursor.first.value)) cursor.first = cursor.keys.next();
   return cursor.first.value;

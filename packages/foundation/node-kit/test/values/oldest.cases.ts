@@ -46,3 +46,10 @@ test("a large collection needs one iterator", (t) => {
     t.deepEqual([set.iterators, [...set][0]], [1, 4_000]);
   }
 });
+
+test("oldestKey forgets its position while a collection is small", (t) => {
+  const set = new Set(Array.from({ length: 257 }, (_, i) => i));
+  set.delete(oldestKey(set));
+  t.is(oldestKey(set), 1);
+  t.is(oldestKey(set.add(0)), 1);
+});

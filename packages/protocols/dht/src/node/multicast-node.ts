@@ -55,14 +55,15 @@ export function createMulticast<Message = unknown>(
 
 const groupLengthMax = 256;
 
-const bytesOf = ({ kind }: MulticastMessage): number =>
-  kind?.$case === "post" || kind?.$case === "parcel" ? kind.value.payload.length : 0;
+/** The objects of a message take about 272 bytes. */
+const bytesOf = ({ group, kind }: MulticastMessage): number =>
+  272 + group.length + (kind?.$case === "post" || kind?.$case === "parcel" ? kind.value.payload.length : 0);
 
-/** A subscription would expire while its renewal waits behind a burst. */
+/** A subscription would expire while its renewal is held, so a copy goes ahead. The original keeps its order with posts. */
 class SubscriptionsFirst extends HoldingChannel<MulticastMessage> {
   override send(to: NodeId, message: MulticastMessage): boolean {
-    const kind = message.kind?.$case;
-    return super.send(to, message, kind === "join" || kind === "leave" ? { urgent: true } : undefined);
+    if (message.kind?.$case === "join" && this.holdsFor(to)) super.send(to, message, { urgent: true });
+    return super.send(to, message);
   }
 }
 

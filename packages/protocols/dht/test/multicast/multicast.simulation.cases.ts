@@ -173,6 +173,19 @@ test("a subscription does not expire while its node sends a burst", async (t) =>
   t.is(groups.heard.get(sender)!.length, 60);
 });
 
+test("a node hears what it sends right after it has joined thousands of groups", async (t) => {
+  const { world, members } = new Groups(6, 2, { bytesPerMs: 1_000 });
+  await world.run(10);
+  const names = Array.from({ length: 4_000 }, (_, i) => `room-${i}-${"x".repeat(60)}`);
+  let heard = 0;
+  world.on(members[0]!, (node) => {
+    for (const name of names) node.join(name, () => heard++);
+    for (const name of names.toReversed()) node.send(name, 1);
+  });
+  await world.runFor(600);
+  t.is(heard, names.length);
+});
+
 test("a node that closes right after a burst sends or counts each message", async (t) => {
   const groups = new Groups(6, 2, { linkBytesMax: 300, bytesPerMs: 10 });
   const { world, members, root } = groups;
