@@ -43,7 +43,10 @@ for (const [flavor, faults] of Object.entries({ MySQL: 50, MariaDB: 12 }))
 
       const folder = temporaryFolder(t);
       const [a, b, c, s] = (await freePorts(4)).map((port) => `tcp://127.0.0.1:${port}`);
-      const [children, said] = [{}, { committed: [], aborted: [], "in-doubt": [], damage: [], ready: [] }];
+      const [children, said] = [
+        {},
+        { committed: [], aborted: [], "in-doubt": [], damage: [], ready: [], idle: [] },
+      ];
       t.teardown(() => Object.values(children).map((child) => child.kill("SIGKILL")));
       async function start(id) {
         const own =
@@ -98,7 +101,10 @@ for (const [flavor, faults] of Object.entries({ MySQL: 50, MariaDB: 12 }))
         await until(() => said.committed.length > count + 20);
       }
 
-      await Promise.all(Object.values(children).map((child) => child.kill() && once(child, "exit")));
+      // No copy closes while another one still needs the majority.
+      for (const child of Object.values(children)) child.kill();
+      await until(() => said.idle.length === 4);
+      await Promise.all(Object.values(children).map((child) => child.kill("SIGINT") && once(child, "exit")));
       t.deepEqual((await Promise.all([..."abcs"].map(preparedBy))).flat(), []);
       for (const rows of ["id < 100", "id >= 100"]) {
         const [[debited], [credited]] = await ask(`SELECT sum(money) AS sum FROM transfer WHERE ${rows}`);

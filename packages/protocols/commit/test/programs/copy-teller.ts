@@ -1,6 +1,7 @@
 // One copy of a program that moves money from PostgreSQL to MySQL, and enters each transfer in the table `ledger` of both. It
-// prints `ready` and each outcome. After SIGTERM, it finishes its transfers and closes.
+// prints `ready` and each outcome. After SIGTERM, it finishes its transfers and prints `idle`. After SIGINT, it closes.
 import { randomInt, randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { flushCompileCache } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createHost } from "@coterie/host";
@@ -52,6 +53,9 @@ async function call(): Promise<void> {
 }
 
 await Promise.all(Array.from({ length: callers }, call));
+const interrupted = once(process, "SIGINT");
+console.log("idle");
+await interrupted;
 await coordinator.close();
 await host.close();
 await Promise.all(pools.map((pool) => pool.end()));
