@@ -20,8 +20,11 @@ function open(host: Host, members: () => readonly string[]): Node {
     source: documentSource(document),
     peers: [],
   });
+  let before: readonly string[] = [];
   const followMembers = (): void => {
-    exchange.peers = members().filter((id) => id !== host.id);
+    // A replica ignores strangers. So one that leaves stays a peer a little longer, or its last changes would be lost.
+    exchange.peers = [...new Set([...members(), ...before])].filter((id) => id !== host.id);
+    before = [...members()];
     host.clock.wake(host.clock.now() + 500, followMembers);
   };
   followMembers();
