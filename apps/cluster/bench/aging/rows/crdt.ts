@@ -4,6 +4,8 @@ import type { Fixture } from "../fixture.ts";
 import type { Call } from "../measure.ts";
 import { growing, LIVE, type Row, row, two } from "../row.ts";
 
+const history = "a document keeps its latest changes, and the row ends before that limit";
+
 export const rows: Readonly<Record<string, Row>> = {
   "crdt.orSet": row(60_000, () => {
     const type = orSet(text);
@@ -37,15 +39,15 @@ export const rows: Readonly<Record<string, Row>> = {
     }),
   ),
 
-  "documents.change": row(12_000, async (fixture) => {
+  "documents.change": growing(history, 12_000, async (fixture) => {
     const site = await (await documents(fixture)).open("site");
     return () => site.change((root) => root.hits.add(1));
   }),
-  "documents.change.record": row(9_000, async (fixture) => {
+  "documents.change.record": growing(history, 9_000, async (fixture) => {
     const site = await (await documents(fixture)).open("site");
     return (at) => site.change((root) => replaceLogin(root, at));
   }),
-  "documents.open": row(9_000, async (fixture) => {
+  "documents.open": growing(history, 9_000, async (fixture) => {
     const server = await documents(fixture);
     return async (at) => {
       await using cart = await server.open(`cart ${at % LIVE}`);

@@ -14,7 +14,7 @@ export const rows: Readonly<Record<string, Row>> = {
     const table = await dht(fixture);
     return (at) => table.get(`key ${at}`);
   }),
-  "dht.delete": row(12_000, async (fixture) => {
+  "dht.delete": row(24_000, async (fixture) => {
     const table = await dht(fixture);
     return (at) => table.put(`key ${at}`, at).then(() => table.delete(`key ${at}`));
   }),

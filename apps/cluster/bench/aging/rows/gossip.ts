@@ -6,6 +6,12 @@ import { codec, LIVE, type Row, row, two } from "../row.ts";
 
 /** Nodes remember 65,536 ids, and each id gains a digit at the 100,000th message. */
 const messages = (start: Row["start"]): Row => ({ calls: 220_000, limit: 170_000, start });
+/** Each change of a map is such a message. */
+const changes = (perCall: number, start: Row["start"]): Row => ({
+  calls: 96_000 / perCall,
+  limit: 76_000 / perCall,
+  start,
+});
 
 export const rows: Readonly<Record<string, Row>> = {
   "gossip.flooding": messages(async (fixture) => {
@@ -20,11 +26,11 @@ export const rows: Readonly<Record<string, Row>> = {
     const options = { peers: two, codec, periodMs: 2, k: 1, rememberMax: 16_384 };
     return tell(fixture, await fixture.hosts(two), (host) => gossip.createRumors(host, options));
   }),
-  "gossip.map.set": row(30_000, async (fixture) => {
+  "gossip.map.set": changes(1, async (fixture) => {
     const map = await replicatedMap(fixture);
     return (at) => map.set(`key ${at % LIVE}`, at);
   }),
-  "gossip.map.delete": row(24_000, async (fixture) => {
+  "gossip.map.delete": changes(2, async (fixture) => {
     const map = await replicatedMap(fixture);
     return (at) => Promise.all([map.set(`key ${at}`, at), map.delete(`key ${at - LIVE}`)]);
   }),
