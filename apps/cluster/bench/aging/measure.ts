@@ -1,7 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { median } from "@coterie/bench";
 import type { Deliveries } from "./fixture.ts";
-import type { Row } from "./row.ts";
 
 /** Makes one call. Each call gets a new number, from which it derives its key. */
 export type Call = (at: number) => unknown;
@@ -60,7 +59,7 @@ export class Meter {
 
   /** Ages the subject, and then lets it take turns with a young one, so that the machine's varying speed affects both alike. */
   async age(
-    { calls, limit = calls / 3 }: Pick<Row, "calls" | "limit">,
+    { calls, limit = calls / 3 }: { readonly calls: number; readonly limit?: number },
     startYoung: () => Promise<Meter>,
   ): Promise<Age> {
     const heaps: number[] = [];

@@ -1,7 +1,8 @@
 import { enableWinsFlag } from "../flags/flags.ts";
 import { OrderedLookup } from "../kernel/ordered-lookup.ts";
 import { planLattice } from "./assign/plan-lattices.ts";
-import { dropEmpty, dropRemovedKeys, marksOf, recordValue } from "./contents/reading.ts";
+import { dropEmpty, marksOf, recordValue } from "./contents/reading.ts";
+import { dropRemovedKeys } from "./contents/removed-keys.ts";
 import { latticeAccess } from "./contents/writing.ts";
 import { markShape } from "./entries/entry.ts";
 import { recordLookup } from "./entries/key-lookup.ts";

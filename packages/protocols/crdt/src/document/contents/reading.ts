@@ -6,8 +6,6 @@ import { type AnyLattices, isBottom, isEmpty, opened } from "../lattices/lattice
 import { NoLattices } from "../lattices/no-lattices.ts";
 import type { RecordSchema, Schema } from "../schema/schema.ts";
 import { shapeOf } from "../schema/shape.ts";
-import type { Inverse } from "../views/whole-items.ts";
-import type { Writing } from "./writing.ts";
 
 /** The content of a document at the current or an earlier version. */
 export class Reading<Part extends ReadablePart> {
@@ -148,7 +146,7 @@ function isSeen(entry: Entry): boolean {
 }
 
 /** Whether a part has content, visible or hidden, or was emptied by the current transaction. */
-function isInUse(entry: Entry): boolean {
+export function isInUse(entry: Entry): boolean {
   if (entry.delta !== undefined) return true;
   return entry.shape.leaf === undefined ? entry.part !== undefined : !isBottom(entry);
 }
@@ -166,22 +164,6 @@ export function dropEmpty(entry: Entry, isKept: (part: Entry) => boolean = isInU
   // Each update takes a new iterator, which would have to skip the deleted keys.
   if (before - (entry.keys?.size ?? 0) > 64) entry.keys = new Map(entry.keys);
   return size;
-}
-
-/** Below this number of emptied parts, a search for removed keys is not worth its time. */
-const EMPTIED_MIN = 256;
-
-/** Removes empty record keys once enough parts were emptied to pay for the search. Call it between transactions. */
-export function dropRemovedKeys({ contents: { lattices }, undoable, redoable }: Writing): void {
-  if (lattices.emptied < EMPTIED_MIN) return;
-  // An undo recognizes its earlier writes by their entries, so these must stay.
-  const undone = new Set<Entry | undefined>();
-  let inverses = 0;
-  for (const step of [...undoable, ...redoable]) {
-    inverses += step.inverses.length;
-    for (const { entry } of step.inverses as Inverse[]) undone.add(entry?.current());
-  }
-  lattices.emptied = -inverses - dropEmpty(lattices.top, (part) => isInUse(part) || undone.has(part));
 }
 
 function plainValue(entry: Entry): unknown {
