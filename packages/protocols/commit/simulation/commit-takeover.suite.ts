@@ -108,7 +108,8 @@ export const suite: Suite<Node, Call> = {
     },
   ],
   heals: "majority",
-  livenessMs: 120_000,
+  // On the slowest links, the queued calls take five minutes, and each prepares new branches.
+  livenessMs: 480_000,
   converged: ([node]) =>
     [...node!.servers.values()].every(({ prepared }) =>
       [...prepared.keys()].every((id) => id === foreign || arbiterOf(id) === undefined),
