@@ -64,7 +64,15 @@ export class OperatedNode extends CommitNode {
   }
 
   force(decision) {
-    this.core.participants.force("store", this.transaction, decision === "commit");
+    const { participants } = this.core;
+    const branch = ["store", this.transaction];
+    const commit = decision === "commit";
+    if (!participants.force(...branch, commit)) return;
+    demand(participants.isForcing(...branch), "the operator's call ends before its decision is carried out");
+    demand(
+      participants.hasDecision(...branch, commit) && !participants.hasDecision(...branch, !commit),
+      "a node does not know the operator's decision",
+    );
   }
 
   conclude(decision) {
