@@ -66,7 +66,7 @@ export class DoubtReports {
     if (now < this.#lostAt + repeatMs) return;
     this.#lostAt = now;
     this.#host.warn?.(
-      `Transaction ${transaction} is in doubt and holds its locks, because the log of decisions does not know it under this node's deployment. If it began under another name, start the node with that name. If another deployment uses the same node ids and database, leave it. If the log was begun anew, ${byHand(this.#host.id)}`,
+      `Transaction ${transaction} is in doubt and holds its locks, because the log of decisions does not know it under this node's deployment. If it began under another name, start the node with that name. If another deployment uses the same node ids and database, leave it. If the log was replaced, ${byHand(this.#host.id)}`,
     );
   }
 

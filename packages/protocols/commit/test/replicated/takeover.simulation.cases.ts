@@ -89,7 +89,7 @@ for (const [why, program, options] of [
   });
 
 for (const [what, change] of Object.entries({
-  "a log that was begun anew": ({ world }, id) => world.wipe(id),
+  "a log that was replaced": ({ world }, id) => world.wipe(id),
   "a copy with another name": (_, __, program) => (program.deployment = "copy"),
 }))
   test(`${what} ends no branch of the original [slow]`, async (t) => {
@@ -106,7 +106,7 @@ for (const [what, change] of Object.entries({
 
 const apart = { deployment: "shop", nodes: 3, voters: ["n3"] };
 
-test("a survivor's open question does not reach a log that was begun anew", async (t) => {
+test("a survivor's open question does not reach a log that was replaced", async (t) => {
   const g = await copies(apart);
   await g.halve();
   await g.world.until(() => g.world.node("n2").coordinator.inDoubt().length > 0, 10_000);

@@ -8,7 +8,7 @@ const name = takeoverName("store");
 
 class TakeoverNode extends OperatedNode {
   isRegistered = false;
-  /** Whether the log was begun anew. */
+  /** Whether the log was replaced. */
   isReplaced = false;
 
   open() {
@@ -19,7 +19,7 @@ class TakeoverNode extends OperatedNode {
   }
 
   actions() {
-    return [...super.actions(), { name: "list", kind: "list" }, { name: "beginAnew", kind: "beginAnew" }];
+    return [...super.actions(), { name: "list", kind: "list" }, { name: "replaceLog", kind: "replaceLog" }];
   }
 
   /** The survivor's search finds the branch. */
@@ -31,7 +31,7 @@ class TakeoverNode extends OperatedNode {
     this.state ??= "prepared";
   }
 
-  beginAnew() {
+  replaceLog() {
     Object.assign(this, { isRegistered: false, logged: undefined, isReplaced: true });
   }
 
@@ -122,7 +122,7 @@ export const takeoverScopes = [
       scene.settle("ac", /decide/);
       scene.act("c", "suspect");
       scene.act("a", "restart");
-      scene.act("c", "beginAnew");
+      scene.act("c", "replaceLog");
     },
     budgets: { "list b": 2, "suspect ab": 2, "stall a": 1 },
     lost: /outcome|decision/,

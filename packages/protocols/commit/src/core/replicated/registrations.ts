@@ -38,7 +38,7 @@ export function registrationOf(deployment: string, id: TransactionId): Transacti
   return transactionId({ node: `${deployment}@${node}`, log, startedAt: 2 ** 52, serial: 0 });
 }
 
-/** An answer counts for this many resend intervals, because the log may be begun anew while this node runs. */
+/** An answer counts for this many resend intervals, because the log may be replaced while this node runs. */
 const validIntervals = 50;
 const rememberedMax = 1_000;
 

@@ -68,7 +68,7 @@ export class ReplicatedDecisions {
     question.ended = [...question.ended, ...this.#ended].slice(-endedMax);
     this.#ended = [];
     const { commit, ended } = question;
-    // The voter checks this, because the log may be begun anew while the question is repeated.
+    // The voter checks this, because the log may be replaced while the question is repeated.
     const proof = !commit &&
       deployment &&
       hasRun(id) && { registration: registrationOf(deployment.name, id) };
