@@ -9,10 +9,15 @@ const range = (length) => Array.from({ length }, (_, i) => i);
 /** A channel whose outbox takes `link.room` more messages. */
 function open(options) {
   const [sent, warnings] = [[], []];
-  const link = { room: 0, queuedBytes: 1, silentMs: 0 };
+  const link = { room: 0, tries: 0, queuedBytes: 1, silentMs: 0 };
   const inner = {
     name: "news",
-    send: (_, message) => link.room > 0 && link.room-- > 0 && sent.push(message) > 0,
+    send(_, message, options) {
+      link.tries++;
+      if (message !== "huge") return link.room > 0 && link.room-- > 0 && sent.push(message) > 0;
+      options?.watcher?.tooLarge();
+      return false;
+    },
     [Symbol.dispose]() {},
   };
   const clock = new ManualClock();
@@ -66,7 +71,7 @@ test("a holding channel lets go of a dead peer's messages", async (t) => {
     Object.assign(link, { silentMs, queuedBytes });
     clock.time = silentMs;
     await clock.pass(100);
-    t.deepEqual([channel.dropped, channel.holdsFor("b")], [dropped, dropped === 0]);
+    t.deepEqual([channel.dropped, channel.hasBacklog("b")], [dropped, dropped === 0]);
   }
 });
 
@@ -76,4 +81,24 @@ test("a holding channel that is closed counts the messages that it held", async 
   channel[Symbol.dispose]();
   await drain(3);
   t.deepEqual([sent, channel.dropped, warnings.length], [[], 3, 1]);
+});
+
+test("a message that is too large for a busy link does not block later ones", async (t) => {
+  const { channel, sent, drain } = open();
+  for (const message of ["huge", 1]) channel.send("b", message);
+  await drain(9);
+  t.deepEqual([sent, channel.dropped], [[1], 1]);
+});
+
+test("a silent peer's link stays in use, and a dead peer counts as running only once it is heard", async (t) => {
+  const { channel, link, clock } = open();
+  channel.send("b", 0);
+  clock.time = link.silentMs = 9_000;
+  await clock.pass(200);
+  t.true(link.tries > 1);
+  clock.time = link.silentMs = 31_000;
+  await clock.pass(100);
+  t.deepEqual([channel.dropped, channel.send("b", 1), channel.heldBytes], [1, true, 0]);
+  link.silentMs = 0;
+  t.is(channel.heldBytes, 2 ** 20);
 });

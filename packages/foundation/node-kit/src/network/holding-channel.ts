@@ -1,5 +1,6 @@
 import type { Cancel, Channel, LinkStatus, NodeId, SendOptions } from "@coterie/ports";
 import type { Host } from "../host/host.ts";
+import { deleteOldest } from "../values/oldest.ts";
 
 /** The limit for each peer. Messages for different peers share their payloads. */
 const heldBytesMax = 128 * 2 ** 20;
@@ -12,6 +13,9 @@ const roundTripsOfReply = 10;
 /** The messages for a peer that stays silent for this long are dropped. */
 const heldMsMax = 30_000;
 const pauseMsMax = 64;
+/** A link may take a second to acknowledge this much, although nothing waits. */
+const idleBytesMax = 8_192;
+const givenUpMax = 1_024;
 const warningIntervalMs = 60_000;
 
 const causes = {
@@ -55,6 +59,8 @@ export class HoldingChannel<Message> implements Channel<Message> {
   readonly #bytesOf: (message: Message) => number;
   readonly #expectsAbsentPeers: boolean;
   readonly #held: Map<NodeId, Held<Message>> = new Map();
+  /** When the messages for a silent peer were last dropped. */
+  readonly #givenUpAt: Map<NodeId, number> = new Map();
   readonly #warnedAt: Map<string, number> = new Map();
   #dropped = 0;
 
@@ -76,12 +82,19 @@ export class HoldingChannel<Message> implements Channel<Message> {
   get heldBytes(): number {
     let most = 0;
     for (const [to, { bytes, since }] of this.#held)
-      if (this.#isRunning(to, since)) most = Math.max(most, bytes);
+      if (this.#isRunning(to, since) && !this.#isGivenUp(to)) most = Math.max(most, bytes);
     return most;
   }
 
-  holdsFor(to: NodeId): boolean {
-    return this.#held.has(to);
+  #isGivenUp(to: NodeId): boolean {
+    const { clock, transport } = this.#host;
+    const at = this.#givenUpAt.get(to);
+    return at !== undefined && (transport.link?.(to)?.silentMs ?? 0) > clock.now() - at;
+  }
+
+  /** Whether a new message may have to wait, here or in the outbox. */
+  hasBacklog(to: NodeId): boolean {
+    return this.#held.has(to) || this.#queuedBytes(to) > idleBytesMax;
   }
 
   /** The number of messages that were neither sent nor held. Report it as `dropped_total`. */
@@ -127,11 +140,14 @@ export class HoldingChannel<Message> implements Channel<Message> {
     held.cancel = clock.wake(clock.now() + pauseMs, () => {
       const [link, waitedMs] = [transport.link?.(to), clock.now() - held.since];
       if (link === undefined) return this.#dropAll(to, held, "refused");
-      if (isStalled(link, waitedMs)) {
-        // An outbox that has emptied without an acknowledgement was given up by the transport.
-        if (link.queuedBytes === 0 || Math.min(link.silentMs, waitedMs) > heldMsMax)
-          return this.#dropAll(to, held, "refused");
-      } else if (link.queuedBytes <= fullBytes / 2 || pauseMs === pauseMsMax) return this.#sendHeld(to, held);
+      // An outbox that has emptied without an acknowledgement was given up by the transport.
+      const isOver = link.queuedBytes === 0 || Math.min(link.silentMs, waitedMs) > heldMsMax;
+      if (isOver && isStalled(link, waitedMs)) {
+        if (this.#givenUpAt.set(to, clock.now()).size > givenUpMax) deleteOldest(this.#givenUpAt);
+        return this.#dropAll(to, held, "refused");
+      }
+      // Even a rejected message keeps the transport from closing the link as unused.
+      if (link.queuedBytes <= fullBytes / 2 || pauseMs === pauseMsMax) return this.#sendHeld(to, held);
       this.#awaitRoom(to, held, fullBytes, Math.min(2 * pauseMs, pauseMsMax));
     });
   }
@@ -139,10 +155,12 @@ export class HoldingChannel<Message> implements Channel<Message> {
   #sendHeld(to: NodeId, held: Held<Message>): void {
     for (let entry: Entry<Message> | undefined = held.first; entry; entry = entry.next) {
       held.first = entry;
+      let isTooLarge = false;
+      const watcher = { tooLarge: (): boolean => (isTooLarge = true) };
       try {
-        if (!this.#channel.send(to, entry.message)) {
+        if (!this.#channel.send(to, entry.message, { watcher })) {
           const queuedBytes = this.#queuedBytes(to);
-          if (queuedBytes > 0) return this.#awaitRoom(to, held, queuedBytes);
+          if (queuedBytes > 0 && !isTooLarge) return this.#awaitRoom(to, held, queuedBytes);
           this.#drop(to, "refused");
         }
       } catch {

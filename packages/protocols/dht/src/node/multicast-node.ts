@@ -59,10 +59,10 @@ const groupLengthMax = 256;
 const bytesOf = ({ group, kind }: MulticastMessage): number =>
   272 + group.length + (kind?.$case === "post" || kind?.$case === "parcel" ? kind.value.payload.length : 0);
 
-/** A subscription would expire while its renewal is held, so a copy goes ahead. The original keeps its order with posts. */
+/** A subscription would expire while its renewal waits, so a copy goes ahead. The original keeps its order with posts. */
 class SubscriptionsFirst extends HoldingChannel<MulticastMessage> {
   override send(to: NodeId, message: MulticastMessage): boolean {
-    if (message.kind?.$case === "join" && this.holdsFor(to)) super.send(to, message, { urgent: true });
+    if (message.kind?.$case === "join" && this.hasBacklog(to)) super.send(to, message, { urgent: true });
     return super.send(to, message);
   }
 }

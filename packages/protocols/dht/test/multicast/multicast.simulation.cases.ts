@@ -159,19 +159,23 @@ test("a burst waits at the sender, the root and the forwarders", async (t) => {
   t.is(groups.sum("dropped_total"), 0);
 });
 
-test("a subscription does not expire while its node sends a burst", async (t) => {
-  const groups = new Groups(6, 2, { linkBytesMax: 300, bytesPerMs: 1 });
-  const { world, members, root } = groups;
-  const sender = members.find((id) => id !== root)!;
-  await world.run(10);
-  groups.join(sender);
-  await world.runFor(200);
-  world.on(sender, (node) => {
-    for (let number = 0; number < 60; number++) node.send("news", number);
+for (const [place, links, padding] of [
+  ["the channel", { linkBytesMax: 300, bytesPerMs: 1 }, 0],
+  ["the outbox", { bytesPerMs: 200 }, 10_000],
+])
+  test(`a subscription does not expire while its node's burst waits in ${place}`, async (t) => {
+    const groups = new Groups(6, 2, links);
+    const { world, members, root } = groups;
+    const sender = members.find((id) => id !== root)!;
+    await world.run(10);
+    groups.join(sender);
+    await world.runFor(200);
+    world.on(sender, (node) => {
+      for (let number = 0; number < 60; number++) node.send("news", `${number}`.padEnd(padding));
+    });
+    await world.runFor(5_000);
+    t.is(groups.heard.get(sender)!.length, 60);
   });
-  await world.runFor(5_000);
-  t.is(groups.heard.get(sender)!.length, 60);
-});
 
 test("a node hears what it sends right after it has joined thousands of groups", async (t) => {
   const { world, members } = new Groups(6, 2, { bytesPerMs: 1_000 });
