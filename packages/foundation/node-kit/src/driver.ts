@@ -1,10 +1,11 @@
-import type { Channel } from "@coterie/ports";
+import type { Cancel, Channel } from "@coterie/ports";
 import { withoutContext } from "#context";
 import type { Core, Effect, Persist, Send } from "./core.ts";
 import { errorText, StoppedError } from "./errors.ts";
 import type { Host } from "./host/host.ts";
 import type { MetricsDescription, MetricsSource } from "./monitoring/metrics.ts";
 import { Alarm } from "./time/alarm.ts";
+import { onAbort } from "./time/on-abort.ts";
 import { isError } from "./values/value-kind.ts";
 
 /** A deadline within this many milliseconds gets a timer of its own, which is cancelled when the deadline is postponed. */
@@ -65,6 +66,7 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
   #stopped = false;
   readonly #alarm: Alarm;
   readonly #soon: Alarm;
+  readonly #ignoreFailure: Cancel;
   readonly #unmeasure: (() => void) | undefined;
 
   constructor(host: DrivingHost, parts: DriverParts<Message, Record, Own>) {
@@ -80,7 +82,7 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
     this.#alarm = new Alarm(host.clock, this.#wake);
     this.#soon = new Alarm(host.clock, this.#wake);
     this.#unmeasure = parts.metrics && host.measure?.(parts.name, parts.metrics, parts.description);
-    host.failed.addEventListener("abort", this.#stop, { once: true });
+    this.#ignoreFailure = onAbort(host.failed, this.#stop);
     if (host.failed.aborted) this.#stop();
     const names = parts.mergesData ? host.clusterNames : undefined;
     parts.channel.receive((from, message) => {
@@ -200,7 +202,7 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
   [Symbol.dispose](): void {
     this.#stop();
     this.#unmeasure?.();
-    this.#host.failed.removeEventListener("abort", this.#stop);
+    this.#ignoreFailure();
     this.#parts.channel[Symbol.dispose]();
   }
 }

@@ -20,6 +20,7 @@ import "./web/origin.cases.ts";
 import "./retries/patience.cases.ts";
 import "./random.cases.ts";
 import "./retries/sqlite-locks.cases.ts";
+import "./time/on-abort.cases.ts";
 import "./time/system-clock.cases.ts";
 import "./time/time-limits.cases.ts";
 import "./web/upgrade-offers.cases.ts";

@@ -1,5 +1,6 @@
 import type { Cancel, Channel, Clock, Codec, NodeId, QueuedMessage, Wait } from "@coterie/ports";
 import type { LateAnswers } from "../network/late-answers.ts";
+import { onAbort } from "../time/on-abort.ts";
 import {
   CallTimeoutError,
   RemoteError,
@@ -273,8 +274,7 @@ export class Calls {
         this.#giveUp(call);
         call.reject(signal.reason);
       };
-      signal.addEventListener("abort", abort, { once: true });
-      call.unwatch = () => signal.removeEventListener("abort", abort);
+      call.unwatch = onAbort(signal, abort);
     }
     if (dueAt(call) < this.#sweepAt) this.#armSweep(dueAt(call));
   }

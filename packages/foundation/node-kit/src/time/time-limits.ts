@@ -2,6 +2,7 @@
 import { OptionError } from "@coterie/options";
 import type { Clock, Wait } from "@coterie/ports";
 import { TimeoutError } from "../errors.ts";
+import { onAbort } from "./on-abort.ts";
 
 /** The longest pause between two tries. */
 const retryMs = 100;
@@ -16,12 +17,12 @@ export function sleepUntil(clock: Clock, at: number, signal?: AbortSignal): Prom
       cancel();
       reject(signal!.reason);
     };
+    const ignoreSignal = signal && onAbort(signal, abort);
     const cancel = clock.wake(at, () => {
-      signal?.removeEventListener("abort", abort);
+      ignoreSignal?.();
       resolve();
     });
     if (signal?.aborted) abort();
-    else signal?.addEventListener("abort", abort, { once: true });
   });
 }
 
@@ -81,12 +82,12 @@ async function raceUntil<T>(
   const abort = (): void => reject(signal!.reason);
   const cancel = at < Infinity && !signal?.aborted ? clock.wake(at, () => reject(timedOut())) : undefined;
   if (signal?.aborted) abort();
-  signal?.addEventListener("abort", abort);
+  const ignoreSignal = signal && onAbort(signal, abort);
   try {
     return await Promise.race([work, promise]);
   } finally {
     cancel?.();
-    signal?.removeEventListener("abort", abort);
+    ignoreSignal?.();
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Cancel, Clock, Wait } from "@coterie/ports";
+import { onAbort } from "./on-abort.ts";
 
 /** What happens when a wait ends without an answer. The functions get the caller's id, so one object can serve all callers. */
 export interface WaitFailures {
@@ -80,9 +81,7 @@ export class Waiting<Answer> {
   }
 
   #watch(signal: AbortSignal, id: number): () => void {
-    const onAbort = (): void => this.#abort(id, signal);
-    signal.addEventListener("abort", onAbort, { once: true });
-    return () => signal.removeEventListener("abort", onAbort);
+    return onAbort(signal, () => this.#abort(id, signal));
   }
 
   #abort(id: number, signal: AbortSignal): void {

@@ -51,7 +51,7 @@ test("a wait ends with its answer, its deadline or its signal, and leaves no lis
   const answered = waiting.wait(1, { signal }, 100, without, 10);
   const late = waiting.wait(2, { signal }, 50, without);
   const called = waiting.wait(3, { signal }, 100, without);
-  t.deepEqual([waiting.size, waiting.bytes, listeners()], [3, 10, 3]);
+  t.deepEqual([waiting.size, waiting.bytes, listeners()], [3, 10, 1]);
   waiting.answer(1, "yes");
   waiting.answer(1, "again");
   t.is(await answered, "yes");

@@ -135,7 +135,7 @@ test("each caller gets its own result exactly once, and nothing is left of calle
       for (const { signal } of controllers)
         t.is(
           getEventListeners(signal, "abort").length,
-          callers.filter((caller) => caller.signal === signal).length,
+          Number(callers.some((caller) => caller.signal === signal)),
         );
     }
     t.deepEqual(

@@ -88,13 +88,13 @@ test("no call leaves a listener on its caller's signal, however it ends", async 
   const ends = Array.from({ length: 30 }, (_, i) =>
     waiting.wait(i, { signal }, 1 + i, without).catch(() => -1),
   );
-  t.is(getEventListeners(signal, "abort").length, 30);
+  t.is(getEventListeners(signal, "abort").length, 1);
   const chance = seededRandom("ends");
   for (let i = 0; i < 20; i++) {
     if (chance.float() < 0.5) waiting.answer(i, i);
     else waiting.refuse(i, new Error("no"));
   }
-  t.is(getEventListeners(signal, "abort").length, 10);
+  t.is(getEventListeners(signal, "abort").length, 1);
   now = 25;
   for (const wake of [...wakes]) {
     wakes.delete(wake);
