@@ -25,9 +25,12 @@ export class Deliveries {
 /** The surroundings of a row. Nothing is closed, because the process ends with the row. */
 export class Fixture {
   readonly deliveries = new Deliveries();
+  /** Whether a row with `expiryMs` lowers its times. */
+  readonly expiresEarly: boolean;
   readonly #folder: string;
 
-  constructor(folder: string) {
+  constructor(folder: string, expiresEarly: boolean) {
+    this.expiresEarly = expiresEarly;
     this.#folder = folder;
   }
 

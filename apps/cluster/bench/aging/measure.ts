@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { median } from "@coterie/bench";
 import type { Deliveries } from "./fixture.ts";
 
@@ -59,7 +59,11 @@ export class Meter {
 
   /** Ages the subject, and then lets it take turns with a young one, so that the machine's varying speed affects both alike. */
   async age(
-    { calls, limit = calls / 3 }: { readonly calls: number; readonly limit?: number },
+    {
+      calls,
+      limit = calls / 3,
+      expiryMs,
+    }: { readonly calls: number; readonly limit?: number; readonly expiryMs?: number },
     startYoung: () => Promise<Meter>,
   ): Promise<Age> {
     const heaps: number[] = [];
@@ -67,6 +71,7 @@ export class Meter {
     const [first, size] = [this.#next, (calls - limit) / HEAP_SAMPLES];
     while (heaps.length < HEAP_SAMPLES && (heaps.length < 2 || cpuMs() < AGE_CPU_MS_MAX)) {
       await this.#microseconds(size);
+      if (expiryMs) await sleep(expiryMs);
       heaps.push(heapBytes());
     }
     // A log or a cache grows and shrinks in cycles, so the lowest points are compared.
@@ -86,6 +91,7 @@ export class Meter {
   }
 
   async bursts(): Promise<[Burst, Burst]> {
+    await this.#batch();
     return [await this.#typicalBurst(1_000), await this.#typicalBurst(10_000)];
   }
 

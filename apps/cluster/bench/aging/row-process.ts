@@ -10,12 +10,12 @@ process.once("warning", ({ message }) => print({ warning: message }));
 
 const row: Row = (await import(file)).rows[name];
 
-async function start(subject: string): Promise<Meter> {
-  const fixture = new Fixture(join(folder, subject));
+async function start(subject: string, expiresEarly = true): Promise<Meter> {
+  const fixture = new Fixture(join(folder, subject), expiresEarly);
   return new Meter(await row.start(fixture), fixture.deliveries);
 }
 
 const meter = await start("old");
 print({ age: await meter.age(row, () => start("young")) });
-print({ bursts: await meter.bursts() });
+print({ bursts: await (row.expiryMs ? await start("bursts", false) : meter).bursts() });
 process.exit(0);

@@ -9,6 +9,11 @@ export interface Row {
   readonly limit?: number;
   /** Why the heap must grow. The package's manual then states the bytes per call. */
   readonly grows?: string;
+  /**
+   * The row lowers times so that its tombstones expire within this long. The heap is sampled only after that. Bursts get the
+   * default times, because a node that a burst has blocked for longer than its tombstones last counts as stale.
+   */
+  readonly expiryMs?: number;
   start(fixture: Fixture): Call | Promise<Call>;
 }
 

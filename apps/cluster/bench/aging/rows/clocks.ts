@@ -42,7 +42,7 @@ export const rows: Readonly<Record<string, Row>> = {
       tracker.leave(`guest ${at - 3}`);
     };
   }),
-  "clocks.delivery": row(72_000, () => {
+  "clocks.delivery": row(600_000, () => {
     const [a, b] = two.map((id) => clocks.createCausalDelivery<number>(id));
     return (at) => [a!.broadcast(at), a!.broadcast(at)].reverse().map((message) => b!.receive(message));
   }),

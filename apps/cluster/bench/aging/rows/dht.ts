@@ -14,10 +14,17 @@ export const rows: Readonly<Record<string, Row>> = {
     const table = await dht(fixture);
     return (at) => table.get(`key ${at}`);
   }),
-  "dht.delete": row(24_000, async (fixture) => {
-    const table = await dht(fixture);
-    return (at) => table.put(`key ${at}`, at).then(() => table.delete(`key ${at}`));
-  }),
+  "dht.delete": {
+    calls: 24_000,
+    expiryMs: 4_000,
+    async start(fixture) {
+      const table = await dht(
+        fixture,
+        fixture.expiresEarly ? { keepDeletedMs: 2_000, repairIntervalMs: 500 } : {},
+      );
+      return (at) => table.put(`key ${at}`, at).then(() => table.delete(`key ${at}`));
+    },
+  },
   "dht.kademlia": row(6_000, async (fixture) => {
     const [a, b] = await fixture.hosts(two);
     await createKademlia(a, { seeds: [] });
@@ -28,9 +35,8 @@ export const rows: Readonly<Record<string, Row>> = {
   "multicast.send.large": row(4_800, (fixture) => multicast(fixture, large)),
 };
 
-async function dht(fixture: Fixture) {
-  // Tombstones expire within the run.
-  const options = { members: () => three, keepDeletedMs: 500, repairIntervalMs: 500 };
+async function dht(fixture: Fixture, times: object = {}) {
+  const options = { members: () => three, ...times };
   const hosts = await fixture.hosts(three);
   return (await Promise.all(hosts.map((host) => createDht(host, options))))[0]!;
 }

@@ -30,10 +30,14 @@ export const rows: Readonly<Record<string, Row>> = {
     const map = await replicatedMap(fixture);
     return (at) => map.set(`key ${at % LIVE}`, at);
   }),
-  "gossip.map.delete": changes(2, async (fixture) => {
-    const map = await replicatedMap(fixture);
-    return (at) => Promise.all([map.set(`key ${at}`, at), map.delete(`key ${at - LIVE}`)]);
-  }),
+  "gossip.map.delete": {
+    expiryMs: 2_000,
+    ...changes(2, async (fixture) => {
+      const times = { certificateMs: 200, dormantMs: 0, intervalMs: 100 };
+      const map = await replicatedMap(fixture, fixture.expiresEarly ? times : {});
+      return (at) => Promise.all([map.set(`key ${at}`, at), map.delete(`key ${at - LIVE}`)]);
+    }),
+  },
   "gossip.membership.update": row(30_000, async (fixture) => {
     const [a, b] = await fixture.hosts(two);
     gossip.createMembership(a, { seeds: [] });
@@ -53,9 +57,8 @@ function tell(
   return (at) => sender.tell(at);
 }
 
-async function replicatedMap(fixture: Fixture) {
-  // Tombstones expire within the run.
-  const options = { peers: two, codec, certificateMs: 200, dormantMs: 0, intervalMs: 100 };
+async function replicatedMap(fixture: Fixture, times: object = {}) {
+  const options = { peers: two, codec, ...times };
   const hosts = await fixture.hosts(two);
   return (await Promise.all(hosts.map((host) => gossip.createReplicatedMap(host, options))))[0]!;
 }
