@@ -5,7 +5,7 @@ import type { Call } from "../measure.ts";
 import { codec, LIVE, type Row, row, two } from "../row.ts";
 
 /** Nodes remember 65,536 ids, and each id gains a digit at the 100,000th message. */
-const messages = (start: Row["start"]): Row => ({ calls: 220_000, limit: 170_000, start });
+const messages = (start: Row["start"]): Row => ({ calls: 380_000, limit: 220_000, start });
 /** Each change of a map is such a message. */
 const changes = (perCall: number, start: Row["start"]): Row => ({
   calls: 96_000 / perCall,
