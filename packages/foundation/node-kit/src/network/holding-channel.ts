@@ -20,6 +20,7 @@ const warningIntervalMs = 60_000;
 
 const causes = {
   full: `${heldBytesMax / 2 ** 20} MiB already wait for that node. Send more slowly`,
+  large: "they exceed the transport's recordBytesMax. Raise it, or send smaller messages",
   closed: "it was closed while they waited. Close it later",
   refused: "the transport does not take them. Check that the node runs, and that this host has its address",
 };
@@ -84,6 +85,10 @@ export class HoldingChannel<Message> implements Channel<Message> {
     for (const [to, { bytes, since }] of this.#held)
       if (this.#isRunning(to, since) && !this.#isGivenUp(to)) most = Math.max(most, bytes);
     return most;
+  }
+
+  get isHolding(): boolean {
+    return this.#held.size > 0;
   }
 
   #isGivenUp(to: NodeId): boolean {
@@ -161,7 +166,7 @@ export class HoldingChannel<Message> implements Channel<Message> {
         if (!this.#channel.send(to, entry.message, { watcher })) {
           const queuedBytes = this.#queuedBytes(to);
           if (queuedBytes > 0 && !isTooLarge) return this.#awaitRoom(to, held, queuedBytes);
-          this.#drop(to, "refused");
+          this.#drop(to, isTooLarge ? "large" : "refused");
         }
       } catch {
         this.#drop(to, "refused");

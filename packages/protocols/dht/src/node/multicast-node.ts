@@ -61,8 +61,17 @@ const bytesOf = ({ group, kind }: MulticastMessage): number =>
 
 /** A subscription would expire while its renewal waits, so a copy goes ahead. The original keeps its order with posts. */
 class SubscriptionsFirst extends HoldingChannel<MulticastMessage> {
+  /** The backlogs before the current turn's first joins. Otherwise many joins would cause their own copies. */
+  readonly #backlogs: Map<NodeId, boolean> = new Map();
+
+  #hadBacklog(to: NodeId): boolean {
+    if (this.#backlogs.size === 0) void Promise.resolve().then(() => this.#backlogs.clear());
+    if (!this.#backlogs.has(to)) this.#backlogs.set(to, this.hasBacklog(to));
+    return this.#backlogs.get(to)!;
+  }
+
   override send(to: NodeId, message: MulticastMessage): boolean {
-    if (message.kind?.$case === "join" && this.hasBacklog(to)) super.send(to, message, { urgent: true });
+    if (message.kind?.$case === "join" && this.#hadBacklog(to)) super.send(to, message, { urgent: true });
     return super.send(to, message);
   }
 }
@@ -159,7 +168,7 @@ class MulticastNode<Message> implements Multicast<Message> {
   #read(payload: Uint8Array): { readonly message: Message } | undefined {
     try {
       // Decoded bytes can be views, which a listener may change while the message is still held for a child.
-      const bytes = this.#channel.heldBytes > 0 ? new Uint8Array(payload) : payload;
+      const bytes = this.#channel.isHolding ? new Uint8Array(payload) : payload;
       return { message: this.#settings.codec.decode(bytes) };
     } catch {
       this.#undecodable++;
