@@ -22,7 +22,7 @@ export class Readers {
   readonly #parts: ReadersParts;
   readonly #checks: Checks;
   readonly #waiting: Waiting<void>;
-  readonly #byTicket: Map<number, number[]> = new Map();
+  readonly #byTicket: Map<number, Set<number>> = new Map();
   #next = 1;
   #queriedMs = 0;
   #endTurn: (() => void) | undefined;
@@ -118,8 +118,8 @@ export class Readers {
     const ticket = core.read(this.#clock.now());
     const reader = this.#next++;
     const others = this.#byTicket.get(ticket);
-    if (others) others.push(reader);
-    else this.#byTicket.set(ticket, [reader]);
+    if (others) others.add(reader);
+    else this.#byTicket.set(ticket, new Set([reader]));
     const leave = (): void => this.#leave(ticket, reader);
     const timedOut = (): Error => {
       leave();
@@ -131,12 +131,11 @@ export class Readers {
   }
 
   #leave(ticket: number, reader: number): void {
-    const left = this.#byTicket.get(ticket)?.filter((other) => other !== reader) ?? [];
-    if (left.length > 0) this.#byTicket.set(ticket, left);
-    else {
-      this.#byTicket.delete(ticket);
-      this.#parts.core.forgetRead(ticket);
-    }
+    const left = this.#byTicket.get(ticket);
+    left?.delete(reader);
+    if (left?.size) return;
+    this.#byTicket.delete(ticket);
+    this.#parts.core.forgetRead(ticket);
   }
 
   /** Called when everything up to the ticket's index is applied. */
