@@ -52,11 +52,11 @@ interface Peer {
  * @internal
  */
 export class Links {
-  readonly #transport: Pick<Transport, "link">;
+  readonly transport: Pick<Transport, "link">;
   readonly #peers: Map<NodeId, Peer> = new Map();
 
   constructor(transport: Pick<Transport, "link">) {
-    this.#transport = transport;
+    this.transport = transport;
   }
 
   status(peer: NodeId, now: number): LinkStatus | undefined {
@@ -143,7 +143,7 @@ export class Links {
   #peer(id: NodeId, now: number): Peer {
     let peer = this.#peers.get(id);
     if (peer !== undefined && now - peer.latest.at < freshMs) return peer;
-    const latest = { at: now, status: this.#transport.link?.(id) };
+    const latest = { at: now, status: this.transport.link?.(id) };
     if (peer === undefined) {
       if (this.#peers.size >= peersMax) this.#peers.clear();
       peer = { latest, newer: latest, older: latest, beatAt: undefined, steadyMs: 0 };

@@ -4,3 +4,4 @@ import "./node/interrupted.simulation.cases.ts";
 import "./node/proposals/slow-disk.simulation.cases.ts";
 import "./node/leftovers.simulation.cases.ts";
 import "./node/counts.simulation.cases.ts";
+import "./snapshots/long-links.simulation.cases.ts";

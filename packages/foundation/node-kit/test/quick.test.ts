@@ -2,6 +2,7 @@
 import "./web/acceptor.cases.ts";
 import "./wire/bytes-codec.cases.ts";
 import "./rpc/call-table.cases.ts";
+import "./rpc/transfer-window.cases.ts";
 import "./certificates.cases.ts";
 import "./context.cases.ts";
 import "./values/descriptions.cases.ts";

@@ -58,7 +58,7 @@ interface Incoming {
 }
 
 /** How many chunks are buffered until they can be written. A sender's window is smaller. */
-const chunksHeldMax = 256;
+export const chunksHeldMax = 256;
 
 /**
  * Receives snapshots from leaders, one at a time. If a transfer ends early, the received part is kept. Another transfer of the

@@ -1,7 +1,9 @@
 import type { Cancel, Channel, Clock, NodeId } from "@coterie/host";
+import { TransferWindow } from "@coterie/node-kit/rpc";
 import type { SnapshotAck, SnapshotMessage, SnapshotMeta, SnapshotSum } from "../gen/log.ts";
 import type { Links } from "../links.ts";
 import { SnapshotCursor } from "./cursor.ts";
+import { chunksHeldMax } from "./receiver.ts";
 
 /** A durable snapshot that can be read. */
 export interface ReadableSnapshot {
@@ -22,7 +24,7 @@ export interface ReadableSnapshot {
 export type TransferChannel = Pick<Channel<SnapshotMessage>, "send" | "drained">;
 
 export interface SenderOptions {
-  /** How many bytes may be unacknowledged. */
+  /** How many bytes may be unacknowledged, unless `links` justifies another window. */
   readonly windowBytes: number;
   /** How long to wait for an acknowledgement before asking the follower for its offset. */
   readonly retryMs: number;
@@ -30,7 +32,7 @@ export interface SenderOptions {
   readonly retriesMax: number;
   /** The rate limit that all transfers of the group share. */
   readonly rateLimit: RateLimit;
-  /** On a slow link, shrinks the window and the chunks, and lengthens `retryMs`. */
+  /** On a slow link, shrinks the window and the chunks, and lengthens `retryMs`. On a long, fast link, lets the window grow. */
   readonly links?: Links;
   /** Whether the snapshot has become useless while the follower did not respond. Asked before the first data is sent. */
   readonly isOutdated?: () => boolean;
@@ -59,6 +61,8 @@ export class RateLimit {
 const nothing = new Uint8Array();
 /** Chunks begin with this size and grow with the acknowledged bytes, because the rate of an idle link is unknown. */
 const firstChunkBytes = 32_768;
+/** A follower whose disk stalls must also have room for the empty chunks of further passes. */
+const unacknowledgedChunksMax = chunksHeldMax - 16;
 
 /**
  * Sends one snapshot to one follower, in passes. Each pass begins with an empty chunk, which asks the follower for its offset.
@@ -112,15 +116,18 @@ export class SnapshotSender {
       return this.#channel.send(this.#to, { term: term(), body: undefined, fileChunk: value });
     };
     const cursor = new SnapshotCursor((offset) => snapshot.read(offset), snapshot.release);
+    const { links, windowBytes } = this.#options;
+    const window = new TransferWindow(links?.transport ?? {}, this.#to, windowBytes);
     try {
       // Opens the file, which may be deleted before the follower responds.
       await cursor.read(0, 0);
       while (this.#ended === null) {
         this.#restart = false;
-        await this.#sendFrom(cursor, chunk);
+        await this.#sendFrom(cursor, window, chunk);
       }
       return this.#ended;
     } finally {
+      window.close();
       await cursor.close();
     }
   }
@@ -132,19 +139,24 @@ export class SnapshotSender {
 
   async #sendFrom(
     cursor: SnapshotCursor,
+    window: TransferWindow,
     chunk: (offset: number, data: Uint8Array, last: boolean) => boolean,
   ): Promise<void> {
     if (!this.#isAsking) this.#pass++;
     this.#isAsking = true;
     chunk(this.#acknowledged, nothing, false);
     while (this.#isAsking && this.#goesOn()) await this.#answer();
-    const { links, windowBytes, isOutdated } = this.#options;
+    const { links, isOutdated } = this.#options;
     if (this.#goesOn() && this.#pass === 1 && isOutdated?.()) return this.stop();
     const begin = this.#acknowledged;
+    const unacknowledged: { readonly end: number; readonly bytes: number }[] = [];
     // A read beyond the end would look like damage.
     for (let offset = Math.min(begin, this.#bytes); this.#goesOn(); ) {
       const now = this.#clock.now();
-      if (offset - this.#acknowledged >= (links?.windowBytes(this.#to, windowBytes, now) ?? windowBytes)) {
+      while (unacknowledged.length > 0 && unacknowledged[0]!.end <= this.#acknowledged)
+        window.consumed(unacknowledged.shift()!.bytes, now);
+      const windowBytes = links?.windowBytes(this.#to, window.bytes, now) ?? window.bytes;
+      if (offset - this.#acknowledged >= windowBytes || unacknowledged.length >= unacknowledgedChunksMax) {
         await this.#answer();
         continue;
       }
@@ -162,6 +174,7 @@ export class SnapshotSender {
       }
       if (last) break;
       offset += data.length;
+      unacknowledged.push({ end: offset, bytes: data.length });
     }
     while (this.#goesOn()) await this.#answer();
   }

@@ -9,3 +9,4 @@ export { createRpc, type Rpc, type RpcDependencies, type RpcOptions } from "./rp
 export { Sending } from "./sending.ts";
 export type { StreamSource } from "./streams/source.ts";
 export { createStreams, type FetchOptions, type Streams, type StreamsOptions } from "./streams/streams.ts";
+export { TransferWindow } from "./streams/transfer-window.ts";

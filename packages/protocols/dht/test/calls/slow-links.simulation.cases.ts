@@ -1,3 +1,4 @@
+import { createStreams } from "@coterie/node-kit/rpc";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createChord, createDht, createKademlia } from "../../src/index.ts";
@@ -71,4 +72,24 @@ test("a ring forms at round trips of 1.5 s", async (t) => {
   const world = new World({ seed: 1, nodes: 5, network: networkOf(10, 1_500), start });
   await world.runFor(60_000);
   for (const id of world.ids) await t.notThrowsAsync(world.call(id, (ring) => ring.lookup("k")));
+});
+
+test("eight streams on a long link leave room in the outbox for a table's calls [slow]", async (t) => {
+  const start = (host, ids) => {
+    const streams = createStreams(host);
+    streams.offer("file", (offset) => [new Uint8Array(8 * 2 ** 20 - offset)]);
+    return Promise.resolve(tables.table(host, ids)).then((table) => ({ table, streams }));
+  };
+  const world = new World({ seed: 1, nodes: 2, network: networkOf(1_000, 60), start });
+  await world.runFor(2_000);
+  const put = () => world.call("n1", ({ table }) => table.put("k", "x".repeat(1_000)));
+  await put();
+  let reading = 8;
+  for (let i = 0; i < 8; i++)
+    world.on("n2", ({ streams }) => Array.fromAsync(streams.fetch("n1", "file")).then(() => reading--));
+  while (reading > 0) {
+    const began = world.now;
+    await put();
+    t.true(world.now - began < 200, `${world.now - began} ms`);
+  }
 });

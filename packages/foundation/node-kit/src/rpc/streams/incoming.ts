@@ -3,9 +3,10 @@ import { StreamKind, type StreamMessage } from "../../gen/stream.ts";
 import { StreamFailedError, StreamInterruptedError } from "../../transport-errors.ts";
 import { release } from "../../wire/release.ts";
 import { sourceSilencesMax } from "./source.ts";
+import type { TransferWindow } from "./transfer-window.ts";
 
 export interface IncomingBounds {
-  /** The bytes of one stream that may be in flight or waiting to be read. Default: 1 MiB. */
+  /** The bytes of one stream that may be in flight or waiting to be read. Default: 1 MiB, and up to 4 MiB for a fast reader on a long link. */
   readonly windowBytes: number;
   /** After this time without a message from the other end, a stream is resumed or ended, unless the link is busy with it. Default: 5,000 ms. */
   readonly silenceMs: number;
@@ -18,6 +19,8 @@ export interface IncomingParts extends IncomingBounds {
   readonly from: NodeId;
   readonly name: string;
   readonly clock: Clock;
+  /** Without it, `windowBytes` is exact. */
+  readonly window: TransferWindow | undefined;
   /** Requests the stream, starting at an offset. Returns the id of this attempt. */
   open(offset: number, credit: number): number;
   credit(id: number, credit: number): void;
@@ -36,6 +39,7 @@ export class IncomingStream {
   /** All bytes before this offset were read. */
   #read: number;
   #credit: number;
+  #readAtGrant: number;
   #ended = false;
   #error: unknown;
   #resumes = 0;
@@ -49,6 +53,7 @@ export class IncomingStream {
     this.#parts = parts;
     this.#received = offset;
     this.#read = offset;
+    this.#readAtGrant = offset;
     this.#credit = offset + parts.windowBytes;
     this.#heardAt = parts.clock.now();
   }
@@ -74,6 +79,7 @@ export class IncomingStream {
       this.#resume();
     } else if (message.kind === StreamKind.END) {
       this.#ended = true;
+      this.#parts.window?.close();
       this.#wakeReader?.();
     } else if (message.kind === StreamKind.DATA) {
       this.#resumes = 0;
@@ -89,6 +95,7 @@ export class IncomingStream {
     this.#error = error;
     // A reader that has stopped halfway never ends the stream, and the timer would keep it in memory until it fires.
     this.#cancelWake?.();
+    this.#parts.window?.close();
     this.#wakeReader?.();
   }
 
@@ -102,6 +109,7 @@ export class IncomingStream {
           yield piece;
           if (borrow) release(piece);
           this.#read += length;
+          this.#parts.window?.consumed(length, this.#parts.clock.now());
           this.#grant();
         } else if (this.#error !== undefined) throw this.#error;
         else if (this.#ended) return;
@@ -109,6 +117,7 @@ export class IncomingStream {
       }
     } finally {
       this.#cancelWake();
+      this.#parts.window?.close();
       if (!this.#ended) this.#parts.cancel(this.#id);
       this.#ended = true;
     }
@@ -125,11 +134,12 @@ export class IncomingStream {
     this.#wakeReader = undefined;
   }
 
-  /** Grants credit in steps of half a window. This needs few messages, and the writer never has to wait for a fast reader. */
+  /** Grants credit in steps of half the first window. This needs few messages, and the writer never has to wait for a fast reader. */
   #grant(): void {
-    const { windowBytes } = this.#parts;
-    if (this.#credit - this.#read > windowBytes / 2) return;
-    this.#credit = this.#read + windowBytes;
+    const { windowBytes, window } = this.#parts;
+    if (this.#read - this.#readAtGrant < windowBytes / 2) return;
+    this.#readAtGrant = this.#read;
+    this.#credit = this.#read + (window?.bytes ?? windowBytes);
     if (!this.#ended) this.#parts.credit(this.#id, this.#credit);
   }
 

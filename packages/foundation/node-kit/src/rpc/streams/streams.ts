@@ -10,6 +10,7 @@ import { Sending } from "../sending.ts";
 import { type IncomingBounds, IncomingStream } from "./incoming.ts";
 import { emptyMessage, OutgoingStream } from "./outgoing.ts";
 import type { OfferedSource } from "./source.ts";
+import { TransferWindow } from "./transfer-window.ts";
 
 export interface StreamsOptions extends Partial<IncomingBounds> {
   /** The name of the channel for streams. It uses the bulk lane. Default: `stream`. */
@@ -138,6 +139,8 @@ export function createStreams(
     const bounds = { windowBytes, silenceMs, resumesMax };
     const stream = new IncomingStream(offset, {
       ...bounds,
+      window:
+        options.windowBytes === undefined ? new TransferWindow(transport, from, windowBytes) : undefined,
       from,
       name,
       clock,
