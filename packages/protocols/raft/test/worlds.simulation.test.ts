@@ -24,6 +24,7 @@ import "./membership/removed.simulation.cases.ts";
 import "./membership/add-voter.simulation.cases.ts";
 import "./proposals/reopened.simulation.cases.ts";
 import "./lost-disks/restored-folder.simulation.cases.ts";
+import "./replication/round-trips.simulation.cases.ts";
 import "./replication/slow-links.simulation.cases.ts";
 import "./membership/beginning.simulation.cases.ts";
 import "./node/mistakes.simulation.cases.ts";

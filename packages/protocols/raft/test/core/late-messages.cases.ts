@@ -161,6 +161,8 @@ test("a follower of a quiet group learns of the commit that its read waits for, 
   cores.propose("a", "x");
   const isAppend = ({ to, message }) => to === "b" && message.body.$case === "appendRequest";
   const isConfirmed = read(cores, "b");
+  // Without this field, the read waits for a round, as in a larger group.
+  delete cores.network.at(-1).message.body.value.survey;
   cores.settle((envelope) => !isAppend(envelope) && envelope.message.body.$case !== "readRequest");
   cores.settle((envelope) => !isAppend(envelope));
   t.deepEqual([isConfirmed(), cores.get("b").is.commitIndex], [true, 1]);

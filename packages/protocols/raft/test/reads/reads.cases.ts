@@ -135,3 +135,73 @@ test("a follower that forgets its leader still honors the lease", (t) => {
   t.is(cores.get("b").is.role, "leader", "after an election timeout the followers may vote for others");
   t.is(lease.leaseIndex(cores.now), undefined, "and no leader has a lease");
 });
+
+const reading = isKind("readRequest", "readResponse");
+const between =
+  (ids) =>
+  ({ from, to }) =>
+    ids.includes(from) && ids.includes(to);
+
+test("a follower's offer confirms no other read, and renews no lease", (t) => {
+  const cores = new Cores(["a", "b", "c"], { leaseReads: true });
+  const { core } = cores.elect("a");
+  cores.now += 990;
+  const [own, other] = [read(cores, "a"), read(cores, "b")];
+  cores.settle(reading);
+  t.is(readyAt(cores.get("b"), other), 1);
+  t.deepEqual([readyAt(cores.get("a"), own), core.leaseIndex(cores.now)], [undefined, undefined]);
+});
+
+for (const [sender, change] of [
+  ["an earlier release", (message) => delete message.body.value.survey],
+  ["an unconfirmed member", (message) => Object.assign(message, { newborn: true })],
+])
+  test(`the read of ${sender} waits for a round`, (t) => {
+    const cores = new Cores(["a", "b", "c"]);
+    cores.elect("a");
+    const ticket = read(cores, "b");
+    change(cores.network.find(reading).message);
+    cores.settle(reading);
+    t.is(readyAt(cores.get("b"), ticket), undefined);
+    cores.settle();
+    t.is(readyAt(cores.get("b"), ticket), 1);
+  });
+
+test("an offer that overtakes its entry is taken when the entry arrives", (t) => {
+  const cores = new Cores(["a", "b", "c"]);
+  cores.elect("a");
+  cores.propose("a", "x");
+  cores.settle(between("ab"));
+  const ticket = read(cores, "c");
+  cores.settle(reading);
+  t.is(readyAt(cores.get("c"), ticket), undefined);
+  cores.settle(isKind("appendRequest"));
+  t.deepEqual([readyAt(cores.get("c"), ticket), cores.get("c").applied.length], [2, 2]);
+});
+
+test("a follower whose disk went back takes no offer from the leader that it has helped to replace", (t) => {
+  const cores = new Cores(["a", "b", "c"], { marksFolder: true });
+  const c = cores.get("c");
+  for (const id of "abc") cores.drain(id);
+  cores.settle();
+  cores.elect("a");
+  const { length } = c.journal;
+  cores.propose("a", "x");
+  cores.settle();
+  cores.now += 10_000;
+  cores.timeout("b");
+  cores.settle(between("bc"));
+  cores.drop();
+  t.deepEqual([cores.get("a").is.role, cores.get("b").is.commitIndex], ["leader", 3]);
+  c.journal.length = length;
+  cores.restart("c");
+  // An append request names the leader, but does not show the loss.
+  cores.propose("a", "y");
+  cores.deliver(between("ac"));
+  const ticket = read(cores, "c");
+  cores.deliver(reading);
+  t.false(cores.deliver(reading).message.body.value.surveyed);
+  read(cores, "a");
+  cores.settle(between("ac"));
+  t.deepEqual([c.is.isUnconfirmed, c.is.log.lastIndex >= 2, readyAt(c, ticket)], [true, true, undefined]);
+});

@@ -18,6 +18,12 @@ export const bugs = {
   "forwarded-command-withdrawn": "forwarded-again",
   "lease-before-the-first-commit": "first-lease",
   "joint-left-before-its-commit": "explicit-leave",
+  "offer-without-quorum": "read-in-a-minority",
+  "offer-by-half-a-joint": "read-in-a-joint-minority",
+  "offer-to-a-learner": "read-at-a-learner",
+  "offer-of-an-old-commit": "forwarded-read",
+  "offer-of-an-old-leader": "read-beside-an-old-leader",
+  "read-joins-a-request": "second-read",
 };
 
 const all = [

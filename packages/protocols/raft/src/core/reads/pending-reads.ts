@@ -23,6 +23,8 @@ export class Reads {
   readonly quorum: QuorumReads = new QuorumReads();
   /** This node's tickets that the leader has to confirm, with the time of the next request. */
   readonly asked: Map<number, number> = new Map();
+  /** For tickets in `asked`: the commit index that the leader of `term` has offered. See pair-reads.ts. */
+  offers?: Map<number, { readonly term: number; readonly index: number }> | undefined = undefined;
   #nextTicket: number;
   /** The ticket for reads that arrive before the next drain; null if there are none. */
   #open: number | null = null;

@@ -6,6 +6,7 @@ import { isUnconfirmed } from "../lost-disks/disk-identity.ts";
 import { noteActivity } from "../quiescence.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { roundTripTo } from "../timeouts.ts";
+import { isQuorumWith, takeOffers } from "./pair-reads.ts";
 
 // Linearizable reads without the log (ReadIndex, thesis §6.4):
 //
@@ -13,12 +14,14 @@ import { roundTripTo } from "../timeouts.ts";
 // 2. A majority responds, which confirms that this node still leads.
 // 3. The node that received the read serves it once it has applied all entries up to that index.
 //
-// While there is no leader, a quorum of voters can confirm reads as well (quorum-reads.ts).
+// A follower that forms a quorum with the leader needs no round (pair-reads.ts). While there is no leader, a quorum of voters
+// can confirm reads as well (quorum-reads.ts).
 
 /** Begins to confirm the reads that have arrived since the last drain, and repeats requests without a response. */
 export function flushReads(s: ReplicationState): void {
   const { reads, leader } = s;
   const leads = s.role === "leader";
+  takeOffers(s);
   reads.closeBatch(s.id, leads);
   if (leads) {
     // A leader does not know what is committed until an entry of its own term is committed (§8). Until then, reads wait.
@@ -29,9 +32,11 @@ export function flushReads(s: ReplicationState): void {
   let unanswered = 0;
   for (const [ticket, at] of reads.asked) {
     if (at > s.now) continue;
-    if (leader !== null) s.send(leader, { $case: "readRequest", value: { ticket } });
-    if (leader === null || at > Number.NEGATIVE_INFINITY) unanswered = Math.max(unanswered, ticket);
-    // A read takes one round trip to the leader, and one from there to a quorum.
+    const isRepeated = at > Number.NEGATIVE_INFINITY;
+    const value = isRepeated ? { ticket } : { ticket, survey: false };
+    if (leader !== null) s.send(leader, { $case: "readRequest", value });
+    if (leader === null || isRepeated) unanswered = Math.max(unanswered, ticket);
+    // A read may take one round trip to the leader, and one from there to a quorum.
     const roundTripMs = leader === null ? 0 : roundTripTo(s, leader);
     reads.asked.set(ticket, s.now + 2 * (s.options.heartbeatIntervalMs + roundTripMs));
   }
@@ -61,14 +66,19 @@ function answerRead(s: ReplicationState, requester: NodeId, ticket: number, inde
   if (progress !== undefined) progress.awaited = Math.max(progress.awaited, index);
 }
 
-export function onReadRequest(s: ReplicationState, from: NodeId, { ticket }: ReadRequest): void {
+export function onReadRequest(s: ReplicationState, from: NodeId, { ticket, survey }: ReadRequest): void {
   if (s.role !== "leader") return;
   noteActivity(s);
-  s.reads.enqueue(from, ticket);
+  if (survey === false && isQuorumWith(s, from))
+    s.send(from, { $case: "readResponse", value: { ticket, index: s.commit, surveyed: false } });
+  else s.reads.enqueue(from, ticket);
 }
 
-export function onReadResponse(s: ReplicationState, { ticket, index }: ReadResponse): void {
-  if (s.reads.asked.delete(ticket)) s.ask({ type: "read-ready", ticket, index });
+export function onReadResponse(s: ReplicationState, { ticket, index, surveyed }: ReadResponse): void {
+  if (surveyed === false) {
+    s.reads.offers ??= new Map();
+    s.reads.offers.set(ticket, { term: s.term, index });
+  } else if (s.reads.asked.delete(ticket)) s.ask({ type: "read-ready", ticket, index });
 }
 
 /**

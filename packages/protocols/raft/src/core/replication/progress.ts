@@ -25,6 +25,8 @@ export class Progress {
   next: number;
   /** The highest commit index that was sent to the follower. */
   commitSent = 0;
+  /** The highest commit index that was sent before the follower had acknowledged that entry. */
+  commitSentAhead?: number = 0;
   /** The highest read round that the follower has responded to in this term. */
   round = 0;
   /** When the follower last responded to anything, by this node's clock. */

@@ -54,6 +54,7 @@ export function replicate(s: ReplicationState): void {
         progress.hasRoom(inFlightMessagesMax, progress.messagesInFlight < 2 ? inFlightBytesMax : windowBytes)
       )
         if (!sendEntries(s, peer, progress, last)) break;
+      tellCommitAhead(s, peer, progress);
       if (progress.commitSent >= commitToTell(s, progress)) continue;
       if (mayHoldBack && progress.commitSent >= progress.awaited) isHeldBack = true;
       else sendHeartbeat(s, peer, progress);
@@ -69,6 +70,18 @@ export function replicate(s: ReplicationState): void {
 function commitToTell({ commit, options }: ReplicationState, { match, awaited }: Progress): number {
   const isAnnounced = options.quiescence === null || options.quiescence.announcesCommits;
   return Math.min(commit, match, isAnnounced ? match : awaited);
+}
+
+/**
+ * Tells a waiting follower of a commit that the others have made before it has acknowledged the entry. A heartbeat cannot name
+ * that entry, but an empty request can. The request may be lost or rejected, so the usual notice still follows.
+ */
+function tellCommitAhead(s: ReplicationState, peer: NodeId, progress: Progress): void {
+  const { state, awaited, next, match, commitSent, commitSentAhead = 0 } = progress;
+  const index = Math.min(s.commit, awaited, next - 1);
+  if (state !== "replicate" || index <= Math.max(match, commitSent, commitSentAhead)) return;
+  progress.commitSentAhead = index;
+  sendProbe(s, peer, progress);
 }
 
 /** Sends one append request that begins at `next`. Returns false if the follower needs a snapshot instead. */

@@ -24,7 +24,10 @@ export class CalledNode extends MemberNode {
   ticket = undefined;
   /** History: the commands of which the core has said that they will never be committed. */
   withdrawn = [];
-  forwardedReads = 0;
+  /** The tickets that this leader has begun a round for. */
+  forwardedReads = [];
+  /** A ticket whose only read began before the first state. */
+  earlyTicket = undefined;
   /** A time after the first state. */
   since = Number.POSITIVE_INFINITY;
 
@@ -53,13 +56,20 @@ export class CalledNode extends MemberNode {
     const { $case, value } = message.body ?? {};
     if ($case === "proposeRequest" && this.core.s.held?.requests.length >= 2) return;
     if ($case === "readRequest" && !value.survey) {
-      if (this.forwardedReads > 0) return;
-      this.forwardedReads++;
+      if (this.forwardedReads.includes(value.ticket)) return;
+      super.receive(from, message);
+      this.reach("leader gets a read", this.core.s.role === "leader");
+      if (!this.core.s.reads.isIdle) this.forwardedReads = [...this.forwardedReads, value.ticket];
+      return;
     }
+    const isOffer = $case === "readResponse" && value.surveyed === false;
+    this.reach("read is offered", isOffer);
+    this.reach("offer overtakes its entry", isOffer && value.index > this.core.s.log.lastIndex);
     super.receive(from, message);
   }
 
   perform(effect) {
+    if (effect.type === "read-ready" && effect.ticket === this.earlyTicket) return;
     if (effect.type === "fetch") this.begin("fetch", { type: "fetch", effect, entries: this.fetch(effect) });
     else if (this.setup.appliesSlowly && ["apply", "restore"].includes(effect.type))
       this.begin("apply", effect);
@@ -96,6 +106,11 @@ export class CalledNode extends MemberNode {
 
   read() {
     this.ticket = this.core.read(this.now);
+    if (this.ticket === this.earlyTicket) this.earlyTicket = undefined;
+  }
+
+  earlyRead() {
+    this.earlyTicket = this.core.read(this.now);
   }
 
   forgetRead() {

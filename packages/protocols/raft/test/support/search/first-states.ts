@@ -127,3 +127,29 @@ export function quickWrites(scene) {
     scene.loseMessages();
   }
 }
+
+/** `c` has committed an entry with `d` and `e`. `a` still leads `b`, and has taken this action since. */
+export const stalePair = (action) => (scene) => {
+  lead(scene, "abcde");
+  lead(scene, "cde");
+  if (action) scene.act("a", action);
+  scene.settle("ab");
+  scene.loseMessages();
+};
+
+/** `b` has committed an entry with `c`. `a` still leads `d`, which it has made a learner. */
+export function staleLearner(scene) {
+  lead(scene, "abcd");
+  scene.act("a", "change abc");
+  scene.settle("abcd");
+  lead(scene, "bc");
+}
+
+/** `a` has answered a read of `c`, and has then committed a command with `b`. Its messages to `c` are in flight. */
+export function lateReadResponse(scene) {
+  lead(scene, "abc");
+  scene.act("c", "earlyRead");
+  scene.settle("ac", /readRequest|heartbeat/);
+  scene.act("a", "propose");
+  scene.settle("ab");
+}

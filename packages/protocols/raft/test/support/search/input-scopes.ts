@@ -2,12 +2,14 @@
 import { CalledNode } from "./called-node.ts";
 import * as first from "./first-states.ts";
 import { memberScope } from "./member-scope.ts";
+import { readScopes } from "./read-scopes.ts";
 
 const apart = /heartbeat|a>b|b>a/;
 const withoutB = /heartbeat|b>|>b/;
 const leases = { options: { leaseReads: true } };
 
 const scopes = {
+  ...readScopes,
   "crowded-follower": {
     prepare: first.uncommittedEntry,
     budgets: { "campaign b": 1, "crowd c": 1, "relieve c": 1 },
@@ -99,7 +101,7 @@ const scopes = {
   "read-during-write": {
     setup: leases,
     prepare: first.stableLeader,
-    budgets: { "propose a": 1, "stall a": 1, "localRead a": 1, "read c": 1 },
+    budgets: { "propose a": 1, "stall a": 1, "localRead a": 1, "read ac": 1 },
     lost: /append|b>|>b/,
     situations: ["read is served", "lease serves a read"],
   },

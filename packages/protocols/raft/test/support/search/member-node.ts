@@ -228,7 +228,11 @@ export class MemberNode extends SearchedNode {
 
   change(voters) {
     this.core.changeMembers(
-      { voters: membersOf(voters), learners: [], explicitLeave: this.setup.explicitLeave },
+      {
+        voters: membersOf(voters),
+        learners: membersOf(this.setup.learners ?? ""),
+        explicitLeave: this.setup.explicitLeave,
+      },
       this.now,
     );
   }
