@@ -12,10 +12,24 @@ import { listening } from "./servers.ts";
 // biome-ignore lint/suspicious/noExplicitAny: a peer, whose types are not installed here.
 type Etcd3 = any;
 
+const names = ["a", "b", "c"];
+
 /** The version of etcd on this machine; undefined if etcd is not installed. */
 export function etcdVersion(): string | undefined {
   const { stdout } = spawnSync("etcd", ["--version"], { encoding: "utf8" });
   return /etcd Version: (\S+)/.exec(stdout ?? "")?.[1];
+}
+
+/** The npm package etcd3 for callers that retry by themselves. Its circuit breaker would stop all calls for seconds. */
+export function withoutCircuitBreaker(etcd3: Etcd3): Etcd3 {
+  const direct = { execute: (call: () => unknown) => call() };
+  return {
+    Etcd3: class extends etcd3.Etcd3 {
+      constructor(options: object) {
+        super({ ...options, faultHandling: { global: direct, host: () => direct } });
+      }
+    },
+  };
 }
 
 /** Three etcd servers on loopback. This process calls them with the npm package etcd3, like other programs for Node.js. */
@@ -24,6 +38,7 @@ export class EtcdGroup implements AsyncDisposable {
   #clients: Etcd3[] = [];
   #directory = "";
   #program = "";
+  #proxy: LinkProxy | undefined;
 
   /** `command` starts a server that takes etcd's flags. With `proxy`, the servers a, b and c reach each other through it. */
   static async start(
@@ -33,23 +48,25 @@ export class EtcdGroup implements AsyncDisposable {
   ): Promise<EtcdGroup> {
     const group = new EtcdGroup();
     group.#program = command[0];
+    group.#proxy = proxy;
     group.#directory = await mkdtemp(join(tmpdir(), "coterie-bench-etcd-"));
     const ports = await freePorts(6);
-    const nodes = ["a", "b", "c"].map((name, i) => ({
+    const nodes = names.map((name, i) => ({
       name,
       peer: ports[i]!,
       front: ports[i]!,
       port: ports[3 + i]!,
     }));
     if (proxy) for (const node of nodes) node.front = await proxy.front(node.name, node.peer);
-    const cluster = nodes.map(({ name, front }) => `${name}=http://127.0.0.1:${front}`).join(",");
+    const scheme = command.includes("--peer-auto-tls") ? "https" : "http";
+    const cluster = nodes.map(({ name, front }) => `${name}=${scheme}://127.0.0.1:${front}`).join(",");
     for (const { name, peer, front, port } of nodes) {
       const args = [
         command.slice(1),
         ["--name", name],
         ["--data-dir", join(group.#directory, name)],
-        ["--listen-peer-urls", `http://127.0.0.1:${peer}`],
-        ["--initial-advertise-peer-urls", `http://127.0.0.1:${front}`],
+        ["--listen-peer-urls", `${scheme}://127.0.0.1:${peer}`],
+        ["--initial-advertise-peer-urls", `${scheme}://127.0.0.1:${front}`],
         ["--listen-client-urls", `http://127.0.0.1:${port}`],
         ["--advertise-client-urls", `http://127.0.0.1:${port}`],
         ["--initial-cluster", cluster],
@@ -113,13 +130,29 @@ export class EtcdGroup implements AsyncDisposable {
     });
   }
 
+  /** The number of the server that leads, or -1. */
+  async leader(): Promise<number> {
+    const status = await Promise.all(this.#clients.map((client) => client.maintenance.status()));
+    return status.findIndex(({ header, leader }) => header.member_id === leader);
+  }
+
+  kill(server: number): void {
+    this.#servers[server]!.process.kill("SIGKILL");
+  }
+
+  /** Starts a killed server again, and waits until it has written. */
+  async restart(n: number): Promise<void> {
+    const server = this.#servers[n]!;
+    server.process = spawn(this.#program, server.args, { stdio: "ignore" });
+    await this.#proxy?.identify(names[n]!, server.process.pid!);
+    await this.#whenReady(n);
+  }
+
   /** Kills the leader, and restarts it later. Resolves with the time until another server grants a lock. */
   async failOver(): Promise<number> {
-    const status = await Promise.all(this.#clients.map((client) => client.maintenance.status()));
-    const leader = status.findIndex(({ header, leader }) => header.member_id === leader);
-    const server = this.#servers[leader]!;
+    const leader = await this.leader();
     const other = this.#clients[(leader + 1) % this.#clients.length];
-    server.process.kill("SIGKILL");
+    this.kill(leader);
     const killedAt = performance.now();
     for (;;)
       try {
@@ -129,8 +162,7 @@ export class EtcdGroup implements AsyncDisposable {
         await sleep(10);
       }
     const tookMs = performance.now() - killedAt;
-    server.process = spawn(this.#program, server.args, { stdio: "ignore" });
-    await this.#whenReady(leader);
+    await this.restart(leader);
     return tookMs;
   }
 

@@ -2,7 +2,7 @@ export { BareGroup } from "./bare.ts";
 export type { Bench, Better, Comparison, Contender, Figure, Row, Suite } from "./bench.ts";
 export { type BullMq, startBullMq } from "./bullmq.ts";
 export { type Dbos, startDbos } from "./dbos.ts";
-export { EtcdGroup, etcdVersion } from "./etcd.ts";
+export { EtcdGroup, etcdVersion, withoutCircuitBreaker } from "./etcd.ts";
 export { buildGoPeer } from "./go.ts";
 export { Group, type GroupOptions } from "./group/group.ts";
 export { type Figures, type Load, load, rate, type Turn, turn } from "./group/load.ts";

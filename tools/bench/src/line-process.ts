@@ -17,6 +17,10 @@ export class LineProcess implements AsyncDisposable {
     this.#closed = new Promise((resolve) => this.#child.once("close", resolve));
   }
 
+  get pid(): number {
+    return this.#child.pid!;
+  }
+
   async ask<Reply>(order: { readonly do: string; readonly [field: string]: unknown }): Promise<Reply> {
     this.#child.stdin!.write(`${JSON.stringify(order)}\n`);
     const timer = setTimeout(() => this.signal("SIGKILL"), replyMsMax);

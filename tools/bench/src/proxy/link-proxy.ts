@@ -12,12 +12,21 @@ export class LinkProxy implements Disposable {
     return this.#ask({ do: "front", node, target });
   }
 
+  /** Closes a node's port until `reopen`. Call it before you kill the node, whose address would refuse connections too. */
+  async refuse(node: string): Promise<void> {
+    await this.#ask({ do: "refuse", node });
+  }
+
+  async reopen(node: string): Promise<void> {
+    await this.#ask({ do: "reopen", node });
+  }
+
   /** Names a node's process. Two such nodes have a link of their own, whichever of them connects. It needs Linux. */
   async identify(node: string, pid: number): Promise<void> {
     await this.#ask({ do: "identify", node, pid });
   }
 
-  /** Sets the shape of all links, or overrides it for the links of one node. */
+  /** Overrides the shape for the links of one node, or sets it for all links and ends the overrides. */
   async shape(shape: Shape, node?: string): Promise<void> {
     await this.#ask({ do: "shape", node, shape });
   }

@@ -12,6 +12,9 @@ export const packetBytes = 1_500;
 const lateMsMax = 200;
 /** The burst that an idle wire allows. */
 const burstMs = 3;
+/** Timers count whole milliseconds. For a shorter delay, the process sleeps in steps of this length. */
+const stepMs = 0.1;
+const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
 interface Flow {
   readonly from: Socket;
@@ -27,7 +30,7 @@ export class Wire {
   readonly #inFlight: { readonly at: number; readonly to: Socket; readonly packet?: Buffer }[] = [];
   #freeAt = 0;
   #idleSince: number | undefined = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Disposable | undefined;
 
   constructor(shape: () => Shape) {
     this.#shape = shape;
@@ -57,13 +60,25 @@ export class Wire {
     this.#deliver(now);
     const never = Number.POSITIVE_INFINITY;
     const at = Math.min(this.#flows.length > 0 ? this.#freeAt : never, this.#inFlight[0]?.at ?? never);
-    clearTimeout(this.#timer);
-    if (at < never) this.#timer = setTimeout(() => this.#serve(), Math.ceil(at - now));
+    this.#timer?.[Symbol.dispose]();
+    this.#timer = at < never ? this.#serveAt(at) : undefined;
+  }
+
+  #serveAt(at: number): Disposable {
+    if (this.delayMs === 0 || this.delayMs >= 1)
+      return setTimeout(() => this.#serve(), Math.max(1, Math.ceil(at - performance.now())));
+    return setImmediate(() => {
+      this.#timer = undefined;
+      Atomics.wait(sleeper, 0, 0, Math.min(stepMs, at - performance.now()));
+      this.#serve();
+    });
   }
 
   #send(now: number): void {
     const { megabits = Number.POSITIVE_INFINITY } = this.#shape();
     const at = now + this.delayMs;
+    // Without a limit, no connection waits for its turn, and small packets would only cost CPU time.
+    const bytesMax = Number.isFinite(megabits) ? packetBytes : Number.POSITIVE_INFINITY;
     // Time without packets is lost. The time that a late timer has cost is not.
     if (this.#idleSince !== undefined)
       this.#freeAt = Math.max(this.#freeAt, Math.min(now - burstMs, this.#freeAt + now - this.#idleSince));
@@ -73,7 +88,7 @@ export class Wire {
       const { from, to } = flow;
       const packet = to.writableNeedDrain
         ? null
-        : (from.read(Math.min(packetBytes, from.readableLength)) as Buffer | null);
+        : (from.read(Math.min(bytesMax, from.readableLength)) as Buffer | null);
       flow.queued = packet !== null;
       if (packet === null) continue;
       this.#inFlight.push({ at, to, packet });

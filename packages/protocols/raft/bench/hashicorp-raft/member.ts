@@ -1,11 +1,8 @@
 // One of our members: member.ts CHECKOUT raft|paxos. It takes the same orders as main.go.
-import { globSync } from "node:fs";
-import { createRequire } from "node:module";
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 import { serveLines, turn } from "@coterie/bench";
 import type { StateMachine } from "@coterie/state-machine";
 import type { createRaft, Raft } from "../../src/index.ts";
+import { importPackage } from "../import-package.ts";
 import type { Workload } from "./embedded-group.ts";
 
 interface Start {
@@ -23,16 +20,13 @@ type Order =
 
 const [checkout, protocol] = process.argv.slice(2) as [string, "raft" | "paxos"];
 
-function importPackage<Exports>(name: string): Promise<Exports> {
-  const [manifest] = globSync(`packages/{,*/}${name}/package.json`, { cwd: checkout });
-  if (manifest === undefined) throw new Error(`${checkout} is not a checkout of Coterie`);
-  return import(pathToFileURL(createRequire(resolve(checkout, manifest)).resolve(`@coterie/${name}`)).href);
-}
-
-const { createHost } = await importPackage<typeof import("@coterie/host")>("host");
-const { bytes } = await importPackage<typeof import("@coterie/state-machine")>("state-machine");
-const { keysFromSecret } = await importPackage<typeof import("@coterie/transport")>("transport");
-const factories = await importPackage<Record<"createRaft" | "createPaxos", typeof createRaft>>(protocol);
+const { createHost } = await importPackage<typeof import("@coterie/host")>(checkout, "host");
+const { bytes } = await importPackage<typeof import("@coterie/state-machine")>(checkout, "state-machine");
+const { keysFromSecret } = await importPackage<typeof import("@coterie/transport")>(checkout, "transport");
+const factories = await importPackage<Record<"createRaft" | "createPaxos", typeof createRaft>>(
+  checkout,
+  protocol,
+);
 
 /** A command begins with its key and its length, which have four bytes each. */
 const headerBytes = 8;

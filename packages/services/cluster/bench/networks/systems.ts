@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { EtcdGroup, type LinkProxy } from "@coterie/bench";
+import { EtcdGroup, type LinkProxy, withoutCircuitBreaker } from "@coterie/bench";
 import { newSecret, Processes, reply } from "../deployed/processes.ts";
 
 type Put = (key: string, bytes: number, timeoutMs: number) => Promise<unknown>;
@@ -80,15 +80,8 @@ function callerOf(child: ChildProcess): <Value>(name: string, ...args: unknown[]
 
 export function etcdStarter(etcd3: Parameters<typeof EtcdGroup.start>[0]): Start {
   const noise = randomBytes(1_000_000);
-  // The callers retry by themselves. The client's circuit breaker would stop all calls for seconds.
-  const direct = { execute: (call: () => unknown) => call() };
-  class Etcd3 extends etcd3.Etcd3 {
-    constructor(options: object) {
-      super({ ...options, faultHandling: { global: direct, host: () => direct } });
-    }
-  }
   return async (proxy, stack) => {
-    const group = stack.use(await EtcdGroup.start({ Etcd3 }, undefined, proxy));
+    const group = stack.use(await EtcdGroup.start(withoutCircuitBreaker(etcd3), undefined, proxy));
     const status = (n: number) => group.client(n).maintenance.status();
     const all = await Promise.all(ids.map((_, n) => status(n)));
     const first = all.findIndex(({ header, leader }) => header.member_id === leader);
