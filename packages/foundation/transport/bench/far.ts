@@ -4,6 +4,7 @@ import type { FarEnd } from "./contenders/contender.ts";
 import { farCoterie } from "./contenders/coterie.ts";
 import { farGrpc } from "./contenders/grpc.ts";
 import { farNet } from "./contenders/net.ts";
+import { farHttps } from "./contenders/undici.ts";
 import { farZeromq } from "./contenders/zeromq.ts";
 
 const peersFolder = process.argv[2]!;
@@ -16,6 +17,7 @@ const ends: Record<string, FarEnd | undefined> = {
   secret: await farCoterie({ security: keysFromSecret(process.argv[5]!) }),
   zeromq: await farZeromq(),
   net: await farNet(),
+  https: await farHttps(process.argv[5]!),
   grpc: withoutPeer ? undefined : await farGrpc(peersFolder),
 };
 

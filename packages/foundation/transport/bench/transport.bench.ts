@@ -11,11 +11,12 @@ import type { NearEnd } from "./contenders/contender.ts";
 import { nearCoterie } from "./contenders/coterie.ts";
 import { nearGrpc } from "./contenders/grpc.ts";
 import { nearNet } from "./contenders/net.ts";
+import { nearUndici } from "./contenders/undici.ts";
 import { nearZeromq } from "./contenders/zeromq.ts";
 import { type FarProcess, startFar } from "./far-process.ts";
 import { lanes } from "./lanes.ts";
 
-export const peers: Readonly<Record<string, string>> = { "@grpc/grpc-js": "1.14.7" };
+export const peers: Readonly<Record<string, string>> = { "@grpc/grpc-js": "1.14.7", undici: "8.14.1" };
 
 /** Records per second, from the first send to the last arrival. */
 function oneWay(
@@ -100,6 +101,7 @@ interface NearEnds {
   readonly zeromqFresh: NearEnd;
   readonly net: NearEnd;
   readonly grpc: NearEnd | undefined;
+  readonly undici: NearEnd | undefined;
 }
 
 async function throughput(bench: Bench, far: FarProcess, ends: NearEnds): Promise<void> {
@@ -164,17 +166,22 @@ async function rpc(bench: Bench, { coterie, zeromq, grpc }: NearEnds): Promise<v
   });
 }
 
-/** The transport as it is deployed. The peers use no encryption. */
-async function withSecret(bench: Bench, far: FarProcess, { secret, zeromq, grpc }: NearEnds): Promise<void> {
+/** The transport as it is deployed. undici has the same encryption, and the other peers have none. */
+async function withSecret(
+  bench: Bench,
+  far: FarProcess,
+  { secret, zeromq, grpc, undici }: NearEnds,
+): Promise<void> {
   const [ours, theirs] = [calls(secret, 64, 1, 2_000), grpc && calls(grpc, 64, 1, 500)];
   // A lone caller would need long to get the code compiled.
-  for (const end of [secret, grpc]) if (end) await calls(end, 64, 64, 10_000)();
+  for (const end of [secret, grpc, undici]) if (end) await calls(end, 64, 64, 10_000)();
   await bench.compare({
     case: "with a secret: calls, 64 B, 1 in flight",
     unit: "calls/s",
     better: "higher",
     ours,
-    peers: { "grpc-js": theirs },
+    peers: { "undici, TLS": undici && calls(undici, 64, 1, 2_000), "grpc-js": theirs },
+    rounds: 9,
   });
   await bench.compare({
     case: "with a secret: one way, 64 B",
@@ -193,6 +200,7 @@ export async function run(bench: Bench): Promise<void> {
   if (unknown.length > 0) throw new Error(`no part "${unknown[0]}"; there are: ${partNames.join(", ")}`);
   const asked = (part: string): boolean => bench.args.length === 0 || bench.args.includes(part);
   const withGrpc = (await bench.peer("@grpc/grpc-js")) !== undefined;
+  const undici = await bench.peer("undici");
   const keys = { near: generateKeys(), far: generateKeys() };
   const trusted = new Map(Object.entries(keys).map(([id, { publicKey }]) => [id, publicKey]));
   const secret = randomBytes(32).toString("hex");
@@ -206,6 +214,7 @@ export async function run(bench: Bench): Promise<void> {
     zeromqFresh: await nearZeromq(addresses.zeromq!, true),
     net: await nearNet(addresses.net!),
     grpc: withGrpc ? await nearGrpc(addresses.grpc!, bench.peersFolder) : undefined,
+    undici: undici && nearUndici(undici.Client, addresses.https!, secret),
   };
   // Runs first, before other parts have used memory.
   if (asked("memory")) await memory(bench, far, ends.coterie);

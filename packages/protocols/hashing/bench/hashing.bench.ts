@@ -13,7 +13,7 @@ import {
   SkeletonRendezvous,
 } from "@coterie/hashing";
 import { elapsedMs, keys, lookupsPerSecond, median, nodeIds, peakLoad } from "./measures.ts";
-import { type MakeRing, peerJump, peerRendezvous, peerRings } from "./peers.ts";
+import { type MakeRing, peerJump, peerRendezvous, peerRings, peerSkeleton } from "./peers.ts";
 import { scale } from "./scale.ts";
 
 export const peers: Readonly<Record<string, string>> = {
@@ -21,6 +21,7 @@ export const peers: Readonly<Record<string, string>> = {
   "consistent-hash": "1.2.2",
   jumphash: "0.2.2",
   "rendezvous-hash": "1.0.1",
+  "skeleton-rendezvous": "1.1.3",
   effect: "4.1.0",
 };
 
@@ -74,8 +75,11 @@ async function lookups(bench: Bench, rings: Record<string, MakeRing | undefined>
     case: "rendezvous",
     ...common,
     ours: () => lookupsPerSecond((key) => rendezvous.owner(key)),
-    peers: { "rendezvous-hash": contender(await peerRendezvous(bench, ids), 1000) },
-    target: 300,
+    peers: {
+      "rendezvous-hash": contender(await peerRendezvous(bench, ids), 1000),
+      "skeleton-rendezvous": contender(await peerSkeleton(bench, ids), 5_000),
+    },
+    target: 30,
   });
   if (isSummary) return;
   await bench.compare({

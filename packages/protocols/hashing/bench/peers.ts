@@ -94,6 +94,19 @@ export async function peerRendezvous(
   return select && ((key) => select(key, nodes));
 }
 
+/** skeleton-rendezvous arranges the nodes in a tree, so a lookup hashes only some of them. */
+export async function peerSkeleton(
+  bench: Bench,
+  ids: readonly string[],
+): Promise<((key: string) => string) | undefined> {
+  const Skeleton = await load<new (options: { sites: string[] }) => { findSite(key: string): string }>(
+    bench,
+    "skeleton-rendezvous",
+  );
+  const skeleton = Skeleton && new Skeleton({ sites: [...ids] });
+  return skeleton && ((key) => skeleton.findSite(key));
+}
+
 /** jumphash hashes strings with SHA-1 and computes with big-number objects. */
 export async function peerJump(
   bench: Bench,
