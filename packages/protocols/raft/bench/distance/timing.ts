@@ -19,7 +19,7 @@ export async function latencyMs(call: () => Promise<unknown>): Promise<number> {
 
 /** Makes calls until their code is compiled. */
 export async function warmUp(calls: Record<string, () => Promise<unknown>>): Promise<void> {
-  for (const call of Object.values(calls)) await turn({ callers: 2, calls: 500 }, call);
+  for (const call of Object.values(calls)) await turn({ callers: 2, calls: 300 }, call);
 }
 
 /** Starts a write every 20 ms until one succeeds, because etcd does not repeat a write that it has forwarded to a dead leader. */
