@@ -203,3 +203,18 @@ test("a leader recognizes repeated commands of a follower's latest 64 processes"
   for (let process = 1; process <= 65; process++) t.true(again(process));
   t.deepEqual([again(65), again(64), again(2), again(1)], [false, false, false, true]);
 });
+
+test("the early notice of a commit leaves a crowded follower the entry that it has put off", (t) => {
+  const cores = new Cores(["a", "b", "c"]);
+  cores.elect("a");
+  const { core } = cores.get("c");
+  core.setIntake({ appends: false, forwards: true }, cores.now);
+  cores.propose("c", "x");
+  cores.settle();
+  t.deepEqual(
+    [cores.get("a").core.s.progress.get("c").commitSentAhead, core.inspection.log.lastIndex],
+    [2, 1],
+  );
+  core.setIntake({ appends: true, forwards: true }, cores.now);
+  t.is(core.inspection.log.lastIndex, 2);
+});

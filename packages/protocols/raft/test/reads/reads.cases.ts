@@ -205,3 +205,15 @@ test("a follower whose disk went back takes no offer from the leader that it has
   cores.settle(between("ac"));
   t.deepEqual([c.is.isUnconfirmed, c.is.log.lastIndex >= 2, readyAt(c, ticket)], [true, true, undefined]);
 });
+
+test("an offer makes a follower's state fresh as of its request", (t) => {
+  const cores = new Cores(["a", "b", "c"]);
+  cores.elect("a");
+  for (let count = 0; count < 2; count++) {
+    const askedAt = ++cores.now;
+    read(cores, "b");
+    cores.now += 20;
+    cores.settle(reading);
+    t.is(cores.get("b").core.freshAt(1, cores.now), askedAt);
+  }
+});

@@ -17,12 +17,13 @@ export function isQuorumWith(s: ReplicationState, follower: NodeId): boolean {
  * with a disk that went back, which the next heartbeat shows. The reads of a dropped offer are requested again.
  */
 export function takeOffers(s: ReplicationState): void {
-  const { asked, offers } = s.reads;
+  const { asked, offers, timed } = s.reads;
   if (!offers?.size) return;
   for (const [ticket, { term, index }] of offers) {
     if (asked.has(ticket) && term === s.term && !isUnconfirmed(s)) {
       if (index > s.commit && s.log.term(index) !== term) continue;
       s.commitTo(index);
+      if (ticket === timed?.ticket) s.freshness.learn(timed.at, index);
       asked.delete(ticket);
       s.ask({ type: "read-ready", ticket, index });
     }

@@ -25,6 +25,8 @@ export class Reads {
   readonly asked: Map<number, number> = new Map();
   /** For tickets in `asked`: the commit index that the leader of `term` has offered. See pair-reads.ts. */
   offers?: Map<number, { readonly term: number; readonly index: number }> | undefined = undefined;
+  /** One ticket at a time, with a time before its first request. Its offer shows how fresh the state is. */
+  timed?: { readonly ticket: number; readonly at: number } | undefined = undefined;
   #nextTicket: number;
   /** The ticket for reads that arrive before the next drain; null if there are none. */
   #open: number | null = null;
@@ -92,10 +94,13 @@ export class Reads {
   }
 
   /** Ends the batch of this node's own reads. A leader queues the batch, other nodes send it to the leader. */
-  closeBatch(self: NodeId, leads: boolean): void {
+  closeBatch(self: NodeId, leads: boolean, now: number = Number.NEGATIVE_INFINITY): void {
     if (this.#open === null) return;
     if (leads) this.enqueue(self, this.#open);
-    else this.asked.set(this.#open, Number.NEGATIVE_INFINITY);
+    else {
+      this.asked.set(this.#open, Number.NEGATIVE_INFINITY);
+      if (!this.timed || !this.asked.has(this.timed.ticket)) this.timed = { ticket: this.#open, at: now };
+    }
     this.#open = null;
   }
 

@@ -22,7 +22,7 @@ export function flushReads(s: ReplicationState): void {
   const { reads, leader } = s;
   const leads = s.role === "leader";
   takeOffers(s);
-  reads.closeBatch(s.id, leads);
+  reads.closeBatch(s.id, leads, s.now);
   if (leads) {
     // A leader does not know what is committed until an entry of its own term is committed (§8). Until then, reads wait.
     if (s.commit < s.termStart || !reads.beginRound(s.commit)) return;

@@ -262,7 +262,10 @@ export function onAppendRequest(s: ReplicationState, from: NodeId, request: Appe
   }
   // After a rejection, the leader would send the same entries again at once.
   if (s.intake?.appends === false && needsCommands(s, request)) {
-    s.deferred = { term: s.term, from, request };
+    // An empty request must not displace the entries that it follows.
+    const followsDeferred =
+      s.deferred?.term === s.term && s.deferred.request.entries.at(-1)?.index === prevLogIndex;
+    if (entries.length > 0 || !followsDeferred) s.deferred = { term: s.term, from, request };
     return;
   }
   // The logs conflict, or entries are missing here. Reject the request, with a hint where the logs may agree.
