@@ -68,6 +68,8 @@ export interface LinkStatus {
   readonly bytesPerSecond: number | undefined;
   /** The bytes for the peer that wait in an outbox or are in flight. The last few KiB may be acknowledged a second late. */
   readonly queuedBytes: number;
+  /** The most that this node keeps in flight to the peer on one lane. Further bytes wait in the outbox. */
+  readonly inFlightBytesMax?: number;
   /** The bytes that the peer has acknowledged, including pieces of messages. It only grows, until `disconnect`. */
   readonly deliveredBytes: number;
   /** The bytes of messages that have arrived from the peer, including pieces. It only grows, until `disconnect`. */

@@ -4,8 +4,8 @@ import { TransferWindow } from "../../src/rpc/streams/transfer-window.ts";
 const MiB = 2 ** 20;
 
 /** One window for each letter, which names its peer. `run` consumes at a rate for two seconds, and returns the sizes in MiB. */
-function scene(peers: string, roundTripMs: number | undefined) {
-  const transport = { link: () => ({ roundTripMs }) };
+function scene(peers: string, roundTripMs: number | undefined, inFlightBytesMax?: number) {
+  const transport = { link: () => ({ roundTripMs, inFlightBytesMax }) };
   const windows = [...peers].map((peer) => new TransferWindow(transport, peer, MiB));
   let now = 0;
   const run = (mibPerSecond: number): number[] => {
@@ -34,4 +34,11 @@ test("all transfers share one budget, and an ended one returns its part", (t) =>
   t.deepEqual(run(500), [4, 4, 4, 4, 1, 1]);
   windows.shift()!.close();
   t.deepEqual(run(500), [4, 4, 4, 4, 1]);
+});
+
+test("a transfer's window leaves room in a small outbox", (t) => {
+  t.deepEqual(
+    [0.5, 2, 64].flatMap((limit) => scene("a", 60, limit * MiB).run(500)),
+    [1, 2, 4],
+  );
 });

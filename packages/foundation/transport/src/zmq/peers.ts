@@ -59,7 +59,7 @@ export class Peer implements Traffic {
     this.addressCheck = undefined;
   }
 
-  status(now: number): LinkStatus {
+  status(now: number, inFlightBytesMax: number): LinkStatus {
     const { control, bulk } = this.links;
     const { deliveredBytes, receivedBytes } = this;
     const [one, other] = [control?.pace?.roundTripMs, bulk?.pace?.roundTripMs];
@@ -73,6 +73,7 @@ export class Peer implements Traffic {
       roundTripMs,
       bytesPerSecond: rates.length === 0 ? undefined : sum,
       queuedBytes: (control?.outbox.bytes ?? 0) + (bulk?.outbox.bytes ?? 0),
+      inFlightBytesMax,
       deliveredBytes,
       receivedBytes,
     };

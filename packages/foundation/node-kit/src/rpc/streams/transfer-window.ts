@@ -75,7 +75,9 @@ export class TransferWindow {
       free -= other.#bytes - other.#bytesMin;
       if (other.#peer === this.#peer) ofPeer++;
     }
-    return Math.min(this.#bytesMin + free, peerBytesMax / ofPeer);
+    // More would only fill a smaller outbox, which other channels need. A reader knows only the size of its own.
+    const { inFlightBytesMax = peerBytesMax } = this.#transport.link?.(this.#peer) ?? {};
+    return Math.min(this.#bytesMin + free, Math.min(peerBytesMax, inFlightBytesMax) / ofPeer);
   }
 
   /** Returns this window's share of the budget. */
