@@ -176,3 +176,6 @@ export function messagesIn(frame: Uint8Array): Required<Message>[] {
 
 /** The largest frame that a client sends. */
 export const frameBytesMax: number = remoteLimits.callBytesMax + headerBytes;
+
+/** The number of clients that a node claims while it is far behind. Any node that keeps up then has fewer. */
+export const clientsWhileBehind: number = 2 ** 30;

@@ -22,6 +22,7 @@ import "./node/versions/newer-data.cases.ts";
 import "./node/members/next-change.cases.ts";
 import "./node/members/operations.cases.ts";
 import "./node/members/removed-clients.cases.ts";
+import "./node/members/slow-followers.cases.ts";
 import "./node/members/operations-with-faults.cases.ts";
 import "./node/parts.cases.ts";
 import "./node/quota/full.cases.ts";

@@ -368,7 +368,7 @@ export class Connection implements Caller {
     if (this.#wire.isPaced && !this.#isVisit) this.#spreader.add(this);
     if (lost !== undefined && lost !== host.id) this.#spreader.start();
     const abilities = { features: featureNames, knowsUrgency: true, isPaced: this.#wire.isPaced };
-    return { ...identity, node: host.id, cluster: marks, clients: this.#spreader.size, ...abilities };
+    return { ...identity, node: host.id, cluster: marks, clients: this.#spreader.claimed, ...abilities };
   }
 
   #begin(call: RunningCall, bytes: Uint8Array): unknown {

@@ -75,6 +75,11 @@ export class Gateway implements Disposable {
     gateway.#spreader.start();
   }
 
+  /** Call it regularly. While the node is far behind, its clients move if they find a node that is not. */
+  static noteLag(gateway: Gateway, isBehind: boolean): void {
+    gateway.#spreader.noteLag(isBehind);
+  }
+
   /** The number of connections. */
   get size(): number {
     return this.#connections.size;

@@ -38,6 +38,7 @@ import { localAccess, type TokenKeeper } from "../tokens/token-keeper.ts";
 import { tokenCall, tokenMethods } from "../tokens/token-methods.ts";
 import { type Tokens, tokensThrough } from "../tokens/tokens.ts";
 import { inspectorMethods } from "./inspector-methods.ts";
+import type { LagWatch } from "./lag-watch.ts";
 import { type LocalWork, operatorMethods } from "./operator-methods.ts";
 
 export interface GatewayParts {
@@ -48,6 +49,7 @@ export interface GatewayParts {
   readonly catchUp: (wait: Wait) => Promise<unknown>;
   /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
   readonly ready: ClusterHandle["ready"];
+  readonly lag: LagWatch;
   readonly tokens: TokenKeeper;
   readonly readers: ReaderTokens;
   readonly inspector: () => Inspector;
@@ -332,7 +334,8 @@ export class NodeGateway implements Disposable {
 
   /** A node that is cut off from the others, or whose disk hangs, still answers pings. So its clients would stay. */
   #checkLater(): void {
-    if (this.#remote.size > 0 || this.#finding) this.#checkIn(this.#finding ? 100 : checkEveryMs);
+    if (this.#remote.size > 0 || this.#finding || this.#parts.lag.isBehind)
+      this.#checkIn(this.#finding ? 100 : checkEveryMs);
   }
 
   #checkIn(ms: number): void {
@@ -342,10 +345,18 @@ export class NodeGateway implements Disposable {
       this.#isChecking = true;
       this.#finding = await this.#examine();
       this.#isChecking = false;
+      if (!this.#finding) void this.#checkLag();
       this.#dismissIfTroubled();
       this.#cancelCheck = undefined;
       this.#checkLater();
     });
+  }
+
+  /** A node that is only behind still serves the clients that find no other. */
+  async #checkLag(): Promise<void> {
+    const { lag } = this.#parts;
+    await lag.check(this.gateway.closed);
+    Gateway.noteLag(this.gateway, lag.isBehind);
   }
 
   /** The leases of the clients would not last until the next regular check. */
