@@ -104,7 +104,7 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   verify?(): Iterable<number> | AsyncIterable<number>;
   /**
    * Called when the member stops using the state, because it is damaged, differs from the other members or does not match the log.
-   * If the application reads the database directly, refuse such reads until the next `restore` or `clear`.
+   * If the application reads the database directly, refuse such reads while the member's `status().isRepairing` is true.
    */
   suspend?(): void;
   /**
