@@ -3,10 +3,11 @@ import { acceptSimulated, simulatedLink } from "@coterie/client-protocol/interna
 import test from "ava";
 import { began, codeOf, founders, together } from "../../support/nodes.ts";
 
-/** `d` has no vote, and its links stay fast. */
+/** `d` runs the client, and its links stay fast. */
 async function begin() {
   const nodes = await began("slow-followers", [...founders, "d"]);
-  await nodes.start("d", { seeds: together.seeds, votes: false });
+  await nodes.start("d", { seeds: together.seeds, founders: [] });
+  await nodes.up("d");
   await nodes.world.runFor(5_000);
   return nodes;
 }
