@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Carrier, drainMs, frameBytesMax } from "@coterie/client-protocol/internal";
 import {
   type Access,
   type Call,
@@ -29,6 +29,7 @@ import { requestMemoryBytes } from "../heap.ts";
 import type { HttpApi } from "../http/api.ts";
 import { credentialOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
+import { OpenRequests } from "../http/open-requests.ts";
 import type { ClientView, Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import { problemsOf } from "../problems/problem-watch.ts";
@@ -76,7 +77,10 @@ const importsNeedPool = /^(2[23]|24\.(1?\d|20))\./.test(process.versions.node);
 export class NodeGateway implements Disposable {
   /** The tokens, as the node's own program manages them. */
   readonly tokens: Tokens;
-  readonly handle: HttpHandler = httpHandler(async (...request) => (await this.http()).serve(...request));
+  readonly handle: HttpHandler = httpHandler((...request) =>
+    this.#requests.add(this.http().then((api) => api.serve(...request, this.#requests.closing))),
+  );
+  readonly #requests: OpenRequests = new OpenRequests();
   readonly #parts: GatewayParts;
   readonly #sharers: (() => void)[] = [];
   readonly #ignoreEvents: readonly (Cancel | undefined)[];
@@ -151,6 +155,7 @@ export class NodeGateway implements Disposable {
   /** Serves a client that may use this node's folder. */
   acceptLocal(carrier: Carrier): void {
     this.#serve(carrier, localAccess, "");
+    if (this.#requests.closing.aborted) this.gateway.dismiss(this.#refuse(), (one) => one === carrier);
   }
 
   /** Has the clients on this machine finish their work, because the node leaves. Throws `TimeoutError`. */
@@ -218,7 +223,7 @@ export class NodeGateway implements Disposable {
   acceptRemote(carrier: Carrier, access: Access, address: string): () => void {
     this.#remote.add(carrier);
     this.#serve(carrier, access, address);
-    if (this.#refusal) this.refuseRemote();
+    if (this.#refusal) this.gateway.dismiss(this.#refusal, (one) => one === carrier);
     else this.#checkLater();
     const endUse = this.#parts.tokens.noteConnection(access);
     return () => {
@@ -264,9 +269,28 @@ export class NodeGateway implements Disposable {
   }
 
   /** Sends the clients that may find another node there, because this node closes. */
-  refuseRemote(): void {
+  refuseRemote(timeoutMs: number): void {
+    const reason = this.#refuse();
+    if (this.#gateway) void Gateway.drain(this.#gateway, reason, timeoutMs, (one) => this.#remote.has(one));
+  }
+
+  get isIdle(): boolean {
+    return this.#requests.size === 0 && !this.#gateway?.size;
+  }
+
+  /** Takes no more calls, also from this machine or over HTTP, and answers the open ones. */
+  async drain(timeoutMs: number): Promise<void> {
+    const { clock, failed } = this.#parts.cluster.host;
+    if (failed.aborted) return;
+    await Promise.all([
+      this.#requests.drain(clock, timeoutMs),
+      this.#gateway && Gateway.drain(this.#gateway, this.#refuse(), timeoutMs),
+    ]);
+  }
+
+  #refuse(): Error {
     this.#refusal ??= new StoppedError(`Node ${this.#parts.cluster.host.id} is stopping.`);
-    this.#gateway?.dismiss(this.#refusal, (carrier) => this.#remote.has(carrier));
+    return this.#refusal;
   }
 
   /** Sends the clients of a removed node to other nodes. The regular check would take seconds to do so. */
@@ -305,7 +329,9 @@ export class NodeGateway implements Disposable {
     const { gateway } = this;
     const calls = this.#isRemoved ? [...this.#removals] : [];
     const spared = new Set(calls.map(({ caller }) => gateway.connections.get(caller)));
-    gateway.dismiss(trouble, (carrier) => this.#remote.has(carrier) && !spared.has(carrier));
+    const isMeant = (carrier: Carrier): boolean => this.#remote.has(carrier) && !spared.has(carrier);
+    if (this.#isRemoved) void Gateway.drain(gateway, trouble, drainMs, isMeant);
+    else gateway.dismiss(trouble, isMeant);
   }
 
   /** Whether another node can serve this node's clients. */
@@ -393,6 +419,7 @@ export class NodeGateway implements Disposable {
 
   [Symbol.dispose](): void {
     this.#isStopped = true;
+    this.#requests.refuse();
     for (const ignore of this.#ignoreEvents) ignore?.();
     for (const onStopping of this.#sharers.splice(0)) onStopping();
     this.#cancelCheck?.();
