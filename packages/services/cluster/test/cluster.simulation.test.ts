@@ -1,6 +1,7 @@
 import test from "ava";
 import { addressOf, began, founders, greeting, Nodes } from "./support/nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
+import "./gateway/closing-node.cases.ts";
 import "./node/closing.cases.ts";
 import "./services/described-service.cases.ts";
 import "./node/shutdown-order.cases.ts";

@@ -85,8 +85,9 @@ test.serial("HTTP: a closing node ends the waits that a client has passed on [sl
 });
 
 test("HTTP: a request whose body misses the node's close has had no effect", async (t) => {
-  const { cluster, begin } = await serve(t, { inMemory: true });
+  const { cluster, begin, ask } = await serve(t, { inMemory: true });
   const { answer } = await begin("POST /jobs/mail", true);
+  await ask("GET /jobs/mail");
   await cluster.close({ timeoutMs: 100 });
   t.like(await answer, refused);
 });
