@@ -12,8 +12,6 @@ export interface Program {
   readonly main: string;
   /** The arguments that start a node. They are the same at each start. */
   start(node: Node): string[];
-  /** Added to the environment. */
-  variables?(node: Node): NodeJS.ProcessEnv;
   /** The port of `/livez` and `/readyz`. */
   readonly probePort: keyof Node["ports"];
 }
@@ -25,18 +23,9 @@ export class Run {
   outcome: number | string | undefined;
   readonly child: ChildProcess;
 
-  constructor(
-    main: string,
-    args: readonly string[],
-    cwd: string,
-    log: (line: string) => void,
-    variables?: NodeJS.ProcessEnv,
-  ) {
+  constructor(main: string, args: readonly string[], cwd: string, log: (line: string) => void) {
     log(`> ${args.join(" ")}`);
-    this.child = spawn(process.execPath, [...nodeFlags, main, ...args], {
-      cwd,
-      env: { ...process.env, ...variables },
-    });
+    this.child = spawn(process.execPath, [...nodeFlags, main, ...args], { cwd });
     for (const input of [this.child.stdout!, this.child.stderr!])
       createInterface({ input }).on("line", (line) => {
         this.lines.push(line);
@@ -103,9 +92,7 @@ export class Node {
   /** Runs the program with these arguments. */
   command(args: readonly string[]): Run {
     const log = (line: string) => this.log.push(`${new Date().toISOString().slice(14, 21)} ${line}`);
-    this.#runs.push(
-      new Run(this.#program.main, args, dirname(this.directory), log, this.#program.variables?.(this)),
-    );
+    this.#runs.push(new Run(this.#program.main, args, dirname(this.directory), log));
     return this.#runs.at(-1)!;
   }
 

@@ -15,7 +15,6 @@ export {
 } from "./errors.ts";
 export { type Feature, features, MissingFeatures } from "./features.ts";
 export {
-  drainMs,
   expiringMsOf,
   frameBytesMax,
   protocolVersion,

@@ -82,7 +82,8 @@ test.serial("shutdown: a shared node serves its machine until its own work has e
   t.deepEqual(steps, [
     "refuse clients",
     ...allKeepers,
-    ...work.toSpliced(2, 0, "NodeGateway"),
+    ...work,
+    "NodeGateway",
     "ShardKeeper",
     "store",
     ...base,
