@@ -1,4 +1,4 @@
-import { type Clock, type NodeId, sleepUntil, type Wait } from "@coterie/host";
+import { type Clock, type NodeId, type Wait, Waiting } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
 import { TimeoutError } from "../../errors.ts";
 import type { MachineWord } from "../../gen/log.ts";
@@ -30,6 +30,7 @@ const recentMs = 10_000;
 const silentMs = 1_000;
 /** Digests are kept and compared for this many of the latest indexes. */
 const keptMax = 8;
+const pauseEnded = new Error("The pause has ended.");
 
 const presumedVersions: WeakMap<object, (member: NodeId) => number> = new WeakMap();
 
@@ -64,10 +65,14 @@ export class Agreement {
   /** The members' digests after each of the latest entries, by index. This member's own digest has the key "". */
   readonly #digests: Map<number, Map<NodeId, string>> = new Map();
   readonly #barrier: VersionBarrier | undefined;
+  /** The callers share one timer, because separate timers for the same time could reorder their commands. */
+  readonly #pauses: Waiting<never>;
+  #pauseCount = 0;
   #askedAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: AgreementParts) {
     this.#parts = parts;
+    this.#pauses = new Waiting(parts.clock);
     this.#barrier = parts.barrier && new VersionBarrier(parts.clock, parts.barrier);
   }
 
@@ -103,9 +108,15 @@ export class Agreement {
       const isRecent = others().every((id) => this.#isRecent(id, now));
       if (behind.length === 0 && (isRecent || now >= Math.min(began + silentMs, (began + deadline) / 2)))
         break;
-      await sleepUntil(clock, Math.min(deadline, now + askEveryMs), signal);
+      await this.#pause(Math.min(deadline - now, askEveryMs), signal);
     }
     return deadline - clock.now();
+  }
+
+  #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+    return this.#pauses
+      .wait(++this.#pauseCount, { signal }, ms, { timedOut: () => pauseEnded })
+      .catch(() => signal?.throwIfAborted());
   }
 
   #behind(version: number): NodeId[] {
