@@ -12,6 +12,8 @@ export interface Program {
   readonly main: string;
   /** The arguments that start a node. They are the same at each start. */
   start(node: Node): string[];
+  /** Added to the environment. */
+  variables?(node: Node): NodeJS.ProcessEnv;
   /** The port of `/livez` and `/readyz`. */
   readonly probePort: keyof Node["ports"];
 }
@@ -23,9 +25,18 @@ export class Run {
   outcome: number | string | undefined;
   readonly child: ChildProcess;
 
-  constructor(main: string, args: readonly string[], cwd: string, log: (line: string) => void) {
+  constructor(
+    main: string,
+    args: readonly string[],
+    cwd: string,
+    log: (line: string) => void,
+    variables?: NodeJS.ProcessEnv,
+  ) {
     log(`> ${args.join(" ")}`);
-    this.child = spawn(process.execPath, [...nodeFlags, main, ...args], { cwd });
+    this.child = spawn(process.execPath, [...nodeFlags, main, ...args], {
+      cwd,
+      env: { ...process.env, ...variables },
+    });
     for (const input of [this.child.stdout!, this.child.stderr!])
       createInterface({ input }).on("line", (line) => {
         this.lines.push(line);
@@ -92,7 +103,9 @@ export class Node {
   /** Runs the program with these arguments. */
   command(args: readonly string[]): Run {
     const log = (line: string) => this.log.push(`${new Date().toISOString().slice(14, 21)} ${line}`);
-    this.#runs.push(new Run(this.#program.main, args, dirname(this.directory), log));
+    this.#runs.push(
+      new Run(this.#program.main, args, dirname(this.directory), log, this.#program.variables?.(this)),
+    );
     return this.#runs.at(-1)!;
   }
 

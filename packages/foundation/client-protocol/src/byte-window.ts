@@ -27,6 +27,10 @@ export class ByteWindow {
     this.#adjust();
   }
 
+  get awaitsReceipt(): boolean {
+    return this.#probedAt.length > 0;
+  }
+
   get isOpen(): boolean {
     return this.#probedAt.length === 0 || this.#window.bytes < this.#bytesMax;
   }

@@ -5,7 +5,10 @@ import { values } from "@coterie/state-machine";
 /** A gateway serves clients of this version and of all earlier ones. */
 export const protocolVersion = 1;
 
-/** The kinds above 4 are sent only if the welcome has announced them, so earlier releases never see them. */
+/**
+ * The kinds above 4 are sent only if the welcome has announced them, so earlier releases never see them. Only a closing node also
+ * sends `hold` and `probe` to its local clients, which ignore them up to 0.6.0.
+ */
 export const kinds = {
   call: 1,
   /** Also discards the pieces with this number. */
@@ -46,6 +49,9 @@ export const remoteLimits = {
   /** Below the idle limit of common load balancers, which is 60 s. */
   pingMs: 25_000,
 } as const;
+
+/** How long a node that closes or leaves answers its open calls. */
+export const drainMs = 1_000;
 
 export interface Message {
   readonly kind: Kind;
@@ -176,3 +182,6 @@ export function messagesIn(frame: Uint8Array): Required<Message>[] {
 
 /** The largest frame that a client sends. */
 export const frameBytesMax: number = remoteLimits.callBytesMax + headerBytes;
+
+/** The number of clients that a node claims while it is far behind. Any node that keeps up then has fewer. */
+export const clientsWhileBehind: number = 2 ** 30;

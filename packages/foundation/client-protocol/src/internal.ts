@@ -15,6 +15,7 @@ export {
 } from "./errors.ts";
 export { type Feature, features, MissingFeatures } from "./features.ts";
 export {
+  drainMs,
   expiringMsOf,
   frameBytesMax,
   protocolVersion,

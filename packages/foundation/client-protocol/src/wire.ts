@@ -52,7 +52,8 @@ export const hasExpired = ({ deadline }: QueuedCall, now: number): boolean => de
 
 /**
  * One end of a connection. It keeps few bytes in flight, and sends large values in pieces, so that urgent messages overtake them.
- * Until `isPaced` is set, it sends everything at once and in order. The parcels of one turn of the event loop share a frame.
+ * Until `isPaced` is set, it sends everything at once and in order, unless it is held.
+ * The parcels of one turn of the event loop share a frame.
  */
 export class Wire<Sent extends Parcel> {
   /** Whether both ends have agreed on pieces and receipts. */
@@ -87,6 +88,10 @@ export class Wire<Sent extends Parcel> {
 
   get queuedBytes(): number {
     return this.#main.bytes + this.#side.bytes;
+  }
+
+  get awaitsReceipt(): boolean {
+    return this.#window.awaitsReceipt;
   }
 
   get queuedSideBytes(): number {
@@ -129,7 +134,7 @@ export class Wire<Sent extends Parcel> {
   send(parcel: Sent, now: number): void {
     const { length } = parcel.value;
     if (
-      !this.isPaced ||
+      !(this.isPaced || this.#isHeld) ||
       (parcel.lane === "urgent" && length <= shortBytes) ||
       (this.#places.size === 0 && length <= this.#window.pieceBytes && this.#isOpenFor(parcel))
     )
@@ -206,7 +211,6 @@ export class Wire<Sent extends Parcel> {
   /** Returns the whole message, if it is for the owner. Throws `RangeError` if the other end breaks the protocol. */
   receive(message: Required<Message>): Required<Message> | undefined {
     const { kind, number } = message;
-    if (!this.isPaced) return message;
     if (kind === kinds.probe) return void this.tell({ kind: kinds.receipt, number: this.#clock.now() >>> 0 });
     if (kind === kinds.receipt || kind === kinds.hold) {
       const now = this.#clock.now();
@@ -214,6 +218,7 @@ export class Wire<Sent extends Parcel> {
       else this.#window.confirmed(now, number || undefined);
       return void this.#pump(now);
     }
+    if (!this.isPaced) return message;
     if (kind === kinds.cancel) this.#arriving.delete(number);
     return kind === kinds.piece || this.#arriving.has(number) ? this.#join(message) : message;
   }

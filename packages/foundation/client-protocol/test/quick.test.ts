@@ -10,3 +10,4 @@ import "./slow-links.cases.ts";
 import "./busy-loop.cases.ts";
 import "./wire.cases.ts";
 import "./gateway/counts.cases.ts";
+import "./gateway/drain.cases.ts";

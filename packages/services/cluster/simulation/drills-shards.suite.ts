@@ -1,5 +1,4 @@
 import type { Suite } from "@coterie/simulation";
-import { faults } from "@coterie/test-support/drills/costs";
 import type { Process } from "./drills/processes.ts";
 import { suite as drills } from "./drills.suite.ts";
 
@@ -8,6 +7,5 @@ export const suite: Suite<Process> = {
   ...drills,
   name: "drills-shards",
   nodes: 5,
-  // A known issue: nodes keep forwarding to a member whose disk is full. `drills.trial.ts` shows it.
-  settings: { ...drills.settings, fault: faults.filter((fault) => fault !== "full disk"), shards: [2] },
+  settings: { ...drills.settings, shards: [2] },
 };

@@ -1,4 +1,5 @@
 // What the handles of a node and of a client have in common.
+import { drainMs } from "@coterie/client-protocol/internal";
 import type { CoordinationNode } from "@coterie/coordination/internal";
 import { type Clock, Deadline, errorText, type Host, TimeoutError, type Wait } from "@coterie/host";
 import type { BaseQueues } from "@coterie/queue/internal";
@@ -47,11 +48,16 @@ export function timeToClose(clock: Clock, { timeoutMs }: Wait, objects: ClusterO
   return deadlineOf(clock, { timeoutMs }, Math.max(closeMs, (objects.graceMs || 0) + afterJobsMs));
 }
 
+/** How long a handle that closes answers its open calls. */
+export const answerMsOf = ({ timeoutMs }: Deadline): number => Math.min(drainMs, timeoutMs / 2);
+
 export interface RunningWork {
   readonly tasks: Tasks | undefined;
   readonly objects: ClusterObjects;
   /** Returns a service if it is open. */
   opened?(name: string): unknown;
+  /** Takes no more calls from other processes, and answers the open ones. */
+  answerCalls?(timeoutMs: number): Promise<unknown> | undefined;
   /** Drains the services, as their descriptions say. */
   drain(wait: Wait): Promise<unknown>;
   dispose(): Promise<unknown>;
@@ -87,7 +93,7 @@ export async function closeServices(
   host: Host,
   deadline: Deadline,
   signal: AbortSignal | undefined,
-  { tasks, objects, opened, drain, dispose }: RunningWork,
+  { tasks, objects, opened, answerCalls, drain, dispose }: RunningWork,
 ): Promise<void> {
   const { clock } = host;
   const { timeoutMs } = deadline;
@@ -100,6 +106,8 @@ export async function closeServices(
     // Handlers may take locks. They and the holders of locks may use every other service.
     await (opened?.("queues") as BaseQueues | undefined)?.finishWork(left());
     await (opened?.("coordination") as CoordinationNode | undefined)?.finishWork(left());
+    // Work that has used up its time must leave some for the answers, and those for the release of locks.
+    await answerCalls?.(Math.min(drainMs, Math.max(until - clock.now(), reserveMs / 4)));
     await tasks?.close(left());
     await drain(left());
     await objects[Symbol.asyncDispose]();

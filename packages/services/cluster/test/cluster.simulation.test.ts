@@ -1,6 +1,7 @@
 import test from "ava";
 import { addressOf, began, founders, greeting, Nodes } from "./support/nodes.ts";
 // In the same process, because the start of a process takes longer than these tests.
+import "./gateway/closing-node.cases.ts";
 import "./node/closing.cases.ts";
 import "./services/described-service.cases.ts";
 import "./node/shutdown-order.cases.ts";
@@ -22,6 +23,7 @@ import "./node/versions/newer-data.cases.ts";
 import "./node/members/next-change.cases.ts";
 import "./node/members/operations.cases.ts";
 import "./node/members/removed-clients.cases.ts";
+import "./node/members/slow-followers.cases.ts";
 import "./node/members/operations-with-faults.cases.ts";
 import "./node/parts.cases.ts";
 import "./node/quota/full.cases.ts";

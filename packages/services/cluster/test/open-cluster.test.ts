@@ -11,6 +11,7 @@ import "./recovery/damaged-folder.cases.ts";
 import "./recovery/empty-nodes.cases.ts";
 import "./gateway/features.cases.ts";
 import "./recovery/history-id.cases.ts";
+import "./http/closing.cases.ts";
 import "./http/http.cases.ts";
 import "./services/long-reads.cases.ts";
 import "./metrics/metrics.cases.ts";

@@ -11,6 +11,8 @@ export const faults = [
 ] as const;
 export type Fault = (typeof faults)[number];
 
+export const isPlanned = (fault: Fault): boolean => fault === "clean restart" || fault === "removal";
+
 /** One row. The page explains the columns. */
 export interface Cost {
   readonly followerMs: number;

@@ -21,6 +21,10 @@ export interface Drill<Node> {
   readonly victim: string;
   /** The longest pause that the table allows. A fault lasts longer, so that its end rescues no call. */
   readonly pauseMs: number;
+  /** When the work ends for which the victim waits before it stops. */
+  readonly busyUntil?: number | undefined;
+  /** The groups that none of the other nodes leads. */
+  withoutSuccessor(): readonly string[];
   /** Makes one call, and judges it. */
   call(isBeforeFault: boolean): Promise<void>;
   close(node: Node): unknown;
@@ -28,6 +32,9 @@ export interface Drill<Node> {
   write(value: string): Promise<unknown>;
   remove(): Promise<unknown>;
 }
+
+/** No election timeout ends this soon after a leader has closed. */
+const handoverMs = 250;
 
 /** The smallest segments let a full disk take effect after a few writes. */
 export const journalFor = (fault: Fault): { journalSegmentBytes: number } | undefined =>
@@ -87,9 +94,11 @@ export async function runDrill<Node>(world: World<Node>, drill: Drill<Node>): Pr
   const faultAt = world.now + random.between(300, 800);
   const calls: Promise<void>[] = [];
   let [stepAt, isDown, isOver] = [faultAt, false, false];
+  const idleAt = Math.max(faultAt, drill.busyUntil ?? 0);
+  world.at((faultAt + idleAt) / 2, () => (stepAt = idleAt));
   // A closing node stops its members at a moment of its own choice.
   const isClosing = (): boolean =>
-    drill.fault === "clean restart" && !isDown && world.now >= faultAt && world.now < faultAt + 500;
+    drill.fault === "clean restart" && !isDown && world.now >= idleAt && world.now < idleAt + 500;
   const wait = (ms: number): Promise<void> => {
     isDown = true;
     world.at(world.now + ms / 2, () => (stepAt = world.now + ms / 2));
@@ -98,7 +107,7 @@ export async function runDrill<Node>(world: World<Node>, drill: Drill<Node>): Pr
   const turn = (): void => {
     if (isOver) return;
     calls.push(drill.call(world.now < faultAt));
-    const gapMs = isClosing() ? 0 : Math.abs(world.now - stepAt) / (stepAt === faultAt ? 12 : 4);
+    const gapMs = isClosing() ? 0 : Math.abs(world.now - stepAt) / (stepAt === idleAt ? 12 : 4);
     world.at(world.now + Math.min(gapMs, 500) + random.between(1, 3), turn);
   };
   turn();
@@ -107,6 +116,13 @@ export async function runDrill<Node>(world: World<Node>, drill: Drill<Node>): Pr
   await sleep(world, 4_000);
   isOver = true;
   await Promise.all(calls);
+}
+
+/** The victim's process must still run, because its end would start an election that is almost as fast as a handover. */
+async function demandHandover(world: World<unknown>, drill: Drill<unknown>): Promise<void> {
+  for (const end = world.now + handoverMs; drill.withoutSuccessor().length > 0; await sleep(world, 5))
+    if (world.now > end)
+      throw new Error(`${drill.victim} has closed without handing over: ${drill.withoutSuccessor()}.`);
 }
 
 async function inject<Node>(
@@ -119,6 +135,7 @@ async function inject<Node>(
   const longMs = drill.pauseMs + 1_000;
   const close = async (): Promise<void> => {
     await on(world, victim, drill.close);
+    await demandHandover(world, drill);
     world.crash(victim, "process");
   };
   switch (fault) {

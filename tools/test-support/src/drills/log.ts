@@ -83,6 +83,7 @@ async function drill<Call>(
     fault,
     victim,
     pauseMs: cost.logLeaderMs,
+    withoutSuccessor: () => (others.some(leads) ? [] : ["the log"]),
     call: () => call(pick(random, others), workload.draw(random, { client: index, index })),
     close: (log) => log[Symbol.asyncDispose](),
     write: (key) => on(world, others[0]!, (log) => log.propose({ key, by: 0 })),

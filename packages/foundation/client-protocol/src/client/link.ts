@@ -15,6 +15,7 @@ import { encodePooled } from "@coterie/state-machine";
 import { AccessDeniedError, ClusterChangedError, receivedError } from "../errors.ts";
 import { type Feature, MissingFeatures } from "../features.ts";
 import {
+  clientsWhileBehind,
   decode,
   encode,
   type Hello,
@@ -273,9 +274,9 @@ export class Link implements Disposable {
     if (this.stopped.aborted) return;
     if (line === undefined || line.isSilent) return this.#connect(now);
     if (this.#outage) this.#onConnected();
-    const { target } = this.#move;
-    if (target && !this.#calls.awaitsAnswer) {
-      if (!target.isClosed && this.#mayLeave(line)) {
+    const { target, isUrgent, isOverdue } = this.#move;
+    if (target && (isOverdue || !this.#calls.awaitsAnswer)) {
+      if (!target.isClosed && this.#mayLeave(line, isUrgent)) {
         line.wire.tell({ kind: kinds.move, number: 0 });
         target.wire.probe(now);
         return this.#use(this.#move.take());
@@ -403,7 +404,10 @@ export class Link implements Disposable {
   }
 
   /** Whether the client would lose nothing with this connection, once its calls have their answers. */
-  #mayLeave({ isPinned, wire }: Line): boolean {
+  #mayLeave({ isPinned, wire }: Line, isUrgent = false): boolean {
+    // As after a lost connection, the next node gets the calls that can be repeated.
+    if (isUrgent)
+      return !isPinned && !this.#calls.all().some(({ isSent, options }) => isSent && options.isOnce);
     if (isPinned || wire.isReceiving || wire.queuedBytes > 0) return false;
     return !this.#calls.all().some(({ isSent, options }) => isSent && options.isPoll && options.isChange);
   }
@@ -412,13 +416,16 @@ export class Link implements Disposable {
     const { kind, number, value } = message;
     const call = this.#calls.get(number);
     if (call?.isSent && kind !== kinds.cancel) this.#onAnswer(call, message);
-    else if (kind === kinds.move && this.#mayLeave(this.#line!)) {
+    else if (kind === kinds.move) {
       const clients = decode(value) as number;
+      const isUrgent = clients === clientsWhileBehind;
+      if (!this.#mayLeave(this.#line!, isUrgent)) return;
       void this.#move.start(
         ({ welcome }) =>
           welcome.node !== this.node &&
           !new MissingFeatures(welcome.features).names.some((name) => Link.supports(this, name)) &&
           (welcome.clients ?? Infinity) < clients,
+        isUrgent,
       );
     }
   }

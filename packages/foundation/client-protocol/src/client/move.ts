@@ -13,11 +13,17 @@ const attemptsMax = 5;
 const openMs = 30_000;
 /** New calls wait at most this long, plus two round trips, for the calls that were sent to end. */
 const drainMs = 100;
+/** An urgent move waits longer, and then leaves without the answers. */
+const urgentDrainMs = 5_000;
 
 /** Opens a connection to a less crowded node while the current one continues. If anything fails, the client stays. */
 export class Move {
   /** The better connection. The link holds new calls back, and takes it once the others have their answers. */
   target: Line | undefined;
+  /** Whether the current node is far behind. */
+  isUrgent = false;
+  /** Whether the link must take the target now, and repeat its open calls there. */
+  isOverdue = false;
   readonly #owner: MoveOwner;
   #attempt: AbortController | undefined;
   #cancelLimit: Cancel = () => {};
@@ -27,8 +33,10 @@ export class Move {
   }
 
   /** Does nothing during a move. */
-  async start(isBetter: (line: Line) => boolean): Promise<void> {
+  async start(isBetter: (line: Line) => boolean, isUrgent = false): Promise<void> {
     if (this.#attempt) return;
+    this.isUrgent = isUrgent;
+    this.isOverdue = false;
     this.#attempt = new AbortController();
     const { signal } = this.#attempt;
     this.#limit(openMs);
@@ -36,7 +44,7 @@ export class Move {
     if (signal.aborted) return;
     if (line === undefined) return this.stop();
     this.target = line;
-    this.#limit(drainMs + 2 * line.tripMs);
+    this.#limit((isUrgent ? urgentDrainMs : drainMs) + 2 * line.tripMs);
     this.#owner.onChange();
   }
 
@@ -57,7 +65,8 @@ export class Move {
     const { clock } = this.#owner;
     this.#cancelLimit();
     this.#cancelLimit = clock.wake(clock.now() + ms, () => {
-      this.stop();
+      this.isOverdue = this.isUrgent && this.target !== undefined;
+      if (!this.isOverdue) this.stop();
       this.#owner.onChange();
     });
   }

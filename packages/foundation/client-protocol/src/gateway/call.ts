@@ -10,6 +10,8 @@ export interface Caller {
   readonly access: Access;
   /** Aborted when the connection ends. The client may continue on another node, so its sessions must stay. */
   readonly closed: AbortSignal;
+  /** Aborted when the connection only waits for its last answers. */
+  readonly draining?: AbortSignal;
   /** Slows the client down for costly work: as much as this many calls do at the default rate, or this many bytes. */
   charge(calls: number, bytes?: number): void;
   /** Counts the current call as this many against the client's rate. */
@@ -30,6 +32,8 @@ export interface Call {
 export interface Method {
   /** Whether the method waits for news. It must then end when the call's signal is aborted. */
   readonly isPoll?: boolean;
+  /** Whether a closing node answers this poll. It must then stop waiting for news when `caller.draining` is aborted. */
+  readonly isDrained?: boolean;
   /**
    * May return a function, or a promise of one. The connection calls it when the client has room for more results, and treats
    * its result like that of `run`. Put costly work and large results there: many calls of one client may get ready at once.

@@ -1,4 +1,4 @@
-import { BusyError, type Cancel, OptionError, StoppedError, withoutContext } from "@coterie/host";
+import { type Cancel, OptionError, StoppedError, withoutContext } from "@coterie/host";
 import { FairQueue } from "@coterie/log-engine/internal";
 import { encodePooled } from "@coterie/state-machine";
 import { DiskError } from "@coterie/storage";
@@ -6,6 +6,7 @@ import type { Carrier } from "../carrier.ts";
 import { sentError, UnsupportedError } from "../errors.ts";
 import { featureNames } from "../features.ts";
 import {
+  drainMs,
   encode,
   type Hello,
   kinds,
@@ -20,6 +21,8 @@ import { Queue } from "../queue.ts";
 import { hasExpired, type Parcel, shortBytes, Wire } from "../wire.ts";
 import type { Access } from "./access.ts";
 import { type Caller, type Method, RunningCall, smallBytes } from "./call.ts";
+import { expressBytesMax, holdBytes, pauseBytes, pollBytesMax, tooMany } from "./connection-limits.ts";
+import { Drain } from "./drain.ts";
 import { decoded } from "./fields.ts";
 import { identify, type PassSigner } from "./pass.ts";
 import type { MemoryShare, RequestMemory } from "./request-memory.ts";
@@ -36,14 +39,6 @@ export interface Served extends PassSigner {
   method(name: string): Method | undefined | Promise<Method | undefined>;
 }
 
-/** The gateway begins no more calls while this many bytes of calls run, or of results wait for the client. */
-const pauseBytes = 32 * 1024 * 1024;
-/** The memory that the arguments of a client's polls may take. */
-const pollBytesMax = 64 * 1024 * 1024;
-/** The same for urgent calls, in addition. */
-const expressBytesMax = 256 * 1024;
-/** While more than this waits to begin, the client is told to send only urgent calls. */
-const holdBytes = 512 * 1024;
 const recheckMs = 20;
 /** A ping may wait behind a pause or a large frame. The client then hears this often that the node is alive. */
 const signOfLifeMs = 500;
@@ -53,10 +48,12 @@ const nothing: Uint8Array = encode(null);
 export class Connection implements Caller {
   id = "";
   readonly access: Access;
+  readonly draining: AbortSignal;
   heardAt: number;
   readonly #gateway: Served;
   readonly #carrier: Carrier;
   readonly #wire: Wire<Parcel>;
+  readonly #drain: Drain;
   readonly #spreader: Spreader;
   readonly #onClosed: () => void;
   readonly #closing: AbortController = new AbortController();
@@ -116,6 +113,8 @@ export class Connection implements Caller {
       bytesMax: remoteLimits.callBytesMax,
       refuse: ({ number }, ms) => this.#refuse(number, kinds.busyConnection, ms),
     });
+    this.#drain = new Drain(clock, this.#wire, (reason) => this.close(reason));
+    this.draining = this.#drain.begun;
     this.#throttle = new Throttle(clock, gateway.limits);
     this.#expressThrottle = new Throttle(clock, gateway.limits);
     this.#readThrottle = new Throttle(clock, defaultLimits);
@@ -194,6 +193,7 @@ export class Connection implements Caller {
     }
     this.#isWorking = false;
     if (!this.closed.aborted) this.#pushBack();
+    this.#drain.check();
   }
 
   #expressAt(now: number): number {
@@ -220,7 +220,8 @@ export class Connection implements Caller {
     const next = this.#others.next(now);
     if (this.#ready.size === 0 && !next) return Number.POSITIVE_INFINITY;
     const hasRoom = this.#ready.size > 0 || this.#hasRoom(next!);
-    return hasRoom && this.#wire.queuedBytes <= pauseBytes ? this.#throttle.resumeAt : now + recheckMs;
+    if (!hasRoom || this.#wire.queuedBytes > pauseBytes) return now + recheckMs;
+    return this.draining.aborted ? now : this.#throttle.resumeAt;
   }
 
   /** Whether there is memory for the next call. A busy connection leaves room for the others of its token. */
@@ -234,7 +235,8 @@ export class Connection implements Caller {
   /** Stops the client while too much waits here, and lets it continue afterward. */
   #pushBack(): void {
     const isHolding = this.#wire.isPaced && this.#waitingBytes > holdBytes;
-    if (isHolding !== this.#isHolding) this.#wire.tell({ kind: kinds.hold, number: Number(isHolding) });
+    if (isHolding !== this.#isHolding && !this.draining.aborted)
+      this.#wire.tell({ kind: kinds.hold, number: Number(isHolding) });
     this.#isHolding = isHolding;
     if (this.#isPaused === (this.#frames.size > 0 || this.#isFull)) return;
     this.#isPaused = !this.#isPaused;
@@ -329,6 +331,7 @@ export class Connection implements Caller {
     const call = new RunningCall(this, message, now);
     if (!this.#marksUrgency || kind === kinds.urgentCall) call.limitMs = Number.POSITIVE_INFINITY;
     this.#running.set(number, call);
+    this.#drain.add(call);
     this.#waitingBytes += call.cost;
     this.#queueOf(call).add(call, now);
   }
@@ -368,7 +371,7 @@ export class Connection implements Caller {
     if (this.#wire.isPaced && !this.#isVisit) this.#spreader.add(this);
     if (lost !== undefined && lost !== host.id) this.#spreader.start();
     const abilities = { features: featureNames, knowsUrgency: true, isPaced: this.#wire.isPaced };
-    return { ...identity, node: host.id, cluster: marks, clients: this.#spreader.size, ...abilities };
+    return { ...identity, node: host.id, cluster: marks, clients: this.#spreader.claimed, ...abilities };
   }
 
   #begin(call: RunningCall, bytes: Uint8Array): unknown {
@@ -401,6 +404,7 @@ export class Connection implements Caller {
       );
     if (method.isPoll) {
       call.isPoll = true;
+      if (!method.isDrained) this.#drain.ignore(call);
       this.#polls++;
       this.#runningBytes -= call.bytes;
       this.#pollBytes += call.bytes;
@@ -439,17 +443,20 @@ export class Connection implements Caller {
 
   #fail(call: RunningCall, error: unknown): void {
     this.#forget(call);
-    if (call.isAborted) return;
+    if (call.isAborted) return this.#drain.check();
     this.#gateway.counts.errors++;
     // Another node can still run the call.
-    if (error instanceof StoppedError || error instanceof DiskError) this.close(error);
+    if (error instanceof DiskError) this.close(error);
+    else if (error instanceof StoppedError) this.drain(error, drainMs);
     else this.#answer(kinds.error, call, sentError(error), this.#gateway.host.clock.now());
+    this.#drain.check();
   }
 
   #forget(call: RunningCall): void {
     const { number, isPoll, bytes } = call;
     call.countIn(undefined);
     this.#running.delete(number);
+    this.#drain.ended(call);
     if (call.isExpress) this.#expressBytes -= bytes;
     this.#polls -= Number(isPoll);
     if (isPoll) this.#pollBytes -= bytes;
@@ -465,6 +472,13 @@ export class Connection implements Caller {
     this.#wire.send({ kind, number: call.number, value, lane, read }, now);
   }
 
+  /** Closes the connection once the client's changes have their answers, or after `timeoutMs`. */
+  drain(reason: Error, timeoutMs: number): void {
+    if (this.closed.aborted || this.#gateway.host.failed?.aborted) return this.close(reason);
+    this.#drain.begin(reason, timeoutMs, this.#marksUrgency);
+    this.#work();
+  }
+
   /** Tells the client the reason, if there is one. */
   close(reason?: Error): void {
     if (this.closed.aborted) return;
@@ -472,6 +486,7 @@ export class Connection implements Caller {
     this.#wire.flush();
     this.#spreader.remove(this);
     this.#carrier.close();
+    this.#drain.stop();
     this.#cancelPause?.();
     this.access.ended?.removeEventListener("abort", this.#onAccessEnded);
     for (const call of this.#running.values()) {
@@ -481,8 +496,4 @@ export class Connection implements Caller {
     this.#closing.abort();
     this.#onClosed();
   }
-}
-
-function tooMany(): Error {
-  return new BusyError("This client has too many calls or watches at once. Wait for some of them to end.");
 }

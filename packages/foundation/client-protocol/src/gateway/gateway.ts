@@ -75,6 +75,27 @@ export class Gateway implements Disposable {
     gateway.#spreader.start();
   }
 
+  /** Call it regularly. While the node is far behind, its clients move if they find a node that is not. */
+  static noteLag(gateway: Gateway, isBehind: boolean): void {
+    gateway.#spreader.noteLag(isBehind);
+  }
+
+  /** Like `dismiss`, but first answers the open changes, for up to `timeoutMs`. */
+  static async drain(
+    gateway: Gateway,
+    reason: Error,
+    timeoutMs: number,
+    isMeant: (carrier: Carrier) => boolean = () => true,
+  ): Promise<void> {
+    const closing = [...gateway.#connections].map(([connection, carrier]) => {
+      if (!isMeant(carrier)) return undefined;
+      const closed = new Promise((resolve) => connection.closed.addEventListener("abort", resolve));
+      connection.drain(reason, timeoutMs);
+      return closed;
+    });
+    await Promise.all(closing);
+  }
+
   /** The number of connections. */
   get size(): number {
     return this.#connections.size;

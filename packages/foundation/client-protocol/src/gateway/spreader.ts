@@ -1,4 +1,5 @@
 import type { Cancel, Clock } from "@coterie/host";
+import { clientsWhileBehind } from "../frames.ts";
 
 export interface Movable {
   /** Asks the client to move if it finds a node that has fewer clients than this. */
@@ -21,6 +22,7 @@ export class Spreader {
   /** The client that was asked last is at the end. */
   readonly #clients: Set<Movable> = new Set();
   readonly #asked: WeakSet<Movable> = new WeakSet();
+  #isBehind = false;
   #moves = 0;
   #pauseMs = 0;
   #cancelRound: Cancel | undefined;
@@ -31,6 +33,29 @@ export class Spreader {
 
   get size(): number {
     return this.#clients.size;
+  }
+
+  /** The number of clients that a visitor is told. */
+  get claimed(): number {
+    return this.#isBehind ? clientsWhileBehind : this.size;
+  }
+
+  /** While the node is behind, each call asks further clients to move. */
+  noteLag(isBehind: boolean): void {
+    this.#isBehind = isBehind;
+    if (isBehind)
+      for (const client of this.#next(Math.max(askedCount.max, this.size / 4)))
+        client.suggestMove(clientsWhileBehind);
+  }
+
+  /** The clients whose turn it is to be asked. */
+  #next(count: number): Movable[] {
+    const clients = [...this.#clients].slice(0, count);
+    for (const client of clients) {
+      this.#clients.delete(client);
+      this.#clients.add(client);
+    }
+    return clients;
   }
 
   add(client: Movable): void {
@@ -73,9 +98,7 @@ export class Spreader {
       askedCount.max,
       Math.ceil(size / 4),
     );
-    for (const [earlier, client] of [...this.#clients].slice(0, count).entries()) {
-      this.#clients.delete(client);
-      this.#clients.add(client);
+    for (const [earlier, client] of this.#next(count).entries()) {
       this.#asked.add(client);
       // The move must be a clear gain, even if the earlier clients move too.
       client.suggestMove(Math.floor(0.95 * size) - 2 * earlier);

@@ -9,6 +9,7 @@ import {
 } from "@coterie/host";
 import { ResultNotKeptError, withHead } from "@coterie/state-machine";
 import { atOnce, checkCallbacks } from "@coterie/state-machine/internal";
+import { diskRoomOf } from "@coterie/storage";
 import type { IncomingCall } from "@coterie/transport";
 import type { ConsensusStatus } from "../consensus.ts";
 import type { Members } from "../core/members.ts";
@@ -112,7 +113,8 @@ function serveFollowers<Command, Result, Query, Answer>(
   host: Host,
   { group, isMember = () => true, versions, unreportedVersion }: FollowersSettings,
   feed: Feed<Command, Result, Query, Answer>,
-  log: ReplicatedLog<Command, Result, Query, Answer>,
+  // A stand-in for a log may take queries as commands.
+  log: ReplicatedLog<Command, Result, Query, Answer> & { isQuery?(command: Command): boolean },
   clientHandler: ClientHandler | undefined,
   channels: FollowChannels | undefined,
 ): Followers {
@@ -203,6 +205,12 @@ function serveFollowers<Command, Result, Query, Answer>(
     }
   }
 
+  /** A follower with a full disk forwards no commands, so their sender must try another member. */
+  const demandRoom = (): void => {
+    if (diskRoomOf(host)?.isFull && leader() !== host.id)
+      throw new BusyError("The disk of this member is full.");
+  };
+
   /** The nodes with open commands. They take turns in the log's queue. */
   const senders = new Map<NodeId, { open: number }>();
   const propose = async (
@@ -211,6 +219,7 @@ function serveFollowers<Command, Result, Query, Answer>(
     timeoutMs: number,
     hasSignal = false,
   ): Promise<Result> => {
+    if (!log.isQuery?.(command)) demandRoom();
     const sender = senders.get(call.from) ?? { open: 0 };
     if (sender.open++ === 0) senders.set(call.from, sender);
     // Listening to the signal costs more than most commands, so only a call that may be cancelled does.
@@ -276,6 +285,7 @@ function serveFollowers<Command, Result, Query, Answer>(
       methods.order,
       ({ question = nothing }: AskRequest, call) =>
         answer(call, async (wait) => {
+          demandRoom();
           departure.open++;
           try {
             return await clientHandler.order(question, call.from, wait);

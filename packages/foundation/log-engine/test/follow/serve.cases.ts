@@ -1,4 +1,5 @@
 // What a member answers to nodes without a vote, with a log whose state the test sets.
+import { diskRoomOf } from "@coterie/storage";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import { Members } from "../../src/core/members.ts";
@@ -19,18 +20,13 @@ async function member() {
   const stateMachine = { commands: same, results: same, apply() {}, snapshot: () => [] };
   const log = { status: () => status, barrier: async () => {} };
   const open = async (_, options) => Object.assign(log, { machine: options.stateMachine });
-  const clientHandler = { ask: async () => status.appliedIndex };
-  await openFollowed(
-    { clock, transport: {} },
-    open,
-    { group: "g", stateMachine },
-    () => clientHandler,
-    channels,
-  );
+  const clientHandler = { ask: async () => status.appliedIndex, order: async () => 1 };
+  const host = { id: "b", clock, transport: {}, health: { impair: () => () => {} } };
+  await openFollowed(host, open, { group: "g", stateMachine }, () => clientHandler, channels);
   const call = (name, request) =>
     outcomeOf(handlers[name](request, { from: "f", deadline: clock.now() + 1_000 }));
   const apply = () => log.machine.apply([0], { index: ++status.appliedIndex, time: 0 });
-  return { clock, status, log, call, apply, copy: (offset) => handlers.state(offset, { from: "f" }) };
+  return { host, clock, status, log, call, apply, copy: (offset) => handlers.state(offset, { from: "f" }) };
 }
 
 test("a waiting follower gets all commands of a turn at once, entries without commands after a read, or a heartbeat", async (t) => {
@@ -125,4 +121,21 @@ test("proposals may fill each limit exactly, and free their room however they en
     t.is(calls.map(({ is }) => is).join(), "done,OutcomeUnknownError,AbortError,TimeoutError");
     t.deepEqual([forgotten.splice(0), calls[3].error.mayCommit], [[first + 2, first + 3], true]);
   }
+});
+
+test("a follower with a full disk sends writes to another member, and still serves reads", async (t) => {
+  const { host, clock, status, log, call } = await member();
+  Object.assign(log, { propose: async () => 1, isQuery: (command) => command === "read" });
+  diskRoomOf(host).lack(new Error("no room"));
+  const codes = async () => {
+    const calls = [
+      call("Order", {}),
+      ...["write", "read", undefined].map((command) => call("Forward", { command })),
+    ];
+    await clock.pass(0);
+    return calls.map(({ value }) => value.refusal?.code ?? "done");
+  };
+  t.deepEqual(await codes(), ["COTERIE_BUSY", "COTERIE_BUSY", "done", "done"]);
+  status.leader = host.id;
+  t.deepEqual(await codes(), ["done", "done", "done", "done"]);
 });

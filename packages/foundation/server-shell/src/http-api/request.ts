@@ -16,6 +16,8 @@ export interface ApiRequest {
   /** How long the backend may wait for the cluster. Reading it may throw `Problem`. */
   readonly wait: Wait & { readonly timeoutMs: number };
   readonly disconnected: AbortSignal;
+  /** Ends a wait for news or for a lock. Aborted with `disconnected`, and when the server begins to close. */
+  readonly waitEnded?: AbortSignal | undefined;
   /** The span that the request's jobs and runs continue. */
   readonly trace?: TraceContext | undefined;
 }

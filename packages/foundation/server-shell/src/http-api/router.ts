@@ -3,7 +3,7 @@ import { Problem, timeoutMsOf } from "./problem.ts";
 import { type ApiAnswer, type ApiRequest, json, queryOf, type Routes } from "./request.ts";
 
 /** A request before its route is known. */
-export interface RoutedRequest extends Pick<ApiRequest, "header" | "body" | "trace"> {
+export interface RoutedRequest extends Pick<ApiRequest, "header" | "body" | "trace" | "waitEnded"> {
   readonly method: string;
   readonly query: URLSearchParams;
   /** The URL as it was sent. Unlike `query`, it shows whether the percent escapes are valid. */
@@ -93,7 +93,7 @@ function namesIn(path: string, route: string): string[] | undefined {
 
 /** Calls the handler for a path. Throws `Problem`, and the handler's errors. */
 export async function runRoute(routes: Routes, path: string, request: RoutedRequest): Promise<ApiAnswer> {
-  const { method, header, body, signal, trace } = request;
+  const { method, header, body, signal, trace, waitEnded } = request;
   const route = Object.keys(routes).find((one) => namesIn(path, one));
   if (route === undefined) {
     const known = Object.keys(routes).join(", ");
@@ -112,5 +112,15 @@ export async function runRoute(routes: Routes, path: string, request: RoutedRequ
   const query = queryOf(request.url ?? `?${request.query}`, ["tags"]);
   const wait = { signal, timeoutMs: timeoutMsOf(query) };
   const [name = "", ...moreNames] = namesIn(path, route)!.map(decoded);
-  return handlers[method]!({ name, moreNames, query, header, body, wait, disconnected: signal, trace });
+  return handlers[method]!({
+    name,
+    moreNames,
+    query,
+    header,
+    body,
+    wait,
+    disconnected: signal,
+    waitEnded,
+    trace,
+  });
 }

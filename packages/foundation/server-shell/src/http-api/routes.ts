@@ -112,8 +112,8 @@ function lockRoutes(locks: NonNullable<ApiBackend["locks"]>): Routes {
         const { name, query } = request;
         if (query.holding !== undefined) return json(locks.held.renew(name, query.holding));
         // A client that has disconnected cannot use the lock.
-        const { wait, disconnected } = request;
-        return json(await locks.held.acquire(await locks.open(wait), name, wait.timeoutMs, disconnected));
+        const { wait, disconnected, waitEnded = disconnected } = request;
+        return json(await locks.held.acquire(await locks.open(wait), name, wait.timeoutMs, waitEnded));
       },
       async DELETE({ name, query }) {
         await locks.held.release(name, query.holding);

@@ -2,7 +2,6 @@
 import { pick } from "@coterie/simulation";
 import { declareSchedule } from "../workload/application.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
-import { keepClientsFrom } from "./known-faults.ts";
 import {
   backedUpAt,
   backupCatchesUp,
@@ -33,7 +32,6 @@ export async function moveFolders(deployment: Deployment): Promise<void> {
 /** An object that a restore needs vanishes. The cluster uploads a full copy, although none is due. */
 export async function loseObject(deployment: Deployment): Promise<void> {
   const { bucket, random, uploader } = deployment;
-  using _ = await keepClientsFrom(deployment, uploader);
   for (let i = 0; i < 2; i++) await write(deployment).then(() => backupCatchesUp(deployment));
   const name = pick(random, [...bucket.newestCopy(), ...bucket.names(`${bucket.branch}log/`).slice(-2)]);
   deployment.note("bucket", `loses ${name}`);

@@ -46,8 +46,6 @@ export class Deployment implements Environment {
   clients: readonly NodeId[] = Object.keys(clients);
   /** Machines that stay down even if a fault ends. */
   readonly keptDown: Set<NodeId> = new Set();
-  /** Nodes to which no client connects. */
-  avoided: readonly NodeId[] = [];
   /** The node that has lost data, until it is ready again. Its vote may not count. */
   rebuilding: NodeId | undefined;
   /** All calls, with what their callers were told. */

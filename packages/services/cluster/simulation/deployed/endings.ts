@@ -9,7 +9,6 @@ import { drawCall } from "../workload/calls.ts";
 import { SimulatedBucket } from "./bucket.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { readChunks, takeFile } from "./incidents.ts";
-import { keepClientsFrom } from "./known-faults.ts";
 import { backedUpAt, backupCatchesUp, callsSucceed, copyFollows, nodesHeal, write } from "./progress.ts";
 import { damageCopy, misleadClock, runStaging, throttle } from "./restore-hazards.ts";
 import { type DeployedSettings, backupKey as key, retentionMs, retentionOf } from "./settings.ts";
@@ -121,7 +120,6 @@ export async function restore(
   // The copy before the newest one must not lie before a gap.
   if (how === "damaged copy") await copyFollows(deployment);
   if (how === "wrong clock before") await misleadClock(deployment);
-  using _ = how === "after closing" ? await keepClientsFrom(deployment, deployment.uploader) : undefined;
   deployment.did("restore", id);
   const calls = makeCalls(deployment);
   await deployment.sleep(random.between(500, 1_200));

@@ -3,7 +3,6 @@ import type { NodeId } from "@coterie/host";
 import type { Pair, Plan, Step } from "@coterie/simulation";
 import { recordGroup } from "../../src/peers/groups.ts";
 import type { Deployment } from "./deployment.ts";
-import { nodesHeal, workEnds } from "./progress.ts";
 
 export function withoutKnownFaults<Call extends { readonly op: string }>(plan: Plan<Call>): Plan<Call> {
   if (plan.settings!.meetsKnownFaults) return plan;
@@ -27,25 +26,9 @@ export function isHalfGrown(deployment: Deployment): boolean {
   });
 }
 
-/** With shards, a node that closes or is removed fails the open writes of its clients. So they start again without it. */
-export async function keepClientsFrom(deployment: Deployment, id: NodeId): Promise<Disposable | undefined> {
-  const { nodes, settings } = deployment;
-  if (settings.shards === 1 || nodes.length === 1 || !nodes.includes(id)) return undefined;
-  deployment.did("avoid a known fault", id);
-  await workEnds(deployment, id);
-  deployment.avoided = [id];
-  await Promise.all(["web", "worker"].map((client) => deployment.restart(client, "close", 0)));
-  await nodesHeal(deployment);
-  return { [Symbol.dispose]: () => void Object.assign(deployment, { avoided: [] }) };
-}
-
 /** For a minority whose faults last. */
 export function avoidKnownFaults(deployment: Deployment, minority: readonly NodeId[]): void {
   const { world, nodes } = deployment;
-  if (minority.length === 0) return;
-  // A client stays with a node that is merely slow.
-  deployment.avoided = minority;
-  for (const id of ["web", "worker"]) world.on(id, ({ cutConnections }) => cutConnections?.());
   const isVerySlow = (pair: Pair): boolean => {
     const { factor, model } = world.network.conditionOf(pair)!;
     const isNarrow = model.bytesPerMs > 0 && model.bytesPerMs < 100;

@@ -206,7 +206,6 @@ export class Life {
   async #healAll(): Promise<void> {
     const deployment = this.#deployment;
     deployment.keptDown.clear();
-    deployment.avoided = [];
     this.#heal(deployment.world.ids);
     this.#setClocks();
     await Promise.all(this.#steps);

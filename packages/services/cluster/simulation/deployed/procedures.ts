@@ -3,7 +3,6 @@ import { pick } from "@coterie/simulation";
 import { denyDeletes, loseObject, mergeSegments, moveFolders, stayIdle } from "./backup-procedures.ts";
 import { type Deployment, Violation } from "./deployment.ts";
 import { addNodes, loseData } from "./incidents.ts";
-import { keepClientsFrom } from "./known-faults.ts";
 import { callsSucceed, nodesHeal, outage, restartCleanly } from "./progress.ts";
 import { type DeployedSettings, quotaBytes, spares } from "./settings.ts";
 import { crowdDisk, finishRuns, overwrite, workOffBacklog } from "./space-procedures.ts";
@@ -22,7 +21,6 @@ const filling =
 
 async function restartInTurn(deployment: Deployment): Promise<void> {
   for (const id of [...deployment.nodes.slice(0, 3), "worker"]) {
-    using _ = await keepClientsFrom(deployment, id);
     const restart = deployment.sleep(400).then(() => restartCleanly(deployment, id, 200));
     await Promise.all([callsSucceed(deployment), restart]);
     await nodesHeal(deployment);
@@ -36,7 +34,6 @@ async function replaceNode(deployment: Deployment): Promise<void> {
   await Promise.all([callsSucceed(deployment), nodesHeal(deployment)]);
   if (isAlone) return;
   const how = pick(random, ["leave", "remove", "remove a lost node"]);
-  using _ = how === "remove a lost node" ? undefined : await keepClientsFrom(deployment, old);
   deployment.did(how, old);
   deployment.nodes = deployment.nodes.filter((id) => id !== old);
   const remove = async (): Promise<void> => {

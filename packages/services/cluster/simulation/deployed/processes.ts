@@ -45,7 +45,6 @@ export interface Environment {
   readonly windows: Windows;
   readonly nodes: readonly NodeId[];
   readonly newestLeader: Leader | undefined;
-  readonly avoided: readonly NodeId[];
   readonly isCalm: boolean;
   readonly hasSchedule: boolean;
   readonly staging: NodeId | undefined;
@@ -103,12 +102,11 @@ export async function startClient(process: Process, environment: Environment): P
   const { host } = process;
   const dialer = simulatedDialer(host);
   const write = (_: unknown, text: string): void => environment.note(host.id, text);
-  const gateways = (): NodeId[] => environment.nodes.filter((id) => !environment.avoided.includes(id));
   let links = 0;
   process.cutConnections = dialer.cut;
   process.connect = async (token) => {
     const random = host.random.fork(`link ${links++}`);
-    const link = environment.cleanup.use(linkTo(gateways, token, { host, dialer, random }));
+    const link = environment.cleanup.use(linkTo(() => environment.nodes, token, { host, dialer, random }));
     return { link, client: await openClient(link, { logger: { info: write, warn: write, error: write } }) };
   };
   process.cluster = (await process.connect(clients[host.id as keyof typeof clients].token)).client;

@@ -4,7 +4,6 @@ import { resultOf } from "@coterie/objects/workflows";
 import { pick } from "@coterie/simulation";
 import { defineWorkflow } from "../../src/index.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
-import { keepClientsFrom } from "./known-faults.ts";
 import { backupCatchesUp, callsSucceed, nodesHeal, restartCleanly } from "./progress.ts";
 import { quotaBytes, smallDiskBytes } from "./settings.ts";
 import { isRefusal } from "./windows.ts";
@@ -114,7 +113,6 @@ export async function workOffBacklog(deployment: Deployment): Promise<void> {
     mailed.size === orders ? undefined : `${mailed.size} of ${orders} jobs in full queues have ended`,
   );
   deployment.did("empty full queues");
-  using _ = await keepClientsFrom(deployment, id);
   await restartCleanly(deployment, id, 0);
 }
 

@@ -20,6 +20,28 @@ export const drillBugs: readonly PlantedBug[] = [
     suite: "drills-shards",
   },
   {
+    name: "close-without-handover",
+    what: "A leader closes without handing over, so its group must elect another one.",
+    file: new URL("../../../../protocols/raft/src/node/member.ts", import.meta.url),
+    find: "this.#log.close(() => this.#stepAside())",
+    replace: "this.#log.close(async () => {})",
+    withinSeeds: 40,
+    suite: "drills",
+  },
+  {
+    name: "locks-end-with-connection",
+    what: "A client's locks end when it changes its node.",
+    file: new URL("../../../coordination/src/remote/client-log.ts", import.meta.url),
+    find: "const result = await this.#log.propose(command, { ...wait, isBackground: true });",
+    replace: `const connections = this.#link.metrics().connections_total;
+      if (command.type === "open") this.openedOn = connections;
+      if (command.type === "keep-alive" && this.openedOn !== connections)
+        await this.#log.propose({ type: "close", session: command.session }, wait);
+      const result = await this.#log.propose(command, { ...wait, isBackground: true });`,
+    withinSeeds: 40,
+    suite: "drills",
+  },
+  {
     name: "effect-doubled-beside-stopped-follower",
     what: "A healthy worker runs an effect twice with one key, while a killed follower is down.",
     file: new URL("./script.ts", import.meta.url),

@@ -1,5 +1,5 @@
 // The programs of a drill. Unlike those of `deployed`, they keep the default times and sizes.
-import type { SimulatedDialer } from "@coterie/client-protocol/internal/testing";
+import { simulatedDialer } from "@coterie/client-protocol/internal/testing";
 import { createMembership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
 import { simulatedAddress } from "@coterie/simulation";
@@ -13,11 +13,12 @@ import { linkTo, serveClients } from "../deployed/connections.ts";
 import type { Application } from "../workload/application.ts";
 
 export interface Process {
+  readonly host: Host;
   readonly cluster: ClusterHandle;
   readonly application: Application;
 }
 
-const token = "9f2c41d7e08b6a35c7d1";
+export const token = "9f2c41d7e08b6a35c7d1";
 
 /** Puts a node together as `openNode` does. */
 export async function startNode(
@@ -52,7 +53,6 @@ export async function startNode(
 
 export function startClient(
   host: Host,
-  dialer: SimulatedDialer,
   nodes: () => readonly NodeId[],
   cleanup: DisposableStack,
   log: (text: string) => void,
@@ -60,7 +60,7 @@ export function startClient(
   const write = (_: unknown, text: string): void => log(text);
   const link = linkTo(nodes, token, {
     host,
-    dialer,
+    dialer: simulatedDialer(host),
     random: host.random.fork("link"),
   });
   return openClient(cleanup.use(link), { logger: { info: write, warn: write, error: write } });

@@ -1,4 +1,3 @@
-import { type SimulatedDialer, simulatedDialer } from "@coterie/client-protocol/internal/testing";
 import type { Host, NodeId, Random } from "@coterie/host";
 import {
   type Operation,
@@ -8,12 +7,14 @@ import {
   type Stage,
   type WorldOptions,
 } from "@coterie/simulation";
-import type { Cost, Fault } from "@coterie/test-support/drills/costs";
+import { type Cost, type Fault, isPlanned } from "@coterie/test-support/drills/costs";
 import { journalFor, on, play, runDrill, sleep, until } from "@coterie/test-support/drills/drill";
 import * as library from "../../src/index.ts";
 import { type Effect, openApplication } from "../workload/application.ts";
 import { audit, auditNumbers, outcomeOf, unfinished } from "../workload/audit.ts";
 import { type Call, callKinds } from "../workload/calls.ts";
+import { hasRoute, performOverHttp, Refusal } from "./http.ts";
+import { LongWork } from "./long-work.ts";
 import { type Process, startClient, startNode } from "./processes.ts";
 
 export const places = ["leader", "follower", "client's node"] as const;
@@ -44,23 +45,27 @@ export class DrillScript implements Script<Process, Call> {
   };
   readonly #settings: Settings;
   readonly #cost: Cost;
+  /** The longest wait for work other than a lock that the victim keeps. */
+  readonly #workMs: number;
   readonly #cleanup: DisposableStack = new DisposableStack();
   /** The attempts of each effect that have not failed, and its key. */
   readonly #effects: Map<string, { readonly key: string; readonly hosts: Host[] }> = new Map();
   #stage!: Stage<Process>;
   #random!: Random;
   #nodes: readonly NodeId[] = [];
-  #dialer!: SimulatedDialer;
-  /** The node that the client must not use. */
-  #avoided: NodeId | undefined;
   #faultAt = 0;
   #victim: Host | undefined;
+  /** Whether HTTP callers use the victim. They do so until it has closed or was removed. */
+  #isVictimListening: boolean;
   /** The callers for which the victim is only a follower. */
   #bystanders: readonly NodeId[] = [];
 
   constructor(plan: Plan, costs: Readonly<Record<Fault, Cost>>) {
     this.#settings = plan.settings as Settings;
-    this.#cost = costs[this.#settings.fault];
+    const { fault } = this.#settings;
+    this.#cost = costs[fault];
+    this.#workMs = costs[fault === "removal" ? "clean restart" : fault].workMs;
+    this.#isVictimListening = isPlanned(fault);
   }
 
   async run(stage: Stage<Process>): Promise<void> {
@@ -75,10 +80,8 @@ export class DrillScript implements Script<Process, Call> {
     const log = (text: string): void => this.#note(`${host.id}: ${text}`);
     const { fault, shards } = this.#settings;
     host.health!.watch(log);
-    if (host.id === client) this.#dialer = simulatedDialer(host);
-    const gateways = (): NodeId[] => this.#nodes.filter((id) => id !== this.#avoided);
     const cluster = await (host.id === client
-      ? startClient(host, this.#dialer, gateways, this.#cleanup, log)
+      ? startClient(host, () => this.#nodes, this.#cleanup, log)
       : startNode(
           host,
           this.#nodes,
@@ -91,7 +94,7 @@ export class DrillScript implements Script<Process, Call> {
       hasDefaultAttempts: true,
       track: (effect, act) => this.#track(host, effect, act),
     });
-    return { cluster, application };
+    return { host, cluster, application };
   }
 
   async #drill(): Promise<void> {
@@ -104,27 +107,49 @@ export class DrillScript implements Script<Process, Call> {
     if (shards && !meetsKnownFaults) await sleep(world, 15_000);
     await until(world, "a healthy cluster", () => this.#isHealthy());
     const victim = this.#chooseVictim();
-    await this.#avoidKnownFault(victim);
     const others = world.ids.filter((id) => id !== victim);
+    const longWork = new LongWork({
+      world,
+      fault,
+      cost: this.#cost,
+      victim: this.#victim!,
+      faultAt: () => this.#faultAt,
+      track: this.#track.bind(this),
+      violate: this.#violate.bind(this),
+    });
+    await longWork.start();
+    const led = this.#groupsLedBy(victim);
+    const stopListening = (): void => {
+      this.#isVictimListening = false;
+    };
     await runDrill(world, {
       fault,
       victim,
-      pauseMs: this.#cost.workMs,
+      pauseMs: this.#workMs,
+      busyUntil: longWork.busyUntil,
+      withoutSuccessor: () => {
+        const taken = this.#survivors.flatMap((id) => this.#groupsLedBy(id));
+        return led.filter((group) => !taken.includes(group));
+      },
       call: async (isBeforeFault) => {
         if (isBeforeFault) this.#faultAt = world.now;
+        const op = this.#random.float() < 0.5 ? "set" : pick(this.#random, callKinds);
+        if (hasRoute(op) && this.#random.float() < 0.4) return this.#call(this.#chooseServer(), op, true);
         const id = pick(this.#random, isBeforeFault ? world.ids : others);
-        const call = this.#call(id, this.#random.float() < 0.5 ? "set" : pick(this.#random, callKinds));
+        const call = this.#call(id, op, false);
         // The victim's calls may never end. Only the audit judges them.
         if (id !== victim) await call;
       },
-      close: ({ cluster }) => cluster.close(),
+      close: ({ cluster }) => cluster.close().then(stopListening),
       // Every node has the queues, but not every shard.
       write: (value) =>
         on(world, others[0]!, async ({ cluster }) =>
           (await (await cluster.queues()).open("filler")).put(value),
         ),
-      remove: () => on(world, pick(this.#random, world.ids), ({ cluster }) => cluster.remove(victim)),
+      remove: () =>
+        on(world, pick(this.#random, world.ids), ({ cluster }) => cluster.remove(victim).then(stopListening)),
     });
+    await longWork.finish();
     if (fault === "removal") this.#nodes = this.#nodes.filter((id) => id !== victim);
     await until(world, "the cluster to heal", () => this.#isHealthy());
     await this.#audit(fault === "removal" ? client : victim);
@@ -138,6 +163,21 @@ export class DrillScript implements Script<Process, Call> {
         ({ leader, isChanging }) => leader && !isChanging,
       );
     return [...this.#nodes, client].every((id) => world.node(id)) && this.#nodes.every(isWell);
+  }
+
+  #groupsLedBy(id: NodeId): string[] {
+    const { groups } = this.#stage.world.node(id)!.cluster.status();
+    return Object.keys(groups).filter((name) => groups[name]!.leader === id);
+  }
+
+  /** Only a planned fault spares the HTTP requests that reach the victim, directly or through the client. */
+  #chooseServer(): NodeId {
+    if (this.#isVictimListening && this.#random.float() < 0.5) return this.#victim!.id;
+    return pick(this.#random, [...this.#survivors, ...(isPlanned(this.#settings.fault) ? [client] : [])]);
+  }
+
+  get #survivors(): NodeId[] {
+    return this.#nodes.filter((id) => id !== this.#victim!.id);
   }
 
   #chooseVictim(): NodeId {
@@ -155,7 +195,7 @@ export class DrillScript implements Script<Process, Call> {
     this.#victim = world.host(victim);
     // With shards, any call may pass through the victim.
     if (followers.includes(victim) && shards === undefined)
-      this.#bystanders = gateways.includes(victim) ? this.#nodes : world.ids;
+      this.#bystanders = [...this.#survivors, ...(gateways.includes(victim) ? [] : [client])];
     this.#stage.count(`${fault} of a ${place}`);
     this.#note(
       `The victim is ${victim}. The leaders are ${[...new Set(leaders)]}. The client uses ${gateways}.`,
@@ -163,19 +203,17 @@ export class DrillScript implements Script<Process, Call> {
     return victim;
   }
 
-  /** A known issue: with shards, a node that closes fails the open writes of its clients. */
-  async #avoidKnownFault(victim: NodeId): Promise<void> {
-    const { world } = this.#stage;
-    const { fault, shards, meetsKnownFaults } = this.#settings;
-    if (meetsKnownFaults || shards === undefined || !["clean restart", "removal"].includes(fault)) return;
-    if (!world.node(victim)!.cluster.metrics().gateway_clients) return;
-    this.#avoided = victim;
-    this.#stage.count("avoid a known fault");
-    await on(world, client, () => this.#dialer.cut());
-    await on(world, client, ({ application }) => application.finished());
+  async #request(id: NodeId, input: Call): Promise<unknown> {
+    try {
+      return await on(this.#stage.world, id, ({ cluster }) => performOverHttp(cluster, input));
+    } catch (error) {
+      if (!(error instanceof Refusal) || this.#survivors.includes(id)) throw error;
+      this.#note(`${id} refuses ${input.op} ${input.id}: ${error.message}`);
+      return this.#request(pick(this.#random, this.#survivors), input);
+    }
   }
 
-  async #call(id: NodeId, op: Call["op"]): Promise<void> {
+  async #call(id: NodeId, op: Call["op"], isHttp: boolean): Promise<void> {
     const { world } = this.#stage;
     const input: Call = { op, id: this.history.length + 1 };
     const call: Operation<Call> = {
@@ -184,11 +222,13 @@ export class DrillScript implements Script<Process, Call> {
       invokedAt: world.now,
       outcome: "unknown",
     };
-    const text = `${op} ${input.id} at ${id}, begun at ${Math.round(world.now)} ms`;
-    const isJudged = id !== this.#victim!.id;
+    const text = `${op} ${input.id} at ${id}${isHttp ? " over HTTP" : ""}, begun at ${Math.round(world.now)} ms`;
+    const isJudged = isHttp || id !== this.#victim!.id;
     this.history.push(call);
     try {
-      const output = await on(world, id, ({ application }) => application.perform(input, {}));
+      const output = await (isHttp
+        ? this.#request(id, input)
+        : on(world, id, ({ application }) => application.perform(input, {})));
       Object.assign(call, { outcome: "ok", output, completedAt: world.now });
     } catch (error) {
       Object.assign(call, { outcome: outcomeOf(input, error), completedAt: world.now });
@@ -203,8 +243,8 @@ export class DrillScript implements Script<Process, Call> {
   }
 
   #pauseMs(id: NodeId, op: Call["op"], begunAt: number): number {
-    const { workMs, followerMs, leaderMs } = this.#cost;
-    if (waitsForWork.includes(op)) return workMs;
+    const { followerMs, leaderMs } = this.#cost;
+    if (waitsForWork.includes(op)) return this.#workMs;
     const ms = this.#bystanders.includes(id) ? followerMs : leaderMs;
     const longestMs = this.#mayBeLost(op, begunAt) ? forwardedMs : ms;
     // The workload polls its watch at doubling intervals.
@@ -227,7 +267,7 @@ export class DrillScript implements Script<Process, Call> {
     return isUnknown && this.#mayBeLost(op, begunAt);
   }
 
-  async #track<Value>(host: Host, { name, key }: Effect, act: () => Promise<Value>): Promise<Value> {
+  async #track<Value>(host: Host, { name, key, signal }: Effect, act: () => Promise<Value>): Promise<Value> {
     const effect = this.#effects.get(name) ?? { key, hosts: [] };
     const { hosts } = effect;
     const begunAt = this.#stage.world.now;
@@ -242,6 +282,8 @@ export class DrillScript implements Script<Process, Call> {
       this.#note(`${name} has failed on ${host.id}: ${error}`);
       if (this.#mayFail(host.id, "put", begunAt, error as Error)) hosts.pop();
       throw error;
+    } finally {
+      if (signal.aborted) this.#violate("aborted work", `${name} on ${host.id}: ${signal.reason}`);
     }
   }
 

@@ -35,6 +35,7 @@ import {
 } from "../handle.ts";
 import { forwardingHandler } from "../http/forward.ts";
 import type { HttpHandler } from "../http/handler.ts";
+import { OpenRequests } from "../http/open-requests.ts";
 import { type UpgradeHandler, upgradeHandler } from "../http/upgrade-handler.ts";
 import { type Inspector, remoteInspector } from "../inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
@@ -65,6 +66,7 @@ export class ClusterClient implements ClusterHandle {
   readonly #objects: ClusterObjects;
   readonly #view: NodeView;
   readonly #local: LocalNode | undefined;
+  readonly #requests: OpenRequests = new OpenRequests();
   #tasks: TasksHandle | undefined;
   #backups = 0;
   #closed: Promise<void> | undefined;
@@ -82,7 +84,7 @@ export class ClusterClient implements ClusterHandle {
     this.#view = view;
     this.#local = local;
     this.host = host;
-    const forward = forwardingHandler(link, local?.hasTokens);
+    const forward = forwardingHandler(link, this.#requests, local?.hasTokens);
     this.handle = (request, response) =>
       local?.hasTokens && request.headers.authorization === undefined
         ? forward(request, response)
@@ -298,6 +300,7 @@ export class ClusterClient implements ClusterHandle {
         tasks: this.#tasks,
         objects: this.#objects,
         opened: this.#opened,
+        answerCalls: (timeoutMs) => this.#requests.drain(this.host.clock, timeoutMs),
         drain: (wait) => Promise.all(services.map(([{ drain }, service]) => drain?.(service, wait))),
         dispose: () => Promise.all(services.map(([, service]) => service[Symbol.asyncDispose]())),
       });

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { AccessDeniedError, type Carrier, frameBytesMax } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Carrier, drainMs, frameBytesMax } from "@coterie/client-protocol/internal";
 import {
   type Access,
   type Call,
@@ -29,6 +29,7 @@ import { requestMemoryBytes } from "../heap.ts";
 import type { HttpApi } from "../http/api.ts";
 import { credentialOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
+import { OpenRequests } from "../http/open-requests.ts";
 import type { ClientView, Inspector } from "../inspector.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import { problemsOf } from "../problems/problem-watch.ts";
@@ -38,6 +39,7 @@ import { localAccess, type TokenKeeper } from "../tokens/token-keeper.ts";
 import { tokenCall, tokenMethods } from "../tokens/token-methods.ts";
 import { type Tokens, tokensThrough } from "../tokens/tokens.ts";
 import { inspectorMethods } from "./inspector-methods.ts";
+import type { LagWatch } from "./lag-watch.ts";
 import { type LocalWork, operatorMethods } from "./operator-methods.ts";
 
 export interface GatewayParts {
@@ -48,6 +50,7 @@ export interface GatewayParts {
   readonly catchUp: (wait: Wait) => Promise<unknown>;
   /** Like `cluster.ready`, but also while a shared node lets its own jobs end. */
   readonly ready: ClusterHandle["ready"];
+  readonly lag: LagWatch;
   readonly tokens: TokenKeeper;
   readonly readers: ReaderTokens;
   readonly inspector: () => Inspector;
@@ -74,7 +77,10 @@ const importsNeedPool = /^(2[23]|24\.(1?\d|20))\./.test(process.versions.node);
 export class NodeGateway implements Disposable {
   /** The tokens, as the node's own program manages them. */
   readonly tokens: Tokens;
-  readonly handle: HttpHandler = httpHandler(async (...request) => (await this.http()).serve(...request));
+  readonly handle: HttpHandler = httpHandler((...request) =>
+    this.#requests.add(this.http().then((api) => api.serve(...request, this.#requests.closing))),
+  );
+  readonly #requests: OpenRequests = new OpenRequests();
   readonly #parts: GatewayParts;
   readonly #sharers: (() => void)[] = [];
   readonly #ignoreEvents: readonly (Cancel | undefined)[];
@@ -149,6 +155,7 @@ export class NodeGateway implements Disposable {
   /** Serves a client that may use this node's folder. */
   acceptLocal(carrier: Carrier): void {
     this.#serve(carrier, localAccess, "");
+    if (this.#requests.closing.aborted) this.gateway.dismiss(this.#refuse(), (one) => one === carrier);
   }
 
   /** Has the clients on this machine finish their work, because the node leaves. Throws `TimeoutError`. */
@@ -216,7 +223,7 @@ export class NodeGateway implements Disposable {
   acceptRemote(carrier: Carrier, access: Access, address: string): () => void {
     this.#remote.add(carrier);
     this.#serve(carrier, access, address);
-    if (this.#refusal) this.refuseRemote();
+    if (this.#refusal) this.gateway.dismiss(this.#refusal, (one) => one === carrier);
     else this.#checkLater();
     const endUse = this.#parts.tokens.noteConnection(access);
     return () => {
@@ -262,9 +269,28 @@ export class NodeGateway implements Disposable {
   }
 
   /** Sends the clients that may find another node there, because this node closes. */
-  refuseRemote(): void {
+  refuseRemote(timeoutMs: number): void {
+    const reason = this.#refuse();
+    if (this.#gateway) void Gateway.drain(this.#gateway, reason, timeoutMs, (one) => this.#remote.has(one));
+  }
+
+  get isIdle(): boolean {
+    return this.#requests.size === 0 && !this.#gateway?.size;
+  }
+
+  /** Takes no more calls, also from this machine or over HTTP, and answers the open ones. */
+  async drain(timeoutMs: number): Promise<void> {
+    const { clock, failed } = this.#parts.cluster.host;
+    if (failed.aborted) return;
+    await Promise.all([
+      this.#requests.drain(clock, timeoutMs),
+      this.#gateway && Gateway.drain(this.#gateway, this.#refuse(), timeoutMs),
+    ]);
+  }
+
+  #refuse(): Error {
     this.#refusal ??= new StoppedError(`Node ${this.#parts.cluster.host.id} is stopping.`);
-    this.#gateway?.dismiss(this.#refusal, (carrier) => this.#remote.has(carrier));
+    return this.#refusal;
   }
 
   /** Sends the clients of a removed node to other nodes. The regular check would take seconds to do so. */
@@ -303,7 +329,9 @@ export class NodeGateway implements Disposable {
     const { gateway } = this;
     const calls = this.#isRemoved ? [...this.#removals] : [];
     const spared = new Set(calls.map(({ caller }) => gateway.connections.get(caller)));
-    gateway.dismiss(trouble, (carrier) => this.#remote.has(carrier) && !spared.has(carrier));
+    const isMeant = (carrier: Carrier): boolean => this.#remote.has(carrier) && !spared.has(carrier);
+    if (this.#isRemoved) void Gateway.drain(gateway, trouble, drainMs, isMeant);
+    else gateway.dismiss(trouble, isMeant);
   }
 
   /** Whether another node can serve this node's clients. */
@@ -332,7 +360,8 @@ export class NodeGateway implements Disposable {
 
   /** A node that is cut off from the others, or whose disk hangs, still answers pings. So its clients would stay. */
   #checkLater(): void {
-    if (this.#remote.size > 0 || this.#finding) this.#checkIn(this.#finding ? 100 : checkEveryMs);
+    if (this.#remote.size > 0 || this.#finding || this.#parts.lag.isBehind)
+      this.#checkIn(this.#finding ? 100 : checkEveryMs);
   }
 
   #checkIn(ms: number): void {
@@ -342,10 +371,18 @@ export class NodeGateway implements Disposable {
       this.#isChecking = true;
       this.#finding = await this.#examine();
       this.#isChecking = false;
+      if (!this.#finding) void this.#checkLag();
       this.#dismissIfTroubled();
       this.#cancelCheck = undefined;
       this.#checkLater();
     });
+  }
+
+  /** A node that is only behind still serves the clients that find no other. */
+  async #checkLag(): Promise<void> {
+    const { lag } = this.#parts;
+    await lag.check(this.gateway.closed);
+    Gateway.noteLag(this.gateway, lag.isBehind);
   }
 
   /** The leases of the clients would not last until the next regular check. */
@@ -382,6 +419,7 @@ export class NodeGateway implements Disposable {
 
   [Symbol.dispose](): void {
     this.#isStopped = true;
+    this.#requests.refuse();
     for (const ignore of this.#ignoreEvents) ignore?.();
     for (const onStopping of this.#sharers.splice(0)) onStopping();
     this.#cancelCheck?.();

@@ -134,8 +134,13 @@ export class HttpApi {
     };
   }
 
-  serve(request: IncomingMessage, response: ServerResponse, target: string): Promise<void> {
-    return exchange(request, response, target, (call) => this.#answer(call));
+  serve(
+    request: IncomingMessage,
+    response: ServerResponse,
+    target: string,
+    closing: AbortSignal,
+  ): Promise<void> {
+    return exchange(request, response, target, closing, (call) => this.#answer(call));
   }
 
   /** Throws `Problem`, and `AccessDeniedError` if the token is invalid. */
@@ -171,14 +176,33 @@ export class HttpApi {
     const { routes, budget } = this.#callers.get(access)!;
     // `AbortSignal.any` would leave a trace of each request in the signals that last.
     const ending = new AbortController();
+    const waiting = new AbortController();
+    /** Whether the route may have proposed something. A route reads its body first. */
+    let hasBegun = false;
+    let refuseBody: ((reason: unknown) => void) | undefined;
+    const end = (reason: unknown): void => {
+      ending.abort(reason);
+      waiting.abort(reason);
+      refuseBody?.(reason);
+    };
     // An aborted call throws the signal's reason, even if its command is in the log already.
     const stopped = (): Error =>
-      new StoppedError(errorText(closed.reason), { mayCommit: call.method !== "GET" });
+      new StoppedError(errorText(closed.reason), { mayCommit: hasBegun && call.method !== "GET" });
     const listeners = [call.signal, closed, access.ended]
       .filter((signal) => signal !== undefined)
-      .map((signal) =>
-        addAbortListener(signal, () => ending.abort(signal === closed ? stopped() : signal.reason)),
-      );
+      .map((signal) => addAbortListener(signal, () => end(signal === closed ? stopped() : signal.reason)));
+    const { closing } = call;
+    if (closing) listeners.push(addAbortListener(closing, () => waiting.abort(closing.reason)));
+    const readBody = async (): Promise<Uint8Array> => {
+      hasBegun = false;
+      const bytes = await new Promise<Uint8Array>((resolve, reject) => {
+        refuseBody = reject;
+        call.body().then(resolve, reject);
+      });
+      ending.signal.throwIfAborted();
+      hasBegun = true;
+      return bytes;
+    };
     const header = (name: string): string | undefined => call.headers[name as keyof HttpHead["headers"]];
     const request = {
       method: call.method,
@@ -187,12 +211,17 @@ export class HttpApi {
       header,
       trace: call.trace,
       signal: ending.signal,
+      waitEnded: waiting.signal,
     };
     counts.calls++;
     try {
       const answering = budget.spend(
-        { ...call, signal: ending.signal },
-        ({ body }) => withoutContext(() => runRoute(routes, path, { ...request, body })),
+        { ...call, body: readBody, signal: ending.signal },
+        ({ body }) => {
+          closed.throwIfAborted();
+          hasBegun = true;
+          return withoutContext(() => runRoute(routes, path, { ...request, body }));
+        },
         call.method === "GET" ? readBytesOf(path, request.query) : 0,
       );
       const answer = await answerSafely(call.method, answering);
@@ -206,18 +235,24 @@ export class HttpApi {
 
   /** For the clients that pass on the requests of their own servers. */
   get methods(): Methods {
-    const run: Method["run"] = (sent, { signal }) => {
+    const run: Method["run"] = (sent, { signal, caller }) => {
       const { body, ...head } = fieldsOf<HttpHead & { body: Uint8Array }>(
         "The request",
         sent,
         forwardedFields,
       );
       const answering = this.#downloads.serve(head, () =>
-        this.#answer({ ...head, bodyBytes: body.length, body: async () => body, signal }),
+        this.#answer({
+          ...head,
+          bodyBytes: body.length,
+          body: async () => body,
+          signal,
+          closing: caller.draining,
+        }),
       );
       return answerSafely(head.method, answering.catch(unauthorized));
     };
-    return { request: { isPoll: true, run } };
+    return { request: { isPoll: true, isDrained: true, run } };
   }
 }
 

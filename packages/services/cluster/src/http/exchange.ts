@@ -38,6 +38,8 @@ export interface HttpCall extends HttpHead {
   readonly bodyBytes: number;
   readonly body: () => Promise<Uint8Array>;
   readonly signal: AbortSignal;
+  /** Aborted when the request should wait for no more news. */
+  readonly closing?: AbortSignal | undefined;
 }
 
 export type HttpService = (call: HttpCall) => Promise<ApiAnswer>;
@@ -156,13 +158,23 @@ export async function exchange(
   request: IncomingMessage,
   response: ServerResponse,
   target: string,
+  closing: AbortSignal,
   service: HttpService,
 ): Promise<void> {
   if (response.destroyed) return;
   const disconnected = new AbortController();
   response.once("close", () => response.writableEnded || disconnected.abort());
-  const answering = answer(request, target, disconnected.signal, service).catch(unauthorized);
+  const unlessLate: HttpService = async (call) => {
+    if (!closing.aborted) return service({ ...call, closing });
+    // The last part of a stream must leave before its connection is cut.
+    if (response.headersSent) await sleep(0);
+    throw closing.reason;
+  };
+  const answering = answer(request, target, disconnected.signal, unlessLate).catch(unauthorized);
   const answered = await answerSafely(request.method ?? "GET", answering);
   // The server's own time limit may have answered.
-  if (!response.headersSent) await sendAnswer(request, response, answered);
+  if (response.headersSent) return;
+  // The caller's next request could meet the end of this connection, and would have an unknown outcome.
+  if (closing.aborted && request.httpVersionMajor === 1) response.setHeader("connection", "close");
+  await sendAnswer(request, response, answered);
 }

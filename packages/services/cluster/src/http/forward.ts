@@ -1,17 +1,20 @@
+import { addAbortListener } from "node:events";
 import { AccessDeniedError, type Link, RequestMemory } from "@coterie/client-protocol/internal";
 import { errorText } from "@coterie/host";
 import { type ApiAnswer, Problem } from "@coterie/server-shell/internal/http";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
-import { descriptionPath, exchange, type HttpService } from "./exchange.ts";
+import { descriptionPath, exchange, type HttpCall, type HttpService } from "./exchange.ts";
 import { type HttpHandler, httpHandler } from "./handler.ts";
+import type { OpenRequests } from "./open-requests.ts";
 
 /** Longer than the longest `timeoutMs` and `waitMs` together. */
 const forwardMs = 150_000;
 const reconnectMs = 10_000;
+const repeatable = /^\/(jobs|workflows)\//;
 
 /** Lets a client's node answer. The node checks each request's own token, so the client's token adds no rights. */
-export function forwardingHandler(link: Link, needsToken = false): HttpHandler {
+export function forwardingHandler(link: Link, requests: OpenRequests, needsToken = false): HttpHandler {
   const forward = forwardTo(link);
   const service: HttpService = async (call) => {
     if (needsToken && call.hash === undefined && call.target.split("?")[0] !== descriptionPath)
@@ -20,7 +23,9 @@ export function forwardingHandler(link: Link, needsToken = false): HttpHandler {
       );
     return forward(call);
   };
-  return httpHandler((request, response, target) => exchange(request, response, target, service));
+  return httpHandler((request, response, target) =>
+    requests.add(exchange(request, response, target, requests.closing, service)),
+  );
 }
 
 function forwardTo(link: Link): HttpService {
@@ -28,10 +33,10 @@ function forwardTo(link: Link): HttpService {
   const budget = new HttpBudget(link.clock, { callsPerSecond: Infinity, bytesPerSecond: Infinity }, memory);
   let count = 0;
   return (call) =>
-    budget.spend(call, async ({ body, bodyBytes: _, signal, ...head }) => {
+    budget.spend(call, async ({ body, bodyBytes: _, signal, closing: _closing, ...head }) => {
       const isChange = head.method !== "GET";
       // With a key, the link may send the request again after a failover.
-      const takesKey = /^\/(jobs|workflows)\//.test(head.target);
+      const takesKey = repeatable.test(head.target);
       const hasId = new URLSearchParams(head.target.replace(/^[^?]*/, "")).has("id");
       const key =
         head.headers["idempotency-key"] ??
@@ -41,9 +46,11 @@ function forwardTo(link: Link): HttpService {
       await link.call("ping", null, { signal, timeoutMs: reconnectMs }).catch((error: unknown) => {
         throw new Problem(503, "STORE_UNAVAILABLE", errorText(error), { mayHaveHappened: false });
       });
-      const options = { signal, timeoutMs: forwardMs, isPoll: true, isChange, isOnce: isChange && !takesKey };
+      const options = { timeoutMs: forwardMs, isPoll: true, isChange, isOnce: isChange && !takesKey };
       const connections = link.metrics().connections_total;
-      const answer = await link.call<ApiAnswer>("http.request", sent, options);
+      const answer = await untilClosing(call, (target, signal) =>
+        link.call<ApiAnswer>("http.request", { ...sent, target }, { ...options, signal }),
+      );
       // A node that refuses a repeated request does not know what the first one has done.
       const isRefused = answer.status === 429 || answer.status === 503;
       if (!isChange || !isRefused || link.metrics().connections_total === connections) return answer;
@@ -51,4 +58,33 @@ function forwardTo(link: Link): HttpService {
         "The connection to a node has ended before its answer, and the next node could not serve the request.";
       throw new Problem(503, "STORE_UNAVAILABLE", message, { mayHaveHappened: true });
     });
+}
+
+/** Ends a request's wait when this client closes. A request with `waitMs` is sent again without it, to get the current status. */
+async function untilClosing(
+  { method, target, signal, closing }: HttpCall,
+  send: (target: string, signal: AbortSignal) => Promise<ApiAnswer>,
+): Promise<ApiAnswer> {
+  const [path = "", search] = target.split(/\?(.*)/s);
+  const query = new URLSearchParams(search);
+  // A second replacement would add a job if the first one is running.
+  const mayRepeat =
+    repeatable.test(path) && Number(query.get("waitMs")) > 0 && query.get("replace") !== "true";
+  const wantsLock = method === "PUT" && path.startsWith("/locks/") && !query.has("holding");
+  const isStream = method === "GET" && repeatable.test(path) && path.endsWith("/stream");
+  if (!closing || !(mayRepeat || wantsLock || isStream)) return send(target, signal);
+  const waiting = new AbortController();
+  const listeners = [signal, closing].map((one) => addAbortListener(one, () => waiting.abort(one.reason)));
+  try {
+    return await send(target, waiting.signal);
+  } catch (error) {
+    if (!mayRepeat || error !== closing.reason) throw error;
+  } finally {
+    for (const listener of listeners) listener[Symbol.dispose]();
+  }
+  const answer = await send(target.replace(/(?<=[?&]waitMs=)[^&]*/, "0"), signal).catch(() => undefined);
+  if (answer && answer.status !== 429 && answer.status < 500) return answer;
+  throw new Problem(503, "STORE_UNAVAILABLE", errorText(closing.reason), {
+    mayHaveHappened: method !== "GET",
+  });
 }

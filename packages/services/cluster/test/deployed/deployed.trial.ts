@@ -95,13 +95,6 @@ test.serial(
 
 const knownFaults = new URL("../known-faults/", import.meta.url);
 const knownFault = (name: string) => parsePlan(readFileSync(new URL(name, knownFaults), "utf8"), name);
-const slowNode = knownFault("client-of-a-slow-node.json");
-
-test.serial("a known issue: a client stays with a node that is far behind", async (t) => {
-  const { violation } = await simulate({ ...suite, plan: slowNode as never, shrink: false, twice: false });
-  t.is(violation?.kind, "no progress");
-  t.regex(violation!.message, /^healthy majority: .* at (web|worker): TimeoutError/);
-});
 
 test.serial("a known issue: a leader behind very slow links is replaced late", async (t) => {
   const plan = knownFault("leader-behind-slow-links.json");
@@ -152,8 +145,8 @@ for (const [name, title, symptom] of [
     t.true(report.ok, report.story);
   });
 
-// In the second plan, a replaced uploader also wakes up while its successor uploads a full copy.
-for (const name of ["client-of-a-slow-node", "uploader-without-a-vote", "start-on-a-full-disk"])
+// In the first plan, a replaced uploader also wakes up while its successor uploads a full copy.
+for (const name of ["uploader-without-a-vote", "start-on-a-full-disk"])
   test.serial(`deployed avoids the known issue ${name} by default`, async (t) => {
     const saved = knownFault(`${name}.json`);
     const plan = { ...saved, settings: { ...saved.settings, meetsKnownFaults: false } };

@@ -12,35 +12,15 @@ for (const suite of [plain, sharded])
       t.true(report.ok, report.story);
     });
 
-test.serial("known issue: nodes keep forwarding writes to a member whose disk is full", async (t) => {
-  const plan = { ...drawPlan(sharded, 2), settings: { fault: "full disk", at: "client's node", shards: 2 } };
-  const { violation } = await simulate({ ...sharded, plan, twice: false });
-  t.is(violation?.kind, "call failed");
-});
-
-const file = new URL("../known-faults/client-of-a-closing-node.json", import.meta.url);
-const closingNode = parsePlan(readFileSync(file, "utf8"), file.pathname);
-
-test.serial("known issue: with shards, a closing node fails its client's open write", async (t) => {
-  const { violation } = await simulate({
-    ...sharded,
-    plan: closingNode as never,
-    shrink: false,
-    twice: false,
+for (const fault of ["clean restart", "removal", "full disk"])
+  test.serial(`drills-shards: the ${fault} of a client's node costs only what the manual says`, async (t) => {
+    const plan = { ...drawPlan(sharded, 2), settings: { fault, at: "client's node", shards: 2 } };
+    const report = await simulate({ ...sharded, plan, twice: false });
+    t.true(report.ok, report.story);
   });
-  t.is(violation?.kind, "call failed");
-  t.regex(violation!.message, /at web, .* OutcomeUnknownError: .* is stopping/);
-});
-
-test.serial("drills-shards moves the client away from a closing node by default", async (t) => {
-  const plan = { ...closingNode, settings: { ...closingNode.settings, meetsKnownFaults: false } };
-  const report = await simulate({ ...sharded, plan: plan as never, twice: false });
-  t.true(report.ok, report.story);
-  t.true(report.faults.has("avoid a known fault"));
-});
 
 test.serial("known issue: a write fails on a node that restarts while its replica moves away", async (t) => {
-  const saved = new URL("restart-during-a-move.json", file);
+  const saved = new URL("../known-faults/restart-during-a-move.json", import.meta.url);
   const plan = parsePlan(readFileSync(saved, "utf8"), saved.pathname);
   const { violation } = await simulate({ ...sharded, plan: plan as never, shrink: false, twice: false });
   t.regex(violation!.message, /TimeoutError: A proposal to a replica that has left/);

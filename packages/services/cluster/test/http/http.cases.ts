@@ -491,7 +491,7 @@ test("HTTP: a change that the node's stop interrupts may have happened", async (
   const add = tasks.add.bind(tasks);
   tasks.add = async (name, input, options) => {
     await add(name, input, options);
-    await Promise.all([once(options.signal, "abort"), cluster.close()]);
+    await Promise.all([once(options.signal, "abort"), cluster.close({ timeoutMs: 100 })]);
     throw options.signal.reason;
   };
   t.like(await ask("POST /jobs/a", "1"), { status: 503, value: { error: { mayHaveHappened: true } } });

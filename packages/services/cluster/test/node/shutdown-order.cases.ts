@@ -82,8 +82,7 @@ test.serial("shutdown: a shared node serves its machine until its own work has e
   t.deepEqual(steps, [
     "refuse clients",
     ...allKeepers,
-    ...work,
-    "NodeGateway",
+    ...work.toSpliced(2, 0, "NodeGateway"),
     "ShardKeeper",
     "store",
     ...base,

@@ -23,6 +23,7 @@ import { gatewayPath } from "../../client/http.ts";
 import { parseEndpoint } from "../../endpoint.ts";
 import { SettingsError } from "../../errors.ts";
 import { aborted, note, onOutputFailure, say } from "../../terminal.ts";
+import { drainingClose } from "./listener-drain.ts";
 
 /** Also from `COTERIE_HTTP`, `COTERIE_VOTERS`, `COTERIE_TLS_CERT`, `COTERIE_TLS_KEY` and `COTERIE_LOG_FORMAT`. */
 export interface ServeFlags {
@@ -75,6 +76,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
     .on("upgrade", (request, socket, head) => {
       if (!cluster?.upgrade(request, socket, head)) declineUpgrade(request, socket, head);
     });
+  const close = drainingClose(server);
   limitConnections(server, (text) => tell("warn", text));
   // The probes must answer while the node waits for the other founders.
   const address = await listenOn(server, port, host).catch((error: unknown) => {
@@ -107,8 +109,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
     if (error !== signal.reason) throw error;
   } finally {
     certificates[Symbol.dispose]();
-    server.close();
-    await Promise.resolve(cluster?.close()).finally(() => server.closeAllConnections());
+    await close(() => cluster?.close());
   }
 }
 

@@ -216,7 +216,7 @@ export class HttpJobs {
   }
 
   async #read(id: number, waitMs: number, request: ApiRequest): Promise<Job | undefined> {
-    const { name, wait, disconnected } = request;
+    const { name, wait, disconnected, waitEnded = disconnected } = request;
     const hasDetails = flagOf(request, "details");
     const queues = await this.#cluster.queues(wait);
     const find = async (): Promise<Job | undefined> => {
@@ -228,9 +228,9 @@ export class HttpJobs {
     const job = await find();
     if (waitMs === 0 || hasEnded(job)) return job;
     const ended = await queues
-      .history!.waitFor(id, { signal: disconnected, timeoutMs: waitMs })
+      .history!.waitFor(id, { signal: waitEnded, timeoutMs: waitMs })
       .catch((error: Error) => {
-        if (disconnected.aborted || error.name !== "TimeoutError") throw error;
+        if (disconnected.aborted || !(waitEnded.aborted || error.name === "TimeoutError")) throw error;
       });
     return ended?.queue === name ? jobOf(ended, hasDetails) : find();
   }

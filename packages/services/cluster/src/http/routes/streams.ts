@@ -27,13 +27,13 @@ type Read = (options: {
 export async function streamPart(
   read: Read,
   clock: Clock,
-  { header, query, disconnected }: ApiRequest,
+  { header, query, disconnected, waitEnded = disconnected }: ApiRequest,
 ): Promise<ApiAnswer> {
   const continued = header(nextPartHeader);
   let after = continued ?? header("last-event-id") ?? query.after ?? "";
   const over = new AbortController();
   const endIn = (ms: number): (() => void) => clock.wake(clock.now() + ms, () => over.abort());
-  const listener = addAbortListener(disconnected, () => over.abort());
+  const listener = addAbortListener(waitEnded, () => over.abort());
   const timers = [endIn(continued === undefined ? firstMs : keepAliveMs)];
   let body = "";
   try {

@@ -101,7 +101,7 @@ export class HttpWorkflows {
   }
 
   async get(access: Access, request: ApiRequest): Promise<ApiAnswer> {
-    const { name: type, moreNames, wait, disconnected: signal } = request;
+    const { name: type, moreNames, wait, disconnected, waitEnded: signal = disconnected } = request;
     access.demand("objects", "read", type);
     const waitMs = numberOf(request, "waitMs");
     if (waitMs > 0) {

@@ -80,6 +80,10 @@ const nothing: Query = { revision: 0, if: [], do: [], else: [] };
 /** Stands in for the update after the current command. The update is created only if a follower needs it encoded. */
 const latestNews: Message = { type: "tick" };
 
+function isQuery({ type }: Message): boolean {
+  return type === "read" || type === "history" || type === "extent";
+}
+
 function named(group: string): string {
   return `${group}.outline`;
 }
@@ -136,10 +140,8 @@ class SummaryMachine implements StateMachine<Message, Reply, never, never>, Shar
   }
 
   /** Renewals and queries wait neither for earlier writes nor for a silent member. Their senders repeat them. */
-  urgencyOf({ type }: Message): Urgency | undefined {
-    return type === "renew" || type === "read" || type === "history" || type === "extent"
-      ? "first"
-      : undefined;
+  urgencyOf(message: Message): Urgency | undefined {
+    return message.type === "renew" || isQuery(message) ? "first" : undefined;
   }
 
   query(): never {
@@ -191,6 +193,7 @@ export async function serveRemoteShards(
   };
   let feed: StateMachine<Message, Reply, never, never> | undefined;
   const asked = {
+    isQuery,
     // A node that has not joined yet, or has left, does not know the current state.
     status: () => (isMember() ? log.status() : { ...log.status(), appliedIndex: undefined }),
     inspect: () => (isChangeable(log) && log.inspect?.()) || {},

@@ -1,0 +1,45 @@
+import type { Server, ServerResponse } from "node:http";
+import { Server as NetServer } from "node:net";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+
+/** How long the connections stay open after the last answer, and at most. */
+const lingerMs = { quiet: 250, max: 1_000 };
+const acceptMsMax = 100;
+
+/**
+ * Returns a function that closes the server and its node. `server.close()` would cut the connections that are between two
+ * requests, and a caller whose next request is on its way could not know its outcome. So the answers end the connections.
+ */
+export function drainingClose(server: Server): (closeNode: () => unknown) => Promise<void> {
+  let [accepted, usedAt, isClosing] = [0, Number.NEGATIVE_INFINITY, false];
+  const noteUse = (): void => {
+    usedAt = performance.now();
+  };
+  server.on("connection", () => {
+    accepted++;
+    noteUse();
+  });
+  server.prependListener("request", (_, response: ServerResponse) => {
+    if (isClosing) response.setHeader("connection", "close");
+    response.once("finish", noteUse);
+  });
+  return async (closeNode) => {
+    const since = performance.now();
+    isClosing = true;
+    // The system resets the connections that wait to be accepted, and Node.js may accept only one in each turn.
+    await nextTurn();
+    for (let seen = -1; seen < accepted && performance.now() < since + acceptMsMax; await nextTurn())
+      seen = accepted;
+    let isEmpty = false;
+    NetServer.prototype.close.call(server, () => {
+      isEmpty = true;
+    });
+    try {
+      await closeNode();
+      while (!isEmpty && performance.now() < Math.min(usedAt + lingerMs.quiet, since + lingerMs.max))
+        await sleep(10);
+    } finally {
+      server.close().closeAllConnections();
+    }
+  };
+}
