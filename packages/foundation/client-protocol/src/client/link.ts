@@ -281,7 +281,8 @@ export class Link implements Disposable {
         target.wire.probe(now);
         return this.#use(this.#move.take());
       }
-      this.#move.stop();
+      // An urgent move goes on waiting for the calls that cannot be repeated.
+      if (!isUrgent || target.isClosed || line.isPinned) this.#move.stop();
     }
     const isMoving = this.#move.target !== undefined;
     for (;;) {
@@ -419,7 +420,7 @@ export class Link implements Disposable {
     else if (kind === kinds.move) {
       const clients = decode(value) as number;
       const isUrgent = clients === clientsWhileBehind;
-      if (!this.#mayLeave(this.#line!, isUrgent)) return;
+      if (isUrgent ? this.#line!.isPinned : !this.#mayLeave(this.#line!)) return;
       void this.#move.start(
         ({ welcome }) =>
           welcome.node !== this.node &&

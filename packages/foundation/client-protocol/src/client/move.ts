@@ -15,6 +15,8 @@ const openMs = 30_000;
 const drainMs = 100;
 /** An urgent move waits longer, and then leaves without the answers. */
 const urgentDrainMs = 5_000;
+/** It then waits this much longer for calls that cannot be repeated, so that their default timeout has passed. */
+const unrepeatableDrainMs = 6_000;
 
 /** Opens a connection to a less crowded node while the current one continues. If anything fails, the client stays. */
 export class Move {
@@ -22,7 +24,7 @@ export class Move {
   target: Line | undefined;
   /** Whether the current node is far behind. */
   isUrgent = false;
-  /** Whether the link must take the target now, and repeat its open calls there. */
+  /** Whether the link must take the target as soon as it can repeat its open calls there. */
   isOverdue = false;
   readonly #owner: MoveOwner;
   #attempt: AbortController | undefined;
@@ -65,8 +67,9 @@ export class Move {
     const { clock } = this.#owner;
     this.#cancelLimit();
     this.#cancelLimit = clock.wake(clock.now() + ms, () => {
-      this.isOverdue = this.isUrgent && this.target !== undefined;
-      if (!this.isOverdue) this.stop();
+      this.isOverdue = this.isUrgent && !this.isOverdue && this.target !== undefined;
+      if (this.isOverdue) this.#limit(unrepeatableDrainMs);
+      else this.stop();
       this.#owner.onChange();
     });
   }

@@ -66,6 +66,8 @@ const clientsMax = 50_000;
 const checkEveryMs = 2_000;
 /** The time that a removed node has to send the answer to its removal. */
 const lastAnswerMs = 100;
+/** A removed node can still forward writes to shards. Its other calls cannot end, so it waits only briefly. */
+const removedDrainMs = 250;
 /** How long a new client waits for a node that has just started, before it tries another one. */
 const catchUpMs = 1_000;
 /** The node continues to catch up for later clients. */
@@ -81,6 +83,8 @@ export class NodeGateway implements Disposable {
     this.#requests.add(this.http().then((api) => api.serve(...request, this.#requests.closing))),
   );
   readonly #requests: OpenRequests = new OpenRequests();
+  /** The requests that only a member of the groups can answer, including the forwarded ones. */
+  readonly #dataRequests: OpenRequests = new OpenRequests();
   readonly #parts: GatewayParts;
   readonly #sharers: (() => void)[] = [];
   readonly #ignoreEvents: readonly (Cancel | undefined)[];
@@ -181,10 +185,15 @@ export class NodeGateway implements Disposable {
 
   /** The routes for plain HTTP, which are loaded for the first request. */
   http(): Promise<HttpApi> {
-    const { cluster, tokens, readers } = this.#parts;
+    const { cluster, tokens, readers, inspector } = this.#parts;
     this.#http ??= import("../http/api.ts").then(
       ({ HttpApi }) =>
-        new HttpApi(cluster, this.gateway, tokens, this.#parts.inspector, () => this.#diskTrouble, readers),
+        new HttpApi({
+          ...{ cluster, tokens, readers, inspector },
+          gateway: this.gateway,
+          diskTrouble: () => this.#diskTrouble,
+          dataRequests: this.#dataRequests,
+        }),
     );
     return this.#http;
   }
@@ -293,7 +302,17 @@ export class NodeGateway implements Disposable {
     return this.#refusal;
   }
 
-  /** Sends the clients of a removed node to other nodes. The regular check would take seconds to do so. */
+  /** Answers the open calls of a leaving node, and sends their callers to other nodes. Call it before the groups drop the node. */
+  async drainBeforeLeaving(): Promise<void> {
+    const { id, clock } = this.#parts.cluster.host;
+    this.#refusal ??= new StoppedError(`Node ${id} is leaving the cluster.`);
+    await Promise.all([
+      this.#dataRequests.drain(clock, drainMs, `Node ${id} is leaving the cluster.`),
+      this.#gateway && Gateway.drain(this.#gateway, this.#refusal, drainMs, this.#remoteExceptRemovers()),
+    ]);
+  }
+
+  /** Sends the remaining clients of a removed node to other nodes. The regular check would take seconds to do so. */
   onRemoved(): void {
     this.#isRemoved = true;
     if (this.#remote.size > 0) this.#afterAnswers(() => this.#dismissIfTroubled());
@@ -326,12 +345,14 @@ export class NodeGateway implements Disposable {
   #dismissIfTroubled(): void {
     const trouble = this.#trouble;
     if (!trouble) return;
-    const { gateway } = this;
-    const calls = this.#isRemoved ? [...this.#removals] : [];
-    const spared = new Set(calls.map(({ caller }) => gateway.connections.get(caller)));
-    const isMeant = (carrier: Carrier): boolean => this.#remote.has(carrier) && !spared.has(carrier);
-    if (this.#isRemoved) void Gateway.drain(gateway, trouble, drainMs, isMeant);
-    else gateway.dismiss(trouble, isMeant);
+    if (this.#isRemoved)
+      void Gateway.drain(this.gateway, trouble, removedDrainMs, this.#remoteExceptRemovers());
+    else this.gateway.dismiss(trouble, (carrier) => this.#remote.has(carrier));
+  }
+
+  #remoteExceptRemovers(): (carrier: Carrier) => boolean {
+    const removers = new Set([...this.#removals].map(({ caller }) => this.gateway.connections.get(caller)));
+    return (carrier) => this.#remote.has(carrier) && !removers.has(carrier);
   }
 
   /** Whether another node can serve this node's clients. */

@@ -34,6 +34,7 @@ import { type TokenOptions, type Tokens, tokensThrough } from "../tokens/tokens.
 import { HttpBudget } from "./budget.ts";
 import { Downloads } from "./downloads.ts";
 import {
+  asksForLock,
   descriptionPath,
   exchange,
   type HttpCall,
@@ -41,6 +42,7 @@ import {
   headerNames,
   unauthorized,
 } from "./exchange.ts";
+import type { OpenRequests } from "./open-requests.ts";
 import { clusterRoutes } from "./routes/cluster.ts";
 import { HttpJobs } from "./routes/jobs.ts";
 import { keyAndLockRoutes } from "./routes/keys.ts";
@@ -64,6 +66,23 @@ const forwardedFields = {
 /** Only the node that holds a lock can renew or release it, and an operator may need the other routes to deal with the disk. */
 const despiteDisk = /^\/(locks|members|leaders|verification)(\/|$)/;
 
+/** A leaving node refuses these requests. The holders of locks and the operators still need its other routes. */
+function needsMembership({ method, target }: HttpCall): boolean {
+  return (
+    /^\/(jobs|workflows|kv|keys|txn|queues|schedules)([/?]|$)/.test(target) || asksForLock(method, target)
+  );
+}
+
+export interface HttpApiParts {
+  readonly cluster: ClusterHandle;
+  readonly gateway: Gateway;
+  readonly tokens: TokenKeeper;
+  readonly readers: ReaderTokens;
+  readonly inspector: () => Inspector;
+  readonly diskTrouble: () => string | undefined;
+  readonly dataRequests: OpenRequests;
+}
+
 /** The routes below `/coterie/v1` on one node. */
 export class HttpApi {
   readonly #cluster: ClusterHandle;
@@ -72,20 +91,15 @@ export class HttpApi {
   readonly #readers: ReaderTokens;
   readonly #inspector: () => Inspector;
   readonly #diskTrouble: () => string | undefined;
+  readonly #dataRequests: OpenRequests;
   readonly #downloads: Downloads;
   readonly #jobs: HttpJobs;
   readonly #workflows: HttpWorkflows;
   readonly #callers: WeakMap<Access, { readonly routes: Routes; readonly budget: HttpBudget }> =
     new WeakMap();
 
-  constructor(
-    cluster: ClusterHandle,
-    gateway: Gateway,
-    tokens: TokenKeeper,
-    inspector: () => Inspector,
-    diskTrouble: () => string | undefined,
-    readers: ReaderTokens,
-  ) {
+  constructor({ cluster, gateway, tokens, readers, inspector, diskTrouble, dataRequests }: HttpApiParts) {
+    this.#dataRequests = dataRequests;
     this.#readers = readers;
     this.#diskTrouble = diskTrouble;
     this.#inspector = inspector;
@@ -145,6 +159,14 @@ export class HttpApi {
 
   /** Throws `Problem`, and `AccessDeniedError` if the token is invalid. */
   async #answer(call: HttpCall): Promise<ApiAnswer> {
+    if (!needsMembership(call)) return this.#route(call);
+    const { closing: leaving } = this.#dataRequests;
+    if (leaving.aborted)
+      throw new Problem(503, "STORE_UNAVAILABLE", errorText(leaving.reason), { mayHaveHappened: false });
+    return this.#dataRequests.add(this.#route(call, leaving));
+  }
+
+  async #route(call: HttpCall, leaving?: AbortSignal): Promise<ApiAnswer> {
     const { host, limits, counts, closed } = this.#gateway;
     const [path = "", search] = call.target.split(/\?(.*)/s);
     if (path === descriptionPath) return json(description);
@@ -191,8 +213,8 @@ export class HttpApi {
     const listeners = [call.signal, closed, access.ended]
       .filter((signal) => signal !== undefined)
       .map((signal) => addAbortListener(signal, () => end(signal === closed ? stopped() : signal.reason)));
-    const { closing } = call;
-    if (closing) listeners.push(addAbortListener(closing, () => waiting.abort(closing.reason)));
+    for (const signal of [call.closing, leaving])
+      if (signal) listeners.push(addAbortListener(signal, () => waiting.abort(signal.reason)));
     const readBody = async (): Promise<Uint8Array> => {
       hasBegun = false;
       const bytes = await new Promise<Uint8Array>((resolve, reject) => {

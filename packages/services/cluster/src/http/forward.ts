@@ -4,7 +4,7 @@ import { errorText } from "@coterie/host";
 import { type ApiAnswer, Problem } from "@coterie/server-shell/internal/http";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
-import { descriptionPath, exchange, type HttpCall, type HttpService } from "./exchange.ts";
+import { asksForLock, descriptionPath, exchange, type HttpCall, type HttpService } from "./exchange.ts";
 import { type HttpHandler, httpHandler } from "./handler.ts";
 import type { OpenRequests } from "./open-requests.ts";
 
@@ -70,9 +70,8 @@ async function untilClosing(
   // A second replacement would add a job if the first one is running.
   const mayRepeat =
     repeatable.test(path) && Number(query.get("waitMs")) > 0 && query.get("replace") !== "true";
-  const wantsLock = method === "PUT" && path.startsWith("/locks/") && !query.has("holding");
   const isStream = method === "GET" && repeatable.test(path) && path.endsWith("/stream");
-  if (!closing || !(mayRepeat || wantsLock || isStream)) return send(target, signal);
+  if (!closing || !(mayRepeat || asksForLock(method, target) || isStream)) return send(target, signal);
   const waiting = new AbortController();
   const listeners = [signal, closing].map((one) => addAbortListener(one, () => waiting.abort(one.reason)));
   try {

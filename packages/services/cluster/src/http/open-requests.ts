@@ -1,9 +1,9 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, endsWithin, StoppedError } from "@coterie/host";
 
-/** The HTTP requests that a node or a client answers before it closes. */
+/** The HTTP requests that a node or a client answers before it closes or leaves. */
 export class OpenRequests {
-  readonly #open: Set<Promise<void>> = new Set();
+  readonly #open: Set<Promise<unknown>> = new Set();
   readonly #closing: AbortController = new AbortController();
   /** Once it is aborted, new requests are refused, and open ones wait for no more news. */
   readonly closing: AbortSignal = this.#closing.signal;
@@ -16,17 +16,17 @@ export class OpenRequests {
     return this.#open.size;
   }
 
-  add(answering: Promise<void>): Promise<void> {
+  add<Answer>(answering: Promise<Answer>): Promise<Answer> {
     this.#open.add(answering);
     return answering.finally(() => this.#open.delete(answering));
   }
 
-  refuse(): void {
-    this.#closing.abort(new StoppedError("This server is stopping. Send the request to another one."));
+  refuse(reason = "This server is stopping."): void {
+    this.#closing.abort(new StoppedError(`${reason} Send the request to another server.`));
   }
 
-  async drain(clock: Clock, timeoutMs: number): Promise<void> {
-    this.refuse();
+  async drain(clock: Clock, timeoutMs: number, reason?: string): Promise<void> {
+    this.refuse(reason);
     if (this.size > 0) await endsWithin(clock, Promise.allSettled(this.#open), { timeoutMs });
   }
 }
