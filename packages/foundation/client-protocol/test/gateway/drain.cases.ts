@@ -10,6 +10,7 @@ async function start(options = {}, limits?) {
   const written = [];
   const methods = (_, i) => ({
     write: { run: (value) => written.push(value) && sleep(clock, 5).then(() => i) },
+    slow: { run: () => i || sleep(clock, 7_000).then(() => i) },
     hang: { run: never },
     poll: { isPoll: true, run: (_, call) => i || never(_, call) },
     stopped: { run: () => i || Promise.reject(new StoppedError()) },
@@ -21,7 +22,7 @@ async function start(options = {}, limits?) {
     const since = clock.now();
     return until(Gateway.drain(gateways[0], new StoppedError(), 1_000).then(() => clock.now() - since));
   };
-  return { ...one, clock, until, written, drain };
+  return { ...one, clock, gateways, until, written, drain };
 }
 
 for (const isLocal of [false, true])
@@ -61,4 +62,15 @@ test("a service that has stopped fails no write of another one", async (t) => {
   const { link, until } = await start();
   const calls = [link.call("test.write", 1, once), link.call("test.stopped", null)];
   t.deepEqual(await until(Promise.all(calls)), [0, 1]);
+});
+
+test("a client that always has an unrepeatable write open leaves a node that is behind", async (t) => {
+  const { link, clock, gateways, until } = await start();
+  const writes = [];
+  for (let second = 0; second < 10; second++) {
+    writes.push(link.call("test.slow", null, { ...once, timeoutMs: 30_000 }));
+    if (second === 1) Gateway.noteLag(gateways[0], true);
+    await clock.pass(1_000);
+  }
+  t.deepEqual(await until(Promise.all(writes)), [0, 0, 1, 1, 1, 1, 1, 1, 1, 1]);
 });

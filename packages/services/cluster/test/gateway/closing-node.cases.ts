@@ -33,9 +33,8 @@ for (const [end, client] of [
     }
     const errors = [];
     const writes = [];
-    // A removal takes seconds, and the connection ends only afterward.
-    let gapMs = end === "leave" ? 80 : 5;
-    nodes.world.node("c").on("removed", () => (gapMs = 2));
+    // A removal takes seconds.
+    const gapMs = end === "leave" ? 20 : 5;
     nodes.world.on("a", async (node) => {
       for (; link.node === "c"; await sleep(node, gapMs))
         writes.push(store.put(`key/${writes.length}`, "").catch((error) => errors.push(error.message)));
