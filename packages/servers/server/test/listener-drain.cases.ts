@@ -19,3 +19,16 @@ test("a closing server answers one more request on each open connection, and tak
     await t.throwsAsync(ask, { code: "ECONNREFUSED" });
   });
 });
+
+test("a closing server ends idle connections while its node still closes", async (t) => {
+  const server = createServer((_, response) => response.end());
+  server.keepAliveTimeout = 0;
+  const close = drainingClose(server);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const agent = new Agent({ keepAlive: true });
+  const [response] = await once(get({ host: "127.0.0.1", port: server.address().port, agent }), "response");
+  const { socket } = response;
+  await response.toArray();
+  await close(() => once(socket.ref(), "close"));
+  t.true(socket.destroyed);
+});

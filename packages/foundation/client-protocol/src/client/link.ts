@@ -28,7 +28,7 @@ import {
 import { shortBytes } from "../wire.ts";
 import { Line, type LineOwner } from "./line.ts";
 import type { LinkOptions } from "./link-options.ts";
-import { Move } from "./move.ts";
+import { Move, unrepeatableDrainMs } from "./move.ts";
 import { type CallOptions, kindOf, type OpenCall, OpenCalls, refusal } from "./open-calls.ts";
 import { demandSameCluster, errorIn, unsupported } from "./refusals.ts";
 import { Search } from "./search.ts";
@@ -282,7 +282,7 @@ export class Link implements Disposable {
         return this.#use(this.#move.take());
       }
       // An urgent move goes on waiting for the calls that cannot be repeated.
-      if (!isUrgent || target.isClosed || line.isPinned) this.#move.stop();
+      if (!isUrgent || target.isClosed || !this.#mayLeaveSoon(line)) this.#move.stop();
     }
     const isMoving = this.#move.target !== undefined;
     for (;;) {
@@ -404,6 +404,14 @@ export class Link implements Disposable {
     this.#search.stop();
   }
 
+  /** Whether an urgent move can succeed. The client holds its new calls back until then. */
+  #mayLeaveSoon({ isPinned }: Line): boolean {
+    const limit = this.clock.now() + unrepeatableDrainMs;
+    const outlasts = ({ isSent, options, deadline }: OpenCall): boolean =>
+      isSent && options.isOnce === true && deadline > limit;
+    return !isPinned && !this.#calls.all().some(outlasts);
+  }
+
   /** Whether the client would lose nothing with this connection, once its calls have their answers. */
   #mayLeave({ isPinned, wire }: Line, isUrgent = false): boolean {
     // As after a lost connection, the next node gets the calls that can be repeated.
@@ -420,7 +428,7 @@ export class Link implements Disposable {
     else if (kind === kinds.move) {
       const clients = decode(value) as number;
       const isUrgent = clients === clientsWhileBehind;
-      if (isUrgent ? this.#line!.isPinned : !this.#mayLeave(this.#line!)) return;
+      if (!(isUrgent ? this.#mayLeaveSoon(this.#line!) : this.#mayLeave(this.#line!))) return;
       void this.#move.start(
         ({ welcome }) =>
           welcome.node !== this.node &&

@@ -15,8 +15,8 @@ const openMs = 30_000;
 const drainMs = 100;
 /** An urgent move waits longer, and then leaves without the answers. */
 const urgentDrainMs = 5_000;
-/** It then waits this much longer for calls that cannot be repeated, so that their default timeout has passed. */
-const unrepeatableDrainMs = 6_000;
+/** It waits up to this long for calls that cannot be repeated, which covers the default timeout of a write. */
+export const unrepeatableDrainMs = 11_000;
 
 /** Opens a connection to a less crowded node while the current one continues. If anything fails, the client stays. */
 export class Move {
@@ -67,9 +67,8 @@ export class Move {
     const { clock } = this.#owner;
     this.#cancelLimit();
     this.#cancelLimit = clock.wake(clock.now() + ms, () => {
-      this.isOverdue = this.isUrgent && !this.isOverdue && this.target !== undefined;
-      if (this.isOverdue) this.#limit(unrepeatableDrainMs);
-      else this.stop();
+      this.isOverdue = this.isUrgent && this.target !== undefined;
+      if (!this.isOverdue) this.stop();
       this.#owner.onChange();
     });
   }

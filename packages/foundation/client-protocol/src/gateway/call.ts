@@ -33,7 +33,7 @@ export interface Method {
   /** Whether the method waits for news. It must then end when the call's signal is aborted. */
   readonly isPoll?: boolean;
   /** Whether a closing node answers this poll. It must then stop waiting for news when `caller.draining` is aborted. */
-  readonly isDrained?: boolean;
+  readonly isDrained?: (argument: unknown) => boolean;
   /**
    * May return a function, or a promise of one. The connection calls it when the client has room for more results, and treats
    * its result like that of `run`. Put costly work and large results there: many calls of one client may get ready at once.

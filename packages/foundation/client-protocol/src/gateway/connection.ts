@@ -404,7 +404,7 @@ export class Connection implements Caller {
       );
     if (method.isPoll) {
       call.isPoll = true;
-      if (!method.isDrained) this.#drain.ignore(call);
+      if (!method.isDrained?.(argument)) this.#drain.ignore(call);
       this.#polls++;
       this.#runningBytes -= call.bytes;
       this.#pollBytes += call.bytes;

@@ -68,9 +68,18 @@ test("a client that always has an unrepeatable write open leaves a node that is 
   const { link, clock, gateways, until } = await start();
   const writes = [];
   for (let second = 0; second < 10; second++) {
-    writes.push(link.call("test.slow", null, { ...once, timeoutMs: 30_000 }));
+    writes.push(link.call("test.slow", null, { ...once, timeoutMs: 10_000 }));
     if (second === 1) Gateway.noteLag(gateways[0], true);
     await clock.pass(1_000);
   }
   t.deepEqual(await until(Promise.all(writes)), [0, 0, 1, 1, 1, 1, 1, 1, 1, 1]);
+});
+
+test("a client holds no call back for a move that a long wait prevents", async (t) => {
+  const { link, clock, gateways, until } = await start();
+  link.call("test.hang", null, { ...once, isPoll: true, timeoutMs: 60_000 }).catch(() => {});
+  await clock.pass(10);
+  Gateway.noteLag(gateways[0], true);
+  await clock.pass(100);
+  t.is(await until(link.call("test.write", 1, { ...once, timeoutMs: 100 })), 0);
 });

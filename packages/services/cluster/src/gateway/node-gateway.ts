@@ -83,7 +83,7 @@ export class NodeGateway implements Disposable {
     this.#requests.add(this.http().then((api) => api.serve(...request, this.#requests.closing))),
   );
   readonly #requests: OpenRequests = new OpenRequests();
-  /** The requests that only a member of the groups can answer, including the forwarded ones. */
+  /** The requests that only a member of the groups can answer. */
   readonly #dataRequests: OpenRequests = new OpenRequests();
   readonly #parts: GatewayParts;
   readonly #sharers: (() => void)[] = [];

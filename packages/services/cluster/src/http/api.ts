@@ -34,7 +34,6 @@ import { type TokenOptions, type Tokens, tokensThrough } from "../tokens/tokens.
 import { HttpBudget } from "./budget.ts";
 import { Downloads } from "./downloads.ts";
 import {
-  asksForLock,
   descriptionPath,
   exchange,
   type HttpCall,
@@ -51,6 +50,7 @@ import { queueRoutes } from "./routes/queues.ts";
 import { runRoutes } from "./routes/runs.ts";
 import { jsonBody, malformed } from "./routes/values.ts";
 import { HttpWorkflows } from "./routes/workflows.ts";
+import { waitOf } from "./waits.ts";
 
 const headerFields = Object.fromEntries(headerNames.map((name) => [name, optional(text(16_384))]));
 const forwardedFields = {
@@ -67,10 +67,17 @@ const forwardedFields = {
 const despiteDisk = /^\/(locks|members|leaders|verification)(\/|$)/;
 
 /** A leaving node refuses these requests. The holders of locks and the operators still need its other routes. */
-function needsMembership({ method, target }: HttpCall): boolean {
+function needsMembership(head: HttpHead): boolean {
   return (
-    /^\/(jobs|workflows|kv|keys|txn|queues|schedules)([/?]|$)/.test(target) || asksForLock(method, target)
+    /^\/(jobs|workflows|kv|keys|txn|queues|schedules)([/?]|$)/.test(head.target) || waitOf(head) === "lock"
   );
+}
+
+/** Whether a client takes this forwarded request to its next node. It has not been checked yet. */
+function movesWithClient(sent: unknown): boolean {
+  const { method, target } = Object(sent) as Partial<HttpHead>;
+  const wait = typeof target === "string" ? waitOf({ method: method!, target }) : undefined;
+  return wait === "result" || wait === "stream";
 }
 
 export interface HttpApiParts {
@@ -154,19 +161,20 @@ export class HttpApi {
     target: string,
     closing: AbortSignal,
   ): Promise<void> {
-    return exchange(request, response, target, closing, (call) => this.#answer(call));
+    return exchange(request, response, target, closing, async (call) => {
+      if (!needsMembership(call)) return this.#answer(call);
+      this.#refuseIfLeaving();
+      return this.#dataRequests.add(this.#answer(call, this.#dataRequests.closing));
+    });
+  }
+
+  #refuseIfLeaving(): void {
+    const { aborted, reason } = this.#dataRequests.closing;
+    if (aborted) throw new Problem(503, "STORE_UNAVAILABLE", errorText(reason), { mayHaveHappened: false });
   }
 
   /** Throws `Problem`, and `AccessDeniedError` if the token is invalid. */
-  async #answer(call: HttpCall): Promise<ApiAnswer> {
-    if (!needsMembership(call)) return this.#route(call);
-    const { closing: leaving } = this.#dataRequests;
-    if (leaving.aborted)
-      throw new Problem(503, "STORE_UNAVAILABLE", errorText(leaving.reason), { mayHaveHappened: false });
-    return this.#dataRequests.add(this.#route(call, leaving));
-  }
-
-  async #route(call: HttpCall, leaving?: AbortSignal): Promise<ApiAnswer> {
+  async #answer(call: HttpCall, leaving?: AbortSignal): Promise<ApiAnswer> {
     const { host, limits, counts, closed } = this.#gateway;
     const [path = "", search] = call.target.split(/\?(.*)/s);
     if (path === descriptionPath) return json(description);
@@ -263,18 +271,15 @@ export class HttpApi {
         sent,
         forwardedFields,
       );
-      const answering = this.#downloads.serve(head, () =>
-        this.#answer({
-          ...head,
-          bodyBytes: body.length,
-          body: async () => body,
-          signal,
-          closing: caller.draining,
-        }),
-      );
+      const answering = this.#downloads.serve(head, async () => {
+        // A leaving node stays a member while it drains a connection.
+        if (needsMembership(head) && !caller.draining?.aborted) this.#refuseIfLeaving();
+        const closing = movesWithClient(head) ? undefined : caller.draining;
+        return this.#answer({ ...head, bodyBytes: body.length, body: async () => body, signal, closing });
+      });
       return answerSafely(head.method, answering.catch(unauthorized));
     };
-    return { request: { isPoll: true, isDrained: true, run } };
+    return { request: { isPoll: true, isDrained: (sent) => !movesWithClient(sent), run } };
   }
 }
 

@@ -42,12 +42,6 @@ export interface HttpCall extends HttpHead {
   readonly closing?: AbortSignal | undefined;
 }
 
-/** Whether a request waits for a lock. Other requests to that route renew or release one. */
-export function asksForLock(method: string, target: string): boolean {
-  const [path = "", search] = target.split(/\?(.*)/s);
-  return method === "PUT" && path.startsWith("/locks/") && !new URLSearchParams(search).has("holding");
-}
-
 export type HttpService = (call: HttpCall) => Promise<ApiAnswer>;
 
 /** An answer with this header is a part of a stream. The request for the next part sends the header's value back. */

@@ -4,14 +4,14 @@ import { errorText } from "@coterie/host";
 import { type ApiAnswer, Problem } from "@coterie/server-shell/internal/http";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
-import { asksForLock, descriptionPath, exchange, type HttpCall, type HttpService } from "./exchange.ts";
+import { descriptionPath, exchange, type HttpCall, type HttpService } from "./exchange.ts";
 import { type HttpHandler, httpHandler } from "./handler.ts";
 import type { OpenRequests } from "./open-requests.ts";
+import { repeatable, waitOf } from "./waits.ts";
 
 /** Longer than the longest `timeoutMs` and `waitMs` together. */
 const forwardMs = 150_000;
 const reconnectMs = 10_000;
-const repeatable = /^\/(jobs|workflows)\//;
 
 /** Lets a client's node answer. The node checks each request's own token, so the client's token adds no rights. */
 export function forwardingHandler(link: Link, requests: OpenRequests, needsToken = false): HttpHandler {
@@ -65,19 +65,14 @@ async function untilClosing(
   { method, target, signal, closing }: HttpCall,
   send: (target: string, signal: AbortSignal) => Promise<ApiAnswer>,
 ): Promise<ApiAnswer> {
-  const [path = "", search] = target.split(/\?(.*)/s);
-  const query = new URLSearchParams(search);
-  // A second replacement would add a job if the first one is running.
-  const mayRepeat =
-    repeatable.test(path) && Number(query.get("waitMs")) > 0 && query.get("replace") !== "true";
-  const isStream = method === "GET" && repeatable.test(path) && path.endsWith("/stream");
-  if (!closing || !(mayRepeat || asksForLock(method, target) || isStream)) return send(target, signal);
+  const wait = waitOf({ method, target });
+  if (!closing || wait === undefined) return send(target, signal);
   const waiting = new AbortController();
   const listeners = [signal, closing].map((one) => addAbortListener(one, () => waiting.abort(one.reason)));
   try {
     return await send(target, waiting.signal);
   } catch (error) {
-    if (!mayRepeat || error !== closing.reason) throw error;
+    if (wait !== "result" || error !== closing.reason) throw error;
   } finally {
     for (const listener of listeners) listener[Symbol.dispose]();
   }

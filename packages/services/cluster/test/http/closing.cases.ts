@@ -66,9 +66,9 @@ for (const [role, start] of Object.entries(roles))
     },
   );
 
-test.serial("HTTP: a closing node ends the waits that a client has passed on [slow]", async (t) => {
+test.serial("HTTP: a closing node ends a forwarded wait for a lock, but not for a job [slow]", async (t) => {
   const { cluster, url } = await serve(t, { inMemory: true });
-  const { begin, ask } = await serve(t, { url });
+  const { cluster: client, begin, ask } = await serve(t, { url });
   const held = Promise.withResolvers();
   const hold = ({ signal }) => held.resolve() ?? once(signal, "abort");
   (await cluster.coordination()).withLock("a", hold).catch(() => {});
@@ -79,9 +79,11 @@ test.serial("HTTP: a closing node ends the waits that a client has passed on [sl
   ];
   await until(async () => (await ask("GET /jobs/mail")).jobs.length === 1);
   const closing = cluster.close();
-  t.like(await job.answer, { code: 201, status: "waiting" });
   t.like(await lock.answer, refused);
   await closing;
+  // The client looks for another node, until it closes too.
+  await client.close({ timeoutMs: 100 });
+  t.like(await job.answer, { code: 503, error: { mayHaveHappened: true } });
 });
 
 test("HTTP: a request whose body misses the node's close has had no effect", async (t) => {

@@ -34,10 +34,14 @@ export function drainingClose(server: Server): (closeNode: () => unknown) => Pro
     NetServer.prototype.close.call(server, () => {
       isEmpty = true;
     });
-    try {
-      await closeNode();
+    const linger = async (): Promise<void> => {
       while (!isEmpty && performance.now() < Math.min(usedAt + lingerMs.quiet, since + lingerMs.max))
         await sleep(10);
+    };
+    try {
+      // The node may take seconds to close. A proxy would get a refusal on each idle connection of its pool.
+      await Promise.all([closeNode(), linger().then(() => server.closeIdleConnections())]);
+      await linger();
     } finally {
       server.close().closeAllConnections();
     }
