@@ -23,8 +23,8 @@ type Settings = {
   readonly fault: Fault;
   readonly at: (typeof places)[number];
   readonly shards?: number;
-  /** No seed draws this. A saved plan sets it to show a known issue. */
-  readonly meetsKnownFaults?: boolean;
+  /** How long a new cluster settles before the fault. No seed draws this. A saved plan shortens it to show a known issue. */
+  readonly settleMs?: number;
 };
 
 const client = "web";
@@ -99,12 +99,12 @@ export class DrillScript implements Script<Process, Call> {
 
   async #drill(): Promise<void> {
     const { world } = this.#stage;
-    const { fault, shards, meetsKnownFaults } = this.#settings;
+    const { fault, shards, settleMs } = this.#settings;
     await until(world, "the start", () => this.#isHealthy());
     // Further nodes get their votes and shards after `steadyMs`.
-    await sleep(world, this.#nodes.length > 3 ? 15_000 : 2_000);
+    const votesMs = this.#nodes.length > 3 ? 15_000 : 2_000;
     // The replicas then move one at a time. A fault during a move is a known issue.
-    if (shards && !meetsKnownFaults) await sleep(world, 15_000);
+    await sleep(world, settleMs ?? votesMs + (shards ? 15_000 : 0));
     await until(world, "a healthy cluster", () => this.#isHealthy());
     const victim = this.#chooseVictim();
     const others = world.ids.filter((id) => id !== victim);
