@@ -28,7 +28,7 @@ import { validTraceContext } from "@coterie/service-blocks/internal";
 import type { ClusterHandle } from "../cluster.ts";
 import type { Inspector } from "../inspector.ts";
 import type { ReaderTokens } from "../tokens/reader-tokens.ts";
-import type { TokenKeeper } from "../tokens/token-keeper.ts";
+import { localAccess, type TokenKeeper } from "../tokens/token-keeper.ts";
 import { hashField, tokenCall } from "../tokens/token-methods.ts";
 import { type TokenOptions, type Tokens, tokensThrough } from "../tokens/tokens.ts";
 import { HttpBudget } from "./budget.ts";
@@ -161,11 +161,14 @@ export class HttpApi {
     target: string,
     closing: AbortSignal,
   ): Promise<void> {
-    return exchange(request, response, target, closing, async (call) => {
-      if (!needsMembership(call)) return this.#answer(call);
-      this.#refuseIfLeaving();
-      return this.#dataRequests.add(this.#answer(call, this.#dataRequests.closing));
-    });
+    return exchange(request, response, target, closing, (call) => this.#answerAsMember(call));
+  }
+
+  /** For callers that cannot move to another node by themselves. */
+  async #answerAsMember(call: HttpCall): Promise<ApiAnswer> {
+    if (!needsMembership(call)) return this.#answer(call);
+    this.#refuseIfLeaving();
+    return this.#dataRequests.add(this.#answer(call, this.#dataRequests.closing));
   }
 
   #refuseIfLeaving(): void {
@@ -272,10 +275,12 @@ export class HttpApi {
         forwardedFields,
       );
       const answering = this.#downloads.serve(head, async () => {
+        const closing = movesWithClient(head) ? undefined : caller.draining;
+        const call = { ...head, bodyBytes: body.length, body: async () => body, signal, closing };
+        if (caller.access === localAccess) return this.#answerAsMember(call);
         // A leaving node stays a member while it drains a connection.
         if (needsMembership(head) && !caller.draining?.aborted) this.#refuseIfLeaving();
-        const closing = movesWithClient(head) ? undefined : caller.draining;
-        return this.#answer({ ...head, bodyBytes: body.length, body: async () => body, signal, closing });
+        return this.#answer(call);
       });
       return answerSafely(head.method, answering.catch(unauthorized));
     };

@@ -93,3 +93,15 @@ test("HTTP: a request whose body misses the node's close has had no effect", asy
   await cluster.close({ timeoutMs: 100 });
   t.like(await answer, refused);
 });
+
+test("HTTP: a node that shares its folder serves requests while its jobs end [slow]", async (t) => {
+  const { cluster, ask } = await serve(t, { directory: temporaryFolder(t) });
+  const [running, done] = [Promise.withResolvers(), Promise.withResolvers()];
+  await (await cluster.tasks()).work("long", () => running.resolve() ?? done.promise);
+  await ask("POST /jobs/long");
+  await running.promise;
+  const closing = cluster.close();
+  for (let i = 0; i < 5; i++) t.like(await ask("PUT /kv/a"), { code: 200 });
+  done.resolve();
+  await closing;
+});

@@ -28,8 +28,8 @@ function replace(t, object, method, wrap) {
 async function stepsOf(t, act) {
   const steps = new Set();
   const watch = (step, object, method) => replace(t, object, method, (call) => steps.add(step) && call());
-  const keepers = [TokenKeeper, MemberKeeper, QuotaKeeper, ProblemWatch, DamagedLogs];
-  for (const part of [...keepers, NodeGateway, NodeBackups, ShardKeeper, DecisionLog])
+  const keepers = [MemberKeeper, QuotaKeeper, ProblemWatch, DamagedLogs];
+  for (const part of [...keepers, NodeGateway, NodeBackups, ShardKeeper, TokenKeeper, DecisionLog])
     watch(part.name, part.prototype, Symbol.dispose);
   watch("refuse clients", NodeGateway.prototype, "refuseRemote");
   watch("drain objects", ClusterObjects.prototype, "drain");
@@ -60,10 +60,10 @@ async function useAll(node, watch) {
   watch("store", others.store, Symbol.asyncDispose);
 }
 
-const allKeepers = Array(5).fill("keeper");
+const allKeepers = Array(4).fill("keeper");
 const front = ["refuse clients", "NodeGateway", ...allKeepers];
 const work = ["drain tasks", "drain objects", "tasks", "queues", "NodeBackups", "objects"];
-const base = ["meter", "groups", "DecisionLog", "host"];
+const base = ["TokenKeeper", "meter", "groups", "DecisionLog", "host"];
 
 test.serial(
   "shutdown: clients go first, then keepers, running work, services, groups and the host",
@@ -92,7 +92,7 @@ test.serial("shutdown: a shared node serves its machine until its own work has e
 test.serial("shutdown: the groups and the host close although running work throws", async (t) => {
   replace(t, ClusterObjects.prototype, "drain", () => Promise.reject(new Error("Broken.")));
   const steps = await stepsOf(t, (node) => node.close());
-  t.deepEqual(steps.slice(-5), [...base, "Broken."]);
+  t.deepEqual(steps.slice(-6), [...base, "Broken."]);
   t.true(steps.includes("NodeBackups"));
 });
 
