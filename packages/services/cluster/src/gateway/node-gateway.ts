@@ -193,6 +193,7 @@ export class NodeGateway implements Disposable {
           gateway: this.gateway,
           diskTrouble: () => this.#diskTrouble,
           dataRequests: this.#dataRequests,
+          ending: () => this.#refusal,
         }),
     );
     return this.#http;

@@ -88,6 +88,8 @@ export interface HttpApiParts {
   readonly inspector: () => Inspector;
   readonly diskTrouble: () => string | undefined;
   readonly dataRequests: OpenRequests;
+  /** Why the node could not keep a new lock: it closes or leaves. */
+  readonly ending: () => Error | undefined;
 }
 
 /** The routes below `/coterie/v1` on one node. */
@@ -99,13 +101,24 @@ export class HttpApi {
   readonly #inspector: () => Inspector;
   readonly #diskTrouble: () => string | undefined;
   readonly #dataRequests: OpenRequests;
+  readonly #ending: () => Error | undefined;
   readonly #downloads: Downloads;
   readonly #jobs: HttpJobs;
   readonly #workflows: HttpWorkflows;
   readonly #callers: WeakMap<Access, { readonly routes: Routes; readonly budget: HttpBudget }> =
     new WeakMap();
 
-  constructor({ cluster, gateway, tokens, readers, inspector, diskTrouble, dataRequests }: HttpApiParts) {
+  constructor({
+    cluster,
+    gateway,
+    tokens,
+    readers,
+    inspector,
+    diskTrouble,
+    dataRequests,
+    ending,
+  }: HttpApiParts) {
+    this.#ending = ending;
     this.#dataRequests = dataRequests;
     this.#readers = readers;
     this.#diskTrouble = diskTrouble;
@@ -183,7 +196,8 @@ export class HttpApi {
     if (path === descriptionPath) return json(description);
     closed.throwIfAborted();
     // The check of the token may wait for the disk too.
-    const trouble = call.method === "GET" || despiteDisk.test(path) ? undefined : this.#diskTrouble();
+    const diskTrouble = call.method === "GET" || despiteDisk.test(path) ? undefined : this.#diskTrouble();
+    const trouble = waitOf(call) === "lock" ? this.#ending()?.message : diskTrouble;
     if (trouble) throw new Problem(503, "STORE_UNAVAILABLE", trouble, { mayHaveHappened: false });
     const checking = isOwnViewRoute(call.method, path)
       ? this.#readers.check(call.hash).then(({ access }) => access)

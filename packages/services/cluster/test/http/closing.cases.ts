@@ -102,6 +102,7 @@ test("HTTP: a node that shares its folder serves requests while its jobs end [sl
   await running.promise;
   const closing = cluster.close();
   for (let i = 0; i < 5; i++) t.like(await ask("PUT /kv/a"), { code: 200 });
+  t.like(await ask("PUT /locks/a"), refused);
   done.resolve();
   await closing;
 });

@@ -12,6 +12,7 @@ const acceptMsMax = 100;
  */
 export function drainingClose(server: Server): (closeNode: () => unknown) => Promise<void> {
   let [accepted, usedAt, isClosing] = [0, Number.NEGATIVE_INFINITY, false];
+  const open = new Set<ServerResponse>();
   const noteUse = (): void => {
     usedAt = performance.now();
   };
@@ -21,8 +22,13 @@ export function drainingClose(server: Server): (closeNode: () => unknown) => Pro
   });
   server.prependListener("request", (_, response: ServerResponse) => {
     if (isClosing) response.setHeader("connection", "close");
-    response.once("finish", noteUse);
+    open.add(response);
+    response.once("finish", noteUse).once("close", () => open.delete(response));
   });
+  /** Node.js takes a connection for idle while it still sends a complete answer. */
+  const closeIdle = (): void => {
+    if (![...open].some((response) => response.writableEnded)) server.closeIdleConnections();
+  };
   return async (closeNode) => {
     const since = performance.now();
     isClosing = true;
@@ -40,7 +46,7 @@ export function drainingClose(server: Server): (closeNode: () => unknown) => Pro
     };
     try {
       // The node may take seconds to close. A proxy would get a refusal on each idle connection of its pool.
-      await Promise.all([closeNode(), linger().then(() => server.closeIdleConnections())]);
+      await Promise.all([closeNode(), linger().then(closeIdle)]);
       await linger();
     } finally {
       server.close().closeAllConnections();
