@@ -24,7 +24,7 @@ for (const remover of ["another node", "a client that knows only this node"])
     );
     t.is(outcome, "done");
     t.true(await nodes.world.until(() => isRemoved && link.problem !== "", 10_000));
-    t.is(link.problem, "Node c has left the cluster");
+    t.is(link.problem, `Node c ${remover === "another node" ? "is leaving" : "has left"} the cluster`);
   });
 
 test("a removed node answers a forwarded removal that outlasts its regular check [slow]", async (t) => {
@@ -45,6 +45,6 @@ test("a removed node answers a forwarded removal that outlasts its regular check
     link.call("http.request", { ...head, body: new Uint8Array() }, options),
   );
   t.is(answer.status, 200);
-  t.is(other.problem, "Node c has left the cluster", "other clients do not wait for that answer");
+  t.is(other.problem, "Node c is leaving the cluster", "other clients do not wait for that answer");
   t.true(await nodes.world.until(() => link.problem !== "", 10_000));
 });
