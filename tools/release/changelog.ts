@@ -7,18 +7,29 @@ export default {
   getDependencyReleaseLine: (): string => "",
 };
 
-const upgradeStep = /^- Upgrading: (.*(?:\n+ {2}.*)*)\n?/gm;
+/** A changeset that begins with one of these and a colon goes under that heading. The headings have this order. */
+const marks: readonly string[] = ["Data safety", "Upgrading"];
+
+const entriesWith = (mark: string): RegExp => new RegExp(`^- ${mark}: (.*(?:\\n+ {2}.*)*)\\n?`, "gm");
+
+/** Skips the markup of a link or of bold text, but leaves code as it is. */
+const capitalized = (text: string): string => text.replace(/^[[*]*[a-z]/, (start) => start.toUpperCase());
+
+function sectionOf(mark: string, release: string): string {
+  const entries = [...release.matchAll(entriesWith(mark))].map(([, text]) => `- ${capitalized(text!)}\n`);
+  return entries.length === 0 ? "" : `\n### ${mark}\n\n${entries.join("")}`;
+}
 
 /**
  * Finishes the release that changesets has just added to the changelog in `folder`, a path from the root with slashes.
- * Entries that begin with "Upgrading:" come first, and links lead from `folder` instead of from `.changeset`.
+ * Entries with a mark come first, and links lead from `folder` instead of from `.changeset`.
  */
 export function arrangeLatestRelease(changelog: string, folder: string): string {
   const [title, latest = "", ...earlier] = changelog.split(/^(?=## )/m);
-  const steps = [...latest.matchAll(upgradeStep)].map(([, step]) => `- ${step}\n`).join("");
-  const arranged = latest
-    .replaceAll(upgradeStep, "")
-    .replace("\n", () => (steps === "" ? "\n" : `\n\n### Upgrading\n\n${steps}`))
+  const sections = marks.map((mark) => sectionOf(mark, latest)).join("");
+  const arranged = marks
+    .reduce((rest, mark) => rest.replaceAll(entriesWith(mark), ""), latest)
+    .replace("\n", () => `\n${sections}`)
     .replace("### Minor Changes", "### New")
     .replace("### Patch Changes", "### Fixes and improvements")
     .replaceAll(/### .*\n+(?=###|$)/g, "")

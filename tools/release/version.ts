@@ -1,5 +1,5 @@
-// Turns the waiting changesets into versions and changelogs. Two private packages get the version of `coterie`: the root, which
-// users install from git, and apps/cluster, whose command line reports it.
+// Turns the waiting changesets into versions and changelogs, and adds the release to the table of versions. Two private packages
+// get the version of `coterie`: the root, which users install from git, and apps/cluster, whose command line reports it.
 //
 //   node tools/release/version.ts
 import { readFile, writeFile } from "node:fs/promises";
@@ -7,6 +7,7 @@ import { join, relative, sep } from "node:path";
 import { arrangeLatestRelease } from "./changelog.ts";
 import { run } from "./command.ts";
 import { changesClient, publishedPackages, waitingChangesets, workspace } from "./packages.ts";
+import { versionsPage, withRelease } from "./version-table.ts";
 
 async function replaceIn(file: string, pattern: RegExp, replacement: string): Promise<void> {
   await writeFile(file, (await readFile(file, "utf8")).replace(pattern, replacement));
@@ -33,9 +34,8 @@ if (waiting.length === 0) {
   const before = new Map((await publishedPackages(workspace)).map((p) => [p.folder, p.manifest.version]));
   await includeClient(waiting);
   await run("changeset", ["version"], { cwd: workspace });
-  const changed = (await publishedPackages(workspace)).filter(
-    (p) => before.get(p.folder) !== p.manifest.version,
-  );
+  const packages = await publishedPackages(workspace);
+  const changed = packages.filter((p) => before.get(p.folder) !== p.manifest.version);
   for (const { manifest, folder } of changed) {
     const changelog = join(folder, "CHANGELOG.md");
     const path = relative(workspace, folder).replaceAll(sep, "/");
@@ -47,7 +47,10 @@ if (waiting.length === 0) {
       await replaceIn(join(folder, "src/core/release.ts"), /(?<=name: ")[^"]+/, manifest.version);
     console.log(`version: ${manifest.name} ${manifest.version}`);
   }
-  // The linter checks the changelogs too, and would reject the release's commit.
+  const page = join(workspace, versionsPage);
+  const manifests = packages.map(({ manifest }) => manifest);
+  await writeFile(page, withRelease(await readFile(page, "utf8"), manifests));
+  // The linter checks these pages too, and would reject the release's commit.
   const changelogs = changed.map(({ folder }) => join(folder, "CHANGELOG.md"));
-  if (changelogs.length > 0) await run("biome", ["format", "--write", ...changelogs], { cwd: workspace });
+  await run("biome", ["format", "--write", page, ...changelogs], { cwd: workspace });
 }
