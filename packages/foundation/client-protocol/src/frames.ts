@@ -7,7 +7,7 @@ export const protocolVersion = 1;
 
 /**
  * The kinds above 4 are sent only if the welcome has announced them, so earlier releases never see them. Only a closing node also
- * sends `hold` and `probe` to its local clients, which ignore them up to 0.6.0.
+ * sends `hold` and `probe` to its local clients, which ignore them up to Coterie release 0.6.0.
  */
 export const kinds = {
   call: 1,

@@ -16,8 +16,9 @@ export function canRead({ format }: DataFormat): boolean {
 }
 
 /**
- * Lets the packages that you open on this host from now on write a newer format, by default that of 0.4.0. This cannot be undone:
- * earlier releases then refuse the folder. `openCluster` does this itself when the cluster version rises. Throws the disk's errors.
+ * Lets the packages that you open on this host from now on write a newer format, by default that of Coterie release 0.4.0
+ * (`@coterie/host` 0.3.0). This cannot be undone: earlier releases then refuse the folder. `openCluster` does this itself when the
+ * cluster version rises. Throws the disk's errors.
  */
 export async function raiseFormat(
   { disk }: { readonly disk: Disk },

@@ -45,9 +45,9 @@ export class NewerDataError extends Error {
   readonly code = "HOST_NEWER_DATA";
   override readonly name = "NewerDataError";
   constructor(what: string, release?: string) {
-    const needed = release === undefined ? "the release that wrote the data" : `Coterie ${release}`;
+    const needed = release === undefined ? "the release that wrote the data" : `Coterie release ${release}`;
     super(
-      `${what}. Start this node with ${needed} or a later release, or restore a backup from before the upgrade.`,
+      `${what}. Start this node with ${needed} or a later one, or restore a backup from before the upgrade.`,
     );
   }
 

@@ -69,7 +69,10 @@ test("a folder of a later format is refused with the release that it needs, and 
       Promise.all((await readdir(host)).map(async (name) => [name, await readFile(join(host, name))]));
     const before = await contents();
     for (const use of [start, () => folderOwner(directory), () => adoptFolder(directory)])
-      await t.throwsAsync(use, { code: "HOST_NEWER_DATA", message: /has format 10.*Coterie 1\.4\.0/ });
+      await t.throwsAsync(use, {
+        code: "HOST_NEWER_DATA",
+        message: /has format 10.*Coterie release 1\.4\.0/,
+      });
     t.deepEqual(await contents(), before);
   }));
 

@@ -19,7 +19,7 @@ export function warnOfFields(
     const names = paths.slice(0, namedMax).join(", ") + more;
     const text = areAdded
       ? `A restore has added these fields of initial to the state of group ${group}: ${names}. That is right for the new fields of a release. Keep a field out of initial if apply computes it from existing data, or if it differs between members.`
-      : `A snapshot of group ${group} from a class, or from Coterie 0.3.0 or earlier, lacks these fields of initial: ${names}. They stay absent, because a command may have deleted them. If one is new, let apply create it.`;
+      : `A snapshot of group ${group} from a class, or from Coterie release 0.3.0 or earlier, lacks these fields of initial: ${names}. They stay absent, because a command may have deleted them. If one is new, let apply create it.`;
     if (text !== last) warnOfMachine(host, `${text} See docs/changing.md of @coterie/raft.`);
     last = text;
   };

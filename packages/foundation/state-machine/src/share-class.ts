@@ -30,7 +30,7 @@ export function shareClass(Class: ErrorClass, id: string, acceptsUnmarked?: Test
 }
 
 /**
- * `shareClass` for a class of release 0.2.0 or earlier. The errors of those releases have no mark, so it recognizes them by the
+ * `shareClass` for a class of Coterie release 0.2.0 or earlier. Those errors have no mark, so it recognizes them by the
  * names of their classes and by `evidence`: their code, or a test of their fields.
  * @internal
  */

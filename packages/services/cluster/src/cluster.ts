@@ -129,7 +129,7 @@ export interface ClusterVersionStatus {
 export interface ClusterStatus {
   readonly id: NodeId;
   readonly members: readonly ClusterMember[];
-  /** Missing on a client whose node runs 0.3.0 or earlier. */
+  /** Missing on a client whose node runs Coterie release 0.3.0 or earlier. */
   readonly clusterVersion?: ClusterVersionStatus;
   /** Missing if no node names a zone. */
   readonly zones?: readonly ZoneStatus[];

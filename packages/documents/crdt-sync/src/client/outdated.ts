@@ -2,7 +2,7 @@
 import { type ApplyReport, decodeDocumentVersion, encodeDocumentVersion } from "@coterie/crdt";
 import { type Content, seenIn } from "../content.ts";
 
-/** Texts, and documents of release 0.5.0 or earlier, lack this method. */
+/** Texts, and documents of `@coterie/crdt` 0.4.1 or earlier, lack this method. */
 export interface Reloadable {
   reload(document: Uint8Array): ApplyReport;
 }

@@ -377,7 +377,7 @@ export class Connection implements Caller {
   #begin(call: RunningCall, bytes: Uint8Array): unknown {
     const { host, counts } = this.#gateway;
     const { value, cost } = decoded("The call", bytes);
-    // Clients of 0.4.0 send a fifth item, so that place cannot get a new meaning.
+    // Clients of Coterie release 0.4.0 send a fifth item, so that place cannot get a new meaning.
     const [name, argument, limitMs, isRenewed] = Array.isArray(value) ? value : [];
     if (typeof name !== "string") throw new OptionError("The call is malformed.");
     if (name === "ping") return null;

@@ -1,6 +1,6 @@
 import type { Disk } from "@coterie/ports";
 
-/** A format of folders and backups, and the first release that can read it. */
+/** A format of folders and backups, and the first Coterie release that can read it. */
 export interface DataFormat {
   readonly format: number;
   readonly release: string;

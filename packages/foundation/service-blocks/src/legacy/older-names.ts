@@ -1,4 +1,4 @@
-// For programs that use the option names of release 0.2.0.
+// For programs that use the option names of Coterie release 0.2.0.
 import { OptionError } from "@coterie/host";
 
 /** The value of an option that also has an older name. Pass the older value in the new option's terms. Throws `OptionError`. */

@@ -5,7 +5,7 @@ import { arbiterOf, originOf, type TransactionId } from "./transaction-id.ts";
 export interface LogAge {
   readonly node: NodeId;
   readonly log: string;
-  /** When the log was created, by the wall clock. 0 if a release up to 0.5.0 created it. */
+  /** When the log was created, by the wall clock. 0 if a version up to 0.4.1 created it. */
   readonly createdAt: number;
 }
 

@@ -15,7 +15,7 @@ export interface Request {
   readonly leaseMs: number;
   /** The transaction also uses another participant. */
   readonly spans?: boolean;
-  /** The only incarnation that may carry out the operation. Releases up to 0.5.0 neither send nor read this or `number`. */
+  /** The only incarnation that may carry out the operation. Versions up to 0.4.1 neither send nor read this or `number`. */
   readonly life?: number;
   /** Counts the transaction's operations at this participant, from 1. */
   readonly number?: number;

@@ -13,7 +13,7 @@ import type { Value } from "../amqp/table.ts";
  */
 export const latestRules = 4;
 
-/** The version that an upgrade activates by itself. A later one would prevent the rollback to 0.3.0 and 0.4.0. */
+/** The version that an upgrade activates by itself. A later one would prevent the rollback to versions 0.3.0 and 0.3.1. */
 export const automaticRules = 3;
 
 /** The feature flag with which an operator activates the latest version. */

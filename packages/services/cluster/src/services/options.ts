@@ -31,7 +31,7 @@ export interface ServicesOptions {
     ShardOptions & {
       /**
        * How long old revisions are kept; `Infinity` sets no bound. The cluster stores the value. `COTERIE_HISTORY_MS`, such as
-       * `7d`. Default: a day, but no bound for a store from before 0.4.0.
+       * `7d`. Default: a day, but no bound for a store from before Coterie release 0.4.0.
        */
       readonly historyMs?: number | undefined;
     };

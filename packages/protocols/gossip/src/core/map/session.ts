@@ -32,7 +32,7 @@ interface Terms {
   /** This node has not synced since the peer garbage-collected a tombstone, so it has to yield. */
   readonly behind: boolean;
   /**
-   * Up to 0.5.0, a node of a map that only pushes could keep a horizon above values that it had never received, which was
+   * Up to 0.4.1, a node of a map that only pushes could keep a horizon above values that it had never received, which was
    * harmless for the others. A node that only pushes ignores the horizon of such a peer, unless the peer has had its state.
    */
   readonly ignoresHorizon: boolean;

@@ -153,7 +153,9 @@ function listFeatureFlags(request: Request): Reply {
 async function enableFeatureFlag({ server, params: { name }, wait }: Request): Promise<Reply> {
   if (name !== latestFlag) return Object.hasOwn(featureFlags, name) ? noContent : notFound();
   if (await server.rules!.activateLatest(wait)) return noContent;
-  return badRequest(`${name} needs release 0.5.0 on every node. Upgrade and start all nodes, and try again.`);
+  return badRequest(
+    `${name} needs @coterie/broker 0.3.2 or later on every node. Upgrade and start all nodes, and try again.`,
+  );
 }
 
 export const clusterRoutes: readonly Route[] = [

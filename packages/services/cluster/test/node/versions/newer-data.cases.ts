@@ -44,7 +44,7 @@ test("a backup with an unknown service or a later version of a service is refuse
 test("an unknown service or command in the cluster's record is refused, with the release that it needs", (t) => {
   const record = clusterRecord(() => {});
   const apply = (command: object) => record.apply(command as RecordCommand, { index: 1, time: 0 });
-  const refusal = { instanceOf: NewerDataError, message: /Coterie 0\.7\.0/ };
+  const refusal = { instanceOf: NewerDataError, message: /Coterie release 0\.7\.0/ };
   apply({ type: "found", service: "store", voters: ["a"] });
   demandKnownServices(record.query(null));
   apply({ type: "found", service: "graphs", voters: ["a"], release: "0.7.0" });
