@@ -55,7 +55,8 @@ needs(
   await page.goto(home);
   await page.getByRole("link", { name: "What Coterie is for", exact: true }).click();
   const menu = page.getByRole("navigation", { name: "Main" });
-  for (const name of ["Packages", "Services", "store"]) await menu.getByText(name, { exact: true }).click();
+  for (const name of ["Other packages", "Services", "store"])
+    await menu.getByText(name, { exact: true }).click();
   await page.getByRole("navigation", { name: "This package" }).getByText("API reference").click();
   await page.getByRole("heading", { name: "createStore()" }).waitFor();
 

@@ -21,6 +21,7 @@ const contents: readonly Item[] = [
     "Start",
     within("start", "overview installation choosing quick-start deployment three-machines comparisons"),
   ),
+  group("Protocols", "#protocols"),
   group(
     "Guides",
     within("guides", "compose run-your-stack state-machine sharded-bank transactions"),
@@ -47,9 +48,8 @@ const contents: readonly Item[] = [
   group("Releases", within("releases", "versions 0.6.0 0.5.0 0.4.0 0.3.0 0.2.0 0.1.0")),
   group("Compatible servers", "#servers", "conformance", "containers"),
   group(
-    "Packages",
+    "Other packages",
     "@packages/coterie",
-    group("Protocols", "#protocols"),
     group("Services", "#services"),
     group("Documents", "#documents"),
     group("Testing", "#testing"),

@@ -43,6 +43,12 @@ test("every page is in the menu, and has its own address", (t) => {
 
 test("every item of the menu has a page", (t) => t.deepEqual(menuOf(pages).missing, []));
 
+test("the menu shows the protocols directly after Start", (t) => {
+  const [start, protocols] = menuOf(pages).sidebar;
+  t.deepEqual([start?.label, protocols?.label], ["Start", "Protocols"]);
+  t.regex(JSON.stringify(protocols), /"packages\/raft"/);
+});
+
 test("every published package has a page, whose address does not name its group", (t) => {
   const slugs = pages.map(({ slug }) => slug);
   t.true(publishedPackages().length > 40);
