@@ -45,7 +45,7 @@ const contents: readonly Item[] = [
       "production security networks kubernetes monitoring tracing backup outages membership nodes upgrades troubleshooting known-issues",
     ),
   ),
-  group("Releases", within("releases", "versions 0.6.0 0.5.0 0.4.0 0.3.0 0.2.0 0.1.0")),
+  group("Releases", within("releases", "versions 0.6.0 0.5.0 earlier")),
   group("Compatible servers", "#servers", "conformance", "containers"),
   group(
     "Other packages",
