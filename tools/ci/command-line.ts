@@ -72,16 +72,24 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
   return `${[head, head.map(() => "---"), ...rows].map((row) => `| ${row.join(" | ")} |\n`).join("")}\n`;
 }
 
-function render(commands: readonly Command[]): string {
-  const columns = commands.flatMap(flagsOf).some(isCommon) ? 3 : 2;
+/** The demo is frozen, and no application depends on it. So the page leaves its flags to `--help`. */
+const demoGroup = "The demo";
+
+const commonFlagsOf = (command: Command): string =>
+  flagsOf(command)
+    .filter(isCommon)
+    .map(({ long }) => code(long))
+    .join(" ");
+
+function render(commands: readonly Command[], listsFlags: boolean): string {
+  const [common, ...others] = new Set(commands.map(commonFlagsOf));
+  const columns = listsFlags && others.length > 0 ? 3 : 2;
+  const note = common && others.length === 0 ? `Common flags of all these commands: ${common}.\n\n` : "";
   const rows = commands.map((command) =>
     [
       code(`${pathOf(command)} ${command.usage().replace("[options]", "").trim()}`.trim()),
       sentence(command.description()),
-      flagsOf(command)
-        .filter(isCommon)
-        .map(({ long }) => code(long))
-        .join(" "),
+      commonFlagsOf(command),
     ].slice(0, columns),
   );
   const users = new Map<string, string[]>();
@@ -91,7 +99,7 @@ function render(commands: readonly Command[]): string {
       users.set(cells, [...(users.get(cells) ?? []), code(pathOf(command))]);
     }
   const flags = [...users].map(([cells, names]) => [names.join(", "), cells]);
-  return `\n${table(["Command", "Purpose", "Common flags"].slice(0, columns), rows)}${table(["Command", "Flag", "Meaning"], flags)}`;
+  return `\n${note}${table(["Command", "Purpose", "Common flags"].slice(0, columns), rows)}${table(["Command", "Flag", "Meaning"], listsFlags ? flags : [])}`;
 }
 
 const { program }: { program: Command } = await import(
@@ -106,7 +114,8 @@ async function commandProblems(file: string): Promise<string[]> {
   const groups = new Set(program.commands.map(groupOf));
   const renewed = await renewSections(page, "commands", (group) => {
     if (!groups.delete(group)) problems.push(`has a section for "${group}", which is no group of the help`);
-    return render(program.commands.filter((command) => groupOf(command) === group).flatMap(leavesOf));
+    const members = program.commands.filter((command) => groupOf(command) === group);
+    return render(members.flatMap(leavesOf), group !== demoGroup);
   });
   for (const group of groups) problems.push(`lacks the section <!-- commands: ${group} -->`);
   if (process.argv.includes("--write")) writeFileSync(file, renewed);
