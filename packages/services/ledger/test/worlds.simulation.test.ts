@@ -2,4 +2,5 @@
 import "./faults/crash.simulation.cases.ts";
 import "./faults/interrupted.simulation.cases.ts";
 import "./shared/shared.simulation.cases.ts";
+import "./shared/witnesses.simulation.cases.ts";
 import "./faults/operations-faults.simulation.cases.ts";

@@ -2,6 +2,7 @@ import type { Cancel, Clock } from "@coterie/node-kit";
 import { completedFolders, partialPaths, tilePath, tileWidth } from "../core/merkle/tiles.ts";
 import { checkpointText, type SignedCheckpoint } from "../core/signatures/checkpoint.ts";
 import { signNote } from "../core/signatures/note.ts";
+import { LedgerForkedError, LedgerStoppedError, WitnessError } from "../errors.ts";
 import type { LedgerSettings } from "../options.ts";
 import type { MerkleLog } from "./merkle/merkle-log.ts";
 import { type PublicFile, parentOf } from "./public-files.ts";
@@ -38,6 +39,9 @@ export class Publisher {
   /** The last checkpoint that all witnesses have signed, and the witness errors for the latest checkpoint. */
   #cosigned: SignedCheckpoint | undefined;
   #missing: readonly Error[] = [];
+  /** Set if a witness was ahead of the last publication. Resolves when this member has the entries that the witness signed. */
+  #catchingUp: Promise<void> | undefined;
+  #fork: LedgerForkedError | undefined;
   /** The folders with the partial tiles of the last checkpoint, and the folders of tiles that it has completed. */
   #partial: readonly string[];
   #outdated: readonly string[];
@@ -50,7 +54,8 @@ export class Publisher {
   constructor(parts: PublisherParts) {
     this.#parts = parts;
     this.#published = parts.published;
-    this.#witnesses = new WitnessClients(parts.clock, parts.merkleLog.tree, parts.settings);
+    const isShared = parts.writer.catchUp !== undefined;
+    this.#witnesses = new WitnessClients(parts.clock, parts.merkleLog.tree, parts.settings, isShared);
     this.#partial = partialPaths(parts.published.size).map(parentOf);
     this.#outdated = completedFolders(parts.published.size);
     parts.writer.onDurable = (bytes) => this.#onDurable(bytes);
@@ -90,8 +95,35 @@ export class Publisher {
       const { size } = this.#published;
       await this.#start();
       if (size > index && this.#missing.length > 0) throw this.#missing[0]!;
+      if (this.#catchingUp === undefined) continue;
+      await this.#catchingUp.finally(() => {
+        if (this.#closed && this.#fork === undefined) throw new LedgerStoppedError();
+      });
     }
     return this.#cosigned;
+  }
+
+  /**
+   * Waits until this member has the `seen` entries that a witness has signed. Only the group can tell whether the member is
+   * behind or the entries are lost, so a member that cannot reach the group does not stop.
+   */
+  async #catchUp(seen: number): Promise<void> {
+    const { writer } = this.#parts;
+    try {
+      if (writer.durable < seen) await writer.catchUp?.();
+    } catch (cause) {
+      if (writer.durable < seen)
+        throw new WitnessError(
+          `A witness has signed ${seen} entries of this log, but this member has ${writer.durable} and could not catch up with its group: ${(cause as Error)?.message}`,
+          { cause },
+        );
+    }
+    if (writer.durable >= seen) return;
+    this.#fork ??= new LedgerForkedError(
+      `A witness has signed ${seen} entries of this log, but its group has ${writer.durable}: entries were cut off, or old copies were restored.`,
+    );
+    this.onFailure(this.#fork);
+    throw this.#fork;
   }
 
   /** Resolves when new entries arrive. */
@@ -153,6 +185,7 @@ export class Publisher {
   }
 
   async #write(): Promise<void> {
+    if (this.#fork) throw this.#fork;
     const { writer, merkleLog } = this.#parts;
     const { tree, entries, files } = merkleLog;
     const signed = this.#sign();
@@ -168,13 +201,16 @@ export class Publisher {
       ...bundles.partial,
       ...this.#earlierPartials(signed.size),
     ]);
-    const { lines, missing } = await this.#witnesses.sign(signed);
+    const { lines, missing, ahead } = await this.#witnesses.sign(signed);
+    // A publication must not wait for the replicated log, because that log waits for publications before it applies more.
+    this.#catchingUp = ahead === undefined ? undefined : this.#catchUp(ahead);
+    this.#catchingUp?.catch(() => {});
     const note = signed.note + lines;
     await files.writeCheckpoint(note);
     this.#published = { size: signed.size, note };
     this.#signedSizes = this.#signedSizes.filter((size) => size > signed.size);
     this.#missing = missing;
-    if (missing.length === 0) this.#cosigned = this.#published;
+    if (missing.length === 0 && ahead === undefined) this.#cosigned = this.#published;
     this.#unpublishedBytes -= bytes;
     tree.written(hashes.full);
     entries.written(signed.size - (signed.size % tileWidth));

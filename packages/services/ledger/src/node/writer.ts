@@ -13,6 +13,8 @@ export interface Writer {
   waitForRoom: () => Promise<void>;
   /** Adds consecutive entries. Resolves with the index of the first entry once all are durable. Copies the data. */
   append(entries: readonly Uint8Array[], wait?: Wait): Promise<number>;
+  /** Only in a shared ledger. Resolves once `durable` includes all entries that any member had before the call. */
+  catchUp?(): Promise<void>;
   /** Called before durable entries are published. The returned function removes them from the journal afterwards. */
   prepareTrim(): () => Promise<void>;
   /** Resolves when no write is pending. */

@@ -1,6 +1,6 @@
 import type { Wait } from "@coterie/node-kit";
 import { bundleBytes, writeBundle } from "../core/entries/bundle.ts";
-import { LedgerOptionError } from "../errors.ts";
+import { LedgerOptionError, LedgerStoppedError } from "../errors.ts";
 import type { Writer } from "../node/writer.ts";
 import type { LedgerLog } from "../options.ts";
 import type { LedgerMachine } from "./ledger-machine.ts";
@@ -35,6 +35,12 @@ export class LogWriter implements Writer {
     } finally {
       this.pendingBytes -= bytes;
     }
+  }
+
+  async catchUp(): Promise<void> {
+    // A log may apply and publish entries while it opens.
+    if (this.log === undefined) throw new LedgerStoppedError("The replicated log is not open yet.");
+    await this.log.barrier();
   }
 
   prepareTrim(): () => Promise<void> {

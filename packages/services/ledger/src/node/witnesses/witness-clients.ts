@@ -15,26 +15,35 @@ interface WitnessClient {
   seen: number;
 }
 
+interface Cosignatures {
+  readonly lines: string;
+  /** An error for each witness that has failed to sign. */
+  readonly missing: readonly Error[];
+  /** Set if witnesses did not sign because they have signed more entries: the largest number of these entries. */
+  readonly ahead: number | undefined;
+}
+
 /** Requests signatures of checkpoints from a ledger's witnesses. */
 export class WitnessClients {
   readonly #clock: Clock;
   readonly #tree: TiledTree;
   readonly #timeoutMs: number;
   readonly #witnesses: readonly WitnessClient[];
+  /** Whether other members send checkpoints of the same log, so that a witness can be ahead without a fork. */
+  readonly #isShared: boolean;
 
-  constructor(clock: Clock, tree: TiledTree, { witnesses, witnessMs }: LedgerSettings) {
+  constructor(clock: Clock, tree: TiledTree, { witnesses, witnessMs }: LedgerSettings, isShared: boolean) {
+    this.#isShared = isShared;
     this.#clock = clock;
     this.#tree = tree;
     this.#timeoutMs = witnessMs;
     this.#witnesses = witnesses.map((ask) => ({ ask, seen: 0 }));
   }
 
-  /** Returns the signatures, and an error for each witness that did not sign. Rejects with `LedgerForkedError`. */
-  async sign(
-    signed: SignedCheckpoint,
-  ): Promise<{ readonly lines: string; readonly missing: readonly Error[] }> {
+  /** Asks all witnesses to sign a checkpoint. Rejects with `LedgerForkedError`. */
+  async sign(signed: SignedCheckpoint): Promise<Cosignatures> {
     const missing: Error[] = [];
-    const lines = await Promise.all(
+    const results = await Promise.all(
       this.#witnesses.map((witness) =>
         this.#ask(witness, signed).catch((error: Error) => {
           if (error instanceof LedgerForkedError) throw error;
@@ -43,16 +52,22 @@ export class WitnessClients {
         }),
       ),
     );
-    return { lines: lines.join(""), missing };
+    const lines = results.filter((result) => typeof result === "string").join("");
+    const sizes = results.filter((result) => typeof result === "number");
+    return { lines, missing, ahead: sizes.length > 0 ? Math.max(...sizes) : undefined };
   }
 
-  async #ask(witness: WitnessClient, signed: SignedCheckpoint): Promise<string> {
+  /** Returns the witness's signature lines, or its size if it is ahead of a shared ledger's checkpoint. */
+  async #ask(witness: WitnessClient, signed: SignedCheckpoint): Promise<string | number> {
     let answer = await this.#request(witness, signed);
-    if (answer.status === 409) {
+    for (let isFirst = true; answer.status === 409 && (isFirst || this.#isShared); isFirst = false) {
       // The response contains the size of the last checkpoint that the witness signed. The first request cannot know this size.
       const seen = readCount(answer.body.trim());
       if (seen === undefined)
         throw new WitnessError("The witness replied with status 409, but without a size.");
+      // Other members can only increase the size between two requests. Any other conflict would repeat forever.
+      if (!isFirst && seen <= witness.seen) break;
+      if (seen > signed.size && this.#isShared) return seen;
       if (seen > signed.size)
         throw new LedgerForkedError(
           `A witness has signed ${seen} entries of this log, but its folder has ${signed.size}: entries were cut off, or an old copy was restored.`,
