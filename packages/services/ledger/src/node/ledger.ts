@@ -62,6 +62,8 @@ export interface LedgerParts {
   readonly publisher: Publisher;
   /** Called with the reason when the ledger stops after an error. */
   readonly fail?: ((cause: Error) => void) | undefined;
+  /** Called at the first use of `personal`. */
+  readonly onPersonalData?: (() => void) | undefined;
   /** Released when the ledger is closed. */
   readonly lock?: AsyncDisposable | undefined;
 }
@@ -81,7 +83,7 @@ export class LedgerNode implements Ledger {
 
   constructor(parts: LedgerParts) {
     this.#parts = parts;
-    this.personal = new PersonalFiles(parts.disk);
+    this.personal = new PersonalFiles(parts.disk, parts.onPersonalData);
     parts.publisher.onFailure = (cause) => this.#stop(cause);
     parts.writer.onFailure = (cause) => this.#stop(cause);
   }

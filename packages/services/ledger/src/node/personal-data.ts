@@ -10,7 +10,7 @@ export const personalFolder = "personal";
 
 /**
  * Personal data that must be erasable, stored outside of the append-only log. Entries contain only a salted hash, which
- * reveals nothing once the data and the salt are erased.
+ * reveals nothing once the data and the salt are erased. In a shared ledger, only the member that added the data has it.
  */
 export interface PersonalData {
   /** Stores data and returns its salted hash for use in an entry. Resolves once the data is durable. */
@@ -27,12 +27,20 @@ export interface PersonalData {
 export class PersonalFiles implements PersonalData {
   readonly #disk: Disk;
   readonly #folders: Set<string> = new Set();
+  #onFirstUse: (() => void) | undefined;
 
-  constructor(disk: Disk) {
+  constructor(disk: Disk, onFirstUse?: () => void) {
     this.#disk = disk;
+    this.#onFirstUse = onFirstUse;
+  }
+
+  #noteUse(): void {
+    this.#onFirstUse?.();
+    this.#onFirstUse = undefined;
   }
 
   async add(data: Entry): Promise<string> {
+    this.#noteUse();
     const salted = Buffer.concat([randomBytes(saltBytes), entryBytes(data)]);
     const hash = saltedHash(salted);
     const { folder, path } = placeOf(hash);
@@ -57,6 +65,7 @@ export class PersonalFiles implements PersonalData {
   }
 
   async #salted(hash: string): Promise<Uint8Array | undefined> {
+    this.#noteUse();
     const { path } = placeOf(hash);
     const salted = await readFile(this.#disk, path);
     // If the file has only zeros, a crash interrupted `erase` after it had overwritten the file.
@@ -80,6 +89,7 @@ export class PersonalFiles implements PersonalData {
   }
 
   async erase(hash: string): Promise<boolean> {
+    this.#noteUse();
     const { folder, path } = placeOf(hash);
     try {
       await using file = await this.#disk.open(path);

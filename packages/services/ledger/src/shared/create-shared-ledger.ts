@@ -27,5 +27,9 @@ export async function createSharedLedger(host: Host, options: SharedLedgerOption
   writer.log = await openLog(host, { group, voters, stateMachine: machine, timeoutMs });
   const { merkleLog, publisher } = machine;
   const fail = (cause: Error): void => host.fail(cause);
-  return new LedgerNode({ disk, clock, signer, merkleLog, writer, publisher, fail });
+  const onPersonalData = (): void =>
+    host.warn?.(
+      `The shared ledger "${group}" does not replicate personal data. On other members, \`personal.read\` and \`personal.erase\` do not find it. Call them on the member that added the data.`,
+    );
+  return new LedgerNode({ disk, clock, signer, merkleLog, writer, publisher, fail, onPersonalData });
 }
