@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./audit/audit.cases.ts";
 import "./audit/damage.cases.ts";
+import "./close.cases.ts";
 import "./faults/failures.cases.ts";
 import "./formats.cases.ts";
 import "./signatures/key-change.cases.ts";

@@ -2,7 +2,7 @@ import { existsSync, fsync } from "node:fs";
 import { open, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { checkNode, chooseOptions, systemClock } from "@coterie/node-kit";
+import { type Closable, checkNode, chooseOptions, closable, systemClock } from "@coterie/node-kit";
 import { fileDisk, lockFolder } from "@coterie/storage";
 import { createKey } from "../core/signatures/keys.ts";
 import { LedgerDamagedError, LedgerOptionError } from "../errors.ts";
@@ -19,7 +19,7 @@ const segmentBytes = 2 ** 23;
  * Opens the ledger in a folder, or creates one there. Only one process at a time can open a folder. Rejects with
  * `LedgerOptionError`, `LedgerDamagedError` if the folder does not match what was signed, `FolderInUseError`, and disk errors.
  */
-export async function createLedger(folder: string, options: LedgerOptions): Promise<Ledger> {
+export async function createLedger(folder: string, options: LedgerOptions): Promise<Ledger & Closable> {
   checkNode();
   if (typeof folder !== "string" || folder === "")
     throw new LedgerOptionError(`The first argument must be a folder, not ${JSON.stringify(folder)}.`);
@@ -37,7 +37,7 @@ export async function createLedger(folder: string, options: LedgerOptions): Prom
     const keys = readLogKeys(key ?? (await keyIn(folder, settings.name)), previousKeys, settings.name);
     // A power failure must not leave the public folder without the key.
     await disk.syncFolder("");
-    return await openLedger({ disk, clock: systemClock(), ...keys, settings, lock });
+    return closable(await openLedger({ disk, clock: systemClock(), ...keys, settings, lock }));
   } catch (error) {
     await lock[Symbol.asyncDispose]();
     throw error;

@@ -1,4 +1,4 @@
-import { chooseOptions, type Host } from "@coterie/node-kit";
+import { type Closable, chooseOptions, closable, type Host, requireHost } from "@coterie/node-kit";
 import { LedgerOptionError } from "../errors.ts";
 import { type Ledger, LedgerNode } from "../node/ledger.ts";
 import { readLogKeys } from "../node/signatures/log-keys.ts";
@@ -10,12 +10,16 @@ import { LogWriter } from "./log-writer.ts";
 /**
  * Opens this host's member of a shared ledger, to which all members can add entries. Each member has the whole ledger in its
  * own folder and signs with its own key. Resolves without waiting for a majority of members; appends wait for it. Rejects with
- * `LedgerOptionError`, `LedgerDamagedError`, and errors from the log.
+ * `LedgerOptionError`, `OptionError` if `host` is not a host, `LedgerDamagedError`, and errors from the log.
  */
-export async function createSharedLedger(host: Host, options: SharedLedgerOptions): Promise<Ledger> {
+export async function createSharedLedger(
+  host: Host,
+  options: SharedLedgerOptions,
+): Promise<Ledger & Closable> {
   const chosen = chooseOptions("createSharedLedger", options, sharedTable, LedgerOptionError);
   const { log: openLog, voters, group, timeoutMs, key, previousKeys, ...rest } = chosen;
   const keys = readLogKeys(key, previousKeys);
+  requireHost("createSharedLedger", host);
   const { signer } = keys;
   const disk = folderDisk(host.disk, `ledger/${group}`);
   const { clock } = host;
@@ -31,5 +35,7 @@ export async function createSharedLedger(host: Host, options: SharedLedgerOption
     host.warn?.(
       `The shared ledger "${group}" does not replicate personal data. On other members, \`personal.read\` and \`personal.erase\` do not find it. Call them on the member that added the data.`,
     );
-  return new LedgerNode({ disk, clock, signer, merkleLog, writer, publisher, fail, onPersonalData });
+  return closable(
+    new LedgerNode({ disk, clock, signer, merkleLog, writer, publisher, fail, onPersonalData }),
+  );
 }

@@ -1,4 +1,11 @@
-import { type Clock, chooseOptions, type Disk, systemClock } from "@coterie/node-kit";
+import {
+  type Clock,
+  type Closable,
+  chooseOptions,
+  closable,
+  type Disk,
+  systemClock,
+} from "@coterie/node-kit";
 import { type AtomicFile, fileDisk, lockFolder, openAtomicFile } from "@coterie/storage";
 import { sha256 } from "../../core/merkle/hashes.ts";
 import { readCheckpoint } from "../../core/signatures/checkpoint.ts";
@@ -23,7 +30,7 @@ export interface Witness extends AsyncDisposable {
  * Opens a witness, which stores the last signed checkpoint of each log in a folder. Rejects with `LedgerOptionError`,
  * `NoteFormatError` for an invalid key, `FolderInUseError`, and disk errors.
  */
-export async function createWitness(folder: string, options: WitnessOptions): Promise<Witness> {
+export async function createWitness(folder: string, options: WitnessOptions): Promise<Witness & Closable> {
   const { key, logs } = chooseOptions("createWitness", options, witnessTable, LedgerOptionError);
   const signer = readSigner(key);
   if (signer.verifier.kind === "note")
@@ -34,7 +41,7 @@ export async function createWitness(folder: string, options: WitnessOptions): Pr
   const disk = fileDisk(folder);
   await disk.createFolder("");
   const lock = await lockFolder(folder);
-  return new WitnessNode({ disk, clock: systemClock(), signer, logs: known, lock });
+  return closable(new WitnessNode({ disk, clock: systemClock(), signer, logs: known, lock }));
 }
 
 interface WitnessParts {
