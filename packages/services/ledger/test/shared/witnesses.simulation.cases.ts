@@ -52,15 +52,15 @@ class Group {
     (name) => new MemoryWitness(name),
   );
   readonly world: World<Ledger>;
-  /** Runs before a request reaches a witness. It may delay the request, or answer in place of the witness. */
-  intercept: (host: Host, witness: number) => Promise<WitnessAnswer | void> = async () => {};
+  /** Runs before a request reaches a witness. */
+  delay: (host: Host, witness: number) => Promise<void> = async () => {};
 
   constructor(publishMs: number = 3_600_000, seed: number = 1) {
     const start = (host: Host): Promise<Ledger> => {
       const witnesses = this.witnesses.map(
         (witness, i): AskWitness =>
-          async (request) =>
-            (await this.intercept(host, i)) ?? witness.answer(request),
+          (request) =>
+            this.delay(host, i).then(() => witness.answer(request)),
       );
       return createSharedLedger(host, { log: raft, voters: ids, key, witnesses, publishMs });
     };
@@ -130,7 +130,7 @@ for (const late of [[0], [0, 1]])
     const group = new Group();
     await group.record("b");
     await group.world.call("b", (ledger) => ledger.append("slow"));
-    group.intercept = async ({ id, clock }, witness) => {
+    group.delay = async ({ id, clock }, witness) => {
       if (id === "b" && late.includes(witness)) await sleep(clock, 2_000);
     };
     const outcomes = group.startProof("b", 1);
@@ -144,7 +144,7 @@ test("a member gets its cosignatures if a witness signs an older checkpoint betw
   const group = new Group();
   await group.record("a");
   await group.world.call("a", (ledger) => ledger.append("second"));
-  group.intercept = ({ id, clock }) => sleep(clock, id === "a" ? 3_000 : 2_000);
+  group.delay = ({ id, clock }) => sleep(clock, id === "a" ? 3_000 : 2_000);
   const first = group.startProof("a", 1);
   await group.world.runFor(100);
   await group.world.call("b", async (ledger) => {
@@ -213,7 +213,7 @@ test("closing a member ends a receipt that waits for the group", async (t) => {
 test("a witness that always reports the same conflict fails the receipt", async (t) => {
   const group = new Group();
   let requests = 0;
-  group.intercept = async () => (++requests > 100 ? undefined : { status: 409, body: "0\n" });
+  group.witnesses[0]!.answer = () => ({ status: ++requests > 100 ? 500 : 409, body: "0\n" });
   await t.throwsAsync(group.record("a"), { code: "LEDGER_WITNESS", message: /replied with 409/ });
 });
 
@@ -248,7 +248,7 @@ test("members that all ask for receipts get them from witnesses with varying del
   for (let seed = 1; seed <= 3; seed++) {
     const group = new Group(20, seed);
     const { world } = group;
-    group.intercept = ({ clock, random }) => sleep(clock, random.between(0, 30));
+    group.delay = ({ clock, random }) => sleep(clock, random.between(0, 30));
     await group.record("a");
     const outcomes: unknown[] = [];
     const work = async (ledger: Ledger): Promise<string> => {
