@@ -66,6 +66,20 @@ export interface LeaderMessage<Body> {
   added?: boolean | undefined;
 }
 
+export type StrangerReason =
+  /** `to` knows an earlier folder of this member. This member has lost its disk, and is in no quorum. */
+  | "lost-disk"
+  /** `to` is this member. Its folder was restored, and too few other members have confirmed it. */
+  | "unconfirmed"
+  /** This member must stop, because it has committed other entries than the leader `to` has. */
+  | "diverged"
+  /** `to` knows this folder, but the log has lost entries that this member had acknowledged to it. */
+  | "went-back"
+  /** `to` does not belong: it is no member, and its log is from before the group's recovery. */
+  | "before-recovery"
+  /** This member does not begin a group, because the group of `to` counts it as a member. */
+  | "joins";
+
 /** Effects of a core with a leader, in addition to those of every log. */
 export type LeaderEffect =
   /** The members have changed. */
@@ -80,24 +94,26 @@ export type LeaderEffect =
       readonly there: string;
       readonly stops: boolean;
     }
-  /** The member `to` knows an earlier folder of this member. This member has lost its disk, and is in no quorum. */
+  /** The folder or the log of this member does not fit what `to` knows. */
   | {
       readonly type: "stranger";
       readonly to: NodeId;
-      /** Set if `to` is this member: its folder was restored, and too few other members have confirmed it. */
+      /** A `LeaderCore` always sets this. Without it, the field below that is set gives the reason. */
+      readonly reason?: StrangerReason;
+      /** With `unconfirmed`: the voters that have not confirmed the folder. */
       readonly waits?: {
         readonly silent: readonly NodeId[];
         readonly unsure: readonly NodeId[];
         /** Set if the witness's log is ahead of the other voters' logs. `isAheadOfAll`: also of this member's. */
         readonly witness?: { readonly id: NodeId; readonly isAheadOfAll: boolean };
       };
-      /** Set if this member must stop: up to this index, it has committed other entries than the leader `to` has. */
+      /** With `diverged`: the index up to which this member has committed. */
       readonly divergedAt?: number;
-      /** Set if `to` knows this folder, but the log has lost entries that this member had acknowledged to it. */
+      /** Set with `went-back`. */
       readonly wentBack?: true;
-      /** Set if `to` is the one that does not belong: it is no member, and its log is from before the group's recovery. */
+      /** Set with `before-recovery`. */
       readonly isFromBeforeRecovery?: true;
-      /** Set if this member does not begin a group, because the group of `to` counts it as a member. */
+      /** Set with `joins`. */
       readonly joins?: true;
     }
   /** Role, term or leader has changed. */

@@ -8,7 +8,6 @@ import {
   type ConsensusStatus,
   describeMember,
   destroyLog,
-  drawGroupId,
   type LeaderInspection,
   LogNode,
   linksOf,
@@ -22,19 +21,20 @@ import {
   type Session,
   type WriteTimes,
 } from "@coterie/log-engine";
-import type { openJournal } from "@coterie/storage";
+import { logOrPrint } from "@coterie/log-engine/internal";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
-import { defaultLeaderOptions } from "../core/leader-options.ts";
+import { reasonOf, type StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { CallOptions, eventNames, noteMissingAddresses } from "./call-advice.ts";
 import { ChangeReports } from "./change-reports.ts";
-import { type ConsensusOptions, given } from "./consensus-options.ts";
+import type { ConsensusOptions } from "./consensus-options.ts";
+import { coreOptionsOf, isSoleFounder, type SharedParts } from "./core-options.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { MemberHealth } from "./member-health.ts";
 import { AddVoterCalls } from "./membership/add-voter.ts";
-import { contactPeers, hasPeers, refusalsOf } from "./membership/earlier-groups.ts";
+import { contactPeers } from "./membership/earlier-groups.ts";
 import { Membership, type MembershipParts } from "./membership/member-changes.ts";
 import { RemovalNotice } from "./membership/removal-notice.ts";
 import {
@@ -47,14 +47,10 @@ import {
 } from "./operator-warnings.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
 
-/** A journal that several groups share, and the function that deletes a member's records from the journal. */
-export interface SharedParts {
-  readonly open: typeof openJournal;
-  readonly destroy: () => Promise<void>;
-  readonly placement?: MemberPlacement;
-  readonly isOfCluster?: boolean;
-  /** How long a single founder listens for an earlier group of its own. Default: not at all. */
-  readonly listensMs?: (isFounder: boolean) => number;
+export interface MemberParts {
+  readonly shared: SharedParts | undefined;
+  /** Whether each unknown option of a call gets a warning. */
+  readonly checksCallOptions: boolean;
 }
 
 /** The core ends a transfer that fails. This limit only ends the wait for news of the next leader. */
@@ -96,13 +92,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     protocol: ConsensusProtocol<Body>,
     opened: Opened<LeaderMessage<Body>, Command, Result, Query, Answer>,
     options: ConsensusOptions<Command, Result, Query, Answer>,
-    shared?: SharedParts,
+    { shared, checksCallOptions }: MemberParts,
   ) {
     const { errors, name } = protocol;
     const { host, epoch, durable, limits, isWitness } = opened;
-    const { id, clock, restoredAt } = host;
-    const { group, needsAllFounders } = options;
-    const ownOptions = { id, epoch, isWitness, marksFolder: true, restoredAt, needsAllFounders };
+    const { clock } = host;
+    const { group } = options;
     this.#placement =
       options.leaderPlacement === false
         ? noPlacement
@@ -114,33 +109,16 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       transfer: async (to) => this.#transfer(to, {}, placingMsMax),
       journal: () => durable.journal.metrics(),
     };
-    const { log, configuration } = durable.recovered;
-    const { voters } = configuration;
-    const isFounder = log.lastIndex === 0 && voters.length === 1 && voters[0]!.id === id;
+    const isFounder = isSoleFounder(opened);
     if (isFounder && !shared) contactPeers(host);
-    const coreOptions = {
-      ...defaultLeaderOptions,
-      ...given(options),
-      scalesCatchUp: options.catchUpBytesMax === undefined,
-      leasesOnDemand: host.transport.onUnreachable !== undefined,
-      links: linksOf(host.transport),
-      successors: this.#placement.hintsFor(this.#placed),
-      founding: {
-        firstEntry: durable.firstState?.entryData(drawGroupId(host, group)),
-        listens: shared ? shared.listensMs !== undefined : hasPeers(host),
-        listensMs: shared?.listensMs?.(isFounder),
-        isRefusedBy: refusalsOf(host),
-      },
-      ...ownOptions,
-    };
+    const coreOptions = coreOptionsOf(opened, options, this.#placement.hintsFor(this.#placed), shared);
     const { electionTimeoutMs, heartbeatIntervalMs } = coreOptions;
     this.#host = host;
     this.#protocol = protocol;
     this.#group = group;
     const { listens, listensMs = electionTimeoutMs } = coreOptions.founding;
-    // Outside a cluster, the services pass an instance of their state machine.
-    const isDirect = !shared?.isOfCluster && "fresh" in Object(options.stateMachine);
-    const calls = new CallOptions(clock, limits.timeoutMs, isFounder && listens ? listensMs : 0, isDirect);
+    const waitsMs = isFounder && listens ? listensMs : 0;
+    const calls = new CallOptions(clock, limits.timeoutMs, waitsMs, checksCallOptions);
     this.#calls = calls;
     this.#isWitness = isWitness;
     this.#electionTimeoutMs = electionTimeoutMs;
@@ -413,18 +391,28 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         return;
       }
       case "stranger":
-        if (effect.divergedAt !== undefined)
-          return this.#log.fail(
-            new this.#protocol.errors.DivergedError(this.#group, effect.divergedAt, [effect.to]),
-          );
-        if (effect.isFromBeforeRecovery) return this.#warnOf(effect.to, oldNodeWarning);
-        if (effect.joins)
-          return this.#host.warn?.(joinWarning(this.#group, this.#host.id, effect.to, this.#isWitness));
-        if (effect.wentBack) return this.#health.wentBack(effect.to);
-        if (effect.waits === undefined) return this.#reportLostDisk(effect.to);
-        return this.#host.warn?.(restoredFolderWarning(this.#group, this.#host.id, effect.waits));
+        return this.#onStranger(effect);
       case "role":
         return this.#onRole(effect);
+    }
+  }
+
+  #onStranger(effect: StrangerEffect): void {
+    const { to } = effect;
+    const [host, group] = [this.#host, this.#group];
+    switch (reasonOf(effect)) {
+      case "lost-disk":
+        return this.#reportLostDisk(to);
+      case "unconfirmed":
+        return host.warn?.(restoredFolderWarning(group, host.id, effect.waits!));
+      case "diverged":
+        return this.#log.fail(new this.#protocol.errors.DivergedError(group, effect.divergedAt!, [to]));
+      case "went-back":
+        return this.#health.wentBack(to);
+      case "before-recovery":
+        return this.#warnOf(to, oldNodeWarning);
+      case "joins":
+        return host.warn?.(joinWarning(group, host.id, to, this.#isWitness));
     }
   }
 
@@ -459,12 +447,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       this.#isWitness,
     );
     this.#events.emit("lost-disk", { member, error });
-    if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk) {
-      const text = `${error.name}: ${error.message}`;
-      // Only a host with a logger has `info`.
-      if (this.#host.info) this.#host.warn?.(text, { group: this.#group, peer: member });
-      else console.error(text);
-    }
+    if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk)
+      logOrPrint(this.#host, `${error.name}: ${error.message}`, { group: this.#group, peer: member });
     this.#hasReportedLostDisk = true;
   }
 

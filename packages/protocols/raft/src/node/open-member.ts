@@ -3,7 +3,8 @@ import { bootstrap, drawGroupId, openLog } from "@coterie/log-engine";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import type { LeaderOptions } from "../core/leader-options.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
-import { ConsensusNode, type SharedParts } from "./member.ts";
+import type { SharedParts } from "./core-options.ts";
+import { ConsensusNode } from "./member.ts";
 
 /**
  * Starts this host's member of a group: reads its folder, restores the state machine and joins the group. Resolves before there
@@ -22,6 +23,8 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
   checks.firstMembers(host.id, options);
   checks.leaderPlacement(options.leaderPlacement);
   const { name, errors, termStep = 1, messages } = protocol;
+  // A service passes on its own callers' options. Outside a cluster, it differs from `stateMachine()` only by lacking `fresh`.
+  const checksCallOptions = !shared?.isOfCluster && "fresh" in Object(options.stateMachine);
   return openLog(
     host,
     {
@@ -31,6 +34,6 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
       bootstrap: bootstrap(host.id, options, drawGroupId(host, options.group)),
       openJournal: shared?.open,
     },
-    (opened) => new ConsensusNode(protocol, opened, options, shared),
+    (opened) => new ConsensusNode(protocol, opened, options, { shared, checksCallOptions }),
   );
 }

@@ -1,5 +1,5 @@
 import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
-import type { LeaderEffect } from "../core/replication-state.ts";
+import type { StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
 
 /** An election takes a few election timeouts. If there is no leader after this many timeouts, something is wrong. */
 const timeoutsMax = 10;
@@ -110,7 +110,7 @@ export class ElectionsWarning {
 export function restoredFolderWarning(
   group: string,
   id: NodeId,
-  { silent, unsure, witness }: NonNullable<Extract<LeaderEffect, { type: "stranger" }>["waits"]>,
+  { silent, unsure, witness }: NonNullable<StrangerEffect["waits"]>,
 ): string {
   const why = `The folder of ${id} is a copy: it was restored from a backup, or moved. It may lack acknowledged writes of group "${group}", so ${id} neither votes nor counts until the other voters have confirmed it.`;
   if (silent.length > 0)

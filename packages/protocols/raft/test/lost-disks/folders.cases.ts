@@ -129,7 +129,7 @@ test("a restored member elects no leader that lacks what it had acknowledged, an
   cores.run(3_000);
   t.not(cores.get("b").is.role, "leader");
   t.deepEqual(cores.effects("c", "stranger"), [
-    { type: "stranger", to: "c", waits: { silent: ["a"], unsure: [] } },
+    { type: "stranger", reason: "unconfirmed", to: "c", waits: { silent: ["a"], unsure: [] } },
   ]);
   cores.down.clear();
   t.deepEqual(logs(cores.run(4_000)), Array(3).fill("acknowledged"));

@@ -140,7 +140,8 @@ function onGreetingAnswer(
   const asked = identity.asked.get(from);
   if (asked === undefined || asked.answer === "welcome") return;
   asked.refusals = stranger ? asked.refusals + 1 : 0;
-  if (asked.refusals === refusalsToReport && !identity.isConfirmed) s.ask({ type: "stranger", to: from });
+  if (asked.refusals === refusalsToReport && !identity.isConfirmed)
+    s.ask({ type: "stranger", reason: "lost-disk", to: from });
   asked.refusedAt = answer.refusedAt;
   asked.answer = stranger ? "stranger" : "welcome";
   asked.hasBegun = message.term > 0;

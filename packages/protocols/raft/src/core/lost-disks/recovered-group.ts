@@ -19,6 +19,7 @@ export function isFromBeforeRecovery(
   const isMember = s.members.all.includes(from);
   const isEarlier = there === undefined ? !isMember && term > 0 && term < since : recoveredIn(there) < since;
   // A member may only be behind, and then gets the recovery from the leader.
-  if (isEarlier && !isMember) s.ask({ type: "stranger", to: from, isFromBeforeRecovery: true });
+  if (isEarlier && !isMember)
+    s.ask({ type: "stranger", reason: "before-recovery", to: from, isFromBeforeRecovery: true });
   return isEarlier;
 }

@@ -57,7 +57,7 @@ export function noticeLostEntries(s: ReplicationState, from: NodeId, heartbeat: 
   identity.deadline = s.now;
   noteWentBack(identity.copies!, s.random, s.now, s.options.electionTimeoutMs);
   s.persistence.stateChanged();
-  s.ask({ type: "stranger", to: from, wentBack: true });
+  s.ask({ type: "stranger", reason: "went-back", to: from, wentBack: true });
 }
 
 /** Handles a reply to a greeting. It contains a report, unless the other member runs an earlier version. */
@@ -159,7 +159,7 @@ function warnOperator(s: ReplicationState, restored: Restored): void {
     silent.length === 0 &&
     others.every((other) => other === id || !goesAsFar(endOf(other), endOf(id)));
   const ahead = isAhead && { witness: { id, isAheadOfAll: !goesAsFar(s.log.last, endOf(id)) } };
-  s.ask({ type: "stranger", to: s.id, waits: { silent, unsure, ...ahead } });
+  s.ask({ type: "stranger", reason: "unconfirmed", to: s.id, waits: { silent, unsure, ...ahead } });
 }
 
 /** Records that a voter takes part in quorums. Once all voters do, there is no need to compare their logs any more. */

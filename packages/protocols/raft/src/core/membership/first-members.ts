@@ -75,5 +75,5 @@ export function joinIfMember(
   s.history.reset(noMembers);
   s.persistence.stateChanged();
   s.membersChanged();
-  s.ask({ type: "stranger", to: from, joins: true });
+  s.ask({ type: "stranger", reason: "joins", to: from, joins: true });
 }

@@ -244,7 +244,8 @@ export function advanceCommit(s: ReplicationState): void {
 export function onAppendRequest(s: ReplicationState, from: NodeId, request: AppendRequest): void {
   const { prevLogIndex, prevLogTerm, entries, leaderCommit, round } = request;
   if (!areValid(s, prevLogIndex, entries)) return;
-  if (contradictsCommit(s, request)) return s.ask({ type: "stranger", to: from, divergedAt: s.commit });
+  if (contradictsCommit(s, request))
+    return s.ask({ type: "stranger", reason: "diverged", to: from, divergedAt: s.commit });
   const accept = (index: number): void =>
     s.sendOnceDurable(from, { $case: "appendResponse", value: accepted(index, round) }, index);
 

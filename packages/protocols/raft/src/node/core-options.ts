@@ -1,0 +1,57 @@
+// Derives the options of a member's core from the user's options, the host and the folder.
+import { drawGroupId, linksOf, type Opened } from "@coterie/log-engine";
+import type { openJournal } from "@coterie/storage";
+import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
+import { defaultLeaderOptions } from "../core/leader-options.ts";
+import { type ConsensusOptions, given } from "./consensus-options.ts";
+import type { MemberPlacement } from "./leader-placement.ts";
+import { hasPeers, refusalsOf } from "./membership/earlier-groups.ts";
+
+/** A journal that several groups share, and the function that deletes a member's records from the journal. */
+export interface SharedParts {
+  readonly open: typeof openJournal;
+  readonly destroy: () => Promise<void>;
+  readonly placement?: MemberPlacement;
+  readonly isOfCluster?: boolean;
+  /** How long a single founder listens for an earlier group of its own. Default: not at all. */
+  readonly listensMs?: (isFounder: boolean) => number;
+}
+
+type CoreOptions = Parameters<ConsensusProtocol<MessageBody>["createCore"]>[0];
+type OpenedFolder = Pick<
+  Opened<never, never, never, never, never>,
+  "host" | "epoch" | "durable" | "isWitness"
+>;
+
+/** Whether this member is about to begin a group alone. */
+export function isSoleFounder({ host, durable }: OpenedFolder): boolean {
+  const { log, configuration } = durable.recovered;
+  const { voters } = configuration;
+  return log.lastIndex === 0 && voters.length === 1 && voters[0]!.id === host.id;
+}
+
+export function coreOptionsOf<Command, Result, Query, Answer>(
+  opened: OpenedFolder,
+  options: ConsensusOptions<Command, Result, Query, Answer>,
+  successors: ReturnType<MemberPlacement["hintsFor"]>,
+  shared: SharedParts | undefined,
+): CoreOptions & { readonly [Name in "founding" | "links"]: NonNullable<CoreOptions[Name]> } {
+  const { host, epoch, durable, isWitness } = opened;
+  const { id, restoredAt } = host;
+  const { group, needsAllFounders } = options;
+  return {
+    ...defaultLeaderOptions,
+    ...given(options),
+    scalesCatchUp: options.catchUpBytesMax === undefined,
+    leasesOnDemand: host.transport.onUnreachable !== undefined,
+    links: linksOf(host.transport),
+    successors,
+    founding: {
+      firstEntry: durable.firstState?.entryData(drawGroupId(host, group)),
+      listens: shared ? shared.listensMs !== undefined : hasPeers(host),
+      listensMs: shared?.listensMs?.(isSoleFounder(opened)),
+      isRefusedBy: refusalsOf(host),
+    },
+    ...{ id, epoch, isWitness, marksFolder: true, restoredAt, needsAllFounders },
+  };
+}
