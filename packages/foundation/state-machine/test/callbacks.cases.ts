@@ -49,3 +49,30 @@ test.serial("a mistake that leaves results right only warns, and the log still r
   }
   t.truthy(new Replica(stateMachine({ ...parts, digest: async () => 1 })).defaultDigest);
 });
+
+test.serial("stateMachine warns a host's logger once of keys that it does not use", (t) => {
+  const warnings = [];
+  const key = Symbol.for("coterie.warningListeners");
+  globalThis[key] = [{ listener: (text) => warnings.push(text) }];
+  t.teardown(() => delete globalThis[key]);
+  class Definition {
+    initial = {};
+    apply() {}
+    restore() {}
+  }
+  for (const definition of [
+    { ...parts, query: undefined, unset: undefined },
+    { ...parts, snapshot() {}, restore() {} },
+    { ...parts, snapshot() {}, restore() {} },
+    { ...parts, querry() {} },
+    new Definition(),
+    { initial: {} },
+  ])
+    stateMachine(definition);
+  t.deepEqual(
+    warnings.map(
+      (text) => /^stateMachine (?:does not use|has got no function) (.*?)(?:\.|, so)/.exec(text)[1],
+    ),
+    ["snapshot, restore", "querry", "restore", "apply"],
+  );
+});

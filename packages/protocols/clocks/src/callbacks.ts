@@ -49,6 +49,10 @@ const warned: Set<string> = /* @__PURE__ */ new Set();
 function warnOnce(text: string): void {
   if (warned.has(text)) return;
   warned.add(text);
-  if (globalThis.process?.emitWarning) globalThis.process.emitWarning(text, "CoterieOptionWarning");
+  const name = "CoterieOptionWarning";
+  // A host's logger gets the warnings of the process through this list of @coterie/options, which is no dependency.
+  const logger = Reflect.get(globalThis, Symbol.for("coterie.warningListeners"))?.at(-1);
+  if (logger) logger.listener(text, name);
+  else if (globalThis.process?.emitWarning) globalThis.process.emitWarning(text, name);
   else console.warn(text);
 }

@@ -1,4 +1,4 @@
-import { atOnce, checkCallbacks, isAsync } from "../callbacks.ts";
+import { atOnce, checkCallbacks, isAsync, warnOnce } from "../callbacks.ts";
 import { asResultFailure, isThenable } from "../results.ts";
 import type { ByteCodec, DefaultDigest, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
 import { joined, piecesOf, values } from "../values/values.ts";
@@ -55,6 +55,18 @@ interface Parts<State extends object, Command, Result, Query, Answer>
   readonly query?: (state: State, query: Query) => Answer | PromiseLike<Answer>;
 }
 
+const partNames: Readonly<Record<keyof SimpleStateMachine<object, never, never, never, never>, true>> = {
+  initial: true,
+  apply: true,
+  query: true,
+  version: true,
+  versionOf: true,
+  urgencyOf: true,
+  digest: true,
+  commands: true,
+  results: true,
+};
+
 /** A state up to this size is sometimes checked for values that a snapshot could not store. */
 const checkedBytesMax = 262_144;
 const checksMax = 1_024;
@@ -68,7 +80,22 @@ export function stateMachine<State extends object, Command, Result, Query = null
   parts: Parts<State, Command, Result, Query, Answer>,
 ): StateMachine<Command, Result, Query, Answer> {
   checkCallbacks(parts);
+  warnOfKeys(Object(parts));
   return new Simple(parts);
+}
+
+/** Only warns, because a definition may carry its own functions, and `apply` may be set later. */
+function warnOfKeys(parts: Readonly<Record<string, unknown>>): void {
+  const inherited = ["snapshot", "restore"].filter((key) => key in parts);
+  const keys = [...new Set([...Object.keys(parts), ...inherited])];
+  const unknown = keys.filter((key) => !Object.hasOwn(partNames, key) && parts[key] !== undefined);
+  const advice =
+    inherited.length > 0
+      ? "Its snapshots hold only the state that apply gets, so all other data is lost at a restart. Keep the data there."
+      : `Its options are ${Object.keys(partNames).join(", ")}.`;
+  if (unknown.length > 0) warnOnce(`stateMachine does not use ${unknown.join(", ")}. ${advice}`);
+  if (typeof parts.apply !== "function")
+    warnOnce("stateMachine has got no function apply, so the first command will stop its group.");
 }
 
 class Simple<State extends object, Command, Result, Query, Answer>
