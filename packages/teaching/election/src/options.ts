@@ -1,4 +1,11 @@
-import { type Chosen, chooseOptions, type NodeId, OptionError, type OptionTable } from "@coterie/host";
+import {
+  type Chosen,
+  chooseOptions,
+  type NodeId,
+  OptionError,
+  type OptionTable,
+  refuseAsync,
+} from "@coterie/host";
 
 /** Options of `createElection`. They must be the same on every node. Durations are in milliseconds. */
 export interface ElectionOptions {
@@ -41,6 +48,7 @@ export const optionTable: OptionTable<ElectionOptions> = {
 export function settingsOf(id: NodeId, options: ElectionOptions): Chosen<ElectionOptions> {
   const settings = chooseOptions("createElection", options, optionTable);
   const { nodes, heartbeatIntervalMs, answerTimeoutMs, silenceMs } = settings;
+  refuseAsync("nodes", nodes);
   if (typeof nodes !== "function" && !nodes.includes(id))
     throw new OptionError(`nodes (${nodes.join(", ")}) does not include this node, ${id}.`);
   if (silenceMs < heartbeatIntervalMs + answerTimeoutMs)

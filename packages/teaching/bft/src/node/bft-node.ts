@@ -5,6 +5,14 @@ import type { BftEffect } from "../core/votes/evidence.ts";
 import type { Message } from "../gen/bft.ts";
 import type { Bft, BftEvents, BftStatus } from "./bft.ts";
 
+const eventNames: Readonly<Record<keyof BftEvents, true>> = {
+  failed: true,
+  diverged: true,
+  snapshot: true,
+  restored: true,
+  evidence: true,
+};
+
 /** Runs the core as the node of a replicated log. */
 export class BftNode<Command, Result, Query, Answer>
   extends LogNode<Message, BftEffect, Command, Result, Query, Answer>
@@ -15,7 +23,7 @@ export class BftNode<Command, Result, Query, Answer>
   readonly #stopMeasuring: (() => void) | undefined;
 
   constructor(opened: Opened<Message, Command, Result, Query, Answer>, core: BftCore) {
-    const events = new Events<BftEvents>();
+    const events = new Events<BftEvents>(eventNames);
     super(opened, { core, events, perform: ({ evidence }) => events.emit("evidence", evidence) });
     this.#core = core;
     this.#events = events;

@@ -1,5 +1,5 @@
-import type { Host } from "@coterie/host";
-import { bootstrap, openLog } from "@coterie/log-engine";
+import type { Closable, Host } from "@coterie/host";
+import { bootstrap, Checks, openLog } from "@coterie/log-engine";
 import { type ByteCodec, decodeCommand, isThenable } from "@coterie/state-machine";
 import { BftCore } from "../core/bft-core.ts";
 import type { Signatures } from "../core/signatures.ts";
@@ -32,7 +32,8 @@ const validatorBytes = 512;
 export async function createBft<Command, Result, Query = never, Answer = never>(
   host: Host,
   options: BftOptions<Command, Result, Query, Answer>,
-): Promise<Bft<Command, Result, Query, Answer>> {
+): Promise<Bft<Command, Result, Query, Answer> & Closable> {
+  new Checks(errors).host("createBft", host);
   return openBft(host, options, new Ed25519Signatures(options.privateKey));
 }
 

@@ -2,12 +2,17 @@ import type { MetricsDescription } from "@coterie/host";
 import {
   type Channel,
   type Chosen,
+  type Closable,
+  closable,
   type Driver,
   drive,
   Events,
   type Host,
   journalExtent,
   OptionError,
+  refuseAsync,
+  requireHost,
+  syncResult,
   TimeoutError,
   type Wait,
   Waiting,
@@ -50,14 +55,19 @@ export function chainRules(options: Omit<BlockchainOptions, "peers"> = {}): Head
  * Starts this host's node of a chain and restores its state from disk. Throws `OptionError`, disk errors, and
  * `JournalMismatchError` if the folder contains a chain with other rules.
  */
-export async function createBlockchain(host: Host, options: BlockchainOptions): Promise<Blockchain> {
+export async function createBlockchain(
+  host: Host,
+  options: BlockchainOptions,
+): Promise<Blockchain & Closable> {
+  requireHost("createBlockchain", host);
   refuseSecret(options?.miner?.owner ?? options?.miner);
   const settings = settingsOf(options);
+  refuseAsync("peers", settings.peers);
   // Opens the channel first, so that a second node of the same chain fails before it opens the first node's journal.
   const lane = { lane: "bulk", droppable: true } as const;
   const channel = host.transport.open(`blockchain:${settings.name}`, Message, lane);
   try {
-    return await openNode(host, settings, channel);
+    return closable(await openNode(host, settings, channel));
   } catch (error) {
     channel[Symbol.dispose]();
     throw error;
@@ -89,7 +99,7 @@ async function openNode(
   const core: ChainCore = new ChainCore({
     ...settings,
     id: host.id,
-    peers: typeof peers === "function" ? peers : () => peers,
+    peers: typeof peers === "function" ? () => syncResult("peers", peers()) : () => peers,
     random: host.random.fork(`blockchain/${name}`),
     wall: () => host.clock.wall(),
     verify: isSignedBy,
@@ -97,7 +107,13 @@ async function openNode(
     records,
     miner: miner?.owner,
   });
-  return new BlockchainNode(host, { ...settings, core, channel, journal, mining: miner?.open(host) });
+  try {
+    const mining = syncResult("miner.open", miner?.open(host));
+    return new BlockchainNode(host, { ...settings, core, channel, journal, mining });
+  } catch (error) {
+    await journal[Symbol.asyncDispose]();
+    throw error;
+  }
 }
 
 interface Parts {
@@ -133,7 +149,7 @@ class BlockchainNode implements Blockchain {
   readonly #parts: Parts;
   readonly #core: ChainCore;
   readonly #driver: Driver;
-  readonly #events: Events<BlockchainEvents> = new Events();
+  readonly #events: Events<BlockchainEvents> = new Events<BlockchainEvents>({ change: true });
   /** Calls of `pay` that wait for the disk. Payments are written in order. */
   readonly #storing: Waiting<void>;
   #paymentCount = 0;
@@ -200,7 +216,7 @@ class BlockchainNode implements Blockchain {
     wait.signal?.throwIfAborted();
     const { chain } = this.#core;
     const draft = draftPayment(chain.pool, { from: from.owner, to: [{ owner: to, amount }], fee });
-    const signature = from.sign(signedBytes(chain.id, draft));
+    const signature = syncResult("sign", from.sign(signedBytes(chain.id, draft)));
     const { id } = this.#core.pay({ ...draft, signatures: draft.inputs.map(() => signature) });
     this.#driver.touch();
     await this.#storing.wait(++this.#paymentCount, wait, wait.timeoutMs ?? this.#parts.timeoutMs, {

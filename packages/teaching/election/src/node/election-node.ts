@@ -1,11 +1,15 @@
 import type { MetricsDescription } from "@coterie/host";
 import {
   type Chosen,
+  type Closable,
+  closable,
   type Driver,
   drive,
   Events,
   type Host,
   type NodeId,
+  requireHost,
+  syncResult,
   type Wait,
   Waiting,
 } from "@coterie/host";
@@ -40,8 +44,9 @@ export interface Election extends AsyncDisposable {
 }
 
 /** Participates in the election of a leader. Throws `OptionError`, and `ChannelInUseError` if the name is in use. */
-export function createElection(host: Host, options: ElectionOptions): Election {
-  return new ElectionNode(host, settingsOf(host.id, options));
+export function createElection(host: Host, options: ElectionOptions): Election & Closable {
+  requireHost("createElection", host);
+  return closable(new ElectionNode(host, settingsOf(host.id, options)));
 }
 
 const without = { timedOut: (_: number, timeoutMs: number) => new NoLeaderError(timeoutMs) };
@@ -63,7 +68,7 @@ class ElectionNode implements Election {
   readonly #id: NodeId;
   readonly #core: ElectionCore;
   readonly #driver: Driver;
-  readonly #events: Events<ElectionEvents> = new Events();
+  readonly #events: Events<ElectionEvents> = new Events<ElectionEvents>({ leader: true });
   readonly #waiting: Waiting<NodeId>;
   readonly #timeoutMs: number;
   #waits = 0;
@@ -75,7 +80,7 @@ class ElectionNode implements Election {
     this.#core = new Core({
       ...settings,
       id: host.id,
-      nodes: typeof nodes === "function" ? nodes : () => nodes,
+      nodes: typeof nodes === "function" ? () => syncResult("nodes", nodes()) : () => nodes,
     });
     this.#id = host.id;
     this.#timeoutMs = timeoutMs;

@@ -1,4 +1,14 @@
-import { type Chosen, type DrivingHost, type Host, LateAnswers, OptionError, type Wait } from "@coterie/host";
+import {
+  type Chosen,
+  type Closable,
+  closable,
+  type DrivingHost,
+  type Host,
+  LateAnswers,
+  OptionError,
+  requireHost,
+  type Wait,
+} from "@coterie/host";
 import * as collectives from "../collectives.ts";
 import type {
   Combine,
@@ -19,7 +29,8 @@ import { Process, type ProcessTransport } from "./process.ts";
 import { Operation, PendingReceive } from "./requests.ts";
 
 /** Creates the communicator of all processes. Throws `OptionError`, and `ChannelInUseError` if the name is in use. */
-export function createCommunicator(host: Host, options: CommunicatorOptions): Communicator {
+export function createCommunicator(host: Host, options: CommunicatorOptions): Communicator & Closable {
+  requireHost("createCommunicator", host);
   const settings = settingsOf(host.id, options);
   const lane = { lane: "bulk", lend: true, borrow: true } as const;
   const channel = host.transport.open(`mpi:${settings.name}`, Frame, lane);
@@ -33,15 +44,17 @@ export function communicatorOver(
   machine: DrivingHost,
   rank: number,
   settings: Chosen<CommunicatorOptions>,
-): Communicator {
+): Communicator & Closable {
   const process = new Process(machine, rank, settings, transport);
   const ranks = settings.nodes.map((_, rank) => rank);
-  return new CommunicatorNode({
-    process,
-    ranks,
-    context: "",
-    buffer: { freeBytes: settings.bufferBytesMax },
-  });
+  return closable(
+    new CommunicatorNode({
+      process,
+      ranks,
+      context: "",
+      buffer: { freeBytes: settings.bufferBytesMax },
+    }),
+  );
 }
 
 interface Parts {
@@ -247,11 +260,13 @@ class CommunicatorNode implements Communicator {
       .filter((other) => other.colour === colour)
       .sort((a, b) => a.key - b.key || a.rank - b.rank)
       .map(({ rank }) => ranks[rank]!);
-    return new CommunicatorNode({
-      ...this.#parts,
-      ranks: members,
-      context: `${context}/${number}.${colour}`,
-    });
+    return closable(
+      new CommunicatorNode({
+        ...this.#parts,
+        ranks: members,
+        context: `${context}/${number}.${colour}`,
+      }),
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { type DrivingHost, systemClock } from "@coterie/host";
+import { type Closable, type DrivingHost, systemClock } from "@coterie/host";
 import type { Communicator } from "../communicator.ts";
 import { LocalTransport } from "../local-transport/local-transport.ts";
 import { communicatorOver } from "../node/communicator-node.ts";
@@ -10,9 +10,11 @@ const nameOf = (rank: number): string => `p${rank}`;
 
 /**
  * Returns the communicator of all processes started by `coterie-mpirun`, or of this process alone if it was started directly.
- * Dispose of it at the end, because it keeps the process running.
+ * Close it at the end, because it keeps the process running.
  */
-export async function world(options: Omit<CommunicatorOptions, "nodes"> = {}): Promise<Communicator> {
+export async function world(
+  options: Omit<CommunicatorOptions, "nodes"> = {},
+): Promise<Communicator & Closable> {
   const { env } = process;
   const size = Number(env[environment.size] ?? 1);
   const rank = Number(env[environment.rank] ?? 0);

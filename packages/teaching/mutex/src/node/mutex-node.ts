@@ -1,10 +1,13 @@
 import type { MetricsDescription } from "@coterie/host";
 import {
   type Chosen,
+  type Closable,
+  closable,
   type Driver,
   drive,
   type Host,
   nextOpening,
+  requireHost,
   type Wait,
   Waiting,
   type Without,
@@ -37,17 +40,21 @@ export interface Mutex extends AsyncDisposable {
 }
 
 /** Participates in a lock. Throws `OptionError`, `ChannelInUseError` if the name is in use, and disk errors. */
-export async function createMutex(host: Host, options: MutexOptions): Promise<Mutex> {
+export async function createMutex(
+  host: Host,
+  options: MutexOptions,
+): Promise<{ acquire(wait?: Wait): Promise<Held & Closable> } & Mutex & Closable> {
+  requireHost("createMutex", host);
   const settings = settingsOf(host.id, options);
   const epoch = epochOf(host.epoch, nextOpening(host, `mutex:${settings.name}`).number);
   const common = { ...settings, id: host.id, epoch };
   if (settings.algorithm !== "token-ring") {
     const Core = settings.algorithm === "maekawa" ? MaekawaCore : RicartAgrawalaCore;
-    return new MutexNode(host, settings, new Core(common));
+    return closable(new MutexNode(host, settings, new Core(common)));
   }
   const file = await openAtomicFile(host.disk, `mutex/${settings.name}`);
   const joined = file.value ? Joined.decode(file.value).generation : 0;
-  return new MutexNode(host, settings, new TokenRingCore({ ...common, joined }), file);
+  return closable(new MutexNode(host, settings, new TokenRingCore({ ...common, joined }), file));
 }
 
 /** Writes the token's generation again if its file was damaged, because the node could not start from that file. */
@@ -163,7 +170,7 @@ class MutexNode implements Mutex {
     const release = (): void => {
       if (this.#held === controller) this.#end();
     };
-    this.#waiting.answer(first, { signal: controller.signal, [Symbol.dispose]: release });
+    this.#waiting.answer(first, closable({ signal: controller.signal, [Symbol.dispose]: release }));
   }
 
   /** Releases the lock. Other nodes get their turn before the next caller on this node. */
