@@ -1,3 +1,4 @@
+import { divertWarnings } from "@coterie/host";
 import { simulate, World } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/election.suite.ts";
@@ -146,3 +147,13 @@ for (const algorithm of algorithms)
     await w.runFor(10);
     t.deepEqual(ends, ["StoppedError", "StoppedError", "StoppedError"]);
   });
+
+test.serial("elected warns of an argument that it ignores", async (t) => {
+  const warnings: string[] = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  const w = world("bully", 1);
+  await w.runFor(5_000);
+  for (const wait of [{ timeoutMs: 1 }, 1, { timeout: 1 }])
+    t.is(await w.node("n1")!.elected(wait as never), "n1");
+  t.regex(warnings.join("\n"), /^elected ignores its argument.*\n.*no option "timeout".*$/);
+});

@@ -1,4 +1,5 @@
 // Several callers on one node, and the end of a node.
+import { divertWarnings } from "@coterie/host";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createMutex } from "../src/index.ts";
@@ -73,7 +74,9 @@ test("token ring: after a holder was expelled, the next caller on its node gets 
 });
 
 test("a node must be one of the nodes", (t) =>
-  t.throwsAsync(createMutex({ id: "a" }, { nodes: ["b"] }), { message: /does not include this node/ }));
+  t.throwsAsync(createMutex({ id: "a", clock: {} }, { nodes: ["b"] }), {
+    message: /does not include this node/,
+  }));
 
 test("ricart-agrawala: a lock that is opened again does not let in a second holder, and works after a restart", async (t) => {
   const start = async (host, nodes) => {
@@ -105,4 +108,19 @@ test("ricart-agrawala: a lock that is opened again does not let in a second hold
   world.crash("n2");
   world.start("n2");
   await world.call("n2", use);
+});
+
+test.serial("acquire warns once of an argument that it ignores, and close releases the lock", async (t) => {
+  const warnings: string[] = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  const { act } = await scene("ricart-agrawala");
+  const work = (): void => t.fail("acquire calls no function");
+  const counts: number[] = [];
+  for (const args of [[{ timeoutMs: 5_000 }], [{}, work], [work], [5_000], [{ timeout: 5_000 }]])
+    await act("n1", async (mutex) => {
+      await (await mutex.acquire(...args)).close();
+      counts.push(warnings.length);
+    });
+  t.deepEqual(counts, [0, 1, 1, 2, 3]);
+  t.regex(warnings.join("\n"), /never calls a function.*\n.*{ timeoutMs }.*\n.*no option "timeout"/);
 });

@@ -16,6 +16,7 @@ import {
   TimeoutError,
   type Wait,
   Waiting,
+  warnOfSetting,
 } from "@coterie/node-kit";
 import { openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { ChainCore, type OwnEffect } from "../core/chain-core.ts";
@@ -29,6 +30,7 @@ import { networkRules } from "../core/ledger/network.ts";
 import { idOf, type Owner, signedBytes } from "../core/ledger/transaction.ts";
 import { Message, Record as Stored } from "../gen/blockchain.ts";
 import { type BlockchainOptions, settingsOf } from "../options.ts";
+import { checkOptions, checkPayment } from "./arguments.ts";
 import type {
   Blockchain,
   BlockchainEvents,
@@ -197,13 +199,19 @@ class BlockchainNode implements Blockchain {
 
   balance(owner: Owner): number {
     refuseSecret(owner);
+    if (!isHash(owner))
+      warnOfSetting(
+        "balance returns 0, because its argument is not the owner of a key. Write balance(key.owner).",
+      );
     const { coins } = this.#core.chain;
     let sum = 0;
     for (const input of coins.ownedBy(owner)) sum += coins.find(input)!.amount;
     return sum;
   }
 
-  async pay(from: Key, to: Owner, amount: number, { fee = 0, ...wait }: PayOptions = {}): Promise<Hash> {
+  async pay(from: Key, to: Owner, amount: number, options: PayOptions = {}): Promise<Hash> {
+    checkOptions("pay", options, "fee");
+    const { fee = 0, ...wait } = options;
     if (!isHash(from?.owner) || typeof from.sign !== "function")
       throw new OptionError("`from` must be a key from `createKey()` or `createKey(secret)`.");
     refuseSecret(to);
@@ -230,22 +238,32 @@ class BlockchainNode implements Blockchain {
   }
 
   confirmations(payment: Hash): number {
+    checkPayment("confirmations", payment);
+    return this.#depthOf(payment);
+  }
+
+  #depthOf(payment: Hash): number {
     const entry = this.#core.chain.blockOf(payment);
     return entry ? this.best.height - entry.height + 1 : 0;
   }
 
   receipt(payment: Hash): Receipt | undefined {
+    checkPayment("receipt", payment);
     return this.#core.chain.proofOf(payment);
   }
 
-  async confirmed(payment: Hash, { depth = 6, ...wait }: ConfirmOptions = {}): Promise<Receipt> {
+  async confirmed(payment: Hash, options: ConfirmOptions = {}): Promise<Receipt> {
+    checkPayment("confirmed", payment);
+    checkOptions("confirmed", options, "depth");
+    const { depth = 6, ...wait } = options;
     if (!Number.isSafeInteger(depth) || depth < 1)
       throw new OptionError(`depth must be a positive integer, not ${depth}.`);
-    await this.#until(() => this.confirmations(payment) >= depth, { blocks: depth, ...wait });
+    await this.#until(() => this.#depthOf(payment) >= depth, { blocks: depth, ...wait });
     return this.receipt(payment)!;
   }
 
   async reached(height: number, wait: Wait = {}): Promise<void> {
+    checkOptions("reached", wait, "timeoutMs");
     if (!Number.isSafeInteger(height) || height < 0)
       throw new OptionError(`height must be a non-negative integer, not ${height}.`);
     await this.#until(() => this.best.height >= height, { blocks: height - this.best.height, ...wait });

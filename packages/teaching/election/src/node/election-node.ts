@@ -12,6 +12,8 @@ import {
   syncResult,
   type Wait,
   Waiting,
+  warnOfSetting,
+  warnOfUnknown,
 } from "@coterie/host";
 import { BullyCore } from "../core/bully-core.ts";
 import type { ElectionCore } from "../core/election-core.ts";
@@ -137,6 +139,11 @@ class ElectionNode implements Election {
   }
 
   async elected(wait: Wait = {}): Promise<NodeId> {
+    if (typeof wait === "object") warnOfUnknown("elected", wait, ["timeoutMs", "signal"]);
+    else
+      warnOfSetting(
+        "elected ignores its argument. Await its result, and pass { timeoutMs } to limit the wait.",
+      );
     this.#driver.demandRunning();
     wait.signal?.throwIfAborted();
     return (

@@ -11,6 +11,8 @@ import {
   type Wait,
   Waiting,
   type Without,
+  warnOfSetting,
+  warnOfUnknown,
 } from "@coterie/host";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { epochOf } from "../core/epochs.ts";
@@ -65,6 +67,16 @@ async function* verify({ health }: Host, file: AtomicFile): AsyncIterable<number
     health?.repaired("The generation of the lock's token was written again from memory.");
   }
   yield file.value?.length ?? 0;
+}
+
+/** Only warns, because the caller still gets the lock and can release it. */
+function checkArguments(wait: Wait, work: unknown): void {
+  if (typeof wait === "function" || typeof work === "function")
+    warnOfSetting(
+      "acquire takes the lock, but never calls a function. Write const held = await mutex.acquire(), do the work, and call held.close() in a finally block.",
+    );
+  else if (typeof wait === "object") warnOfUnknown("acquire", wait, ["timeoutMs", "signal"]);
+  else warnOfSetting("acquire ignores its argument. To limit the wait, pass { timeoutMs }.");
 }
 
 const description: MetricsDescription = {
@@ -130,7 +142,8 @@ class MutexNode implements Mutex {
     else this.#end(new ExpelledError());
   }
 
-  async acquire(wait: Wait = {}): Promise<Held> {
+  async acquire(wait: Wait = {}, work?: unknown): Promise<Held> {
+    checkArguments(wait, work);
     this.#driver.demandRunning();
     wait.signal?.throwIfAborted();
     const number = ++this.#asked;
