@@ -26,7 +26,7 @@ export interface ReceiveOptions extends Match {
 export interface Request<T> {
   /** Resolves when the operation is complete. Can be called repeatedly. */
   wait(wait?: Wait): Promise<T>;
-  /** Whether the operation is complete. */
+  /** Whether the operation is complete. A loop around `test` must yield to the event loop, or no message can arrive. */
   test(): boolean;
 }
 

@@ -8,6 +8,7 @@ import "./core/deadlocks.cases.ts";
 import "./hosts.cases.ts";
 import "./interrupted.simulation.cases.ts";
 import "./local-transport/local-transport.cases.ts";
+import "./mistakes.cases.ts";
 import "./operations.cases.ts";
 import "./operators.cases.ts";
 import "./core/peer-link.cases.ts";

@@ -8,6 +8,7 @@ import {
   OptionError,
   requireHost,
   type Wait,
+  warnOfSetting,
 } from "@coterie/host";
 import * as collectives from "../collectives.ts";
 import type {
@@ -24,6 +25,7 @@ import { BufferFullError } from "../errors.ts";
 import { Frame } from "../gen/mpi.ts";
 import type { Members } from "../lists.ts";
 import { type CommunicatorOptions, settingsOf } from "../options.ts";
+import { checkedCombine, checkMatch, checkReceive, checkWait } from "./arguments.ts";
 import { pack } from "./format.ts";
 import { Process, type ProcessTransport } from "./process.ts";
 import { Operation, PendingReceive } from "./requests.ts";
@@ -160,11 +162,13 @@ class CommunicatorNode implements Communicator {
   }
 
   irecv<T = Data>(options: ReceiveOptions = {}): ReceiveRequest<T> {
+    checkMatch("irecv", options);
     return this.#post<T>(options, this.#parts.context);
   }
 
   recv<T = Data>(options: ReceiveOptions = {}, wait?: Wait): Promise<Message<T>> {
-    return this.#post<T>(options, this.#parts.context).waitOrCancel(wait);
+    const limit = checkReceive("recv", options, wait);
+    return this.#post<T>(options, this.#parts.context).waitOrCancel(limit);
   }
 
   async sendrecv<T = Data>(
@@ -173,10 +177,12 @@ class CommunicatorNode implements Communicator {
     options: ReceiveOptions & { readonly sendTag?: number } = {},
     wait?: Wait,
   ): Promise<Message<T>> {
+    const limit = checkReceive("sendrecv", options, wait);
     // Checks all arguments first, so that a rejected call leaves neither a message nor a receive behind.
     this.#wanted(options as Match, this.#parts.context);
     const sent = this.isend(data, to, options.sendTag);
-    const [message] = await Promise.all([this.recv<T>(options, wait), sent.wait(wait)]);
+    const received = this.#post<T>(options, this.#parts.context).waitOrCancel(limit);
+    const [message] = await Promise.all([received, sent.wait(limit)]);
     return message;
   }
 
@@ -185,16 +191,22 @@ class CommunicatorNode implements Communicator {
   }
 
   iprobe(match: Match = {}): Omit<Message, "data"> | undefined {
+    checkMatch("iprobe", match);
+    return this.#look(match);
+  }
+
+  #look(match: Match): Omit<Message, "data"> | undefined {
     const { process, ranks, context } = this.#parts;
     const found = process.look(this.#wanted(match, context));
     return found && { source: ranks.indexOf(found.source), tag: found.tag };
   }
 
   async probe(match: Match = {}, wait?: Wait): Promise<Omit<Message, "data">> {
+    checkWait(checkReceive("probe", match, wait));
     const { process, context } = this.#parts;
     const awaited = { ranks: this.#from(match.source), what: () => `for ${nameOf(match.tag, context)}` };
     for (;;) {
-      const found = this.iprobe(match);
+      const found = this.#look(match);
       if (found) return found;
       await process.waitForMessage(this.#wanted(match, context), awaited, wait);
     }
@@ -241,18 +253,22 @@ class CommunicatorNode implements Communicator {
 
   async reduce<T>(value: T, combine: Combine<T>, root = 0): Promise<T | undefined> {
     this.#checkRank("root", root);
-    return collectives.reduce(this.#members("reduce"), value, combine, root);
+    return collectives.reduce(this.#members("reduce"), value, checkedCombine("reduce", combine), root);
   }
 
   allreduce<T>(value: T, combine: Combine<T>): Promise<T> {
-    return collectives.allreduce(this.#members("allreduce"), value, combine);
+    return collectives.allreduce(this.#members("allreduce"), value, checkedCombine("allreduce", combine));
   }
 
   scan<T>(value: T, combine: Combine<T>): Promise<T> {
-    return collectives.scan(this.#members("scan"), value, combine);
+    return collectives.scan(this.#members("scan"), value, checkedCombine("scan", combine));
   }
 
   async split(colour: number | string, key = 0): Promise<Communicator> {
+    if (typeof colour === "object" && colour !== null)
+      warnOfSetting(
+        "split takes positional arguments, and an object matches no other color. Write split(color, key).",
+      );
     const { context, ranks } = this.#parts;
     const number = this.#collectives;
     const all = await this.allgather({ colour, key, rank: this.rank });

@@ -3,6 +3,7 @@ import type { Message, ReceiveRequest, Request } from "../communicator.ts";
 import type { Awaited } from "../core/deadlock-detector.ts";
 import type { Received } from "../core/mpi-core.ts";
 import { CancelledError, TruncatedError } from "../errors.ts";
+import { checkWait } from "./arguments.ts";
 import { unpack } from "./format.ts";
 import type { Process } from "./process.ts";
 
@@ -20,6 +21,7 @@ export class Operation implements Request<void> {
   }
 
   async wait(wait?: Wait): Promise<void> {
+    checkWait(wait);
     // Lets the core run first. Most operations are then complete, and no waiter needs to be registered.
     if (!this.#isComplete && wait === undefined) await undefined;
     if (this.#isComplete) return;
