@@ -147,3 +147,21 @@ test("the rejection of an async onFailure becomes a warning", async (t) => {
   t.is(await launch({ size: 1, file, args: [] }, undefined, () => Promise.reject(new Error("no log"))), 3);
   t.regex(warnings.join(), /onFailure threw.*no log/);
 });
+
+test.skipIf(process.platform === "win32")(
+  "processes that compute end when their launcher is killed, also one that ignores SIGTERM [slow]",
+  async (t) => {
+    // The result arrives once all processes have closed their output.
+    const { out } = await runProgram(
+      2,
+      `const comm = await world();
+      if (comm.rank === 1) process.on("SIGTERM", () => {});
+      await comm.barrier();
+      if (comm.rank === 0) process.kill(process.ppid, "SIGKILL");
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20_000);
+      console.log("survived");
+      process.exit();`,
+    );
+    t.is(out, "");
+  },
+);

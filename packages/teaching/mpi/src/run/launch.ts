@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { type Cancel, guarded, systemClock } from "@coterie/host";
+import { startWatchdog } from "./watchdog.ts";
 
 export interface Program {
   readonly size: number;
@@ -50,6 +51,7 @@ export async function launch(
   onFailure?: (rank: number, how: string) => void,
 ): Promise<number> {
   const directory = await mkdtemp(join(folderOfSockets(), "coterie-mpi-"));
+  const watchdog = startWatchdog(directory, killAfterMs);
   const children = Array.from({ length: size }, (_, rank) =>
     fork(file, args, {
       env: {
@@ -61,6 +63,8 @@ export async function launch(
       },
     }),
   );
+  const running = new Set(children.flatMap(({ pid }) => pid ?? []));
+  watchdog.watch([...running]);
   let cancelKill: Cancel | undefined;
   const endAll = (): void => {
     for (const child of children) child.kill();
@@ -77,6 +81,9 @@ export async function launch(
       new Promise<void>((resolve) => {
         child.once("error", () => resolve());
         child.once("exit", (code, by) => {
+          // The system may give this id to another process.
+          running.delete(child.pid!);
+          watchdog.watch([...running]);
           if (failure === 0 && (code !== 0 || by)) {
             failure = code ?? 128 + constants.signals[by!];
             if (!signal?.aborted)
@@ -90,6 +97,7 @@ export async function launch(
   try {
     await Promise.all(ends);
   } finally {
+    watchdog[Symbol.dispose]();
     cancelKill?.();
     signal?.removeEventListener("abort", endAll);
     await rm(directory, { recursive: true, force: true });
