@@ -1,7 +1,15 @@
-import { Events } from "@coterie/host";
-import { describeMember, LogNode, type Opened } from "@coterie/log-engine";
+import { Events, type Wait } from "@coterie/host";
+import {
+  describeMember,
+  LogNode,
+  type Opened,
+  type ProposeOptions,
+  type ReadOptions,
+  type Session,
+} from "@coterie/log-engine";
 import type { BftCore } from "../core/bft-core.ts";
 import type { BftEffect } from "../core/votes/evidence.ts";
+import { TimeoutError } from "../errors.ts";
 import type { Message } from "../gen/bft.ts";
 import type { Bft, BftEvents, BftStatus } from "./bft.ts";
 
@@ -45,6 +53,35 @@ export class BftNode<Command, Result, Query, Answer>
       },
     });
   }
+
+  override propose(command: Command, options?: ProposeOptions): Promise<Result> {
+    return super.propose(command, options).catch(this.#explain);
+  }
+
+  override openSession(options?: ProposeOptions): Promise<Session<Command, Result>> {
+    return super.openSession(options).catch(this.#explain);
+  }
+
+  override read(query: Query, options?: ReadOptions): Promise<Answer> {
+    return super.read(query, options).catch(this.#explain);
+  }
+
+  override barrier(wait?: Wait): Promise<void> {
+    return super.barrier(wait).catch(this.#explain);
+  }
+
+  /** A call is not refused at once, because this member may be about to be elected. */
+  readonly #explain = (error: unknown): never => {
+    const { id, validators } = this.status();
+    const text = ` This member, ${id}, is not a validator. Until it is elected, send commands and linearizable reads through a validator.`;
+    if (
+      error instanceof TimeoutError &&
+      !validators.some((one) => one.id === id) &&
+      !error.message.endsWith(text)
+    )
+      error.message += text;
+    throw error;
+  };
 
   override status(): BftStatus {
     const { height, round, validators } = this.#core.inspection;

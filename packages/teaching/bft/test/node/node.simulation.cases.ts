@@ -90,3 +90,15 @@ test("the name of a chain depends on its group and on each field of its validato
   );
   t.is(new Set([...others, chainOf("h", [a, b])]).size, 5);
 });
+
+test("a timeout says so if the member is not a validator", async (t) => {
+  const { world, outcomeOf } = await open(3, () => ({ validators: validatorsOf(["n1", "n2"]) }));
+  world.crash("n2");
+  const wait = { timeoutMs: 200 };
+  for (const [name, ...args] of [["propose", "x"], ["read", null], ["barrier"], ["openSession"]]) {
+    const messageOf = (id: string): Promise<string> =>
+      outcomeOf(id, (member) => member[name](...args, wait).catch(({ message }) => message));
+    t.regex(await messageOf("n3"), /n3, is not a validator/);
+    t.notRegex(await messageOf("n1"), /not a validator/);
+  }
+});
