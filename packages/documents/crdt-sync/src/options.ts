@@ -1,6 +1,14 @@
 import type { IncomingMessage } from "node:http";
 import type { Schema } from "@coterie/crdt";
-import { type Chosen, chooseOptions, OptionError, type OptionTable, type Wait } from "@coterie/node-kit";
+import {
+  type Chosen,
+  chooseOptions,
+  OptionError,
+  type OptionTable,
+  refuseAsync,
+  type Wait,
+  warnOfSetting,
+} from "@coterie/node-kit";
 import type { Content } from "./content.ts";
 
 /** A client's request to open a document, as passed to `authorize`. */
@@ -140,11 +148,25 @@ export const serveTable: OptionTable<ServeOptions> = {
 export function chooseServeOptions(options: ServeOptions): Chosen<ServeOptions> {
   const chosen = chooseOptions("serveDocuments", options, serveTable);
   chooseHistoryOptions(chosen.history);
+  refuseAsync("content", chosen.content);
+  refuseAsync("peers", chosen.peers);
   if (chosen.forgetAfter > 0 && (typeof chosen.peers === "function" || chosen.peers.length > 0))
     throw new OptionError(
       "forgetAfter cannot be used with peers: servers that discard history at the same time can never be merged again. Remove one of the two options.",
     );
-  return chosen;
+  return { ...chosen, hasRoom: checkedHasRoom(chosen.hasRoom) };
+}
+
+/** Only warns of a promise, because the server still works: it accepts everything. */
+function checkedHasRoom(hasRoom: () => boolean): () => boolean {
+  return () => {
+    const result: unknown = hasRoom();
+    if (result instanceof Promise) {
+      result.catch(() => {});
+      warnOfSetting("hasRoom returns a promise, so the server never refuses a change. Remove async.");
+    }
+    return result as boolean;
+  };
 }
 
 /** The limits of each document's history. */

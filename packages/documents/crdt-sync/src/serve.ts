@@ -1,6 +1,14 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { bytesCodec, type Host, OptionError, type Wait } from "@coterie/node-kit";
+import {
+  bytesCodec,
+  type Closable,
+  closable,
+  type Host,
+  OptionError,
+  requireHost,
+  type Wait,
+} from "@coterie/node-kit";
 import { Attachments, type ServerAttachments } from "./attachments/server.ts";
 import type { Content } from "./content.ts";
 import type { DocumentHistory } from "./history/interface.ts";
@@ -83,11 +91,12 @@ export function serveDocuments<Option extends ServeOptions["content"] = "text">(
   host: Host,
   // TypeScript checks a function against the default before it infers `Option` from it.
   options?: ServeOptions & { readonly content?: Option | ((document: string) => never) },
-): Promise<DocumentServer & DocumentOpener<ContentOf<Option>>>;
+): Promise<DocumentServer & DocumentOpener<ContentOf<Option>> & Closable>;
 export async function serveDocuments(
   host: Host,
   options: ServeOptions = {},
-): Promise<DocumentServer & DocumentOpener> {
+): Promise<DocumentServer & DocumentOpener & Closable> {
+  requireHost("serveDocuments", host);
   const chosen = chooseServeOptions(options);
   // This channel carries no messages. It only reserves the name, so that no second server writes to the same journal.
   const claim = host.transport.open("crdt-sync/journal", bytesCodec);
@@ -168,7 +177,7 @@ export async function serveDocuments(
     },
     counters: {},
   });
-  return server;
+  return closable(server);
 }
 
 function clientSelection(which: string | ClientSelection): ClientSelection {

@@ -1,6 +1,6 @@
 import type { RequestListener } from "node:http";
 import { networkInterfaces } from "node:os";
-import { chooseOptions, type Host } from "@coterie/host";
+import { type Closable, chooseOptions, closable, type Host, requireHost } from "@coterie/host";
 import { ListenerCertificates } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import { addAuth } from "./access/auth.ts";
@@ -42,7 +42,7 @@ export function addServices(calls: Calls, backend: Backend, members: Members): v
 }
 
 /** Serves a store to etcd's clients. Throws `EtcdOptionError`, and `StoreOptionError` if the store has several groups. */
-export function serveEtcd(host: Host, store: Store, options: EtcdOptions): Promise<EtcdServer> {
+export function serveEtcd(host: Host, store: Store, options: EtcdOptions): Promise<EtcdServer & Closable> {
   return openServer(host, store, options, async () => {});
 }
 
@@ -52,8 +52,9 @@ export async function openServer(
   store: Store,
   options: EtcdOptions,
   prepare: (backend: Backend) => Promise<void>,
-): Promise<EtcdServer> {
+): Promise<EtcdServer & Closable> {
   const settings = chooseOptions("serveEtcd", options, optionTable, EtcdOptionError);
+  requireHost("serveEtcd", host);
   const { voters, address, tls, advertise, peerUrls, clientUrls, compaction, requestBytesMax } = settings;
   const backend = new Backend(host, store, memberIdOf([...voters].sort().join()), memberIdOf(host.id));
   backend.txnOpsMax = settings.txnOpsMax;
@@ -110,7 +111,11 @@ export async function openServer(
   const { port } = listeners[0]!;
   const own = `${tls ? "https" : "http"}://${reachableHost(address, peerUrls)}:${port}`;
   void members.announce(advertise.length > 0 ? advertise : [own], peerUrls, settings.name ?? undefined);
-  return { address: `${address}:${port}`, metrics: () => metricsText(sources), [Symbol.asyncDispose]: close };
+  return closable({
+    address: `${address}:${port}`,
+    metrics: () => metricsText(sources),
+    [Symbol.asyncDispose]: close,
+  });
 }
 
 /** The host of a URL for clients. Clients cannot connect to "all interfaces", so they get the host that members use. */

@@ -64,7 +64,9 @@ export class TableRelay implements Relay {
   /** Throws `OptionError`. */
   constructor(host: Host, table: Table, services: Services, options: RelayOptions, onStopped: () => void) {
     if (typeof host?.clock?.now !== "function")
-      throw new OptionError("The first argument of relay must be a host, such as cluster.host.");
+      throw new OptionError(
+        "The first argument of relay must be a host, such as cluster.host. Is an await missing?",
+      );
     this.#host = host;
     this.#table = table;
     this.#options = chooseOptions("relay", options, relayTable);

@@ -208,11 +208,14 @@ test("a property filter matches a whole value, a prefix, a suffix or anything", 
 
 test("a body is unpacked within the size limit and converted, also in a transaction and for a copy", async (t) => {
   const form = "application/x-www-form-urlencoded";
-  const formats = { "X/Text": { read: String, write: () => "no bytes" } };
+  const formats = {
+    "X/Text": { read: String, write: () => "no bytes" },
+    "x/async": { read: async () => ({ a: 1 }), write: async () => new Uint8Array() },
+  };
   const node = await HeldNode.start({ messageBytesMax: 1_024, formats });
   const client = await node.amqp();
   const dead = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "q" };
-  for (const queue of [form, "x/text"])
+  for (const queue of [form, "x/text", "x/async"])
     await client.ask([
       1,
       "queue.declare",
@@ -220,7 +223,7 @@ test("a body is unpacked within the size limit and converted, also in a transact
     ]);
   await client.ask([1, "tx.select"]);
   const json = '{"a":[1,true],"b":"x y"}';
-  for (const [expected, body, contentEncoding, queue = form] of [
+  for (const [expected, body, contentEncoding, queue = form, contentType = "Application/JSON"] of [
     ...Object.entries({ GZIP: gzipSync, deflate: deflateSync, br: brotliCompressSync, "UTF-8": String }).map(
       ([name, pack]) => [/^a=1&a=true&b=x\+y$/, pack(json), name],
     ),
@@ -230,9 +233,11 @@ test("a body is unpacked within the size limit and converted, also in a transact
     [/must be an object/, "[1]"],
     [/must be a string/, '{"a":{}}'],
     [/did not return a Uint8Array/, json, undefined, "x/text"],
+    [/write must return its result at once/, json, undefined, "x/async"],
+    [/read must return its result at once/, json, undefined, form, "x/async"],
   ]) {
     const properties = writeProperties({
-      contentType: "Application/JSON",
+      contentType,
       contentEncoding,
       headers: table({ BCC: [queue] }),
     });

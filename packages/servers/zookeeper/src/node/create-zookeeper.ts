@@ -1,4 +1,4 @@
-import type { Host } from "@coterie/host";
+import { type Closable, closable, type Host, requireHost } from "@coterie/host";
 import { settingsOf, type ZooKeeperOptions } from "../options.ts";
 import { admit } from "./connection.ts";
 import { type Admit, plainListener, tlsListener } from "./listeners.ts";
@@ -6,8 +6,10 @@ import { adminListener, prometheusListener } from "./monitoring/http.ts";
 import { Server, type ZooKeeper } from "./server.ts";
 
 /** Starts a server and listens for clients. Throws `ZooKeeperOptionError`, and errors of the log and the system. */
-export async function createZooKeeper(host: Host, options: ZooKeeperOptions): Promise<ZooKeeper> {
-  const server = new Server(host, settingsOf(options));
+export async function createZooKeeper(host: Host, options: ZooKeeperOptions): Promise<ZooKeeper & Closable> {
+  const settings = settingsOf(options);
+  requireHost("createZooKeeper", host);
+  const server = new Server(host, settings);
   await server.join();
   try {
     server.keepVotes();
@@ -16,7 +18,7 @@ export async function createZooKeeper(host: Host, options: ZooKeeperOptions): Pr
     await server[Symbol.asyncDispose]();
     throw error;
   }
-  return server;
+  return closable(server);
 }
 
 async function listen(server: Server, host: Host): Promise<void> {

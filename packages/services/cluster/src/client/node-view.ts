@@ -40,7 +40,7 @@ export interface LocalNode extends Pick<ClusterHandle, "upgrade"> {
 export class NodeView {
   readonly #link: Link;
   readonly #local: LocalNode | undefined;
-  readonly #events: Events<ClusterEvents> = new Events();
+  readonly #events: Events<ClusterEvents> = new Events<ClusterEvents>({ decision: true, removed: true });
   #view: View | undefined;
   #denial: Error | undefined;
   #isWatching = false;

@@ -1,5 +1,5 @@
 import type { Membership } from "@coterie/gossip";
-import { type Host, withHost } from "@coterie/host";
+import { type Host, requireHost, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { createRaftGroups, type RaftGroupsOptions } from "@coterie/raft";
 import { placeLeaders } from "@coterie/raft/internal";
@@ -42,6 +42,7 @@ export async function startCluster(
   options: StartOptions,
   closed: () => Promise<void> = async () => {},
 ): Promise<ClusterHandle> {
+  requireHost("startCluster", host);
   return startNode(new PartStack(), host, membership, options, closed);
 }
 

@@ -123,7 +123,7 @@ export class CoordinationNode implements Coordination {
   readonly #locker: Locker;
   readonly #caches: Caches;
   readonly #longPoll: LongPoll;
-  readonly #events: Events<CoordinationEvents> = new Events();
+  readonly #events: Events<CoordinationEvents> = new Events<CoordinationEvents>({ expired: true });
   readonly #works: Set<Promise<unknown>> = new Set();
   readonly #followers: FollowedMember<unknown>["followers"] | undefined;
   readonly #observers: Set<Observer> = new Set();

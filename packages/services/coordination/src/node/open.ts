@@ -1,4 +1,4 @@
-import { chooseOptions, type Host } from "@coterie/host";
+import { type Closable, chooseOptions, closable, type Host, requireHost } from "@coterie/host";
 import { openGroup } from "@coterie/service-blocks/internal";
 import { coordinationMachine } from "../core/machine.ts";
 import { type CoordinationOptions, coordinationTable, membersOf, timesOf } from "../options.ts";
@@ -11,7 +11,11 @@ import { type Coordination, CoordinationNode } from "./coordination.ts";
  * Starts this host's member of a coordination group. Resolves even if there is no majority yet; calls then wait for one. Throws
  * `OptionError`, and the log's errors.
  */
-export async function createCoordination(host: Host, options: CoordinationOptions): Promise<Coordination> {
+export async function createCoordination(
+  host: Host,
+  options: CoordinationOptions,
+): Promise<Coordination & Closable> {
+  requireHost("createCoordination", host);
   const chosen = chooseOptions("createCoordination", options, coordinationTable);
   const { log: openLog, voters, votes, group, timeoutMs } = chosen;
   const settings = timesOf(options, chosen);
@@ -20,7 +24,7 @@ export async function createCoordination(host: Host, options: CoordinationOption
     const log = new RemoteLog(host, group, voters, timeoutMs);
     const client = new CoordinationNode(host, log, log, settings);
     log.listen(() => client.session, client.listener);
-    return client;
+    return closable(client);
   }
   if (isMember && host.transport.isSecured === false)
     host.warn?.(
@@ -49,5 +53,5 @@ export async function createCoordination(host: Host, options: CoordinationOption
     },
   );
   node = new CoordinationNode(host, log, longPoll ?? new LocalLongPoll(log, host.clock), settings, followers);
-  return node;
+  return closable(node);
 }

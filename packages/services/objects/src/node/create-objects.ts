@@ -1,4 +1,4 @@
-import type { Host, Wait } from "@coterie/host";
+import { type Closable, closable, type Host, type Wait } from "@coterie/host";
 import type { Store } from "@coterie/store";
 import type { Definitions, Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";
@@ -18,8 +18,8 @@ export async function createObjects<Types extends Definitions>(
   store: Store,
   definitions: Types,
   options: ObjectsOptions & Pick<Wait, "signal"> = {},
-): Promise<Objects<Types>> {
-  return ObjectsNode.start(host, store, definitions, options, { wire: nodeWiring });
+): Promise<Objects<Types> & Closable> {
+  return closable(await ObjectsNode.start(host, store, definitions, options, { wire: nodeWiring }));
 }
 
 /** Starts, reads and signals the runs of any workflow by its name, on a node that has no definitions. */

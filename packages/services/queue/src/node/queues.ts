@@ -7,6 +7,7 @@ import {
   Events,
   type Host,
   OptionError,
+  requireHost,
   StoppedError,
   type Wait,
   Waiting,
@@ -65,6 +66,7 @@ export async function openQueues(
   given?: Machine | DiskMachine,
 ): Promise<QueuesNode> {
   const chosen = chooseOptions("createQueues", options, queuesTable);
+  requireHost("createQueues", host);
   const { log: openLog, voters, votes, folder, group, timeoutMs } = chosen;
   const format = await formatOf(host.disk);
   const machine = given ?? queuesMachine(host, group, votes ? folder : undefined);

@@ -1,5 +1,13 @@
 import { join } from "node:path";
-import { type Host, type NodeId, sleep } from "@coterie/host";
+import {
+  type Closable,
+  closable,
+  type Host,
+  type NodeId,
+  refuseAsync,
+  requireHost,
+  sleep,
+} from "@coterie/host";
 import * as kit from "@coterie/service-blocks/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { groupsMax } from "../core/keyspace/keyspace.ts";
@@ -60,7 +68,7 @@ export interface StoreOptions extends Partial<Omit<StoreLogOptions, "stateMachin
 }
 
 /** Starts this host's member of a store. Throws `StoreOptionError`, and the log's errors. */
-export async function createStore(host: Host, options: StoreOptions): Promise<Store> {
+export async function createStore(host: Host, options: StoreOptions): Promise<Store & Closable> {
   const { log, ...rest } = options ?? {};
   if (typeof log !== "function")
     throw new StoreOptionError(
@@ -83,7 +91,10 @@ export async function createStore(host: Host, options: StoreOptions): Promise<St
     );
   if (rest.servesCopies && (groups > 1 || rest.members || rest.votes === false))
     throw new StoreOptionError("servesCopies is only for members of a store without groups and members.");
-  return openStore(host, log, { group: "store", ...rest });
+  // A node without replicas never calls `members`.
+  if (replicas > 0) refuseAsync("members", rest.members, StoreOptionError);
+  requireHost("createStore", host);
+  return closable(await openStore(host, log, { group: "store", ...rest }));
 }
 
 function demandCount(name: string, count: number, max: number): void {

@@ -1,4 +1,12 @@
-import { type Cancel, type Host, type NodeId, nextOpening, OptionError, withoutContext } from "@coterie/host";
+import {
+  type Cancel,
+  type Host,
+  type NodeId,
+  nextOpening,
+  OptionError,
+  syncResult,
+  withoutContext,
+} from "@coterie/host";
 import { type Consumer, type Delivery, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-blocks/internal";
 import { type Channel, jsonCodec } from "@coterie/transport";
@@ -99,7 +107,7 @@ export class Assigner implements Disposable {
   }
 
   #policyOf(task: string): Policy {
-    const policy = this.#assign(task);
+    const policy = syncResult("assign", this.#assign(task));
     if (isPolicy(policy)) return policy;
     throw new OptionError(
       `assign must be a function that creates a policy, such as leastLoaded. It has returned ${String(policy)}.`,

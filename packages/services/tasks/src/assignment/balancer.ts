@@ -1,8 +1,11 @@
 import {
   BusyError,
+  type Closable,
   chooseOptions,
+  closable,
   type Host,
   OptionError,
+  requireHost,
   StoppedError,
   TimeoutError,
   type Wait,
@@ -47,8 +50,9 @@ interface Call {
 export function createBalancer(
   host: Pick<Host, "clock" | "random" | "warn">,
   options: BalancerOptions = {},
-): Balancer {
-  return new AssigningBalancer(host, options);
+): Balancer & Closable {
+  requireHost("createBalancer", host);
+  return closable(new AssigningBalancer(host, options));
 }
 
 class AssigningBalancer implements Balancer {

@@ -1,4 +1,4 @@
-import { errorText, type Random } from "@coterie/host";
+import { errorText, type Random, syncResult } from "@coterie/host";
 import { Assignment } from "./assignment.ts";
 import { oneQueue, type Policy } from "./policies.ts";
 
@@ -120,7 +120,7 @@ export function checkedPolicy(policy: Policy, warn: (what: string) => void): Pol
     steals: policy.steals === true,
     choose(workers, random) {
       try {
-        const chosen = policy.choose(workers, random) ?? undefined;
+        const chosen = syncResult("choose", policy.choose(workers, random)) ?? undefined;
         if (chosen === undefined || workers.includes(chosen)) return chosen;
         warnOnce("its policy returned none of the given workers. It must return one of them, or undefined.");
       } catch (error) {

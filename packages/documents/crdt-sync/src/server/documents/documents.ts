@@ -1,5 +1,5 @@
 import { InvalidUpdateError } from "@coterie/crdt";
-import { type Chosen, type Host, warnOfSetting } from "@coterie/node-kit";
+import { type Chosen, type Host, syncResult, warnOfSetting } from "@coterie/node-kit";
 import { formatOf } from "@coterie/node-kit/internal";
 import { isDamage, JournalFailedError } from "@coterie/storage";
 import { DocumentDeletedError, DocumentsFullError } from "../../errors.ts";
@@ -472,7 +472,7 @@ export function otherServers(id: string, peers: Settings["peers"]): (() => reado
       );
     return servers.filter((server) => server !== id);
   };
-  if (typeof peers === "function") return () => others(peers());
+  if (typeof peers === "function") return () => others(syncResult("peers", peers()));
   const fixed = others(peers);
   return fixed.length === 0 ? undefined : () => fixed;
 }

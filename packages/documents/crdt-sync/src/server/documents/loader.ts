@@ -7,7 +7,7 @@ import {
   type Schema,
   type TextOptions,
 } from "@coterie/crdt";
-import { type Chosen, type Host, nextOpening } from "@coterie/node-kit";
+import { type Chosen, type Host, nextOpening, syncResult } from "@coterie/node-kit";
 import { isDamage } from "@coterie/storage";
 import type { Content } from "../../content.ts";
 import type { Recorder } from "../../history/recorder.ts";
@@ -131,7 +131,7 @@ export class Loader {
   #kindOf(name: string): "text" | Schema {
     const companion = companionKind(name);
     if (companion === undefined)
-      return typeof this.#content === "function" ? this.#content(name) : this.#content;
+      return typeof this.#content === "function" ? syncResult("content", this.#content(name)) : this.#content;
     const found = this.companionSchemas.get(companion);
     if (found === undefined)
       throw new Error(`This server does not know data of the kind ${companion}. Upgrade it.`);

@@ -1,4 +1,4 @@
-import { type Chosen, isBytes, isError } from "@coterie/host";
+import { type Chosen, isBytes, isError, syncResult } from "@coterie/host";
 import { AmqpError } from "../../amqp/codes.ts";
 import { readMethod } from "../../amqp/methods.ts";
 import { type Properties, readProperties } from "../../amqp/properties.ts";
@@ -70,7 +70,10 @@ export class Converter {
     const body = operation.body!;
     let value: unknown;
     try {
-      value = this.#formatOf(contentType).read(unpack(body, contentEncoding, this.#bytesMax));
+      value = syncResult(
+        "read",
+        this.#formatOf(contentType).read(unpack(body, contentEncoding, this.#bytesMax)),
+      );
     } catch (error) {
       const problem = problemOf(`${contentType || "a message without a content type"} cannot be read`, error);
       return wanted.map((contentType) => ({ contentType, body: undefined, problem }));
@@ -79,7 +82,7 @@ export class Converter {
     let left = this.#bytesMax - body.length;
     return wanted.map((contentType) => {
       try {
-        const written = this.#formatOf(contentType).write(value);
+        const written = syncResult("write", this.#formatOf(contentType).write(value));
         if (!isBytes(written)) throw new TypeError("`write` did not return a Uint8Array");
         if (written.length > left) throw new RangeError("the result is too long");
         left -= written.length;

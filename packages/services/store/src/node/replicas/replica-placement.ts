@@ -1,6 +1,7 @@
-import type { Cancel, Host } from "@coterie/host";
+import { type Cancel, type Host, syncResult } from "@coterie/host";
 import { changeMembers, type MemberChange, uncountedVoter } from "@coterie/service-blocks/internal";
 import { type Candidate, placeReplicas } from "../../core/shards/placement.ts";
+import { StoreOptionError } from "../../errors.ts";
 import type { ShardReplica } from "./shard-replica.ts";
 import { type Changeable, nextToLeave } from "./voters.ts";
 
@@ -73,7 +74,9 @@ export class ReplicaPlacement {
 
   #replan({ members, replicas }: PlacementPlan): void {
     const now = this.#host.clock.now();
-    const nodes = [...members()].sort((a, b) => (a.id < b.id ? -1 : 1));
+    const nodes = [...syncResult("members", members(), StoreOptionError)].sort((a, b) =>
+      a.id < b.id ? -1 : 1,
+    );
     const isSame = String(nodes.map(({ id }) => id)) === String(this.#nodes.map(({ id }) => id));
     if (!isSame) this.#changedAt = now;
     this.#nodes = nodes;
