@@ -1,7 +1,7 @@
 // Saves the first example of each README unchanged, and runs it on the oldest supported Node.js without flags or fixtures.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort, needs, until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
@@ -15,6 +15,9 @@ import { firstExampleOf, readmes } from "./readmes.ts";
 const onOldestNode = needs(`Node.js ${oldestNode}`, existsSync(oldestNodePath), test.serial);
 /** `npm run platforms` runs these on each runtime, including the oldest Node.js. */
 const onAllPlatforms: readonly string[] = ["README.md", "packages/services/cluster/README.md"];
+
+const saysWhatToDelete = (page: string): boolean =>
+  /\bdelete `data\b/i.test(readFileSync(join(root, page), "utf8"));
 
 /** Runs `@coterie/server serve`, as the client's README asks. Resolves with its URL. */
 async function startServer(t: ExecutionContext): Promise<string> {
@@ -41,12 +44,15 @@ for (const page of readmes.filter((page) => !onAllPlatforms.includes(page)))
     const example = firstExampleOf(blocksOf(page))!;
     const url = example.fixture === "client" ? await startServer(t) : undefined;
     await using project = await createProject([["example.mjs", example.code]]);
-    await t.notThrowsAsync(
+    const run = (output: readonly string[]): Promise<void> =>
       runNode(oldestNodePath, ["example.mjs"], {
         cwd: project.folder,
         env: { NODE_OPTIONS: undefined, NODE_COMPILE_CACHE: undefined, COTERIE_URL: url },
-        output: outputOf(example),
+        output,
         timeoutMs: 60_000,
-      }),
-    );
+      });
+    await t.notThrowsAsync(run(outputOf(example)));
+    // The second run finds the data of the first, so it may print other values.
+    if (!saysWhatToDelete(page))
+      await t.notThrowsAsync(run([]), "make the example run twice, or say what to delete");
   });
