@@ -23,7 +23,7 @@ for (const { manifest } of await publishedPackages(root)) {
   }
 }
 
-execSync("tsc -p tsconfig.json", { cwd: import.meta.dirname, stdio: "inherit" });
+execSync("tsc -p tsconfig.cli.json", { cwd: import.meta.dirname, stdio: "inherit" });
 const page = join(root, "apps/cluster/src/lab/page");
 for (const name of readdirSync(page, { recursive: true, encoding: "utf8" }))
   if (/\.(css|html|svg)$/.test(name)) cpSync(join(page, name), join(dist, "cli/lab/page", name));
