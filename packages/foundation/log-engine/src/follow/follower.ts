@@ -1,5 +1,7 @@
 import {
+  type Closable,
   chooseOptions,
+  closable,
   concatBytes,
   Deadline,
   type Host,
@@ -77,10 +79,10 @@ export function followLog<Command, Result, Query, Answer>(
   host: Host,
   options: FollowOptions<Command, Result, Query, Answer>,
   channels?: FollowChannels,
-): FollowedLog<Command, Result, Query, Answer> {
+): FollowedLog<Command, Result, Query, Answer> & Closable {
   chooseOptions("followLog", options, table as OptionTable<typeof options>, OptionError);
   new Checks({ OptionError }).stateMachine(options.stateMachine);
-  return new Follower(host, options, channels);
+  return closable(new Follower(host, options, channels));
 }
 
 class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, Result, Query, Answer> {

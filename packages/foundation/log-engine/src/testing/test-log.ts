@@ -1,5 +1,5 @@
 import type { Closable } from "@coterie/host";
-import { Events, type Host, jsonCodec, type NodeId, seededRandom } from "@coterie/host";
+import { Events, type Host, jsonCodec, type NodeId, requireHost, seededRandom } from "@coterie/host";
 import type { AnyStateMachine } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
 import { memoryNetwork, systemClock } from "@coterie/transport";
@@ -24,6 +24,7 @@ export function createFixedLeaderLog<Command, Result, Query, Answer>(
   host: Host,
   options: LogOptions<Command, Result, Query, Answer> & { readonly voters: readonly NodeId[] },
 ): Promise<ReplicatedLog<Command, Result, Query, Answer> & Closable> {
+  requireHost("createFixedLeaderLog", host);
   const protocol = { name: "fixed-leader", errors };
   const messages = jsonCodec<FixedMessage>();
   return openLog(
