@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/node-kit";
 export type { ServerAttachments } from "./attachments/server.ts";
 export type { Content } from "./content.ts";
 export { DocumentCopyError, DocumentDeletedError, DocumentsFullError, RequestError } from "./errors.ts";

@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/host";
 export { sleepUntil } from "@coterie/host";
 export type * from "./consensus.ts";
 export * from "./consensus-errors.ts";

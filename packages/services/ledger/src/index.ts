@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/node-kit";
 export { type Audit, type AuditOptions, auditLedger } from "./audit/audit.ts";
 export type { Finding } from "./audit/finding.ts";
 export { drawReceipt } from "./core/draw-receipt.ts";

@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/host";
 export { historyId } from "@coterie/store";
 export * from "./definition.ts";
 export * from "./errors.ts";

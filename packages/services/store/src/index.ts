@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/host";
 export type { Data, Keys } from "./bytes.ts";
 export type { Relation } from "./core/commands.ts";
 export { Entry } from "./entry.ts";

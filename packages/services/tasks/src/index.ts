@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/host";
 export {
   type ConcurrencyLimit,
   createConcurrencyLimit,

@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/host";
 export type { OnceOptions, ProposeOptions, ReadOptions, Session } from "@coterie/log-engine";
 export { drawHeight } from "./core/votes/draw-height.ts";
 export { accuse, contradict, type Evidence, findEvidence } from "./core/votes/evidence.ts";

@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/node-kit";
 export { type DrawOptions, drawChain } from "./core/draw-chain.ts";
 export {
   ancestorOf,

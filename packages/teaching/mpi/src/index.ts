@@ -1,3 +1,4 @@
+export type { Closable } from "@coterie/host";
 export type * from "./communicator.ts";
 export * from "./errors.ts";
 export { createCommunicator } from "./node/communicator-node.ts";
