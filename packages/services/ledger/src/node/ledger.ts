@@ -134,8 +134,14 @@ export class LedgerNode implements Ledger {
     checkIndex(index);
     if (index >= this.size)
       throw new LedgerOptionError(`There is no entry ${index}. The ledger has ${this.size} entries.`);
-    const covering = this.#parts.publisher.covering(index);
-    const { size, note } = await this.#within(covering, wait, "Not all witnesses have signed yet");
+    const abandoning = new AbortController();
+    const covering = this.#parts.publisher.covering(index, abandoning.signal);
+    const { size, note } = await this.#within(covering, wait, "Not all witnesses have signed yet").catch(
+      (error: unknown) => {
+        abandoning.abort(error);
+        throw error;
+      },
+    );
     return receiptText(await this.#parts.merkleLog.tree.inclusion(index, size), note);
   }
 

@@ -42,6 +42,9 @@ export class Publisher {
   /** Set if a witness was ahead of the last publication. Resolves when this member has the entries that the witness signed. */
   #catchingUp: Promise<void> | undefined;
   #fork: LedgerForkedError | undefined;
+  /** Resolved while the replicated log waits for a publication. */
+  #logWaits: PromiseWithResolvers<void> = Promise.withResolvers();
+  #logWaiters = 0;
   /** The folders with the partial tiles of the last checkpoint, and the folders of tiles that it has completed. */
   #partial: readonly string[];
   #outdated: readonly string[];
@@ -85,12 +88,13 @@ export class Publisher {
   }
 
   /** Returns a checkpoint that includes an entry and has the signatures of all witnesses. */
-  async covering(index: number): Promise<SignedCheckpoint> {
+  async covering(index: number, abandoned: AbortSignal): Promise<SignedCheckpoint> {
     if (this.#parts.settings.witnesses.length === 0) {
       while (this.latest().size <= index) await this.#start();
       return this.latest();
     }
     while (this.#cosigned === undefined || this.#cosigned.size <= index) {
+      abandoned.throwIfAborted();
       // A running publication may have started before the entry was added.
       const { size } = this.#published;
       await this.#start();
@@ -145,7 +149,18 @@ export class Publisher {
 
   /** Limits the amount of unpublished data, which is kept in memory and must be read at the next start. */
   async #waitForRoom(): Promise<void> {
-    while (this.#unpublishedBytes > unpublishedBytesMax && !this.#closed) await this.#start();
+    while (this.#unpublishedBytes > unpublishedBytesMax && !this.#closed) await this.forLog(this.#start());
+  }
+
+  /** Marks a publication for which the replicated log waits. */
+  async forLog(publishing: Promise<unknown>): Promise<void> {
+    this.#logWaiters++;
+    this.#logWaits.resolve();
+    try {
+      await publishing;
+    } finally {
+      if (--this.#logWaiters === 0) this.#logWaits = Promise.withResolvers();
+    }
   }
 
   async publish(): Promise<string> {
@@ -202,9 +217,10 @@ export class Publisher {
       ...this.#earlierPartials(signed.size),
     ]);
     const { lines, missing, ahead } = await this.#witnesses.sign(signed);
-    // A publication must not wait for the replicated log, because that log waits for publications before it applies more.
     this.#catchingUp = ahead === undefined ? undefined : this.#catchUp(ahead);
-    this.#catchingUp?.catch(() => {});
+    // A fork must not be published. But a log that waits for this publication cannot catch up.
+    if (this.#catchingUp) await Promise.race([this.#catchingUp.catch(() => {}), this.#logWaits.promise]);
+    if (this.#fork) throw this.#fork;
     const note = signed.note + lines;
     await files.writeCheckpoint(note);
     this.#published = { size: signed.size, note };

@@ -1,4 +1,4 @@
-import type { Wait } from "@coterie/node-kit";
+import { TimeoutError, type Wait } from "@coterie/node-kit";
 import { bundleBytes, writeBundle } from "../core/entries/bundle.ts";
 import { LedgerOptionError, LedgerStoppedError } from "../errors.ts";
 import type { Writer } from "../node/writer.ts";
@@ -32,6 +32,14 @@ export class LogWriter implements Writer {
     this.pendingBytes += bytes;
     try {
       return await this.log.propose(writeBundle(entries), { signal: wait.signal, timeoutMs: wait.timeoutMs });
+    } catch (error) {
+      // The log advises ids and sessions, which a ledger lacks.
+      if (error instanceof TimeoutError && error.mayCommit)
+        error.message = error.message.replace(
+          /To avoid applying it twice.*/,
+          "A retry may append the entries twice, so first look for them in the ledger.",
+        );
+      throw error;
     } finally {
       this.pendingBytes -= bytes;
     }

@@ -207,7 +207,7 @@ test("closing a member ends a receipt that waits for the group", async (t) => {
   await group.world.runFor(1_000);
   await group.world.call("c", (ledger) => ledger[Symbol.asyncDispose]());
   await group.world.runFor(1_000);
-  t.deepEqual([outcomes, group.world.failures], [["LEDGER_STOPPED"], []]);
+  t.deepEqual([outcomes, group.world.failures], [["LEDGER_WITNESS"], []]);
 });
 
 test("a witness that always reports the same conflict fails the receipt", async (t) => {
@@ -224,6 +224,47 @@ test("a group that was restored from old copies stops when it publishes", async 
   await group.world.runFor(5_000);
   const { node } = group.world.failures[0]!;
   assertForked(t, group, node!, /signed 5 entries of this log, but its group has 3/);
+});
+
+test("a group that was restored from old copies publishes no fork", async (t) => {
+  const group = new Group();
+  await group.restoreOldCopies();
+  const published = await group.world
+    .call("a", async (ledger) => {
+      await ledger.append("other");
+      await t.throwsAsync(ledger.publish(), { code: "LEDGER_FORKED" });
+      return ledger.metrics().published;
+    })
+    .catch(() => undefined);
+  t.not(published, 3);
+  assertForked(t, group, "a", /its group has 3/);
+});
+
+test("a receipt that has timed out asks the witnesses no more", async (t) => {
+  const group = new Group();
+  await group.record("a");
+  let requests = 0;
+  // Another member overtakes `c` at each request.
+  group.delay = async (host) => {
+    if (host.id !== "c") return;
+    requests++;
+    group.world.on("a", async (ledger) => group.prove(ledger, await ledger.append("more")));
+    await sleep(host.clock, 200);
+  };
+  const waiting = group.world.call("c", (ledger) => ledger.receipt(0, { timeoutMs: 2_000 }));
+  await t.throwsAsync(waiting, { message: /timed out/ });
+  await group.world.runFor(1_000);
+  const before = requests;
+  await group.world.runFor(5_000);
+  t.is(requests, before);
+});
+
+test("an append that times out does not advise ids or sessions", async (t) => {
+  const group = new Group();
+  await group.record("a");
+  group.world.partition(["a"], ["b"], ["c"]);
+  const appending = group.world.call("a", (ledger) => ledger.append("late"));
+  await t.throwsAsync(appending, { message: /look for them in the ledger\.$/ });
 });
 
 test("a restored group that appends nothing stops when it is asked for a receipt", async (t) => {
