@@ -1,4 +1,4 @@
-import { isNodeId } from "@coterie/host";
+import { isNodeId, warnOfSetting, warnOfUnknown } from "@coterie/host";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import type { Evidence } from "../core/votes/evidence.ts";
 import { OptionError } from "../errors.ts";
@@ -46,6 +46,14 @@ export type Holding = AccountBalance;
 /** The total supply never grows, so limiting the initial sum keeps all sums exact. */
 const totalMax = 2 ** 50;
 const isAmount = (amount: unknown): boolean => Number.isSafeInteger(amount) && (amount as number) > 0;
+const optionNames: readonly (keyof StakeOptions)[] = [
+  "chain",
+  "validators",
+  "balances",
+  "validatorsMax",
+  "unbondingMs",
+  "punishment",
+];
 const day = 86_400_000;
 const done: StakeResult = { done: true };
 const refuse = (refused: string): StakeResult => ({ done: false, refused });
@@ -58,6 +66,10 @@ export function stake(
   options: StakeOptions,
 ): StateMachine<StakeCommand, StakeResult, StakeQuery, readonly BftValidator[] | AccountBalance> {
   const { chain, validators, balances = {}, validatorsMax = 100 } = options;
+  warnOfUnknown("stake", options, optionNames);
+  if (balances instanceof Map)
+    warnOfSetting("stake ignores a Map of balances. Pass Object.fromEntries(balances).");
+  if (options.punishment! > 1) warnOfSetting("The punishment of stake is a fraction. For 5 %, write 0.05.");
   const amounts = [...Object.values(balances), ...validators.map(({ power = 1 }) => power)];
   const total = amounts.reduce((sum, amount) => sum + amount, 0);
   if (validatorsMax > countMax) throw new OptionError(`validatorsMax must be at most ${countMax}.`);

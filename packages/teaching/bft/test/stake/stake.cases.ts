@@ -1,16 +1,16 @@
+import { divertWarnings } from "@coterie/host";
 import test from "ava";
 import { textOfVote } from "../../src/core/signatures.ts";
 import type { BftValidator, Evidence } from "../../src/index.ts";
-import {
-  type AccountBalance,
+import { 
+  type AccountBalance,createKeys, 
   createKeys,
   type Keys,
   type OrderAction,
   type StakeCommand,
   signOrder,
   stake,
-  verifyEvidence,
-} from "../../src/index.ts";
+  verifyEvidence,} from "../../src/index.ts";
 import { Ed25519Signatures } from "../../src/node/keys.ts";
 
 const chain = "coins.test";
@@ -121,4 +121,14 @@ test("amounts that could become inexact are refused at the start, and a key that
   for (const more of [rich(2 ** 50 - 400), rich(0.5), rich(-1), { validators: [] }, { validatorsMax: 201 }])
     t.throws(() => stake({ chain, validators, ...more }), { code: "BFT_OPTION" });
   t.false(verifyEvidence(chain, "no key", lie("a")));
+});
+
+test.serial("stake warns of options that would silently give other balances", (t) => {
+  const warnings = [];
+  t.teardown(divertWarnings((text) => warnings.push(text)));
+  const validators = [{ id: "a", publicKey: createKeys().publicKey }];
+  stake({ chain: "c", validators, balances: {}, punishment: 1 });
+  t.deepEqual(warnings, []);
+  stake({ chain: "c", validators, balance: {}, balances: new Map(), punishment: 5 });
+  t.regex(warnings.join(" "), /Did you mean balances.*a Map of balances.*is a fraction/);
 });
