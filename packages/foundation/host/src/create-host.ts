@@ -338,7 +338,8 @@ class RealHost implements Host, Closable {
     }
     // A process that only waits for jobs makes no call that could report the failure.
     const text = `Node ${this.id} has stopped. Remove the cause, then start it again: ${error?.message}`;
-    this.#log.write("error", text, fieldsOfError(error));
+    const cause = error?.cause === undefined ? undefined : { cause: fieldsOfError(error.cause).stack };
+    this.#log.write("error", text, { ...fieldsOfError(error), ...cause });
     withoutContext(() => this.#failure.abort(error));
   }
 

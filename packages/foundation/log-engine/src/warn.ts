@@ -1,16 +1,9 @@
-import { emitWarning, type Host, type LogFields } from "@coterie/host";
+import { emitWarning, type Host } from "@coterie/host";
 
 /** For faults of the user's state machine, which must also show on a host that prints no warnings, such as a simulated one. */
 export function warnOfMachine(host: Pick<Host, "warn">, text: string): void {
   host.warn?.(text);
   if (!host.warn || "simulated" in host.warn) emitWarning(text, "CoterieStateMachineWarning");
-}
-
-/** For an error that has no listener. Without a logger, it goes to the console, which `--no-warnings` does not silence. */
-export function logOrPrint(host: Pick<Host, "info" | "warn">, text: string, fields: LogFields): void {
-  // Only a host with a logger has `info`.
-  if (host.info && host.warn) host.warn(text, fields);
-  else console.error(text);
 }
 
 const namedMax = 20;

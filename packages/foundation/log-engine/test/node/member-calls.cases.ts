@@ -268,16 +268,6 @@ test.serial("if no listener learns that a state machine has thrown, the host fai
   t.deepEqual([host.failed.reason.name, printed.length], ["StateMachineError", 1]);
 });
 
-test("without a listener, a host's logger gets the error of a state machine", async (t) => {
-  const group = await Group.of("a");
-  const [{ node, machine, host }, logged] = [group.a, []];
-  Object.assign(host, { info() {}, warn: (text) => logged.push(text) });
-  node.stopListening();
-  machine.faults.apply = damage();
-  await group.outcome(node.propose("x"));
-  t.regex(logged.at(-1), /^StateMachineError: /);
-});
-
 test("a member that closes says goodbye once, and waits for its state machine at any moment", async (t) => {
   for (let ms = 0; ms < 10; ms++) {
     const group = await Group.of("a", { isOnDisk: true, snapshotEntries: 1 });

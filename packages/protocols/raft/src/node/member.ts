@@ -21,7 +21,6 @@ import {
   type Session,
   type WriteTimes,
 } from "@coterie/log-engine";
-import { logOrPrint } from "@coterie/log-engine/internal";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 import { reasonOf, type StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
@@ -447,8 +446,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       this.#isWitness,
     );
     this.#events.emit("lost-disk", { member, error });
-    if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk)
-      logOrPrint(this.#host, `${error.name}: ${error.message}`, { group: this.#group, peer: member });
+    if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk) {
+      const text = `${error.name}: ${error.message}`;
+      // Only a host with a logger has `info`.
+      if (this.#host.info) this.#host.warn?.(text, { group: this.#group, peer: member });
+      else console.error(text);
+    }
     this.#hasReportedLostDisk = true;
   }
 

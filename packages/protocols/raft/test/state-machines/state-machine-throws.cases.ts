@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Host } from "@coterie/host";
+import { createHost, type Host } from "@coterie/host";
 import { json, type StateMachine, stateMachine } from "@coterie/state-machine";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
@@ -142,3 +142,30 @@ test.serial("a state that was written as a single chunk is restored as one", asy
   await using again = await start();
   t.is(await again.read(null), 25);
 });
+
+test.serial(
+  "without a listener, a host's logger gets the stack of apply instead of the console",
+  async (t) => {
+    const [logged, printed, { error: print }] = [[], [], console];
+    console.error = (text) => printed.push(text);
+    t.teardown(() => Object.assign(console, { error: print }));
+    const logger = { info() {}, warn() {}, error: (fields) => logged.push(fields) };
+    await using host = await createHost({
+      id: "a",
+      listen: "tcp://127.0.0.1:*",
+      directory: temporaryFolder(t),
+      logger,
+    });
+    const apply = function brokenApply() {
+      throw new Error("a bug");
+    };
+    await using raft = await createRaft(host, {
+      group: "g",
+      voters: ["a"],
+      stateMachine: stateMachine({ initial: {}, apply }),
+    });
+    await t.throwsAsync(raft.propose(1));
+    t.regex(logged[0].cause, /a bug.*brokenApply/s);
+    t.deepEqual(printed, []);
+  },
+);
