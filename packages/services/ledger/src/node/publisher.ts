@@ -22,6 +22,7 @@ export interface PublisherParts extends LogKeys {
 const unpublishedBytesSoon = 2 ** 22;
 /** Appends wait while more data than this is unpublished. */
 const unpublishedBytesMax = 2 ** 26;
+const closingCatchUpMs = 1_000;
 
 /**
  * Signs checkpoints and writes the public files: first tiles and entries, then the checkpoint that refers to them. Only then
@@ -218,7 +219,7 @@ export class Publisher {
     ]);
     const { lines, missing, ahead } = await this.#witnesses.sign(signed);
     this.#catchingUp = ahead === undefined ? undefined : this.#catchUp(ahead);
-    // A fork must not be published. But a log that waits for this publication cannot catch up.
+    // The group may show that this checkpoint is a fork. But a log that waits for this publication cannot catch up.
     if (this.#catchingUp) await Promise.race([this.#catchingUp.catch(() => {}), this.#logWaits.promise]);
     if (this.#fork) throw this.#fork;
     const note = signed.note + lines;
@@ -260,6 +261,15 @@ export class Publisher {
   }
 
   async close(failed: boolean): Promise<void> {
+    const { clock } = this.#parts;
+    const closing = this.#finish(failed);
+    // A member that is cut off from its group would wait for the whole `timeoutMs`.
+    const cancel = clock.wake(clock.now() + closingCatchUpMs, () => void this.forLog(closing));
+    await closing;
+    cancel();
+  }
+
+  async #finish(failed: boolean): Promise<void> {
     if (!failed) await this.publish().catch(() => {});
     this.#closed = true;
     this.#cancel?.();

@@ -207,7 +207,7 @@ test("closing a member ends a receipt that waits for the group", async (t) => {
   await group.world.runFor(1_000);
   await group.world.call("c", (ledger) => ledger[Symbol.asyncDispose]());
   await group.world.runFor(1_000);
-  t.deepEqual([outcomes, group.world.failures], [["LEDGER_WITNESS"], []]);
+  t.deepEqual([outcomes, group.world.failures], [["LEDGER_STOPPED"], []]);
 });
 
 test("a witness that always reports the same conflict fails the receipt", async (t) => {

@@ -2,15 +2,16 @@ import { divertWarnings } from "@coterie/host";
 import test from "ava";
 import { textOfVote } from "../../src/core/signatures.ts";
 import type { BftValidator, Evidence } from "../../src/index.ts";
-import { 
-  type AccountBalance,createKeys, 
+import {
+  type AccountBalance,
   createKeys,
   type Keys,
   type OrderAction,
   type StakeCommand,
   signOrder,
   stake,
-  verifyEvidence,} from "../../src/index.ts";
+  verifyEvidence,
+} from "../../src/index.ts";
 import { Ed25519Signatures } from "../../src/node/keys.ts";
 
 const chain = "coins.test";
