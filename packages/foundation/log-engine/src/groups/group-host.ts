@@ -53,8 +53,10 @@ export function groupHost(shared: Shared, group: string): GroupHost {
     },
     // A failure that only concerns this group does not stop the other groups.
     fail(error) {
-      if (error instanceof GroupError && !(error instanceof StateMachineError)) abort(error);
-      else shared.fail(error);
+      if (!(error instanceof GroupError) || error instanceof StateMachineError) return shared.fail(error);
+      // Without a logger, the member has printed the error.
+      if (shared.host.info) shared.host.warn?.(`${error.name}: ${error.message}`, { group });
+      abort(error);
     },
     // `host.metrics()` has only the totals of `Groups`. Prometheus also gets each group, under its label.
     measure: (name, values, description) =>
