@@ -61,7 +61,7 @@ jobs:
       # Each release creates tags such as @coterie/raft@0.3.0. The commit is the last version before the first tag.
       - name: Check out the last release
         run: |
-          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo c1d251e56c4b9df54026a74f7fb5d26ebac00dbf)
+          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo a3a33896171b6fa8ce1d6d0a28291a69d3a741de)
           git worktree add --detach "$RUNNER_TEMP/release" "$release"
       - run: npm run nx -- run-many -t generate
         working-directory: ${{ runner.temp }}/release
