@@ -138,6 +138,21 @@ jobs:
           node-version: 24
       - run: npm run nx -- frameworks @coterie/frameworks
 
+  # No other test joins real key events, editor plugins, several tabs and a server that restarts.
+  typing:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: npm run nx -- run-many -t generate
+      # The runner's image has Chrome. The first line of the output has the seed.
+      - run: npm run nx -- soak @coterie/typing --outputStyle=stream
+
   containers:
     runs-on: ubuntu-latest
     timeout-minutes: 60
