@@ -33,8 +33,6 @@ catalog:
   "@nx/devkit": 24.0.0
   "@opentelemetry/api": ^1.9.0
   "@opentelemetry/sdk-trace-node": ^2.0.0
-  "@stryker-mutator/api": 9.6.1
-  "@stryker-mutator/instrumenter": 9.6.1
   "@tiptap/core": 3.35.3
   "@tiptap/extension-list": 3.35.3
   "@tiptap/extension-table": 3.35.3

@@ -74,7 +74,6 @@ const contents: readonly Item[] = [
       "architecture",
       "internals",
       "security",
-      "mutants",
       "readme",
     ],
     group("Tools", "tools", "apps/docs", "tools/*"),

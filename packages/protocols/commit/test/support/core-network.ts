@@ -1,4 +1,5 @@
 import { seededRandom } from "@coterie/host";
+import { TimedCores } from "@coterie/test-support/timed-cores";
 import { decisionMachine } from "../../src/core/replicated/decision-machine.ts";
 import { startOf } from "../../src/core/transaction-id.ts";
 import { newCore } from "./core.ts";
@@ -39,8 +40,7 @@ export class Log {
 }
 
 /** Nodes without hosts, each with one participant. Messages, writes and the participants' tasks take virtual time. */
-export class CoreNetwork {
-  now = 0;
+export class CoreNetwork extends TimedCores {
   sent = 0;
   loss = 0;
   duplicate = 0;
@@ -55,17 +55,16 @@ export class CoreNetwork {
   states = new Map();
   /** Decides how a participant votes: `(node, transaction) => vote`. */
   vote = () => "yes";
-  cores = new Map();
   damages = [];
   #logs = new Map();
   #epochs = new Map();
-  #events = [];
   #options;
   #random;
   #decisions = decisionMachine();
   #decided = 0;
 
   constructor(ids, options, seed = 1) {
+    super();
     this.ids = ids;
     this.#options = options;
     this.#random = seededRandom(seed);
@@ -92,7 +91,7 @@ export class CoreNetwork {
     };
     const core = newCore(id, options, this.now);
     this.cores.set(id, core);
-    this.#drain(id);
+    this.drain(id);
   }
 
   /** Work that is not prepared is lost. */
@@ -116,51 +115,19 @@ export class CoreNetwork {
     }
     if (isComplete) coordinator.commit(transaction, this.now, this.now + patienceMs);
     else coordinator.giveUp(transaction, "refused");
-    this.#drain(id);
-    for (const site of sites) if (this.cores.has(site)) this.#drain(site);
+    this.drain(id);
+    for (const site of sites) if (this.cores.has(site)) this.drain(site);
     return transaction;
   }
 
   /** Lets the caller stop waiting. */
   giveUp(id, transaction) {
     const ending = this.cores.get(id)?.coordinator.giveUp(transaction, "timeout");
-    if (this.cores.has(id)) this.#drain(id);
+    if (this.cores.has(id)) this.drain(id);
     return ending;
   }
 
-  later(ms, act) {
-    const at = this.now + ms;
-    const place = this.#events.findIndex((event) => event.at > at);
-    this.#events.splice(place < 0 ? this.#events.length : place, 0, { at, act });
-  }
-
-  run(ms, isDone = () => false) {
-    const end = this.now + ms;
-    for (let steps = 0; !isDone(); steps++) {
-      if (steps > 50_000) throw new Error("the nodes do not stop working");
-      let next = this.#events[0]?.at ?? Number.POSITIVE_INFINITY;
-      for (const { deadline } of this.cores.values()) next = Math.min(next, deadline);
-      if (next > end) {
-        this.now = end;
-        return isDone();
-      }
-      this.now = Math.max(this.now, next);
-      if (this.#events[0]?.at <= this.now) this.#events.shift().act();
-      else this.#wake();
-    }
-    return true;
-  }
-
-  #wake() {
-    for (const [id, core] of this.cores) {
-      if (core.deadline > this.now) continue;
-      core.advance(this.now);
-      this.#drain(id);
-      if (core.deadline <= this.now) throw new Error(`${id} wants to be woken again at once`);
-    }
-  }
-
-  #drain(id) {
+  drain(id) {
     const core = this.cores.get(id);
     for (let effects = core.drain(); effects.length > 0; effects = core.drain())
       for (const effect of effects) this.#carryOut(id, core, effect);
@@ -171,7 +138,7 @@ export class CoreNetwork {
     this.later(this.#random.float(), () => {
       if (this.cores.get(id) !== core) return;
       act();
-      this.#drain(id);
+      this.drain(id);
     });
   }
 
@@ -241,7 +208,7 @@ export class CoreNetwork {
       this.later(this.#random.float() * this.delayMsMax, () => {
         if (!this.cores.has(to)) return;
         this.cores.get(to).receive(from, message, this.now);
-        this.#drain(to);
+        this.drain(to);
       });
   }
 }

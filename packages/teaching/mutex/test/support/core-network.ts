@@ -1,7 +1,8 @@
 import { seededRandom } from "@coterie/host";
+import { TimedCores } from "@coterie/test-support/timed-cores";
 
 /** Participants without hosts. They exchange messages in virtual time, and crash when a test says so. */
-export class CoreNetwork {
+export class CoreNetwork extends TimedCores {
   /** Far from 0, so that a time that a core forgets to set is plainly wrong. */
   now = 2 ** 32;
   /** Nodes that have the lock. */
@@ -15,15 +16,14 @@ export class CoreNetwork {
   delayMsMax = 5;
   /** Receivers and senders that are disconnected. */
   cut = new Set();
-  #cores = new Map();
   #disks = new Map();
   #epochs = new Map();
-  #events = [];
   #create;
   #random;
 
   /** `create` returns the core of a node: `(id, epoch, stored) => core`. */
   constructor(ids, create, seed = 1) {
+    super();
     this.ids = ids;
     this.#create = create;
     this.#random = seededRandom(seed);
@@ -33,68 +33,30 @@ export class CoreNetwork {
   start(id) {
     const epoch = (this.#epochs.get(id) ?? 0) + 1;
     this.#epochs.set(id, epoch);
-    this.#cores.set(id, this.#create(id, epoch, this.#disks.get(id)));
+    this.cores.set(id, this.#create(id, epoch, this.#disks.get(id)));
   }
 
   /** Messages that the node has sent still arrive. Writes in progress are lost. */
   crash(id) {
-    this.#cores.delete(id);
+    this.cores.delete(id);
     this.inside.delete(id);
   }
 
-  isUp = (id) => this.#cores.has(id);
+  isUp = (id) => this.cores.has(id);
 
   enter(id) {
-    this.#cores.get(id).enter(this.now);
-    this.#drain(id);
+    this.cores.get(id).enter(this.now);
+    this.drain(id);
   }
 
   leave(id) {
     this.inside.delete(id);
-    this.#cores.get(id).leave(this.now);
-    this.#drain(id);
+    this.cores.get(id).leave(this.now);
+    this.drain(id);
   }
 
-  /** When the next node wakes up; infinite if all nodes are idle. */
-  get deadline() {
-    return Math.min(...[...this.#cores.values()].map(({ deadline }) => deadline));
-  }
-
-  /** Does something after some time. */
-  later(ms, act) {
-    const at = this.now + ms;
-    const place = this.#events.findIndex((event) => event.at > at);
-    this.#events.splice(place < 0 ? this.#events.length : place, 0, { at, act });
-  }
-
-  /** Runs until the condition is true or the time is over. Returns whether the condition is true. */
-  run(ms, isDone = () => false) {
-    const end = this.now + ms;
-    for (let steps = 0; !isDone(); steps++) {
-      if (steps > 50_000) throw new Error("the nodes do not stop working");
-      const next = Math.min(this.deadline, this.#events[0]?.at ?? Number.POSITIVE_INFINITY);
-      if (next > end) {
-        this.now = end;
-        return isDone();
-      }
-      this.now = Math.max(this.now, next);
-      if (this.#events[0]?.at <= this.now) this.#events.shift().act();
-      else this.#wake();
-    }
-    return true;
-  }
-
-  #wake() {
-    for (const [id, core] of this.#cores) {
-      if (core.deadline > this.now) continue;
-      core.advance(this.now);
-      this.#drain(id);
-      if (core.deadline <= this.now) throw new Error(`${id} wants to be woken again at once`);
-    }
-  }
-
-  #drain(id) {
-    const core = this.#cores.get(id);
+  drain(id) {
+    const core = this.cores.get(id);
     for (let effects = core.drain(); effects.length > 0; effects = core.drain())
       this.#carryOut(id, core, effects);
   }
@@ -104,10 +66,10 @@ export class CoreNetwork {
       if (effect.type === "send") this.#send(id, effect);
       else if (effect.type === "persist")
         this.later(this.#random.float(), () => {
-          if (this.#cores.get(id) !== core) return;
+          if (this.cores.get(id) !== core) return;
           this.#disks.set(id, effect.records.at(-1));
           this.#carryOut(id, core, effect.whenDurable);
-          this.#drain(id);
+          this.drain(id);
         });
       else if (effect.type === "stored") core.stored(effect.generation, this.now);
       else if (effect.type === "expelled") {
@@ -129,8 +91,8 @@ export class CoreNetwork {
     for (let i = 0; i < copies; i++)
       this.later(this.#random.float() * this.delayMsMax, () => {
         if (this.cut.has(from) || this.cut.has(to) || !this.isUp(to)) return;
-        this.#cores.get(to).receive(from, message, this.now);
-        this.#drain(to);
+        this.cores.get(to).receive(from, message, this.now);
+        this.drain(to);
       });
   }
 }
