@@ -1,4 +1,5 @@
 import type { Suite } from "@coterie/simulation";
+import { faultsWithRunningClocks } from "@coterie/test-support/faults";
 import { suite as everything } from "./coordination.suite.ts";
 import { whileClocksRun } from "./invariants.ts";
 import type { Member } from "./member.ts";
@@ -9,20 +10,5 @@ export const suite: Suite<Member, Call> = {
   ...everything,
   name: "caches",
   invariants: whileClocksRun,
-  faults: [
-    "loss",
-    "duplicate",
-    "reorder",
-    "delay",
-    "bandwidth",
-    "partition",
-    "slow",
-    "crash",
-    "coup",
-    "pause",
-    "clock",
-    "disk-slow",
-    "disk-full",
-    "sync-fails",
-  ],
+  faults: faultsWithRunningClocks,
 };

@@ -1,4 +1,5 @@
 import type { Suite } from "@coterie/simulation";
+import { faultsWithRunningClocks } from "@coterie/test-support/faults";
 import { queueInvariants } from "./invariants.ts";
 import type { Member } from "./member.ts";
 import { suite as everything } from "./queue.suite.ts";
@@ -9,20 +10,5 @@ export const suite: Suite<Member, Call> = {
   ...everything,
   name: "queue-steady",
   invariants: () => queueInvariants(false),
-  faults: [
-    "loss",
-    "duplicate",
-    "reorder",
-    "delay",
-    "bandwidth",
-    "partition",
-    "slow",
-    "crash",
-    "coup",
-    "pause",
-    "clock",
-    "disk-slow",
-    "disk-full",
-    "sync-fails",
-  ],
+  faults: faultsWithRunningClocks,
 };

@@ -1,4 +1,5 @@
 import { type Invariant, pick, type Suite } from "@coterie/simulation";
+import { faultsWithRunningClocks } from "@coterie/test-support/faults";
 import { concurrency, type Job, type Member, readStream, restartWorker, startMember } from "./member.ts";
 
 export interface Call extends Job {
@@ -114,22 +115,7 @@ export const suite: Suite<Member, Call> = {
   },
   invariants,
   // A machine that stands still with its clock cannot know that others have its tasks by now.
-  faults: [
-    "loss",
-    "duplicate",
-    "reorder",
-    "delay",
-    "bandwidth",
-    "partition",
-    "slow",
-    "crash",
-    "coup",
-    "pause",
-    "clock",
-    "disk-slow",
-    "disk-full",
-    "sync-fails",
-  ],
+  faults: faultsWithRunningClocks,
   isChief: ({ queues, host }) => queues.log.status().leader === host.id,
   livenessMs: 240_000,
   // Only three of five nodes vote, so a majority of the nodes may have just one voter.
