@@ -123,7 +123,7 @@ export const headerBytes = 13;
 const noLimit = 0xffff_ffff;
 /** A frame is sent when it has this size or this many messages, so that the receiver's event loop stays free. */
 const frameBytes = 256 * 1024;
-export const frameMessagesMax = 512;
+const frameMessagesMax = 512;
 
 /** Collects messages until `flush` sends them as one frame, or the frame is full. */
 export class FrameWriter {

@@ -16,7 +16,7 @@ export interface Dot {
 }
 
 /** The longest replica id, in UTF-8 bytes. Encodings use one byte for its length. */
-export const replicaIdBytesMax = 255;
+const replicaIdBytesMax = 255;
 
 /** Maximum number of replicas in a vector, context or matrix. */
 export const replicasMax = 8_388_608;

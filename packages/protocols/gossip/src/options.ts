@@ -342,7 +342,7 @@ export const mapTable: OptionTable<ReplicatedMapOptions<never>> = {
   journalSegmentBytes: { ...count, default: 4 * 2 ** 20 },
 };
 
-export const mapRumorsTable: OptionTable<MapRumors> = {
+const mapRumorsTable: OptionTable<MapRumors> = {
   feedback: { default: true },
   loss: { default: "coin", oneOf: ["coin", "counter"] },
   k: { default: 2, min: 1 },

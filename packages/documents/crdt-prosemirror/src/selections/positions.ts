@@ -3,7 +3,7 @@ import { mapIndex } from "../matches.ts";
 import type { RenderedDocument } from "../reading/document-reader.ts";
 
 /** Converts an editor position to a number of characters in a block. An inline node is one character, whatever its size. */
-export function offsetIn({ node, pos: start }: Leaf, pos: number): number {
+function offsetIn({ node, pos: start }: Leaf, pos: number): number {
   let [left, offset] = [pos - start - 1, 0];
   for (const child of node.inlineContent ? node.content.content : []) {
     if (left < child.nodeSize) return offset + (child.isText ? Math.max(0, left) : 0);

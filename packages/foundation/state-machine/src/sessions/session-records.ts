@@ -11,11 +11,11 @@ import { encodeNumbers, type Session } from "./session-table.ts";
 
 const sessionBytes = 24;
 
-export function sessionKey(id: number): string {
+function sessionKey(id: number): string {
   return `session/${id}`;
 }
 
-export function answerKey(id: number, sequence: number): string {
+function answerKey(id: number, sequence: number): string {
   return `answer/${id}/${sequence}`;
 }
 

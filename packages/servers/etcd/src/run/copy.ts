@@ -9,7 +9,7 @@ import { statusOf } from "../grpc/status.ts";
 import { defaultBump, type Piece, piecesOf, revisionMax } from "../service/maintenance/importing.ts";
 import { Client } from "./client.ts";
 
-export const copyUsage = `coterie-etcd copy --from http://127.0.0.1:2379 --to http://127.0.0.1:2479
+const copyUsage = `coterie-etcd copy --from http://127.0.0.1:2379 --to http://127.0.0.1:2479
                   [--user NAME:PASSWORD] [--cacert FILE] [--cert FILE --key FILE] [--bump-revision 1000000000]
 
 Copies the keys of a running etcd at one revision, with leases, users and roles. Keys keep their revisions. Leases keep

@@ -19,7 +19,7 @@ export const readableToAll: readonly Acl[] = [{ perms: Perms.read, scheme: "worl
 /** The identity that every ACL allows. */
 export const superUser: Identity = { scheme: "super", id: "" };
 
-export function isSuper(who: readonly Identity[]): boolean {
+function isSuper(who: readonly Identity[]): boolean {
   return who.some(({ scheme }) => scheme === superUser.scheme);
 }
 

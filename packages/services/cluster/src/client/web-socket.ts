@@ -7,7 +7,7 @@ import type { WebSocket } from "ws";
 import { sharedLookup } from "./name-lookup.ts";
 
 /** The path of a gateway's WebSocket below its URL, and the name of its subprotocol. */
-export const connectPath = "/coterie/v1/connect";
+const connectPath = "/coterie/v1/connect";
 export const subprotocol = "coterie.v1";
 
 export const isConnectRequest = ({ url }: { readonly url?: string | undefined }): boolean =>

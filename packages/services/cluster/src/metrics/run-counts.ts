@@ -3,7 +3,7 @@ import type { Views } from "@coterie/objects/remote";
 import type { Inspector } from "../inspector.ts";
 import { otherName } from "../problems/labels.ts";
 
-export const workflowNamesMax = 200;
+const workflowNamesMax = 200;
 export const runStatuses = ["failed", "blocked", "stranded"] as const;
 
 /** For a type of objects that is no workflow, the numbers are those of alarms. */

@@ -249,7 +249,7 @@ export function historyVariable(env: Environment = process.env): number | undefi
 }
 
 /** The host name as a node id. */
-export function idOfMachine(): NodeId {
+function idOfMachine(): NodeId {
   return (
     hostname()
       .replaceAll(/[^A-Za-z0-9._-]/g, "-")

@@ -99,14 +99,14 @@ function replacements(): Replacement[] {
 let prepared: readonly Replacement[] | undefined;
 
 /** Makes all ambient sources of time and randomness throw. */
-export function forbidAmbient(): void {
+function forbidAmbient(): void {
   prepared ??= replacements();
   for (const { target, key, value } of prepared)
     Object.defineProperty(target, key, { value, configurable: true, writable: true, enumerable: true });
 }
 
 /** Restores the ambient sources of time and randomness. */
-export function allowAmbient(): void {
+function allowAmbient(): void {
   for (const { target, key, original } of prepared ?? [])
     if (original) Object.defineProperty(target, key, original);
     else Reflect.deleteProperty(target, key);

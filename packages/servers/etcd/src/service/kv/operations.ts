@@ -82,7 +82,7 @@ function getOf(request: RangeRequest, isQuery: boolean): Operation {
   return request.revision > 0 ? { ...get, revision: request.revision } : get;
 }
 
-export function rangeResponse(
+function rangeResponse(
   request: RangeRequest,
   { entries, count = entries.length, more: isCut }: Page,
 ): RangeResponse {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
 /** The realm that ZooKeeper's servers use. */
-export const saslRealm = "zk-sasl-md5";
+const saslRealm = "zk-sasl-md5";
 
 /** The challenge to which the client must respond. */
 export function challenge(nonce: string): string {

@@ -2,7 +2,7 @@ import { type Hash, hashBytes, nodeHash } from "./hashes.ts";
 import type { Subtree } from "./subtrees.ts";
 
 /** A tile covers eight levels of the tree. Only the 256 hashes of the lowest level are stored. */
-export const tileHeight = 8;
+const tileHeight = 8;
 export const tileWidth = 256;
 
 /** Identifies a tile. `level` counts levels of tiles, not levels of the tree. */

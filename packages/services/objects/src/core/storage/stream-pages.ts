@@ -4,7 +4,7 @@ import { byteLength } from "../values/json.ts";
 /** The number of a broadcast, and the size of the broadcasts from there to the next page. */
 export type StreamPage = readonly [first: number, bytes: number];
 
-export const streamBytesKept = 2_097_152;
+const streamBytesKept = 2_097_152;
 const pageBytes = streamBytesKept / 8;
 
 /** Adds broadcasts, of which the first has the number `next`. Drops the pages that lie before the last 2 MiB. */

@@ -24,7 +24,7 @@ export const placeOf = (startedAt: number, id: string): string => `${padded(time
 export const startAt = (place: string): number => timeMax - Number(place.slice(0, padded(0).length));
 export const idAt = (place: string): string => place.slice(padded(0).length);
 
-export const stuckStepOf = (run: Indexed | null | undefined): OpenStep | undefined =>
+const stuckStepOf = (run: Indexed | null | undefined): OpenStep | undefined =>
   run?.status === "running" ? run.open.find(({ stuck }) => stuck) : undefined;
 
 export function entriesOf(

@@ -189,15 +189,7 @@ function shardHead({ keyspace, owned, migration, received, reach }: State): Shar
   };
 }
 
-export function storedKey({
-  key,
-  value,
-  created,
-  revision,
-  version,
-  lease,
-  exactLease,
-}: KeyValue): StoredKey {
+function storedKey({ key, value, created, revision, version, lease, exactLease }: KeyValue): StoredKey {
   return [key, value, created, revision, version, exactLease ?? lease];
 }
 
