@@ -16,8 +16,10 @@ export function outsideInputs(workspace: string, project: string): Input[] {
   const read = (file: string): string => readFileSync(join(workspace, file), "utf8");
   const isOwn = (path: string): boolean => `${path}/`.startsWith(`${project}/`);
   const found = new Map<string, Input>();
+  // Most projects depend on tools/bench, and its command searches the whole workspace. So only what its tests reach counts.
+  const folders = project === "tools/bench" ? "test" : "{src,test,simulation,examples}";
   const pending = new Set(
-    globSync(`${project}/{src,test,simulation,examples}/**/*.{ts,tsx,mjs}`, { cwd: workspace })
+    globSync(`${project}/${folders}/**/*.{ts,tsx,mjs}`, { cwd: workspace })
       .map((file) => file.replaceAll("\\", "/"))
       .filter((file) => !/\.trial\.ts$|\/gen\//.test(file)),
   );
@@ -26,13 +28,15 @@ export function outsideInputs(workspace: string, project: string): Input[] {
     // These exist only after a first run. The lockfile and the outputs of other tasks cover them.
     if (/(^|\/)(node_modules|dist|gen|out)(\/|$)/.test(path)) return;
     const stats = statSync(join(workspace, path), { throwIfNoEntry: false });
-    if (stats === undefined) return;
     if (path.startsWith("..")) {
-      if (stats.isFile()) found.set(path, { runtime: `git hash-object ${path}` });
+      if (stats?.isFile()) found.set(path, { runtime: `git hash-object ${path}` });
       return;
     }
-    if (!isOwn(path)) found.set(path, posix.join("{workspaceRoot}", path, stats.isFile() ? "" : "**/*"));
-    if (/\.(tsx?|m?js)$/.test(path)) pending.add(path);
+    // A missing path counts too, so that deleting a file affects the tests that read it. Other text may be no valid glob.
+    if (stats === undefined && /[^\w./-]/.test(path)) return;
+    const isFile = stats?.isFile() ?? posix.extname(path) !== "";
+    if (!isOwn(path)) found.set(path, posix.join("{workspaceRoot}", path, isFile ? "" : "**/*"));
+    if (stats !== undefined && /\.(tsx?|m?js)$/.test(path)) pending.add(path);
   }
 
   function addPackage(name: string): void {
