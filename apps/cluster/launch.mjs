@@ -37,6 +37,4 @@ const args = [
   program(node),
   ...process.argv.slice(2),
 ];
-// All nodes and commands load the same code, so they share a compile cache.
-const cache = { NODE_COMPILE_CACHE: join(root, "node_modules/.cache/compiled") };
-handOver(node, args, { ...cache, ...process.env });
+handOver(node, args, process.env);

@@ -162,7 +162,9 @@ export function handOver(
   /** @type {string[]} */ args,
   /** @type {NodeJS.ProcessEnv} */ env,
 ) {
-  const child = spawn(node, args, { stdio: "inherit", env });
+  // The programs and their child processes load much of the same code, so they share a compile cache.
+  const cache = { NODE_COMPILE_CACHE: join(root, "node_modules/.cache/compiled") };
+  const child = spawn(node, args, { stdio: "inherit", env: { ...cache, ...env } });
   // Windows sends Ctrl-C to every process of the console, and `kill` would end the child before it has shut down.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"])
     process.on(signal, () => isWindows || child.kill(signal));

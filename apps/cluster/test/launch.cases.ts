@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { cp, mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { cp, mkdir, readFile, realpath, rm, symlink, writeFile } from "node:fs/promises";
 import { delimiter, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { temporaryFolder } from "@coterie/test-support";
@@ -262,6 +262,19 @@ for (const platform of ["linux", "darwin", "win32"])
       t.is(await asked(), before);
     },
   );
+
+test("a script uses the workspace's compile cache, unless the user names another [slow]", async (t) => {
+  const { root, write, runOn } = await clone(t);
+  await write("program.ts", 'console.log(process.getBuiltinModule("node:module").getCompileCacheDir());');
+  const cacheAfter = async (setup: string): Promise<string> =>
+    dirname((await runOn(setup, "tools/launch/run.mjs", "program.ts")).out);
+  t.is(
+    await cacheAfter("delete process.env.NODE_COMPILE_CACHE"),
+    join(await realpath(root), "node_modules/.cache/compiled"),
+  );
+  const own = join(root, "own");
+  t.is(await cacheAfter(`process.env.NODE_COMPILE_CACHE = ${JSON.stringify(own)}`), own);
+});
 
 test("the scripts that start, build and test the project use no syntax that cmd.exe lacks", async (t) => {
   const files = ["package.json", ...projectFolders().map((folder) => `${folder}/package.json`)];
