@@ -103,6 +103,23 @@ inBrowser("the page leads to each protocol of the README, and no link is dead", 
   t.deepEqual(errors, []);
 });
 
+inBrowser("the text and the ring show that they are loading, until their modules arrive", async (t) => {
+  t.timeout(120_000);
+  const { page, errors } = await browse(t);
+  const arrival = Promise.withResolvers<void>();
+  await page.route(/\/(pad|ring)\.[jt]s$/, (route) => arrival.promise.then(() => route.continue()));
+  await page.goto(await cluster(t));
+  await leader(page, "none", 3);
+  const loading = page.locator("section", { hasText: "Loading…" }).locator("h2");
+  t.deepEqual(await loading.allTextContents(), ["A shared text", "Distribution of keys"]);
+
+  arrival.resolve();
+  await page.locator("#text .cm-content").first().waitFor();
+  await page.locator("#ring svg").waitFor();
+  t.deepEqual(await loading.allTextContents(), []);
+  t.deepEqual(errors, []);
+});
+
 test("the manuals of an installation have no dead links, anchors or pictures", async (t) => {
   t.timeout(120_000);
   const server = createBareServer();

@@ -1,7 +1,7 @@
-import { html, nothing, type TemplateResult } from "lit-html";
+import { html, type TemplateResult } from "lit-html";
 import type { View } from "../../view/view.ts";
 import { changed } from "../actions.ts";
-import { later } from "../later.ts";
+import { later, loading } from "../later.ts";
 
 const keysMax = 10;
 const module = later(() => import("./ring.ts"));
@@ -28,5 +28,5 @@ export function placement({ nodes, keys }: View): TemplateResult {
   return html`<button type="button" aria-pressed=${isJoining} @click=${toggle}>
       ${isJoining ? `Remove ${joining}` : `Add ${joining}`}
     </button>
-    ${draw ? draw(ids, own.length > 0 ? own : examples, isJoining ? joining : undefined) : nothing}`;
+    ${draw ? draw(ids, own.length > 0 ? own : examples, isJoining ? joining : undefined) : loading}`;
 }
