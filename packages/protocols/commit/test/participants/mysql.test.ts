@@ -202,6 +202,21 @@ onServer(
   },
 );
 
+onServer(
+  "an administrator's slow transaction ends on a server that was read-only from the start",
+  async (t) => {
+    await rows("SET GLOBAL read_only = 1");
+    t.teardown(() => rows("SET GLOBAL read_only = 0"));
+    const { participant, on } = await open();
+    const id = next();
+    await on(id).query(add(89));
+    await participant.prepare(id, []);
+    await sleep(300);
+    await participant.commit(id);
+    t.is(await moneyOf(89), 101);
+  },
+);
+
 onServer("a participant with the same names does not see the transactions of another database", async (t) => {
   await rows("CREATE DATABASE IF NOT EXISTS staging");
   const { participant, on } = await open(pool, "orders");

@@ -24,6 +24,8 @@ export class XaBranch {
   hasEnded = false;
   /** When XA PREPARE was sent. */
   preparedAt: number | undefined;
+  /** Whether the server was already read-only before XA PREPARE, as for an administrator's job. That is then no sign of a failover. */
+  writesDespiteReadOnly = false;
   #latest: Promise<unknown> | undefined;
   readonly #pool: ConnectionQueue<MysqlConnection>;
   readonly #claim: Claim;
