@@ -73,7 +73,7 @@ function parseConsensus(name: string): ConsensusName {
 const groupsMax = 64;
 
 /** Throws `SettingsError`. */
-export function parseGroups(count: string | number): number {
+function parseGroups(count: string | number): number {
   const groups = Number(count);
   if (Number.isInteger(groups) && groups >= 1 && groups <= groupsMax) return groups;
   throw new SettingsError(`--groups ${count}: write a whole number from 1 to ${groupsMax}`);

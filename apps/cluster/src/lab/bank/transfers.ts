@@ -3,7 +3,7 @@ import type { Random } from "@coterie/host";
 import { CsvError, parse } from "csv-parse";
 
 /** A file does not contain valid transfers. Nothing was moved. */
-export class TransfersError extends Error {
+class TransfersError extends Error {
   readonly code = "TRANSFERS";
   override readonly name = "TransfersError";
 }
@@ -17,7 +17,7 @@ export interface Transfer {
   readonly cents: number;
 }
 
-export const accountLengthMax = 128;
+const accountLengthMax = 128;
 const transfersMax = 1_000_000;
 const columns = ["from", "to", "amount"] as const;
 
