@@ -112,8 +112,11 @@ class Families {
 
   toString(): string {
     const text = new MetricsText();
-    for (const { metric, series } of this.#families.values())
-      text[metric.type](`coterie_${metric.name}`, series as Series<never>, metric.help);
+    for (const { metric, series } of this.#families.values()) {
+      const parts = [`coterie_${metric.name}`, series as Series<never>, metric.help] as const;
+      if (metric.type === "untyped") MetricsText.addUntyped(text, ...parts);
+      else text[metric.type](...parts);
+    }
     return text.toString();
   }
 }
