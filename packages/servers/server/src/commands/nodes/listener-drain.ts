@@ -43,6 +43,8 @@ export function drainingClose(server: Server): (closeNode: () => unknown) => Pro
     const linger = async (): Promise<void> => {
       while (!isEmpty && performance.now() < Math.min(usedAt + lingerMs.quiet, since + lingerMs.max))
         await sleep(10);
+      // Timers run before the sockets are read, so a request may have arrived unseen.
+      await nextTurn();
     };
     try {
       // The node may take seconds to close. A proxy would get a refusal on each idle connection of its pool.
