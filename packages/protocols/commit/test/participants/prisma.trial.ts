@@ -128,7 +128,7 @@ needs(
   const modules = join(home, "../../../node_modules");
   const options =
     "--strict --noEmit --skipLibCheck --allowImportingTsExtensions --module nodenext --target esnext";
-  const own = `--customConditions @coterie/source --types node --typeRoots "${modules}/@types"`;
+  const own = `--pretty false --customConditions @coterie/source --types node --typeRoots "${modules}/@types"`;
   // The packages have their own checks, with other options.
   await shell(`${node} "${modules}/typescript/bin/tsc" ${options} ${own} with-prisma.ts`).catch(
     ({ message }) => {
