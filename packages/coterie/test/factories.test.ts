@@ -236,10 +236,9 @@ for (const name of Object.keys(factories)) {
   test.serial(`the handle of ${name} has no events, or warns of an unknown one${mark}`, async (t) => {
     const { warnings, open } = await prepare(t, name);
     const handle = await open();
-    if (handle.on === undefined) return t.pass();
     // A process gets each text only once.
-    handle.on(`${name}Typo`, () => {});
-    t.regex(warnings.join("\n"), new RegExp(`no event "${name}Typo"`));
+    handle.on?.(`${name}Typo`, () => {});
+    t.is(warnings.join("\n").includes(`no event "${name}Typo"`), handle.on !== undefined);
   });
 
   for (const [callback, changes] of Object.entries(callbacks))
