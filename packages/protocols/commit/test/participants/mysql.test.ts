@@ -203,11 +203,11 @@ onServer(
 );
 
 onServer(
-  "an administrator's slow transaction ends on a server that was read-only from the start",
+  "an administrator's slow transaction ends on a server that was read-only when it began",
   async (t) => {
+    const { participant, on } = await open();
     await rows("SET GLOBAL read_only = 1");
     t.teardown(() => rows("SET GLOBAL read_only = 0"));
-    const { participant, on } = await open();
     const id = next();
     await on(id).query(add(89));
     await participant.prepare(id, []);

@@ -228,8 +228,10 @@ export class FakeMysql extends FakeServer {
       session.work = undefined;
       this.prepared.delete(xid);
     } else if (sql === "XA RECOVER") return [...this.prepared.keys()].map((name) => [0x636f7465, 0, 0, name]);
-    else if (sql.startsWith("DO GET_LOCK")) session.locks.add(lock);
-    else if (sql.startsWith("DO RELEASE_LOCK")) session.locks.delete(lock);
+    else if (sql.startsWith("SELECT @@read_only, GET_LOCK")) {
+      session.locks.add(lock);
+      return [[0, 1, 1]];
+    } else if (sql.startsWith("DO RELEASE_LOCK")) session.locks.delete(lock);
     else if (/^(UPDATE|SELECT pay)/.test(sql)) work.hasChanges = ++session.writes;
     else if (sql.startsWith("SHOW")) return [[session.writes]];
     else if (sql.startsWith("KILL")) {

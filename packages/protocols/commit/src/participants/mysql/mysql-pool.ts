@@ -33,3 +33,6 @@ export function errorNumberOf(error: unknown): number | undefined {
   const { errno, sqlState } = (error ?? {}) as { errno?: number; sqlState?: unknown };
   return typeof sqlState === "string" ? errno : undefined;
 }
+
+/** Whether a server's variable is on. Servers give a number or a word. */
+export const isOn = (value: string): boolean => !/^(?:0|OFF)$/.test(value);

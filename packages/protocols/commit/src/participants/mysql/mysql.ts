@@ -65,8 +65,6 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
   #prefix = "";
   /** Whether the operator was told about transactions of an earlier release. */
   #hasWarned = false;
-  /** Whether a search has reached a read-only server. Only then does each transaction ask its own server. */
-  #hasMetReadOnly = false;
   #server: XaServer | undefined;
   #schedule: RecoverySchedule | undefined;
 
@@ -93,10 +91,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     const server = this.#server;
     return this.#schedule.search(async (isFirst) => {
       const prefix = await this.#ownPrefix();
-      const names = await server.prepared(() => {
-        this.#hasMetReadOnly = true;
-        this.#schedule!.sawReplica();
-      });
+      const names = await server.prepared(() => this.#schedule!.sawReplica());
       if (isFirst) for (const warning of await server.inspect()) host.warn?.(warning);
       const others = names.filter(
         (name) => !name.startsWith(prefix) && !name.startsWith(this.#earlierPrefix),
@@ -184,8 +179,6 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     const server = this.#server!;
     const { xid } = branch.names;
     const isReadOnly = await server.within(branch.isReadOnly());
-    if (!isReadOnly && this.#hasMetReadOnly)
-      branch.writesDespiteReadOnly = await isReplica((sql) => server.within(branch.run(sql)));
     branch.hasEnded = true;
     await server.within(branch.run(`XA END ${xid}`));
     const last = isReadOnly ? `XA COMMIT ${xid} ONE PHASE` : `XA PREPARE ${xid}`;
@@ -226,7 +219,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     const now = this.#host!.clock.now();
     try {
       const hasWaited = now - (branch.preparedAt ?? now) >= switchoverMsMin;
-      const mayBeDemoted = hasWaited && !branch.writesDespiteReadOnly;
+      const mayBeDemoted = hasWaited && !branch.beganReadOnly;
       if (mayBeDemoted && (await isReplica((sql) => server.within(branch.run(sql))))) return false;
       // XA END fails after a deadlock, but XA ROLLBACK is still needed.
       if (!branch.hasEnded) await server.within(branch.run(`XA END ${xid}`).catch(ignore));

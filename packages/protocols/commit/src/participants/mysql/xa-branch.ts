@@ -2,7 +2,7 @@ import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 import type { DriverOptions } from "../driver-query.ts";
 import type { Claim } from "../pool-observer.ts";
-import { errorNumberOf, type MysqlConnection, run } from "./mysql-pool.ts";
+import { errorNumberOf, isOn, type MysqlConnection, run } from "./mysql-pool.ts";
 import { type Names, sessionLock } from "./xid.ts";
 
 /** One XA transaction, with the connection that it holds from its first query until it has ended. */
@@ -24,8 +24,8 @@ export class XaBranch {
   hasEnded = false;
   /** When XA PREPARE was sent. */
   preparedAt: number | undefined;
-  /** Whether the server was already read-only before XA PREPARE, as for an administrator's job. That is then no sign of a failover. */
-  writesDespiteReadOnly = false;
+  /** Whether the server was already read-only at the start, as for an administrator's job. That is then no sign of a failover. */
+  beganReadOnly = false;
   #latest: Promise<unknown> | undefined;
   readonly #pool: ConnectionQueue<MysqlConnection>;
   readonly #claim: Claim;
@@ -46,7 +46,9 @@ export class XaBranch {
       throw new Error("The transaction has ended.");
     }
     this.#connection = connection;
-    await run(connection, `DO GET_LOCK(${this.names.lock}, 0), GET_LOCK(${sessionLock()}, 0)`);
+    const locks = `GET_LOCK(${this.names.lock}, 0), GET_LOCK(${sessionLock()}, 0)`;
+    const [row] = await run(connection, `SELECT @@read_only, ${locks}`);
+    this.beganReadOnly = isOn(row?.[0] ?? "OFF");
     if (!writing.test(firstQuery)) this.#countersAtStart = String(await run(connection, counters));
     await run(connection, `XA START ${this.names.xid}`);
     this.#claim.session = this.names.lock;
