@@ -46,6 +46,8 @@ export class Publisher {
   /** Resolved while the replicated log waits for a publication. */
   #logWaits: PromiseWithResolvers<void> = Promise.withResolvers();
   #logWaiters = 0;
+  /** Rejected once a closing member has waited long enough for its group. */
+  readonly #givenUp: PromiseWithResolvers<never> = Promise.withResolvers();
   /** The folders with the partial tiles of the last checkpoint, and the folders of tiles that it has completed. */
   #partial: readonly string[];
   #outdated: readonly string[];
@@ -58,6 +60,7 @@ export class Publisher {
   constructor(parts: PublisherParts) {
     this.#parts = parts;
     this.#published = parts.published;
+    this.#givenUp.promise.catch(() => {});
     const isShared = parts.writer.catchUp !== undefined;
     this.#witnesses = new WitnessClients(parts.clock, parts.merkleLog.tree, parts.settings, isShared);
     this.#partial = partialPaths(parts.published.size).map(parentOf);
@@ -150,15 +153,17 @@ export class Publisher {
 
   /** Limits the amount of unpublished data, which is kept in memory and must be read at the next start. */
   async #waitForRoom(): Promise<void> {
-    while (this.#unpublishedBytes > unpublishedBytesMax && !this.#closed) await this.forLog(this.#start());
+    while (this.#unpublishedBytes > unpublishedBytesMax && !this.#closed)
+      await this.forLog(() => this.#start());
   }
 
-  /** Marks a publication for which the replicated log waits. */
-  async forLog(publishing: Promise<unknown>): Promise<void> {
+  /** Runs a publication for which the replicated log waits. */
+  async forLog(publish: () => Promise<unknown>): Promise<void> {
     this.#logWaiters++;
     this.#logWaits.resolve();
     try {
-      await publishing;
+      // A running publication may just have given up waiting for the group. The next one does not wait.
+      await publish().catch((error) => (error instanceof WitnessError ? publish() : Promise.reject(error)));
     } finally {
       if (--this.#logWaiters === 0) this.#logWaits = Promise.withResolvers();
     }
@@ -179,7 +184,8 @@ export class Publisher {
 
   /**
    * Starts publishing, or waits for the publication in progress. A failure stops the ledger, because the content of its files
-   * is then unknown. A full disk does not stop the ledger: no checkpoint refers to the incomplete files, so they are rewritten.
+   * is then unknown. A full disk or an unreachable group does not stop the ledger: no checkpoint refers to the incomplete
+   * files, so they are rewritten.
    */
   #start(): Promise<void> {
     this.#cancel?.();
@@ -190,7 +196,7 @@ export class Publisher {
         if (!this.#closed && this.#parts.writer.durable > this.#published.size) this.#schedule();
       })
       .catch((error: Error & { code?: unknown }) => {
-        if (error.code !== "DISK_FULL") this.onFailure(error);
+        if (error.code !== "DISK_FULL" && !(error instanceof WitnessError)) this.onFailure(error);
         else if (!this.#closed) this.#schedule();
         throw error;
       })
@@ -220,7 +226,8 @@ export class Publisher {
     const { lines, missing, ahead } = await this.#witnesses.sign(signed);
     this.#catchingUp = ahead === undefined ? undefined : this.#catchUp(ahead);
     // The group may show that this checkpoint is a fork. But a log that waits for this publication cannot catch up.
-    if (this.#catchingUp) await Promise.race([this.#catchingUp.catch(() => {}), this.#logWaits.promise]);
+    if (this.#catchingUp)
+      await Promise.race([this.#logWaits.promise, this.#catchingUp, this.#givenUp.promise]);
     if (this.#fork) throw this.#fork;
     const note = signed.note + lines;
     await files.writeCheckpoint(note);
@@ -262,17 +269,16 @@ export class Publisher {
 
   async close(failed: boolean): Promise<void> {
     const { clock } = this.#parts;
-    const closing = this.#finish(failed);
     // A member that is cut off from its group would wait for the whole `timeoutMs`.
-    const cancel = clock.wake(clock.now() + closingCatchUpMs, () => void this.forLog(closing));
-    await closing;
-    cancel();
-  }
-
-  async #finish(failed: boolean): Promise<void> {
+    const cancel = clock.wake(clock.now() + closingCatchUpMs, () =>
+      this.#givenUp.reject(
+        new WitnessError("This member has closed before it could catch up with its group."),
+      ),
+    );
     if (!failed) await this.publish().catch(() => {});
     this.#closed = true;
     this.#cancel?.();
     await this.#running?.catch(() => {});
+    cancel();
   }
 }

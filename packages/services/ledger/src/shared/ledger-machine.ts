@@ -112,7 +112,7 @@ export class LedgerMachine implements OnDiskStateMachine<Uint8Array, number, nul
 
   async sync(): Promise<void> {
     const stored = this.#stored;
-    await this.publisher.forLog(this.publisher.publish());
+    await this.publisher.forLog(() => this.publisher.publish());
     await this.#file.replace(encodeApplied(stored));
   }
 

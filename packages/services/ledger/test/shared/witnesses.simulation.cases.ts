@@ -83,6 +83,12 @@ class Group {
     });
   }
 
+  /** The checkpoint in a member's public files. */
+  async publicNote(id: string): Promise<string> {
+    const files = new PublicFiles(folderDisk(this.world.host(id)!.disk, "ledger/ledger"));
+    return (await this.world.call(id, () => files.readCheckpoint()))!;
+  }
+
   /** Starts to prove an entry. The list gets "proven", or the code of the error. */
   startProof(id: string, index: number): string[] {
     const outcomes: string[] = [];
@@ -193,11 +199,9 @@ test("a member that restarts behind receives a snapshot, and then publishes a co
   heal();
   await world.runFor(10_000);
   t.deepEqual([outcomes, world.failures], [["proven"], []]);
-  const note = await world.call("c", () =>
-    new PublicFiles(folderDisk(world.host("c")!.disk, "ledger/ledger")).readCheckpoint(),
-  );
-  t.is(readCheckpoint(readNote(note!).text).size, 32);
-  t.regex(note!, /one\.example.*two\.example/s);
+  const note = await group.publicNote("c");
+  t.is(readCheckpoint(readNote(note).text).size, 32);
+  t.regex(note, /one\.example.*two\.example/s);
 });
 
 test("closing a member ends a receipt that waits for the group", async (t) => {
@@ -207,7 +211,7 @@ test("closing a member ends a receipt that waits for the group", async (t) => {
   await group.world.runFor(1_000);
   await group.world.call("c", (ledger) => ledger[Symbol.asyncDispose]());
   await group.world.runFor(1_000);
-  t.deepEqual([outcomes, group.world.failures], [["LEDGER_STOPPED"], []]);
+  t.deepEqual([outcomes, group.world.failures], [["LEDGER_WITNESS"], []]);
 });
 
 test("a witness that always reports the same conflict fails the receipt", async (t) => {
@@ -229,15 +233,38 @@ test("a group that was restored from old copies stops when it publishes", async 
 test("a group that was restored from old copies publishes no fork", async (t) => {
   const group = new Group();
   await group.restoreOldCopies();
-  const published = await group.world
-    .call("a", async (ledger) => {
-      await ledger.append("other");
-      await t.throwsAsync(ledger.publish(), { code: "LEDGER_FORKED" });
-      return ledger.metrics().published;
-    })
-    .catch(() => undefined);
-  t.not(published, 3);
+  const published = await group.world.call("a", async (ledger) => {
+    await ledger.append("other");
+    await t.throwsAsync(ledger.publish(), { code: "LEDGER_FORKED" });
+    return ledger.metrics().published;
+  });
+  t.is(published, 2);
   assertForked(t, group, "a", /its group has 3/);
+});
+
+for (const [does, act] of [
+  ["publishes", (ledger) => ledger.publish().catch(() => {})],
+  ["closes", (ledger) => ledger.close()],
+])
+  test(`a restored member that ${does} without its group writes no fork`, async (t) => {
+    const group = new Group();
+    const { world } = group;
+    await group.restoreOldCopies();
+    await world.call("a", (ledger) => ledger.append("other"));
+    world.partition(["a"], ["b", "c"]);
+    await world.call("a", act);
+    await world.runFor(30_000);
+    t.deepEqual([readCheckpoint(readNote(await group.publicNote("a")).text).size, world.failures], [2, []]);
+  });
+
+test("a member that was cut off publishes by itself once it has caught up", async (t) => {
+  const group = new Group(6_000);
+  const heal = await group.leaveBehind();
+  await group.world.runFor(60_000);
+  t.is(await group.world.call("c", (ledger) => ledger.metrics().published), 0);
+  heal();
+  await group.world.runFor(30_000);
+  t.regex(await group.publicNote("c"), /\n5\n.*one\.example.*two\.example/s);
 });
 
 test("a receipt that has timed out asks the witnesses no more", async (t) => {
