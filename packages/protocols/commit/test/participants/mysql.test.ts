@@ -217,6 +217,38 @@ onServer(
   },
 );
 
+onServer(
+  "the columns of a transaction's statements have constant names, by which mysql2 caches",
+  async (t) => {
+    const names = new Set();
+    const { participant, on } = await open({
+      async getConnection() {
+        const connection = await pool.getConnection();
+        return {
+          async query(options, values) {
+            const result = await connection.query(options, values);
+            for (const { name } of result[1] ?? []) names.add(name);
+            return result;
+          },
+          release: () => connection.release(),
+          destroy: () => connection.destroy(),
+        };
+      },
+    });
+    const sizes = [];
+    for (const id of [next(), next()]) {
+      await on(id).query(add(88));
+      await participant.prepare(id, []);
+      await participant.commit(id);
+      // A repeated commit looks for the transaction's session.
+      await participant.commit(id);
+      sizes.push(names.size);
+    }
+    t.true(names.has("@@read_only"));
+    t.is(sizes[1], sizes[0]);
+  },
+);
+
 onServer("a participant with the same names does not see the transactions of another database", async (t) => {
   await rows("CREATE DATABASE IF NOT EXISTS staging");
   const { participant, on } = await open(pool, "orders");

@@ -46,7 +46,8 @@ export class XaBranch {
       throw new Error("The transaction has ended.");
     }
     this.#connection = connection;
-    const locks = `GET_LOCK(${this.names.lock}, 0), GET_LOCK(${sessionLock()}, 0)`;
+    // mysql2 compiles and keeps a parser for each list of column names, so these must not contain the lock's name.
+    const locks = `GET_LOCK(${this.names.lock}, 0) AS branch_lock, GET_LOCK(${sessionLock()}, 0) AS session_lock`;
     const [row] = await run(connection, `SELECT @@read_only, ${locks}`);
     this.beganReadOnly = isOn(row?.[0] ?? "OFF");
     if (!writing.test(firstQuery)) this.#countersAtStart = String(await run(connection, counters));

@@ -134,7 +134,7 @@ export class XaServer extends DatabaseServer {
   /** The server would otherwise finish a disconnected client's query, and keep its locks and its prepared transaction. */
   async #endSession(ask: Ask, { lock }: Names): Promise<void> {
     for (let tries = 0; tries < 10; tries++) {
-      const session = (await ask(`SELECT IS_USED_LOCK(${lock})`))[0]![0];
+      const session = (await ask(`SELECT IS_USED_LOCK(${lock}) AS holder`))[0]![0];
       if (session !== null)
         await ask(`KILL CONNECTION ${Number(session)}`).catch((error: unknown) => {
           if (errorNumberOf(error) !== errors.noSuchThread) throw error;
