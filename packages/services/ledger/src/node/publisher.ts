@@ -43,11 +43,12 @@ export class Publisher {
   /** Set if a witness was ahead of the last publication. Resolves when this member has the entries that the witness signed. */
   #catchingUp: Promise<void> | undefined;
   #fork: LedgerForkedError | undefined;
-  /** Resolved while the replicated log waits for a publication. */
-  #logWaits: PromiseWithResolvers<void> = Promise.withResolvers();
+  /** How many calls of the replicated log wait for a publication. */
   #logWaiters = 0;
-  /** Rejected once a closing member has waited long enough for its group. */
-  readonly #givenUp: PromiseWithResolvers<never> = Promise.withResolvers();
+  /** Whether a closing member has waited long enough for its group. */
+  #hasGivenUp = false;
+  /** Ends the wait for the group if one of the two fields above says so. */
+  #reviewWait: () => void = () => {};
   /** The folders with the partial tiles of the last checkpoint, and the folders of tiles that it has completed. */
   #partial: readonly string[];
   #outdated: readonly string[];
@@ -60,7 +61,6 @@ export class Publisher {
   constructor(parts: PublisherParts) {
     this.#parts = parts;
     this.#published = parts.published;
-    this.#givenUp.promise.catch(() => {});
     const isShared = parts.writer.catchUp !== undefined;
     this.#witnesses = new WitnessClients(parts.clock, parts.merkleLog.tree, parts.settings, isShared);
     this.#partial = partialPaths(parts.published.size).map(parentOf);
@@ -134,6 +134,19 @@ export class Publisher {
     throw this.#fork;
   }
 
+  /** The group may show that a checkpoint is a fork. But a log that waits for its publication cannot catch up. */
+  #awaitGroup(catchingUp: Promise<void>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      catchingUp.then(resolve, reject);
+      this.#reviewWait = () => {
+        if (this.#logWaiters > 0) resolve();
+        else if (this.#hasGivenUp)
+          reject(new WitnessError("This member has closed before it could catch up with its group."));
+      };
+      this.#reviewWait();
+    });
+  }
+
   /** Resolves when new entries arrive. */
   get grown(): Promise<void> {
     return this.#growth.promise;
@@ -160,12 +173,12 @@ export class Publisher {
   /** Runs a publication for which the replicated log waits. */
   async forLog(publish: () => Promise<unknown>): Promise<void> {
     this.#logWaiters++;
-    this.#logWaits.resolve();
+    this.#reviewWait();
     try {
       // A running publication may just have given up waiting for the group. The next one does not wait.
       await publish().catch((error) => (error instanceof WitnessError ? publish() : Promise.reject(error)));
     } finally {
-      if (--this.#logWaiters === 0) this.#logWaits = Promise.withResolvers();
+      this.#logWaiters--;
     }
   }
 
@@ -225,9 +238,7 @@ export class Publisher {
     ]);
     const { lines, missing, ahead } = await this.#witnesses.sign(signed);
     this.#catchingUp = ahead === undefined ? undefined : this.#catchUp(ahead);
-    // The group may show that this checkpoint is a fork. But a log that waits for this publication cannot catch up.
-    if (this.#catchingUp)
-      await Promise.race([this.#logWaits.promise, this.#catchingUp, this.#givenUp.promise]);
+    if (this.#catchingUp) await this.#awaitGroup(this.#catchingUp);
     if (this.#fork) throw this.#fork;
     const note = signed.note + lines;
     await files.writeCheckpoint(note);
@@ -270,11 +281,10 @@ export class Publisher {
   async close(failed: boolean): Promise<void> {
     const { clock } = this.#parts;
     // A member that is cut off from its group would wait for the whole `timeoutMs`.
-    const cancel = clock.wake(clock.now() + closingCatchUpMs, () =>
-      this.#givenUp.reject(
-        new WitnessError("This member has closed before it could catch up with its group."),
-      ),
-    );
+    const cancel = clock.wake(clock.now() + closingCatchUpMs, () => {
+      this.#hasGivenUp = true;
+      this.#reviewWait();
+    });
     if (!failed) await this.publish().catch(() => {});
     this.#closed = true;
     this.#cancel?.();
