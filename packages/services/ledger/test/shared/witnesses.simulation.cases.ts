@@ -197,7 +197,8 @@ test("a member that restarts behind receives a snapshot, and then publishes a co
   const outcomes = group.startProof("c", 0);
   await world.runFor(1_000);
   heal();
-  await world.runFor(10_000);
+  // The snapshot waits for a publication. If that waited for the group, only its timeout would end both.
+  await world.runFor(3_000);
   t.deepEqual([outcomes, world.failures], [["proven"], []]);
   const note = await group.publicNote("c");
   t.is(readCheckpoint(readNote(note).text).size, 32);
