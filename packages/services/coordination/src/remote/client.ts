@@ -1,5 +1,5 @@
 import { AccessDeniedError, type Link } from "@coterie/client-protocol/internal";
-import { chooseOptions, type Host, OptionError, type Wait } from "@coterie/host";
+import { chooseOptions, closable, type Host, OptionError, type Wait } from "@coterie/host";
 import { leaveBarrier } from "../node/barrier.ts";
 import { type Coordination, CoordinationNode, type Work } from "../node/coordination.ts";
 import { type LockOptions, type TimeOptions, type Times, timesOf, timeTable } from "../options.ts";
@@ -15,7 +15,7 @@ export function remoteCoordination(
   options: RemoteCoordinationOptions = {},
 ): Coordination {
   const times = timesOf(options, chooseOptions("remoteCoordination", options, timeTable));
-  return new CoordinationClient(host, link, times);
+  return closable(new CoordinationClient(host, link, times));
 }
 
 /** A client's timers do not keep its process running, so the calls that wait for more than an answer hold the link. */

@@ -5,7 +5,7 @@ import {
   Link,
   UnsupportedError,
 } from "@coterie/client-protocol/internal";
-import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
+import { type Cancel, closable, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
 import { LeaseLostError, type Store, StoreLimitError } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import type { Message } from "../core/calls/messages.ts";
@@ -35,7 +35,8 @@ export async function remoteObjects<Types extends Definitions>(
 ): Promise<Objects<Types>> {
   const release = link.hold();
   try {
-    return await ObjectsNode.start(host, store, definitions, options, { wire: clientWiring(link), leaseMs });
+    const wire = clientWiring(link);
+    return closable(await ObjectsNode.start(host, store, definitions, options, { wire, leaseMs }));
   } finally {
     release();
   }

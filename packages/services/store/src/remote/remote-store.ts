@@ -1,5 +1,5 @@
 import { type Link, RemoteLog, receivedError, type SentError } from "@coterie/client-protocol/internal";
-import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
+import { type Cancel, closable, type Host, StoppedError, type Wait } from "@coterie/host";
 import { type LogStatus, OutcomeUnknownError, type ReadOptions } from "@coterie/log-engine";
 import { encodePooled } from "@coterie/state-machine";
 import { type BatchResult, isFailure } from "../core/batch.ts";
@@ -33,7 +33,7 @@ export interface RemoteStoreOptions {
 
 /** The store of the cluster that a link connects to. Disposing of the store leaves the link open. */
 export function remoteStore(host: Host, link: Link, options: RemoteStoreOptions = {}): Store {
-  return new StoreNode(host, new RemoteBase(link, options), new ChangeFeed(host.clock));
+  return closable(new StoreNode(host, new RemoteBase(link, options), new ChangeFeed(host.clock)));
 }
 
 const isRepeatable = ({ type }: Command | Put): boolean =>
