@@ -7,7 +7,7 @@ const bytesOf = () => 2 ** 20 - 128;
 const range = (length) => Array.from({ length }, (_, i) => i);
 
 /** A channel whose outbox takes `link.room` more messages. */
-function open(options) {
+function open(options, Channel = HoldingChannel, sizeOf = bytesOf) {
   const [sent, warnings] = [[], []];
   const link = { room: 0, tries: 0, queuedBytes: 1, silentMs: 0 };
   const inner = {
@@ -26,7 +26,7 @@ function open(options) {
     link.room = room;
     return clock.pass(128);
   };
-  return { channel: new HoldingChannel(host, inner, bytesOf, options), link, clock, sent, warnings, drain };
+  return { channel: new Channel(host, inner, sizeOf, options), link, clock, sent, warnings, drain };
 }
 
 test("a holding channel drops what exceeds its limit, warns once, and lets nothing overtake", async (t) => {
@@ -101,4 +101,51 @@ test("a silent peer's link stays in use, and a dead peer counts as running only 
   t.deepEqual([channel.dropped, channel.send("b", 1), channel.heldBytes], [1, true, 0]);
   link.silentMs = 0;
   t.is(channel.heldBytes, 2 ** 20);
+});
+
+/** A message's first letter is its group. */
+class Grouped extends HoldingChannel {
+  groupOf(message) {
+    return message[0];
+  }
+}
+
+test("groups take turns by bytes, and each keeps its order", async (t) => {
+  const { channel, sent, drain } = open({}, Grouped, (message) => (message[0] === "v" ? 100_000 : 872));
+  const [video, chat] = ["v", "c"].map((group) => range(300).map((i) => group + i));
+  for (const message of [...video, ...chat]) channel.send("b", message);
+  for (const room of [1, 7, 600]) await drain(room);
+  const of = (group) => sent.filter((message) => message[0] === group);
+  t.deepEqual([of("v"), of("c"), channel.isHolding], [video, chat, false]);
+  t.true(sent.indexOf("v1") < sent.indexOf("c299") && sent.indexOf("c299") < sent.indexOf("v4"));
+});
+
+test("groups that fill a holding channel do not shut out another, and the total stays bounded", async (t) => {
+  const { channel, sent, drain } = open({}, Grouped, (message) => (message === "alarm" ? 10 : bytesOf()));
+  for (const i of range(400)) channel.send("b", String.fromCharCode(200 + (i % 200)));
+  t.true(channel.dropped > 0 && channel.heldBytes <= 132 * 2 ** 20);
+  t.true(channel.send("b", "alarm"));
+  await drain(1);
+  t.deepEqual(sent, ["alarm"]);
+});
+
+test("a group's message that is held for 30 seconds warns once a minute, and is not dropped", async (t) => {
+  for (const [Channel, counts] of [
+    [Grouped, [0, 1, 1, 2]],
+    [HoldingChannel, [0, 0, 0, 0]],
+  ]) {
+    const { channel, clock, sent, warnings, drain } = open({}, Channel);
+    channel.send("b", "v0");
+    clock.time = 20_000;
+    // The backlog lasts, but its age is that of its oldest message.
+    channel.send("b", "v1");
+    await drain(1);
+    for (const [i, time] of [49_500, 50_001, 109_500, 111_000].entries()) {
+      clock.time = time;
+      await drain(0);
+      t.is(warnings.length, counts[i]);
+    }
+    await drain(1);
+    t.deepEqual([sent, channel.dropped], [["v0", "v1"], 0]);
+  }
 });

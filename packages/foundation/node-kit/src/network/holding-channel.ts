@@ -1,9 +1,12 @@
 import type { Cancel, Channel, LinkStatus, NodeId, SendOptions } from "@coterie/ports";
 import type { Host } from "../host/host.ts";
 import { deleteOldest } from "../values/oldest.ts";
+import { FairQueue } from "./fair-queue.ts";
 
 /** The limit for each peer. Messages for different peers share their payloads. */
 const heldBytesMax = 128 * 2 ** 20;
+/** Room beyond that limit for groups with a short backlog, so that one group cannot shut out the others. */
+const reserveBytes = heldBytesMax / 32;
 /** The memory of a held message besides its content. */
 const overheadBytes = 128;
 /** A running peer acknowledges each second. */
@@ -12,6 +15,8 @@ const silentMsMax = 3_000;
 const roundTripsOfReply = 10;
 /** The messages for a peer that stays silent for this long are dropped. */
 const heldMsMax = 30_000;
+/** A group's message that has been held for this long causes a warning. */
+const lateMs = 30_000;
 const pauseMsMax = 64;
 /** A link may take a second to acknowledge this much, although nothing waits. */
 const idleBytesMax = 8_192;
@@ -33,24 +38,18 @@ export function isStalled(link: LinkStatus, waitedMs: number): boolean {
   return Math.min(link.silentMs, waitedMs) > silentMsMax + roundTripsOfReply * (link.roundTripMs ?? 0);
 }
 
-interface Entry<Message> {
-  readonly message: Message;
-  readonly bytes: number;
-  next: Entry<Message> | undefined;
-}
-
-/** The messages for one peer, as a list that is never empty. */
+/** The messages for one peer. There is at least one. */
 interface Held<Message> {
-  first: Entry<Message>;
-  last: Entry<Message>;
-  bytes: number;
+  readonly queue: FairQueue<Message>;
   readonly since: number;
+  /** No warning of late messages is due up to this time. */
+  quietUntil: number;
   cancel?: Cancel;
 }
 
 /**
- * Holds the messages that a running peer's full outbox rejects, for protocols that do not send them again. It keeps their order,
- * and counts the messages that it drops.
+ * Holds the messages that a running peer's full outbox rejects, for protocols that do not send them again. It keeps the order
+ * within each group, and counts the messages that it drops.
  * @internal
  */
 export class HoldingChannel<Message> implements Channel<Message> {
@@ -82,8 +81,8 @@ export class HoldingChannel<Message> implements Channel<Message> {
   /** The most that is held for one running peer. */
   get heldBytes(): number {
     let most = 0;
-    for (const [to, { bytes, since }] of this.#held)
-      if (this.#isRunning(to, since) && !this.#isGivenUp(to)) most = Math.max(most, bytes);
+    for (const [to, { queue, since }] of this.#held)
+      if (this.#isRunning(to, since) && !this.#isGivenUp(to)) most = Math.max(most, queue.bytes);
     return most;
   }
 
@@ -107,6 +106,11 @@ export class HoldingChannel<Message> implements Channel<Message> {
     return this.#dropped;
   }
 
+  /** Groups take turns, and a group's old backlog causes a warning. By default, messages have no group and share one queue. */
+  protected groupOf(_message: Message): string | undefined {
+    return undefined;
+  }
+
   /** An urgent message is neither held nor counted, so its protocol must repeat it. */
   send(to: NodeId, message: Message, options?: SendOptions): boolean {
     if (options?.urgent) return this.#channel.send(to, message, options);
@@ -116,20 +120,21 @@ export class HoldingChannel<Message> implements Channel<Message> {
       // If an empty outbox rejects the message, waiting would not help it.
       if (this.#queuedBytes(to) === 0) return this.#drop(to, "refused");
     }
-    const since = held?.since ?? this.#host.clock.now();
+    const now = this.#host.clock.now();
+    const since = held?.since ?? now;
     // The outbox may have room by now. But a receiver would take the held messages for duplicates if this one overtook them.
     if (!this.#isRunning(to, since)) return this.#drop(to, "refused");
-    if (held !== undefined && held.bytes >= heldBytesMax) return this.#drop(to, "full");
-    const bytes = this.#bytesOf(message) + overheadBytes;
-    const entry = { message, bytes, next: undefined };
+    const [group, bytes] = [this.groupOf(message), this.#bytesOf(message) + overheadBytes];
+    const queue = held?.queue ?? new FairQueue<Message>();
+    // A group's backlog may take half of the unused reserve, so that some is left for further groups.
+    const shareBytes = (heldBytesMax + reserveBytes - queue.bytes) / 2;
+    if (queue.bytes >= heldBytesMax && queue.bytesOf(group) + bytes > shareBytes)
+      return this.#drop(to, "full");
+    queue.push({ message, group, bytes, heldAt: now, next: undefined });
     if (held === undefined) {
-      const begun = { first: entry, last: entry, bytes, since };
+      const begun = { queue, since, quietUntil: now + lateMs };
       this.#held.set(to, begun);
       this.#awaitRoom(to, begun, this.#queuedBytes(to));
-    } else {
-      held.last.next = entry;
-      held.last = entry;
-      held.bytes += bytes;
     }
     return true;
   }
@@ -151,15 +156,25 @@ export class HoldingChannel<Message> implements Channel<Message> {
         if (this.#givenUpAt.set(to, clock.now()).size > givenUpMax) deleteOldest(this.#givenUpAt);
         return this.#dropAll(to, held, "refused");
       }
+      if (clock.now() > held.quietUntil) this.#warnIfLate(to, held, clock.now());
       // Even a rejected message keeps the transport from closing the link as unused.
       if (link.queuedBytes <= fullBytes / 2 || pauseMs === pauseMsMax) return this.#sendHeld(to, held);
       this.#awaitRoom(to, held, fullBytes, Math.min(2 * pauseMs, pauseMsMax));
     });
   }
 
+  #warnIfLate(to: NodeId, held: Held<Message>, now: number): void {
+    const { group, heldAt } = held.queue.oldest();
+    const isLate = now - heldAt > lateMs;
+    held.quietUntil = isLate ? now + warningIntervalMs : heldAt + lateMs;
+    if (isLate && group !== undefined)
+      this.#host.warn?.(
+        `"${this.name}" has a backlog for ${to}: a message of the group "${group}" has waited for ${Math.floor((now - heldAt) / 1_000)} seconds. Send more slowly, or use a faster link.`,
+      );
+  }
+
   #sendHeld(to: NodeId, held: Held<Message>): void {
-    for (let entry: Entry<Message> | undefined = held.first; entry; entry = entry.next) {
-      held.first = entry;
+    for (const entry of held.queue.take()) {
       let isTooLarge = false;
       const watcher = { tooLarge: (): boolean => (isTooLarge = true) };
       try {
@@ -171,7 +186,6 @@ export class HoldingChannel<Message> implements Channel<Message> {
       } catch {
         this.#drop(to, "refused");
       }
-      held.bytes -= entry.bytes;
     }
     this.#held.delete(to);
   }
@@ -183,7 +197,7 @@ export class HoldingChannel<Message> implements Channel<Message> {
   #dropAll(to: NodeId, held: Held<Message>, cause: keyof typeof causes): void {
     held.cancel?.();
     this.#held.delete(to);
-    for (let entry: Entry<Message> | undefined = held.first; entry; entry = entry.next) this.#drop(to, cause);
+    for (const _ of held.queue.take()) this.#drop(to, cause);
   }
 
   #drop(to: NodeId, cause: keyof typeof causes): false {

@@ -70,6 +70,10 @@ class SubscriptionsFirst extends HoldingChannel<MulticastMessage> {
     return this.#backlogs.get(to)!;
   }
 
+  protected override groupOf({ group }: MulticastMessage): string {
+    return group;
+  }
+
   override send(to: NodeId, message: MulticastMessage): boolean {
     if (message.kind?.$case === "join" && this.#hadBacklog(to)) super.send(to, message, { urgent: true });
     return super.send(to, message);

@@ -2,7 +2,8 @@ import { divertWarnings, type NodeId } from "@coterie/host";
 import { collectionSizes, World, type WorldOptions } from "@coterie/simulation";
 import test from "ava";
 import { identifierOf } from "../../src/core/identifiers.ts";
-import { KnownRing } from "../../src/core/known-ring.ts";
+import { KnownRing, placed } from "../../src/core/known-ring.ts";
+import { parentOf } from "../../src/core/multicast/tree.ts";
 import { createMulticast, type Multicast } from "../../src/index.ts";
 
 type Node = Multicast<number>;
@@ -235,4 +236,71 @@ test("a group that was left leaves nothing behind, whatever its name", async (t)
   });
   await world.runFor(10);
   t.deepEqual(collectionSizes(world.node("n1")!, [world.host("n1"), world]), before);
+});
+
+/** The node n1 is the root of all groups, and has a thin link to n2. */
+async function thinLink(): Promise<{ world: World<Multicast<string>>; warnings: string[] }> {
+  const warnings: string[] = [];
+  const warn = (text: string): void => void warnings.push(text);
+  const world = new World<Multicast<string>>({
+    seed: 1,
+    nodes: 2,
+    network: { linkBytesMax: 20_000, bytesPerMs: 10 },
+    start: (host) => createMulticast(Object.assign(host, { warn }), { members: ["n1"] }),
+  });
+  await world.runFor(10);
+  return { world, warnings };
+}
+
+test("a message passes another group's backlog, which warns when it is old and still arrives in order", async (t) => {
+  const { world, warnings } = await thinLink();
+  const frames = Array.from({ length: 50 }, (_, i) => `${i}`.padEnd(10_000));
+  const heard: string[] = [];
+  world.on("n2", (node) => ["video", "alarms"].map((group) => node.join(group, (text) => heard.push(text))));
+  await world.runFor(500);
+  world.on("n1", (node) => {
+    for (const frame of frames) node.send("video", frame);
+    node.send("alarms", "fire");
+  });
+  await world.runFor(29_000);
+  t.deepEqual([heard.slice(0, 4).includes("fire"), warnings], [true, []]);
+  await world.runFor(30_000);
+  t.true(heard.filter((text) => text !== "fire").join() === frames.join());
+  t.regex(
+    warnings.join(),
+    /^"multicast:groups" has a backlog for n2: .* "video" has waited for 30 seconds[^"]*$/,
+  );
+});
+
+test("a node hears what it sends right after it has joined, while another group has a backlog", async (t) => {
+  const { world } = await thinLink();
+  const heard: string[] = [];
+  world.on("n2", (node) => {
+    for (let i = 0; i < 50; i++) node.send("video", "".padEnd(10_000));
+    node.join("chat", () => {})();
+    node.join("chat", (text) => heard.push(text));
+    for (const text of "abc") node.send("chat", text);
+  });
+  await world.runFor(5_000);
+  t.deepEqual(heard, [..."abc"]);
+});
+
+test("a child that changes its parent still gets the backlog of the former one", async (t) => {
+  const groups = new Groups(6, 5, { linkBytesMax: 300, bytesPerMs: 2 });
+  const { world, members, root } = groups;
+  const ring = KnownRing.of(members, 1);
+  const child = members.find(
+    (id) => id !== root && parentOf(placed(id), identifierOf("news"), ring) !== root,
+  )!;
+  groups.members = [root, child];
+  await world.run(10);
+  groups.join(child);
+  await world.runFor(500);
+  const numbers = Array.from({ length: 200 }, (_, i) => i);
+  world.on(root, (node) => numbers.map((number) => node.send("news", number)));
+  groups.members = members;
+  await world.runFor(500);
+  t.true(groups.sum("forwarding") > 1 && groups.heard.get(child)!.length < 100);
+  await world.runFor(8_000);
+  t.deepEqual(groups.heard.get(child), numbers);
 });
