@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { Operation, Stage, Suite } from "@coterie/simulation";
 import { createDht, type Dht, type Found, TooFewHoldersError } from "../src/index.ts";
-import { tombstoneOptions, tombstoneSettings } from "./geometries.ts";
+import { tombstoneOptions, tombstoneSettings } from "./tombstones.ts";
 
 type Items = readonly number[];
 
@@ -110,7 +110,7 @@ export const suite: Suite<Dht<Items>, Call> = {
             members: () => nodes.filter((id) => id !== lost),
             copies: 1,
             keepDeletedMs,
-            ...tombstoneOptions(settings),
+            ...tombstoneOptions(settings, 4_096),
             repairIntervalMs: 2_000,
             ...(siblings ? { siblings } : { merge: union }),
           }),

@@ -1,8 +1,8 @@
 import type { Suite } from "@coterie/simulation";
 import { createDht, type Dht } from "../src/index.ts";
 import { suite as fixed } from "./dht.suite.ts";
-import { tombstoneOptions, tombstoneSettings } from "./geometries.ts";
 import { type Call, judge } from "./registers.ts";
+import { tombstoneOptions, tombstoneSettings, withTombstones } from "./tombstones.ts";
 
 const [beginMs, endMs] = [7_000, 17_000];
 /** For this long after the members change, a read may return an older value. */
@@ -15,7 +15,7 @@ export const suite: Suite<Dht<number>, Call> = {
   nodes: [6, 7, 9],
   settings: { side: [2, 3, 4], ...tombstoneSettings },
   faults: ["duplicate", "reorder"],
-  node(host, nodes, { side, ...settings }) {
+  async node(host, nodes, { side, ...settings }) {
     const startedAt = host.clock.now();
     const isFirst = (id: string): boolean => nodes.indexOf(id) < Number(side);
     const near = nodes.filter((id) => isFirst(id) === isFirst(host.id));
@@ -23,7 +23,8 @@ export const suite: Suite<Dht<number>, Call> = {
       const ageMs = host.clock.now() - startedAt;
       return ageMs >= beginMs && ageMs < endMs ? near : nodes;
     };
-    return createDht<number>(host, { members, repairIntervalMs: 2_000, ...tombstoneOptions(settings) });
+    const options = { members, repairIntervalMs: 2_000, ...tombstoneOptions(settings) };
+    return withTombstones(await createDht<number>(host, options), host, settings);
   },
   callTimeoutMs: 500,
   workload: {

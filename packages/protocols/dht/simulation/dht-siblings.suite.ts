@@ -1,6 +1,6 @@
 import type { Operation, Suite } from "@coterie/simulation";
 import { createDht, type Dht } from "../src/index.ts";
-import { tombstoneOptions, tombstoneSettings } from "./geometries.ts";
+import { tombstoneOptions } from "./tombstones.ts";
 
 /** A value that names the values that its writer had seen, directly or indirectly. */
 interface Value {
@@ -23,7 +23,8 @@ const restMs = 15_000;
 export const suite: Suite<Member, Call> = {
   name: "dht-siblings",
   nodes: [3, 5],
-  settings: tombstoneSettings,
+  // The workload deletes nothing, so a small `bytesMax` would show nothing.
+  settings: { tombstones: ["by age", "for room"] },
   node: async (host, nodes, settings) => {
     const table = await createDht<Value>(host, {
       members: nodes,

@@ -1,21 +1,23 @@
 import type { Suite } from "@coterie/simulation";
 import { createDht, type Dht } from "../src/index.ts";
-import { tombstoneOptions, tombstoneSettings } from "./geometries.ts";
 import { type Call, judge } from "./registers.ts";
+import { keepsTombstones, tombstoneOptions, tombstoneSettings, withTombstones } from "./tombstones.ts";
 
 /** A table with fixed members and all other kinds of faults: `npm run simulate -- dht`. */
 export const suite: Suite<Dht<number>, Call> = {
   name: "dht",
   nodes: [1, 3, 5],
-  settings: tombstoneSettings,
-  node: (host, nodes, settings) =>
-    createDht<number>(host, {
+  settings: { tombstones: [...tombstoneSettings.tombstones, "beyond the room"] },
+  async node(host, nodes, settings) {
+    const table = await createDht<number>(host, {
       members: nodes,
       repairIntervalMs: 1_000,
       requestTimeoutMs: 100,
       timeoutMs: 5_000,
       ...tombstoneOptions(settings),
-    }),
+    });
+    return withTombstones(table, host, settings);
+  },
   heals: "all",
   workload: {
     draw: (random, { client, index }) => {
@@ -30,5 +32,5 @@ export const suite: Suite<Dht<number>, Call> = {
     },
     judge,
   },
-  converged: (nodes) => nodes.every((node) => node.metrics().complete === 1),
+  converged: (nodes) => nodes.every((node) => node.metrics().complete === 1) && keepsTombstones(nodes),
 };

@@ -15,15 +15,6 @@ export type TableOptions = Pick<
   | "bytesMax"
 >;
 
-/** The setting that the suites draw for `keepDeletedMs`. A saved plan is JSON, which has no `Infinity`. */
-export const tombstoneSettings = { tombstones: ["by age", "for room"] } as const;
-
-export function tombstoneOptions({
-  tombstones,
-}: Readonly<Record<string, unknown>>): Pick<TableOptions, "keepDeletedMs"> {
-  return tombstones === "for room" ? { keepDeletedMs: Number.POSITIVE_INFINITY } : {};
-}
-
 type Start = (
   host: Host,
   ids: readonly NodeId[],

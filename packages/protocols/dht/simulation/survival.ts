@@ -1,7 +1,8 @@
 import type { Operation, Suite } from "@coterie/simulation";
 import type { Dht } from "../src/index.ts";
-import { geometries, tombstoneOptions, tombstoneSettings } from "./geometries.ts";
+import { geometries } from "./geometries.ts";
 import type { Call } from "./registers.ts";
+import { keepsTombstones, tombstoneOptions, tombstoneSettings, withTombstones } from "./tombstones.ts";
 
 export interface Member {
   readonly table: Dht<unknown>;
@@ -53,7 +54,7 @@ export function survivalSuite(
         ...tombstoneOptions(settings),
       };
       const table = await geometries[geometry](host, ids, options, () => []);
-      return Object.assign(table, { table });
+      return Object.assign(withTombstones(table, host, settings), { table });
     },
     heals: "all",
     livenessMs: 60_000,
@@ -73,7 +74,9 @@ export function survivalSuite(
       final: { calls: [{ op: "audit" }], afterMs: restMs },
       judge: (history) => judgeEnd(history),
     },
-    converged: (nodes) => nodes.every(({ table }) => (table.metrics().complete ?? 1) === 1),
+    converged: (nodes) =>
+      nodes.every(({ table }) => (table.metrics().complete ?? 1) === 1) &&
+      keepsTombstones(nodes.map(({ table }) => table)),
   };
 }
 

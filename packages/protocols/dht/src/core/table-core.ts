@@ -39,6 +39,8 @@ export type TableEffect =
   | { readonly type: "overloaded"; readonly call: QuorumCall }
   /** All owners have the entries that this node stores. */
   | { readonly type: "settled" }
+  /** With `keepDeletedMs: Infinity`, this node lacks room for its tombstones, so the table drops the oldest. */
+  | { readonly type: "discarding" }
   /** All members have accepted a loss. */
   | { readonly type: "accepted" }
   | ({ readonly type: "found"; readonly number: number } & Route)

@@ -96,3 +96,25 @@ test("mistakes: each factory checks its host, and close() frees its name", async
     });
   }
 });
+
+test("mistakes: a table with Infinity warns when it drops tombstones for room, at most once a minute", async (t) => {
+  for (const [create, keepDeletedMs, expected] of [
+    [(host, options) => createDht(host, { members, ...options }), Number.POSITIVE_INFINITY, 1],
+    [(host, options) => createKademlia(host, { seeds: [], ...options }), Number.POSITIVE_INFINITY, 1],
+    [(host, options) => createKademlia(host, { seeds: [], ...options }), 1_000, 0],
+  ]) {
+    const warnings = [];
+    const warn = (text) => warnings.push(text);
+    const options = { keepDeletedMs, bytesMax: 2_000, repairIntervalMs: 1_000 };
+    const start = (host) => create(Object.assign(host, { warn }), options);
+    const world = new World({ seed: 1, nodes: 1, start });
+    await world.runFor(1_000);
+    for (const [batch, count] of [0, expected, expected].entries()) {
+      for (let i = 0; i < 20; i++) await world.call("n1", (table) => table.delete(`${batch}/${i}`));
+      await world.runFor(8_000);
+      t.is(warnings.length, count);
+    }
+    t.true(world.node("n1").metrics().entries < 60);
+    for (const text of warnings) t.regex(text, /"values" drops its oldest tombstones.*Raise bytesMax/);
+  }
+});

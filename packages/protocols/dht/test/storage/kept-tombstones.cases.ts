@@ -80,6 +80,19 @@ for (const kind of ["members", "kademlia"]) {
   });
 }
 
+for (const kind of ["members", "kademlia"])
+  test(`${kind}: tombstones fill the room that values leave, and the oldest give way to new values`, (t) => {
+    const table = new Table(3, { kind, ...forRoom, bytesMax: 6_400 });
+    const keys = keysOf(80);
+    const kept = () => keys.filter((key) => table.core("n2").replica.store.get(key));
+    churn(table, keys);
+    table.run(8_000);
+    t.deepEqual([entries(table), idleTraffic(table)], [[80, 80, 80], 0]);
+    t.is(table.put("n1", "large", "x".repeat(3_000)), "done");
+    table.run(8_000);
+    t.deepEqual([kept(), idleTraffic(table)], [keys.slice(41), 0]);
+  });
+
 for (const kind of ["members", "ring", "kademlia"])
   test(`${kind}: a node whose tombstones were dropped for room verifies its values [slow]`, (t) => {
     const table = new Table(6, { kind, ...forRoom, bytesMax: 6_400 });
@@ -89,7 +102,7 @@ for (const kind of ["members", "ring", "kademlia"])
     table.fail("n4");
     table.run(1_000);
     for (const key of deleted) table.delete("n1", key);
-    churn(table, keysOf(40));
+    churn(table, keysOf(40, "k".repeat(400)));
     table.run(15_000);
     t.false(table.members.some((id) => deleted.some((key) => table.core(id).replica.store.get(key))));
     table.join("n4");
@@ -99,10 +112,10 @@ for (const kind of ["members", "ring", "kademlia"])
   });
 
 for (const [peer, own, other, kept] of [
-  ["has less room", {}, { bytesMax: 2_000 }, [0, 0, 0]],
+  ["has less room", {}, { bytesMax: 100 }, [1, 1, 1]],
   ["drops tombstones by age", {}, { keepDeletedMs: 2_000 }, [20, 20, 0]],
-  ["still keeps them by age", { bytesMax: 2_000 }, { bytesMax: 2 ** 20, keepDeletedMs: 1e6 }, [20, 20, 20]],
-  ["has dropped them by age too", { bytesMax: 2_000 }, { keepDeletedMs: 8_000 }, [0, 0, 0]],
+  ["still keeps them by age", { bytesMax: 100 }, { bytesMax: 2 ** 20, keepDeletedMs: 1e6 }, [20, 20, 20]],
+  ["has dropped them by age too", { bytesMax: 100 }, { keepDeletedMs: 8_000 }, [1, 1, 0]],
 ])
   test(`tombstones cause no lasting traffic if a peer ${peer} [slow]`, (t) => {
     const table = new Table(3, { ...forRoom, ...own });

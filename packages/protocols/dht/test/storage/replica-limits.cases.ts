@@ -160,3 +160,23 @@ test("a founder starts only after it has twice heard all others in time, and the
   ])
     t.false(starts([earlier, 0, 0], [[ready, ready], 0, 0]));
 });
+
+test("with Infinity, old tombstones may fill the free room, and at least 1/32 of a full replica", (t) => {
+  for (const [values, fitting] of [
+    [0, 64],
+    [40, 24],
+    [64, 2],
+  ]) {
+    const options = { bytesMax: 6_400, keepDeletedMs: Number.POSITIVE_INFINITY, repairIntervalMs: 100 };
+    const keyOf = (i) => String.fromCharCode(i);
+    const replica = replicaOf([], options);
+    replica.trackDiscarded();
+    for (let i = 0; i < fitting; i++) replica.write([tombstone(keyOf(i), 1 + i)]);
+    for (let i = 0; i < values; i++) t.truthy(replica.write([entryOf(keyOf(100 + i))]));
+    // This one is not yet four rounds old.
+    replica.write([tombstone("€", 9_600)]);
+    t.false(replica.limitTombstones());
+    replica.clock.wallMs++;
+    t.deepEqual([replica.limitTombstones(), replica.limitTombstones()], [true, false]);
+  }
+});

@@ -188,7 +188,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     if (this.isLeaving && !this.#hasAskedNeighbours) return;
     const { replica } = this;
     // After many deletions, the tombstones must shrink to their limit without a further write.
-    if (replica.keepsForRoom) replica.limitTombstones();
+    if (replica.keepsForRoom && replica.limitTombstones()) this.#effects.push({ type: "discarding" });
     const forgottenMs = replica.keepsForRoom ? replica.state.forgottenMs : 0;
     const state = `${replica.store.order} ${this.#router.table.changes} ${this.isLeaving} ${forgottenMs}`;
     const isSettled =

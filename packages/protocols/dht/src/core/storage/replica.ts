@@ -37,7 +37,7 @@ const keptRoundsMin = 4;
 /** Ranges with at most this many entries are compared by a list of versions, larger ranges in parts. */
 const versionsMax = 128;
 const parts = 16;
-/** Share of `bytesMax` for tombstones that are kept longer than necessary. */
+/** Share of `bytesMax` for tombstones that are kept longer than necessary. With `keepsForRoom`, it is the minimum. */
 const oldTombstonesShare = 1 / 32;
 /** Size of the parts in which a journal is compacted. A concurrent write waits for at most one part. */
 const journalPartBytes = 2 ** 20;
@@ -197,23 +197,27 @@ export class Replica {
     return deleted && this.#options.wall() - stamp!.wallMs > this.#keptMs;
   }
 
-  /** Whether the old tombstones are within their share of `bytesMax`. */
+  /** Whether the old tombstones are within their share of `bytesMax`, or with `keepsForRoom`, in the room that values leave. */
   get hasRoomForTombstones(): boolean {
-    const bytesMax = this.#options.bytesMax * oldTombstonesShare;
+    const valueBytes = this.store.bytes - this.store.tombstoneBytes;
+    const freeBytes = this.keepsForRoom ? this.#options.bytesMax - valueBytes : 0;
+    const bytesMax = Math.max(freeBytes, this.#options.bytesMax * oldTombstonesShare);
     if (this.store.tombstoneBytes <= bytesMax) return true;
     let bytes = 0;
     for (const { entry } of this.store.values()) if (this.#isOldTombstone(entry)) bytes += bytesOf(entry);
     return bytes <= bytesMax;
   }
 
-  /** Limits the size of old tombstones. If they exceed the limit, the older half may be dropped. */
-  limitTombstones(): void {
-    if (this.hasRoomForTombstones) return;
+  /** If the old tombstones lack room, the older half may be dropped. Returns whether more may be dropped than before. */
+  limitTombstones(): boolean {
+    if (this.hasRoomForTombstones) return false;
+    const before = this.state;
     const old = [...this.store.values()].flatMap(({ entry }) => (this.#isOldTombstone(entry) ? entry : []));
     const dates = old.map(({ stamp }) => stamp!.wallMs).sort((a, b) => a - b);
     const middle = dates[Math.floor(dates.length / 2)]!;
     if (this.state.discardedMs !== undefined) this.learnDiscarded(middle);
     else if (middle > (this.state.forgottenMs ?? 0)) this.updateState({ forgottenMs: middle });
+    return this.state !== before;
   }
 
   /**
