@@ -6,10 +6,8 @@ const askEveryMs = 1_000;
 
 interface Refuser {
   address: string;
-  /** Whether the peer was running at the last contact, and took this node for a namesake. */
-  isUp: boolean;
-  /** How often the guard has found that. */
-  findings: number;
+  /** Whether the guard has found that the peer takes this node for a namesake. The peer's silence does not change that. */
+  isFound: boolean;
   /** Infinity while a question is open. */
   askAt: number;
   isReported: boolean;
@@ -23,7 +21,7 @@ export interface NamesakesParts {
 }
 
 /**
- * The running peers that refuse this node as a namesake: their cluster was founded by other folders with the ids of this node's
+ * The peers that refuse this node as a namesake: their cluster was founded by other folders with the ids of this node's
  * founders. No message passes between the two, so a protocol would take such a peer for a node that is down.
  */
 export class Namesakes {
@@ -37,9 +35,7 @@ export class Namesakes {
   /** The guard has compared identities with the peer, and has found that this node is a namesake. */
   found(peer: NodeId, address: string): void {
     const refuser = this.#refuserAt(peer, address);
-    if (refuser === undefined) return;
-    refuser.isUp = true;
-    refuser.findings++;
+    if (refuser !== undefined) refuser.isFound = true;
   }
 
   /** The peer has refused this node. Its reason is only a text, so this node asks for its identity. */
@@ -59,37 +55,34 @@ export class Namesakes {
     if (refuser === undefined) return false;
     this.#ask(refuser);
     const { id, warn } = this.#parts;
-    if (refuser.isUp && !refuser.isReported)
+    if (refuser.isFound && !refuser.isReported)
       warn(
-        `Node ${id} begins no group while the voter ${voter} runs: ${voter} knows other folders of ${id}'s peers, and may have data that they have lost. To keep that data, stop the nodes with new folders, and empty them again. If they were a majority, call recoverQuorum on the survivor with the latest log, which a dry run on each shows. Then start them one at a time with voters: [], and call addVoter for each. To begin without the data, stop ${voter} or empty its folder.`,
+        `Node ${id} begins no group, because the voter ${voter} has refused it: ${voter} knows other folders of ${id}'s peers, and may have data that they have lost. To keep that data, stop the nodes with new folders, and empty them again. If they were a majority, call recoverQuorum on the survivor with the latest log, which a dry run on each shows. Then start them one at a time with voters: [], and call addVoter for each. To begin without the data, start ${voter} with an empty folder. Or stop ${voter}, and then restart the nodes with new folders.`,
         { peer: voter },
       );
-    refuser.isReported = refuser.isUp;
-    return refuser.isUp;
+    refuser.isReported = refuser.isFound;
+    return refuser.isFound;
   }
 
   #refuserAt(peer: NodeId, address: string): Refuser | undefined {
     if (!this.#refusers.has(peer) && this.#refusers.size < rememberedMax)
       this.#refusers.set(peer, {
         address,
-        isUp: false,
-        findings: 0,
+        isFound: false,
         askAt: Number.NEGATIVE_INFINITY,
         isReported: false,
       });
     const refuser = this.#refusers.get(peer);
-    if (refuser?.isUp === false) refuser.address = address;
+    if (refuser?.isFound === false) refuser.address = address;
     return refuser;
   }
 
-  /** The guard judges the answer. If it has found nothing by the end of the question, the peer has stopped. */
+  /** The guard judges the answer, and calls `found`. */
   #ask(refuser: Refuser): void {
     const { clock, discover } = this.#parts;
-    if (clock.now() < refuser.askAt) return;
+    if (refuser.isFound || clock.now() < refuser.askAt) return;
     refuser.askAt = Number.POSITIVE_INFINITY;
-    const { findings } = refuser;
     const ended = (): void => {
-      refuser.isUp = refuser.findings > findings;
       refuser.askAt = clock.now() + askEveryMs;
     };
     discover(refuser.address).then(ended, ended);

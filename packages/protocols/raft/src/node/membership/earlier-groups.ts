@@ -13,7 +13,7 @@ export const hasPeers = ({ transport }: Pick<Host, "transport">): boolean =>
 export const contactPeers = (host: Pick<Host, "id"> & { contactPeers?(): void }): void =>
   host.contactPeers?.();
 
-/** Asks the host whether a running voter refuses this node as a namesake. Undefined for a host without a cluster guard. */
+/** Asks the host whether a voter has refused this node as a namesake. Undefined for a host without a cluster guard. */
 export const refusalsOf = (
   host: Pick<Host, "id"> & { isRefusedAsNamesakeBy?(voter: NodeId): boolean },
 ): ((voter: NodeId) => boolean) | undefined => host.isRefusedAsNamesakeBy?.bind(host);
