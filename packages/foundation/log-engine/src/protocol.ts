@@ -66,3 +66,6 @@ export interface Protocol {
 export function groupsFolder({ name }: Pick<Protocol, "name">): string {
   return `${name}-groups`;
 }
+
+/** The name of a call in a `TimeoutError`. A host may have many groups, so the error must say which one is in trouble. */
+export const inGroup = (what: string, group: string): string => `${what} in group "${group}"`;

@@ -1,4 +1,14 @@
-import { emitWarning, type Host } from "@coterie/host";
+import { emitWarning, errorText, fieldsOfError, type Host } from "@coterie/host";
+
+/** Tells the operator why a group has stopped. `host.fail` is not enough, because it logs only the host's first failure. */
+export function reportFailure(host: Pick<Host, "warn" | "info">, group: string, error: Error): void {
+  const stopped = `Group "${group}" has stopped on this node.`;
+  const text = `${stopped} ${error.name}: ${error.message}`;
+  const cause = error.cause === undefined ? undefined : errorText(error.cause, "stack");
+  // Only a host with a logger has `info`. Other hosts drop the fields.
+  if (host.info) host.warn?.(text, { group, ...fieldsOfError(error), cause });
+  else console.error(cause === undefined ? `${stopped} ${errorText(error, "stack")}` : `${text}\n${cause}`);
+}
 
 /** For faults of the user's state machine, which must also show on a host that prints no warnings, such as a simulated one. */
 export function warnOfMachine(host: Pick<Host, "warn">, text: string): void {

@@ -1,5 +1,6 @@
 import type { Host, NodeId, Wait } from "@coterie/host";
 import { createRpc, type Rpc } from "@coterie/transport";
+import { inGroup } from "../protocol.ts";
 import { AskedMembers, type Errand } from "./asked-members.ts";
 import { channelsOf, methods } from "./channels.ts";
 
@@ -23,11 +24,13 @@ const question: Errand<unknown> = {
  * and responses are bytes. A response never reflects an older state than earlier responses.
  */
 export class LogClient implements Disposable {
+  readonly #group: string;
   readonly #calls: Rpc;
   readonly #members: AskedMembers;
   #seen = 0;
 
   constructor(host: Host, group: string, members: readonly NodeId[]) {
+    this.#group = group;
     this.#calls = createRpc(host, { channel: channelsOf(group).calls });
     this.#members = new AskedMembers(host, members, this.#calls, question, group);
   }
@@ -50,12 +53,12 @@ export class LogClient implements Disposable {
    * `StoppedError`, or the signal's reason.
    */
   order(command: Uint8Array, within: Within): Promise<Uint8Array> {
-    return this.#send("A proposal", command, false, within);
+    return this.#send(inGroup("A proposal", this.#group), command, false, within);
   }
 
   /** Asks a member for information. Throws the same errors. */
   ask(query: Uint8Array, within: Within): Promise<Uint8Array> {
-    return this.#send("A read", query, true, within);
+    return this.#send(inGroup("A read", this.#group), query, true, within);
   }
 
   async #send(what: string, asked: Uint8Array, isQuestion: boolean, within: Within): Promise<Uint8Array> {

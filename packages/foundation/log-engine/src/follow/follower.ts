@@ -21,8 +21,9 @@ import { StateGate } from "../node/applying/state-gate.ts";
 import type { ProposeOptions, ReadOptions } from "../options.ts";
 import { Checks } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
+import { inGroup } from "../protocol.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
-import { warnOfFields } from "../warn.ts";
+import { reportFailure, warnOfFields } from "../warn.ts";
 import { AskedMembers, type Errand } from "./asked-members.ts";
 import {
   copyStream,
@@ -119,7 +120,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#channels = channels ?? openFollowChannels(host, group);
     this.#renewed = new RenewedCalls(
       host.clock,
-      (ms) => new TimeoutError("A proposal", ms, this.#members.leader, true),
+      (ms) => new TimeoutError(inGroup("A proposal", group), ms, this.#members.leader, true),
     );
     this.#members = new AskedMembers(
       host,
@@ -129,7 +130,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
       learnsMembers ? group : undefined,
     );
     this.#behind = new Waiting(host.clock);
-    const timedOut = (ms: number): Error => new TimeoutError("A read", ms, this.#members.leader, false);
+    const timedOut = (ms: number): Error =>
+      new TimeoutError(inGroup("A read", group), ms, this.#members.leader, false);
     this.#gate = new StateGate({ host, group, timeoutMs, timedOut });
     void this.#follow();
   }
@@ -148,7 +150,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
         refusals = 0;
       } catch (error) {
         if (closed.aborted) return;
-        if (error instanceof StateError) return this.#host.fail(error.cause as Error);
+        if (error instanceof StateError) {
+          reportFailure(this.#host, this.#group, error);
+          return this.#host.fail(error.cause as Error);
+        }
         const refusal = refusalIn(error, member);
         if (refusal) this.#behind.refuseAll(() => refusal);
         const isSilent = ![RemoteError, StreamFailedError, BehindError].some((kind) => error instanceof kind);
@@ -274,7 +279,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     if (this.#applied !== undefined && this.#applied >= index) return;
     const number = ++this.#waits;
     this.#wanted.set(number, index);
-    const timedOut = (): Error => new TimeoutError("A read", timeoutMs, this.#members.leader, false);
+    const timedOut = (): Error =>
+      new TimeoutError(inGroup("A read", this.#group), timeoutMs, this.#members.leader, false);
     try {
       await this.#behind.wait(number, wait, timeoutMs, { timedOut });
     } finally {
@@ -329,7 +335,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     traits?: Pick<Errand<unknown>, "endsAtSilence" | "isUrgent">,
   ): Promise<ForwardResponse> {
     const isQuestion = request.command === undefined;
-    return this.#members.send({ what, method: methods.forward, request, isQuestion, ...traits }, wait);
+    return this.#members.send(
+      { what: inGroup(what, this.#group), method: methods.forward, request, isQuestion, ...traits },
+      wait,
+    );
   }
 
   status(): LogStatus {

@@ -4,6 +4,7 @@ import type { Channel, ChannelOptions, Codec } from "@coterie/transport";
 import { GroupError, StateMachineError } from "../errors.ts";
 import type { SnapshotMessage } from "../gen/log.ts";
 import { shareLinks } from "../links.ts";
+import { reportFailure } from "../warn.ts";
 import type { SharedChannel } from "./shared-channel.ts";
 
 /** What the groups of a host share. */
@@ -53,10 +54,11 @@ export function groupHost(shared: Shared, group: string): GroupHost {
     },
     // A failure that only concerns this group does not stop the other groups.
     fail(error) {
-      if (!(error instanceof GroupError) || error instanceof StateMachineError) return shared.fail(error);
-      // Without a logger, the member has printed the error.
-      if (shared.host.info) shared.host.warn?.(`${error.name}: ${error.message}`, { group });
-      abort(error);
+      // The member reports a `GroupError`. The host reports any other error, unless an earlier group has failed it.
+      if (!(error instanceof GroupError) && shared.host.failed.aborted && !failed.signal.aborted)
+        reportFailure(shared.host, group, error);
+      if (!(error instanceof GroupError) || error instanceof StateMachineError) shared.fail(error);
+      else abort(error);
     },
     // `host.metrics()` has only the totals of `Groups`. Prometheus also gets each group, under its label.
     measure: (name, values, description) =>

@@ -23,7 +23,9 @@ export async function storeFirstSnapshot(
   await snapshots.write(meta, chunks, () => {
     signal?.throwIfAborted();
     if (host.clock.now() > deadline)
-      throw new TimeoutError(`The snapshot was not stored within ${timeoutMs} ms.`, { mayCommit: false });
+      throw new TimeoutError(`The snapshot of group "${group}" was not stored within ${timeoutMs} ms.`, {
+        mayCommit: false,
+      });
   });
 }
 

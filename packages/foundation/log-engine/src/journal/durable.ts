@@ -24,6 +24,11 @@ export interface Durable {
   readonly snapshots: GroupSnapshots;
   readonly recovered: RecoveredLog;
   readonly required: RequiredVersion;
+  /**
+   * The members at this node's first start. It has no voters on a node that was added.
+   * @internal
+   */
+  readonly first?: Configuration;
   /** Undefined on a witness, and if the members do not trust each other. */
   readonly firstState?: FirstState | undefined;
   /** Why the state on disk cannot be used. The member must fetch a good copy before it applies entries. */
@@ -71,11 +76,8 @@ export async function openDurable<Command, Result, Query, Answer>(
     const { meta } = snapshots.latest ?? {};
     const members = meta?.configuration ?? configuration;
     const recovered = recovery.finish(meta ?? logStart, members, meta?.configurationIndex ?? 0);
-    const warning = otherVoters(
-      bootstrap,
-      recovered.configurationIndex === 0 ? recovered.configuration : configuration,
-      recovered,
-    );
+    const first = recovered.configurationIndex === 0 ? recovered.configuration : configuration;
+    const warning = otherVoters(bootstrap, first, recovered);
     if (warning !== undefined) host.warn?.(warning);
     if (inbox) await snapshots.useInbox(inbox);
     const [{ errors, trustsMembers }, { group, witness }] = [protocol, bootstrap];
@@ -98,7 +100,15 @@ export async function openDurable<Command, Result, Query, Answer>(
       ? await openOnDisk(host, protocol, group, replica, { journal, snapshots, recovered, firstState })
       : { applied: await restoreInMemory(host, replica, recovered, snapshots, errors) };
     if (applied.index === 0 && !unusable) await firstState?.open(snapshots);
-    return { journal, snapshots, required, firstState, recovered: { ...recovered, applied }, unusable };
+    return {
+      journal,
+      snapshots,
+      required,
+      first,
+      firstState,
+      recovered: { ...recovered, applied },
+      unusable,
+    };
   } catch (error) {
     await replica.close();
     await journal.close();

@@ -131,13 +131,8 @@ export class GroupJournal {
     const epoch = open
       ? undefined
       : Math.max(host.epoch, (found.bootstrap?.life ?? sizes.destroyedEpoch ?? 0) + 1);
-    const isInUse = recovery.lastIndex > 0;
-    const firstMembers = found.bootstrap?.configuration?.firstMembers;
-    // The caller's list of voters only counts at the first start. After that, the log contains the members.
-    const configuration =
-      isInUse && isOnlyNames(bootstrap) && found.bootstrap && isOnlyNames(found.bootstrap)
-        ? found.bootstrap.configuration!
-        : { ...bootstrap.configuration!, ...(isInUse && firstMembers && { firstMembers }) };
+    // The caller's voters and quorums only count until the log has entries. After that, the log contains the members.
+    const configuration = ((recovery.lastIndex > 0 && found.bootstrap) || bootstrap).configuration!;
     const value = { ...bootstrap, configuration, life: epoch };
     const record: JournalRecord = { record: { $case: "bootstrap", value } };
     try {
@@ -323,18 +318,12 @@ export function segmentBytesFor({
   return Math.ceil(Math.max(segmentBytes, least) / pageBytes) * pageBytes;
 }
 
-/** Whether the first voters were given as plain names, without weights or a witness. */
-function isOnlyNames({ configuration }: Bootstrap): boolean {
-  const { voters = [], commitQuorum } = configuration ?? {};
-  return commitQuorum === undefined && voters.every(({ witness, set }) => !witness && set === undefined);
-}
-
 function checkBootstrap(found: Bootstrap, wanted: Bootstrap, { GroupStateError }: LogErrors): void {
   const names = ({ configuration }: Bootstrap): string =>
     (configuration && firstMembersOf(configuration)) || "none (added later)";
   if (names(found) !== names(wanted))
     throw new GroupStateError(
-      `This folder belongs to group ${found.group} that began with voters ${names(found)}, not ${names(wanted)}. Pass the voters that the group began with, even after its members have changed. To add a node, start it with voters: [], then call addVoter.`,
+      `This folder belongs to group ${found.group} that began with voters ${names(found)}, not ${names(wanted)}. This node has no entry of the group yet, so pass the options of its first start. To add it to a running group, start it with an empty folder and voters: [], then call addVoter.`,
     );
   if (Boolean(found.witness) !== Boolean(wanted.witness))
     throw new GroupStateError(

@@ -2,6 +2,7 @@ import { type Clock, type Wait, Waiting } from "@coterie/host";
 import type { AnyOrderingCore } from "../core/ordering-core.ts";
 import { TimeoutError } from "../errors.ts";
 import { Checks, type ReadOptions } from "../options.ts";
+import { inGroup } from "../protocol.ts";
 import type { Applier } from "./applying/applier.ts";
 import type { OpenedLog } from "./open.ts";
 
@@ -89,14 +90,18 @@ export class Readers {
 
   /** Resolves once no snapshot is being restored. */
   #restored(wait: Wait): Promise<void> {
-    const { applier, core } = this.#parts;
-    const { protocol, limits } = this.#opened;
-    const { timeoutMs = limits.timeoutMs } = wait;
+    const { applier } = this.#parts;
+    const { timeoutMs = this.#opened.limits.timeoutMs } = wait;
     const reader = this.#next++;
-    const timedOut = (): Error =>
-      new protocol.errors.TimeoutError("A read", timeoutMs, core.inspection.leader, false);
+    const timedOut = (): Error => this.#timedOut(timeoutMs);
     applier.whenApplied(0, () => this.#waiting.answer(reader, undefined));
     return this.#waiting.wait(reader, wait, timeoutMs, { timedOut });
+  }
+
+  #timedOut(timeoutMs: number): Error {
+    const { protocol, options } = this.#opened;
+    const { leader } = this.#parts.core.inspection;
+    return new protocol.errors.TimeoutError(inGroup("A read", options.group), timeoutMs, leader, false);
   }
 
   /** Whether this member has applied everything that is committed, and no other leader can have committed anything since. */
@@ -123,7 +128,7 @@ export class Readers {
     const leave = (): void => this.#leave(ticket, reader);
     const timedOut = (): Error => {
       leave();
-      return new errors.TimeoutError("A read", timeoutMs, core.inspection.leader, false);
+      return this.#timedOut(timeoutMs);
     };
     const answered = this.#waiting.wait(reader, wait, timeoutMs, { timedOut, aborted: leave });
     touch();

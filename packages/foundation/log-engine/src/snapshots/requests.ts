@@ -55,7 +55,7 @@ export class SnapshotRequests {
   async #capture(wait: Wait): Promise<CapturedState | null> {
     const capturing = this.#parts.policy.capture();
     try {
-      return await within(this.#opened.host.clock, capturing, wait, timedOut);
+      return await within(this.#opened.host.clock, capturing, wait, () => this.#timedOut());
     } catch (error) {
       // A state machine on disk keeps its old state until a loop over the chunks has ended.
       const release = async (state: CapturedState | null): Promise<void> => {
@@ -68,7 +68,7 @@ export class SnapshotRequests {
 
   async #pause({ signal, timeoutMs = 0 }: Wait): Promise<void> {
     const { clock } = this.#opened.host;
-    if (timeoutMs === 0) throw timedOut();
+    if (timeoutMs === 0) throw this.#timedOut();
     await sleepUntil(clock, clock.now() + Math.min(timeoutMs, checkEveryMs), signal);
     this.#parts.demandOpen();
   }
@@ -79,10 +79,9 @@ export class SnapshotRequests {
     const deadline = clock.now() + timeoutMs;
     return () => ({ signal, timeoutMs: Math.max(0, deadline - clock.now()) });
   }
-}
 
-function timedOut(): Error {
-  const text =
-    "The snapshot was not ready in time. Check this node's warnings, or give a large state a longer timeoutMs.";
-  return new TimeoutError(text, { mayCommit: false });
+  #timedOut(): Error {
+    const text = `The snapshot of group "${this.#opened.options.group}" was not ready in time. Check this node's warnings, or give a large state a longer timeoutMs.`;
+    return new TimeoutError(text, { mayCommit: false });
+  }
 }

@@ -105,7 +105,10 @@ test("proposals may fill each limit exactly, and free their room however they en
   const core = { inspection: {}, propose: () => ++id, forgetProposal: (one) => forgotten.push(one) > 0 };
   const limits = { commandBytesMax: 10, pendingMax: 4, pendingBytesMax: 25, timeoutMs: 100 };
   const durable = { journal: {} };
-  const proposer = new Proposer({ host: { clock }, protocol: { errors }, limits, durable }, core);
+  const proposer = new Proposer(
+    { host: { clock }, protocol: { errors }, options: { group: "g" }, limits, durable },
+    core,
+  );
   const submit = (length, wait = {}) => outcomeOf(proposer.submit(new Uint8Array(length), wait));
   for (const first of [1, 5]) {
     const abort = new AbortController();

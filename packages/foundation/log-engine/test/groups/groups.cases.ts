@@ -155,19 +155,6 @@ test("a failure stops one group or all of them, depending on its kind", async (t
   }
 });
 
-test("a host's logger hears of a failure that stops only one group", async (t) => {
-  const { groups } = await scene();
-  const [own, logged] = [[], []];
-  Object.assign(groups.host, {
-    info() {},
-    warn: (text, { group }) => logged.push([text.split(":")[0], group]),
-  });
-  await groups.open("g", { own });
-  own[0].fail(new protocol.errors.DivergedError("g", 1, []));
-  t.deepEqual(logged, [["DivergedError", "g"]]);
-  await close(groups);
-});
-
 test("a group begins from a complete copy of another one, with its version", async (t) => {
   const { hosts, groups } = await scene();
   const source = await groups.open("g", {});

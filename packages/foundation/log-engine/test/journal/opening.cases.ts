@@ -103,8 +103,7 @@ test("a member refuses data that does not fit its options, leaves nothing open, 
     [{ stateMachine: older }, /has data of version 1/],
     [{ stateMachine: new Text() }, /is in a state machine on disk/],
     [{ stateMachine: undefined }, /stateMachine must be/],
-    [{ voters: ["a", "b"], commitQuorum: 2 }, /began with voters a, not/],
-    [{ witness: "a" }, /began with voters a, not/],
+    [{ witness: "a" }, /belongs to a full member/],
     [{ protocol: { name: "paxos" } }, /was written by raft/],
     [{ group: "a/b" }, /group must be/],
     [{ sessions: { answersMax: 0 } }, /sessions.answersMax/],
@@ -118,7 +117,7 @@ test("a member refuses data that does not fit its options, leaves nothing open, 
   a.machine.faults.open = new RangeError("bug");
   await t.throwsAsync(group.restart(a), { message: "bug" });
   await group.close();
-  await group.restart(a, { voters: ["a", "b"] });
+  await group.restart(a, { voters: ["a", "b"], commitQuorum: 2 });
   t.regex(a.host.said.join(), /has voters a, and keeps them/);
   await group.restart(a, { voters: [] });
   t.deepEqual(a.host.said, []);

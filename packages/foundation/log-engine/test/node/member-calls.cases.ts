@@ -2,6 +2,7 @@
 import { bytes } from "@coterie/state-machine";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
+import { DivergedError } from "../../src/errors.ts";
 import { EntryKind, protocolErrors, TimeoutError } from "../../src/index.ts";
 import { damage, Group } from "../support/hand-group.ts";
 
@@ -266,6 +267,15 @@ test.serial("if no listener learns that a state machine has thrown, the host fai
   machine.faults.apply = damage();
   t.is(endOf(await group.outcome(node.propose("x"))), "StoppedError true");
   t.deepEqual([host.failed.reason.name, printed.length], ["StateMachineError", 1]);
+});
+
+test("a host's logger hears of a failure that stops only one group", async (t) => {
+  const group = await Group.of("a");
+  const [{ node, host }, logged] = [group.a, []];
+  Object.assign(host, { info() {}, warn: (_, { group, code }) => logged.push([code, group]) });
+  node.stopListening();
+  node.fail(new DivergedError("g", 1, []));
+  t.deepEqual(logged, [["LOG_DIVERGED", "g"]]);
 });
 
 test("a member that closes says goodbye once, and waits for its state machine at any moment", async (t) => {

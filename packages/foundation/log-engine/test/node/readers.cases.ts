@@ -24,7 +24,12 @@ class Scene {
     },
   };
   readers = new Readers(
-    { host: { clock: this.clock }, protocol: { errors }, limits: { timeoutMs: 100, pendingMax: 3 } },
+    {
+      host: { clock: this.clock },
+      protocol: { errors },
+      options: { group: "g" },
+      limits: { timeoutMs: 100, pendingMax: 3 },
+    },
     {
       core: {
         read: () => this.ticket,

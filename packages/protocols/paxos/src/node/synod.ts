@@ -172,11 +172,17 @@ class SynodNode<Value> implements Synod<Value> {
     if (this.#isClosed) throw this.#stopped(false);
     warnOfUnknown(mayCommit ? "propose" : "learn", wait, ["signal", "timeoutMs"]);
     wait.signal?.throwIfAborted();
-    const { values, timeoutMs, acceptors } = this.#options;
+    const { name, values, timeoutMs, acceptors } = this.#options;
     const { id, transport } = this.#host;
     const lacksAddress = (peer: string): boolean => peer !== id && !!transport.link && !transport.link(peer);
     const timedOut = (_: number, afterMs: number): Error =>
-      new UndecidedError(what, afterMs, acceptors, mayCommit, acceptors.filter(lacksAddress));
+      new UndecidedError(
+        `${what} in agreement "${name}"`,
+        afterMs,
+        acceptors,
+        mayCommit,
+        acceptors.filter(lacksAddress),
+      );
     ask(this.#host.clock.now());
     this.#driver.touch();
     const known = this.#core.chosen;

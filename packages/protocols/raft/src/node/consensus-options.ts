@@ -18,8 +18,8 @@ export interface ConsensusOptions<Command, Result, Query, Answer>
   readonly voters: readonly NodeId[];
   /**
    * One of the initial voters that votes and acknowledges, but stores no commands and no state. This provides a third vote
-   * with only a small disk. On a node that will join as a witness, set this to the node's own id. Must be the same at every
-   * start.
+   * with only a small disk. On a node that will join as a witness, set this to the node's own id. The witness itself needs this
+   * option at every start.
    */
   readonly witness?: NodeId | undefined;
   /** The priorities of the initial voters. The voter with the highest number is the preferred leader. Default: 0 for each. */
@@ -50,7 +50,7 @@ export class ConsensusChecks extends Checks {
   firstMembers(id: NodeId, first: FirstMembers): void {
     const { voters, witness, priorities = {}, commitQuorum, weights } = first;
     this.#voters(id, voters);
-    if (witness !== undefined && !(voters.length === 0 ? witness === id : voters.includes(witness)))
+    if (witness !== undefined && voters.length > 0 && !voters.includes(witness))
       this.refuse(`witness (${witness}) is not one of the voters: ${voters.join(", ")}.`);
     if (voters.length === 1 && witness !== undefined)
       this.refuse("A group needs a voter in addition to its witness.");

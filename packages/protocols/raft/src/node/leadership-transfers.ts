@@ -15,6 +15,7 @@ interface Handover {
 
 /** Callers that are waiting for a leadership transfer. */
 export class LeadershipTransfers {
+  readonly #group: string;
   readonly #clock: Clock;
   readonly #core: Core;
   readonly #errors: ConsensusErrors;
@@ -22,7 +23,8 @@ export class LeadershipTransfers {
   readonly #pending: Map<number, Handover> = new Map();
   #next = 1;
 
-  constructor(clock: Clock, core: Core, errors: ConsensusErrors) {
+  constructor(clock: Clock, core: Core, errors: ConsensusErrors, group: string) {
+    this.#group = group;
     this.#clock = clock;
     this.#core = core;
     this.#errors = errors;
@@ -43,7 +45,8 @@ export class LeadershipTransfers {
     }
     const number = this.#next++;
     this.#pending.set(number, { to, term });
-    const timedOut = (): Error => new TimeoutError("A transfer of the leadership", timeoutMs, leader, false);
+    const timedOut = (): Error =>
+      new TimeoutError(`A transfer of the leadership in group "${this.#group}"`, timeoutMs, leader, false);
     return this.#waiting
       .wait(number, wait, timeoutMs, { timedOut, aborted: () => {} })
       .finally(() => this.#pending.delete(number));

@@ -42,6 +42,7 @@ import {
   NoLeaderWarning,
   oldNodeWarning,
   otherHistoryWarning,
+  otherOptionsWarning,
   restoredFolderWarning,
 } from "./operator-warnings.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
@@ -129,9 +130,17 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       });
     const random = host.random.fork(`${name}/${group}`);
     this.#core = protocol.createCore(coreOptions, random, durable.recovered, clock.now());
+    const warning = otherOptionsWarning(
+      host.id,
+      options,
+      durable.first,
+      this.inspect().members.configuration,
+    );
+    if (warning !== undefined) host.warn?.(warning);
     this.committedLog = new CommittedLog(opened as never, () => this.#core.inspection);
-    this.#transfers = new LeadershipTransfers(clock, this.#core, errors);
+    this.#transfers = new LeadershipTransfers(clock, this.#core, errors, group);
     const membership: MembershipParts = {
+      group,
       errors,
       clock,
       core: this.#core,

@@ -1,4 +1,5 @@
 import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
+import { type Configuration, type FirstMembers, weightOf } from "@coterie/log-engine";
 import type { StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
 
 /** An election takes a few election timeouts. If there is no leader after this many timeouts, something is wrong. */
@@ -138,4 +139,34 @@ export function otherHistoryWarning(group: string, id: NodeId, other: NodeId): s
 export function joinWarning(group: string, id: NodeId, member: NodeId, isWitness = false): string {
   const calls = isWitness ? "remove and then addWitness" : "addVoter";
   return `${id} has an empty folder, but does not begin group "${group}", because ${member} counts it as a member of that group already. Call ${calls} for ${id} to let it vote. To begin again without the old data, empty the folders of all members.`;
+}
+
+/** The warning for options of the first start that match neither the group's first members nor its current members. */
+export function otherOptionsWarning(
+  id: NodeId,
+  options: FirstMembers & { readonly group: string },
+  first: Configuration | undefined,
+  now: Configuration,
+): string | undefined {
+  const { group, witness, commitQuorum, weights, priorities } = options;
+  const fits: Record<string, (stored: Configuration) => boolean> = {
+    // The folder has confirmed that this node is a witness, even if the group has not added it yet.
+    witness: ({ voters }) => witness === id || witness === voters.find((voter) => voter.witness)?.id,
+    commitQuorum: (stored) => commitQuorum === (stored.commitQuorum || undefined),
+    weights: ({ voters }) =>
+      voters.every((voter) => {
+        const { set, weight } = weightOf(voter.id, weights ?? []);
+        return set === voter.set && weight === voter.weight;
+      }),
+    priorities: ({ voters }) =>
+      voters.every((voter) => (priorities?.[voter.id] ?? 0) === (voter.priority ?? 0)),
+  };
+  const stored = [first ?? now, now].filter(({ voters }) => voters.length > 0);
+  // A founder that lists the voters describes the whole group, so an option that it leaves out may differ too.
+  const isWhole = options.voters.length > 0 && stored.length === 2;
+  const names = Object.keys(fits).filter(
+    (name) => (isWhole || options[name as keyof FirstMembers] !== undefined) && !stored.some(fits[name]!),
+  );
+  if (stored.length === 0 || names.length === 0) return undefined;
+  return `Group "${group}" has stored another value for ${names.join(" and ")}, and keeps it: the option counts only when a group begins. To change it, call changeMembers on the leader.`;
 }

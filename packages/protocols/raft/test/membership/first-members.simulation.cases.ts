@@ -14,6 +14,7 @@ const three = ["n1", "n2", "n3"];
 /** Nodes with their own settings for the first members: all three, unless `first` has others for a node. */
 class Group {
   readonly world: World<Member>;
+  readonly warnings: string[] = [];
   readonly disagreements: { readonly at: string; readonly member: string }[] = [];
 
   constructor(nodes: number, first: Record<string, Partial<First>>) {
@@ -21,6 +22,7 @@ class Group {
       seed: 1,
       nodes,
       start: async (host) => {
+        host.warn = (text) => this.warnings.push(`${host.id}: ${text}`);
         const member = await createRaft<Command, boolean, string, number | null>(host, {
           group: "registers",
           voters: three.includes(host.id) ? three : [],
@@ -152,17 +154,6 @@ test("a node with the wrong first members can only start again with an empty fol
   t.is(group.world.node("n1")!.status().appliedIndex, group.world.node("n2")!.status().appliedIndex);
 });
 
-test("a node whose commit quorum differs from that of its folder does not start", async (t) => {
-  const first: Record<string, Partial<First>> = {};
-  const group = new Group(3, first);
-  await group.lead();
-  first.n1 = { commitQuorum: 3 };
-  group.world.crash("n1");
-  group.world.start("n1");
-  await group.world.until(() => group.world.failures.length > 0, 20_000);
-  t.regex(String(group.stopped.n1), /n1, n2, n3, not n1, n2, n3; 3 commit/);
-});
-
 test("if two members disagree, the one that cannot be elected stops, and the other reports why it waits", async (t) => {
   const group = new Group(2, { n1: { voters: ["n1", "n2"] }, n2: { voters: ["n1", "n2", "n3"] } });
   await group.world.runFor(20_000);
@@ -198,4 +189,90 @@ test("members that joined later learn the first members from the log or a snapsh
     t.is(error.there, "n1, n2, n3");
     await group.put("n4", 1);
   }
+});
+
+for (const [name, began, other] of [
+  ["witness", "n3", "n2"],
+  ["commitQuorum", 3, 2],
+  ["weights", [{ n1: 2, n2: 1, n3: 2 }], [{ n1: 1, n2: 1, n3: 1 }]],
+  ["priorities", { n2: 1 }, { n1: 1 }],
+])
+  test(`a group in use takes ${name} from its folder, and warns of another value`, async (t) => {
+    const first = Object.fromEntries(three.map((id) => [id, { [name]: began }]));
+    const group = new Group(3, first);
+    const { world } = group;
+    await group.put(await group.lead(), 3);
+    await world.runFor(1_000);
+    const members = () => world.node("n1").inspect().members.configuration;
+    const stored = members();
+    first.n2.voters = first.n3.voters = [];
+    for (const [options, warns] of [
+      [{ voters: [], [name]: began }, false],
+      [{ voters: [] }, false],
+      [{ [name]: began }, false],
+      [{ voters: [], [name]: other }, true],
+      [{ [name]: other }, true],
+      [{}, true],
+    ]) {
+      first.n1 = options;
+      group.warnings.length = 0;
+      for (const id of three) world.crash(id);
+      for (const id of three) world.start(id);
+      t.is(await group.ask(await group.lead(), (member) => member.read("k3")), 3);
+      t.like(members(), stored);
+      t.regex(
+        group.warnings.join(),
+        warns ? new RegExp(`^n1: .* another value for ${name}, [^,]*,[^,]*$`) : /^$/,
+      );
+    }
+    t.deepEqual(world.failures, []);
+  });
+
+test("a witness's folder stays one, and a changed quorum gets no warning", async (t) => {
+  const witnessed = Object.fromEntries(three.map((id) => [id, { witness: "n3" }]));
+  const group = new Group(3, witnessed);
+  await group.put(await group.lead(), 1);
+  witnessed.n3 = { voters: [] };
+  group.world.crash("n3");
+  group.world.start("n3");
+  await group.world.runFor(1_000);
+  t.regex(String(group.stopped.n3), /belongs to a witness/);
+
+  const first = {};
+  const changed = new Group(3, first);
+  const change = (member) => member.changeMembers({ voters: three, commitQuorum: 3 });
+  await changed.put(await changed.lead(), 1);
+  await changed.ask(await changed.lead(), change);
+  first.n1 = { commitQuorum: 3 };
+  for (const id of three) changed.world.crash(id);
+  for (const id of three) changed.world.start(id);
+  await changed.lead();
+  t.deepEqual([changed.warnings, changed.world.failures], [[], []]);
+});
+
+test("each timeout of a call names its group", async (t) => {
+  const group = new Group(3, {});
+  const leader = await group.lead();
+  await group.put(leader, 1);
+  const session = await group.ask(leader, (member) => member.openSession());
+  group.world.partition(
+    [leader],
+    three.filter((id) => id !== leader),
+  );
+  const wait = { timeoutMs: 20 };
+  const command = { key: "k", value: 1 };
+  const outcomes = await group.ask(leader, (member) =>
+    Promise.allSettled([
+      member.propose(command, wait),
+      session.propose(command, wait),
+      member.openSession(wait),
+      member.read("k", wait),
+      member.barrier(wait),
+      member.takeSnapshot(wait),
+      member.addVoter("n4", "", wait),
+      member.addLearner("n5", "", { ...wait, force: true }),
+      member.transferLeadership(undefined, wait),
+    ]),
+  );
+  for (const { reason } of outcomes) t.regex(String(reason), /^TimeoutError: .* group "registers"/);
 });

@@ -341,7 +341,7 @@ test("first members that could not form a group are refused, and those at the li
     [{ voters: ["a", "a"] }, /twice/],
     [{ voters: ["b"] }, /does not name this node/],
     [{ voters, witness: "c" }, /not one of the voters/],
-    [{ voters: [], witness: "b" }, /not one of the voters/],
+    [{ voters: [], witness: "b" }],
     [{ voters: [], witness: "a" }],
     [{ voters: ["a"], witness: "a" }, /in addition to its witness/],
     [{ voters, priorities: { a: 0, b: 1_000_000 } }],

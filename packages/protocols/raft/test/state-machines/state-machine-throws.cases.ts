@@ -169,3 +169,31 @@ test.serial(
     t.deepEqual(printed, []);
   },
 );
+
+test.serial("a logger learns of each group that fails, also after the host's first failure", async (t) => {
+  const logged = [];
+  const line = (fields) => logged.push(fields);
+  await using host = await createHost({
+    id: "a",
+    listen: "tcp://127.0.0.1:*",
+    directory: temporaryFolder(t),
+    logger: { info() {}, warn: line, error: line },
+  });
+  await using groups = await createRaftGroups(host, smallJournal);
+  const open = (name) => groups.open(name, { voters: ["a"], stateMachine: lengths });
+  const [one, other, third] = await Promise.all(["one", "other", "third"].map(open));
+  for (const member of [one, other]) await t.throwsAsync(member.propose(odd));
+  t.is(await third.propose({ text: "goes on" }), 7);
+  // An error outside the state machine stops all remaining groups.
+  third.inspect().log.append = function brokenLog() {
+    throw new RangeError("a bug");
+  };
+  await t.throwsAsync(third.propose({ text: "stops" }), { instanceOf: StoppedError });
+  const failures = logged.filter(({ group }) => group !== undefined);
+  t.deepEqual(
+    failures.map(
+      ({ group, stack, cause = stack }) => `${group} ${/TypeError.*apply|brokenLog/s.test(cause)}`,
+    ),
+    ["one true", "other true", "third true"],
+  );
+});

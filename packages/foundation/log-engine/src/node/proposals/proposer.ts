@@ -4,6 +4,7 @@ import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import { Checks, type ProposeOptions } from "../../options.ts";
 import { costOfCall, FairQueue, type QueuedCall, shedReason } from "../../overload/fair-queue.ts";
 import { type Flight, SendWindow } from "../../overload/send-window.ts";
+import { inGroup } from "../../protocol.ts";
 import type { OpenedLog } from "../open.ts";
 import { WriteTimer } from "./write-times.ts";
 
@@ -138,10 +139,16 @@ export class Proposer<Result> {
   }
 
   timedOut(timeoutMs: number, mayCommit: boolean): Error {
-    const { protocol, durable } = this.#opened;
+    const { protocol, durable, options } = this.#opened;
     const { leader } = this.#core.inspection;
     const { syncMs } = durable.journal;
-    return new protocol.errors.TimeoutError("A proposal", timeoutMs, leader, mayCommit, syncMs);
+    return new protocol.errors.TimeoutError(
+      inGroup("A proposal", options.group),
+      timeoutMs,
+      leader,
+      mayCommit,
+      syncMs,
+    );
   }
 
   /** Counts a refusal, and returns its error. */

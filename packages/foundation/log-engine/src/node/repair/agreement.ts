@@ -2,10 +2,11 @@ import { type Clock, type NodeId, type Wait, Waiting } from "@coterie/host";
 import type { Replica } from "@coterie/state-machine";
 import { TimeoutError } from "../../errors.ts";
 import type { MachineWord } from "../../gen/log.ts";
-import type { LogErrors } from "../../protocol.ts";
+import { inGroup, type LogErrors } from "../../protocol.ts";
 import { VersionBarrier } from "./version-barrier.ts";
 
 export interface AgreementParts {
+  readonly group: string;
   readonly clock: Clock;
   readonly errors: LogErrors;
   readonly replica: Pick<Replica<never, unknown, never, unknown>, "version" | "level" | "digest">;
@@ -95,7 +96,12 @@ export class Agreement {
         if (!(error instanceof TimeoutError) || signal?.aborted) throw error;
         const behind = this.#behind(version);
         if (behind.length > 0) throw new errors.MembersBehindError(version, behind);
-        throw new errors.TimeoutError("A proposal", timeoutMs, error.leader, false);
+        throw new errors.TimeoutError(
+          inGroup("A proposal", this.#parts.group),
+          timeoutMs,
+          error.leader,
+          false,
+        );
       }
       began = clock.now();
     }

@@ -8,6 +8,7 @@ import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import { StateCorruptError } from "../../errors.ts";
 import { type Entry, EntryKind, type SnapshotMeta } from "../../gen/log.ts";
 import { linksOf } from "../../links.ts";
+import { inGroup } from "../../protocol.ts";
 import type { Overflow } from "../../snapshots/receiver.ts";
 import type { ReadableSnapshot } from "../../snapshots/sender.ts";
 import type { Applier } from "../applying/applier.ts";
@@ -411,7 +412,7 @@ export class Repair {
       const { error: cause } = fault;
       const timedOut = (): Error => {
         const error = new protocol.errors.TimeoutError(
-          what,
+          inGroup(what, this.#opened.options.group),
           timeoutMs,
           this.#parts.core.inspection.leader,
           false,

@@ -115,7 +115,7 @@ export class AddVoterCalls {
 
   #timedOut({ request, last, timeoutMs, isPatient }: Call): Error {
     const { id, leader, term, members } = this.#parts.core.inspection;
-    const what = `addVoter("${request.id}")`;
+    const what = `addVoter("${request.id}") in group "${this.#parts.group}"`;
     const error = new this.#parts.errors.TimeoutError(what, timeoutMs, leader, true);
     let reason = "No leader answers: is a majority of the voters up?";
     if (leader !== null && last?.term === term && last.text) reason = last.text;

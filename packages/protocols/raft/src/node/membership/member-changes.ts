@@ -17,6 +17,7 @@ import { ConsensusChecks } from "../consensus-options.ts";
 import { CatchUp } from "./catch-up.ts";
 
 export interface MembershipParts {
+  readonly group: string;
   readonly errors: ConsensusErrors;
   readonly clock: Clock;
   readonly core: Pick<
@@ -170,7 +171,8 @@ export class Membership {
     const number = this.#next++;
     this.#pending.push({ number, index, term });
     const { timeoutMs = this.#parts.timeoutMs } = wait;
-    const timedOut = (): Error => new errors.TimeoutError("A change of members", timeoutMs, leader, true);
+    const timedOut = (): Error =>
+      new errors.TimeoutError(`A change of members in group "${this.#parts.group}"`, timeoutMs, leader, true);
     await this.#waiting.wait(number, wait, timeoutMs, { timedOut, aborted: () => {} });
   }
 
