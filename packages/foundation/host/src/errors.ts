@@ -6,13 +6,14 @@ const share = /* @__PURE__ */ classSharer("host", "HOST_");
  * The data folder belongs to another node or another cluster.
  * - May have happened: not applicable
  * - What to do: Start the node with the id and cluster name that the data folder was created with, or give the node a separate data folder.
+ *   To rename a cluster, call `adoptFolder` for each folder.
  */
 export class ForeignFolderError extends Error {
   readonly code = "HOST_FOREIGN_FOLDER";
   override readonly name = "ForeignFolderError";
   constructor(directory: string, found: string, wanted: string) {
     super(
-      `${directory} belongs to ${found}, not to ${wanted}. A node must not use another node's data. Give this node its own folder, or an empty one.`,
+      `${directory} belongs to ${found}, not to ${wanted}. A node must not use another node's data. Correct the id, the cluster name or the folder. To rename this node's cluster and keep its data, call adoptFolder(directory, { cluster }) before the start.`,
     );
   }
 
