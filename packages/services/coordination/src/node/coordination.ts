@@ -106,6 +106,8 @@ export interface Coordination extends AsyncDisposable {
 export interface ClientSession extends SessionDemand {
   /** Whether an error of the log is final. */
   isFinal(error: unknown): boolean;
+  /** Called when the client will have no more sessions. Its watches need none, so they go on. */
+  onFailed(): void;
 }
 
 const warningLengthMax = 8_000;
@@ -176,8 +178,9 @@ export class CoordinationNode implements Coordination {
         },
         failed: (error) => {
           this.#locker.stop(error);
+          if (client) return client.onFailed();
           this.#longPoll.stop(error);
-          for (const observer of this.#observers) observer.stopped?.();
+          for (const observer of this.#observers) observer.stopped?.(error);
         },
       },
       isFinal: client?.isFinal ?? isFinal,
@@ -245,7 +248,7 @@ export class CoordinationNode implements Coordination {
 
   async #withLock<Result>(name: string, work: Work<Result>, options: LockOptions): Promise<Result> {
     checkLock(name, work, options);
-    if (this.#closing) throw new StoppedError();
+    if (this.#closing) throw closedError();
     this.#sessions.start();
     const held = await this.#locker.acquire(name, options);
     try {
@@ -373,6 +376,7 @@ export class CoordinationNode implements Coordination {
   /** Aborts work that needs a lock, and waits until the work or the lease ends. Until then, no other node gets the locks. */
   async #close(): Promise<void> {
     this.#sessions.stop(closedError());
+    this.#longPoll.stop(closedError());
     await this.#worksEnded({});
     // Closing the session would skip the delay of a lock whose work still runs. The session expires instead.
     if (!this.#locker.holdsWithDelay)

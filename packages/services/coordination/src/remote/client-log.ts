@@ -89,17 +89,17 @@ export class ClientLog implements CoordinationLog, LongPoll {
   }
 
   async #proposeForSession(command: Command, wait: Wait): Promise<Result> {
-    if (command.type === "close" && command.session === this.#session?.id) this.#forgetSession();
+    if (command.type === "close" && command.session === this.#session?.id) this.forgetSession();
     const result = await this.#log.propose(command, { ...wait, isBackground: true });
     if (command.type === "open" && "session" in result) {
-      this.#forgetSession();
+      this.forgetSession();
       this.#session = { id: result.session, closed: new AbortController() };
       void this.#followNews(result.session, this.#session.closed.signal);
     }
     return result;
   }
 
-  #forgetSession(): void {
+  forgetSession(): void {
     this.#session?.closed.abort();
     this.#session = undefined;
     this.#files.clear();
@@ -164,7 +164,7 @@ export class ClientLog implements CoordinationLog, LongPoll {
 
   stop(error: Error): void {
     this.#failure ??= error;
-    this.#forgetSession();
+    this.forgetSession();
     for (const poll of this.#polls) poll.abort(error);
   }
 
@@ -182,6 +182,6 @@ export class ClientLog implements CoordinationLog, LongPoll {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
-    this.#forgetSession();
+    this.forgetSession();
   }
 }

@@ -31,6 +31,7 @@ class CoordinationClient extends CoordinationNode {
       // After any other error, the next node may do better.
       isFinal: (error) =>
         link.stopped.aborted || error instanceof AccessDeniedError || error instanceof OptionError,
+      onFailed: () => log.forgetSession(),
     });
     this.#id = host.id;
     this.#link = link;

@@ -11,7 +11,7 @@ export class Polls extends Topics {
   readonly #log: CoordinationLog;
   /** The revision at which all watches were last woken. */
   #progress = 0;
-  #isStopped = false;
+  #failure: Error | undefined;
 
   constructor(log: CoordinationLog, clock: Clock) {
     super(clock);
@@ -22,7 +22,7 @@ export class Polls extends Topics {
   async answer(query: Query, signal: AbortSignal): Promise<Answer> {
     for (let next = query, isLast = false; ; ) {
       signal.throwIfAborted();
-      if (this.#isStopped) throw new StoppedError("The coordination service has stopped on this node.");
+      if (this.#failure) throw new StoppedError(this.#failure.message);
       using interest = this.interestIn(query);
       const answer = await this.#log.read(next, { consistency: "stale" });
       if (isLast || !isUnchanged(next, answer) || isDue(query, answer)) return answer;
@@ -40,9 +40,9 @@ export class Polls extends Topics {
     this.wakeWatches();
   }
 
-  override stopped(): void {
-    this.#isStopped = true;
-    super.stopped();
+  override stopped(error: Error): void {
+    this.#failure = error;
+    super.stopped(error);
   }
 }
 

@@ -241,6 +241,33 @@ test("writers do not wait for a client that may only read, and its cache reads t
   }
 });
 
+for (const [end, name] of [
+  ["closes", "StoppedError"],
+  ["loses its token", "AccessDeniedError"],
+])
+  test(`a reader's watches outlive its refused session, and end when it ${end}`, async (t) => {
+    const revoked = new AbortController();
+    const scopes = [{ service: "coordination", right: "read", prefix: "/config/" }];
+    const accessOf = (id) => new Access(id, scopes, revoked.signal);
+    const group = await Clients.with({ seed: "watching reader", lease: longLease, accessOf });
+    const seen = [];
+    const watch = async ({ files }) => {
+      for await (const { path } of files.watch("/config")) seen.push(path);
+    };
+    const earlier = group.start("n1", watch);
+    await group.ask("n1", async ({ files }) => files.cache("/config"));
+    t.is(await group.ask("n1", (node) => endOf(node.withLock("x", t.fail))), "AccessDeniedError");
+    const later = group.start("n1", watch);
+    await group.world.runFor(100);
+    await group.ask("g1", ({ files }) => files.write("/config/a", ""));
+    await group.world.runFor(100);
+    t.deepEqual(seen.sort(), ["/config", "/config", "/config/a", "/config/a"]);
+    if (end === "closes") await group.ask("n1", (node) => node.close());
+    else group.world.on("g1", () => revoked.abort(Object.assign(new Error(), { name })));
+    await group.world.runFor(100);
+    t.deepEqual([earlier.settled?.name, later.settled?.name], [name, name]);
+  });
+
 test("a client cannot use the session of another, even with all scopes", async (t) => {
   const group = await Clients.with({ seed: "owners" });
   const { signal } = await hold(group, "n2", "x");

@@ -43,7 +43,7 @@ export class LocalLongPoll implements LongPoll {
 
   stop(error: Error): void {
     this.#error ??= error;
-    this.observer.stopped();
+    this.observer.stopped(error);
   }
 
   #check(signal: AbortSignal | undefined): void {

@@ -9,7 +9,7 @@ import type { State } from "../../core/state.ts";
 /** What polls learn from the node's state machine. */
 export interface Observer extends Partial<Omit<Listener, "changed">> {
   /** The service has stopped on this node. */
-  readonly stopped?: () => void;
+  readonly stopped?: (error: Error) => void;
 }
 
 /** What a poll waits for: news of a session, changes in a folder, or caches that catch up. */
@@ -100,7 +100,7 @@ export class Topics implements Observer {
     this.#revision = state.revision;
   }
 
-  stopped(): void {
+  stopped(_error: Error): void {
     for (const key of this.#topics.keys()) this.wake(key);
   }
 }
