@@ -48,4 +48,21 @@ export const planted = [
     replace: "Promise.resolve()",
     test: "test/disk/power.cases.ts",
   },
+  {
+    name: "put-after-lost-connection",
+    what: "sends a put to a store with shards again after its connection has ended",
+    file: "src/remote/remote-store.ts",
+    find: 'const isOnce = command.type !== "grant";',
+    replace: 'const isOnce = command.type !== "grant" && command.type !== "put";',
+    test: "test/remote/sharded-clients.simulation.cases.ts",
+  },
+  {
+    name: "put-after-unknown-outcome",
+    what: "sends a put to a store with shards again after its gateway has reported an unknown outcome",
+    file: "src/remote/remote-store.ts",
+    find: "// Callers take a `StoppedError` for the end of the store.",
+    replace:
+      "if (error instanceof OutcomeUnknownError) return this.#proposeOnce(command, signal, timeoutMs);",
+    test: "test/remote/sharded-clients.simulation.cases.ts",
+  },
 ];

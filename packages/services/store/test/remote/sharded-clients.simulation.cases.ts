@@ -2,6 +2,7 @@
 
 import { Access, Gateway } from "@coterie/client-protocol/internal/gateway";
 import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
+import { OutcomeUnknownError, StoppedError, TimeoutError } from "@coterie/log-engine";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
@@ -132,6 +133,37 @@ test("shards: a write whose connection ends is not sent again, and abandoned rea
   await run(world, many({ timeoutMs: 200 }));
   heal();
   t.deepEqual([...new Set((await run(world, many({}))).map(({ value }) => value?.version))], [2]);
+});
+
+test("shards: a client never sends a put again after an unknown outcome", async (t) => {
+  const { world, client } = await cluster(7);
+  const faults = {
+    unknown: () => Promise.reject(new OutcomeUnknownError()),
+    timeout: () => Promise.reject(new TimeoutError("A put", 1, null, true)),
+    stopped: () => Promise.reject(new StoppedError(true)),
+    cut: () => new Promise(() => client.cut()),
+    silence: () => new Promise(() => {}),
+  };
+  // The gateway applies the put, and then has the fault. A second attempt would succeed.
+  let fault: (() => Promise<unknown>) | undefined;
+  for (const { base } of [world.node("g1"), world.node("g2")]) {
+    const propose = base.propose.bind(base);
+    base.propose = async (...args) => {
+      const result = await propose(...args);
+      const now = fault;
+      fault = undefined;
+      return now ? now() : result;
+    };
+  }
+  // The first put also finds out that the store has no sessions.
+  for (const [i, name] of ["cut", ...Object.keys(faults)].entries()) {
+    fault = faults[name];
+    const key = `z${i}`;
+    const error = await run(world, (store) => store.put(key, "", { timeoutMs: 2_000 }).catch((e) => e));
+    await world.runFor(500);
+    const { version } = await run(world, (store) => store.get(key), "m1");
+    t.deepEqual([version, error.mayCommit], [1, true], name);
+  }
 });
 
 test("shards: a new watch repeats nothing old, and misses no change with a revision below the client's", async (t) => {
