@@ -156,7 +156,7 @@ export class QueuedTasks implements TasksHandle {
         ...(failures && { failureQueue: failures.name }),
       };
       const queue = await open(name, isDefinition(task) ? asDeclared(settings) : settings);
-      if (this.#isClosing) throw stopped();
+      if (this.#isClosing) throw this.#stopped();
       const attempts = new Attempts(
         this.#host,
         task,
@@ -229,7 +229,7 @@ export class QueuedTasks implements TasksHandle {
     example = "{ timeoutMs: 10_000 }",
   ): Options {
     checkOptions(call, options, example);
-    if (this.#isClosed) throw stopped();
+    if (this.#isClosed) throw this.#stopped();
     return knownOptions(call, options);
   }
 
@@ -248,7 +248,7 @@ export class QueuedTasks implements TasksHandle {
 
   #startSchedule(task: Named, pattern: string, input: unknown, options?: ScheduleOptions): Schedule {
     if (options !== undefined) checkOptions("every", options, '{ timeZone: "Europe/Vienna" }');
-    if (this.#isClosing) throw stopped();
+    if (this.#isClosing) throw this.#stopped();
     const name = nameOf(task);
     checkInput(task, input)?.catch((error) =>
       this.#warn(`The jobs of the schedule ${JSON.stringify(pattern)} will fail. ${errorText(error)}`),
@@ -388,8 +388,11 @@ export class QueuedTasks implements TasksHandle {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
 
-function stopped(): StoppedError {
-  return new StoppedError("The tasks were closed on this node.");
+  #stopped(): StoppedError {
+    const state = this.#isClosed
+      ? "closed on this node"
+      : "drained on this node, so they start no more workers or schedules";
+    return new StoppedError(`The tasks were ${state}.`);
+  }
 }
