@@ -1,6 +1,7 @@
 import { StoppedError } from "@coterie/host";
 import { type Definitions, drainObjects, type Objects } from "@coterie/objects";
 import type { Store } from "@coterie/store";
+import type { StoreNode } from "@coterie/store/internal";
 import type { ClusterObjectsOptions } from "./cluster.ts";
 import { ClusterOptionError } from "./errors.ts";
 
@@ -33,7 +34,8 @@ export class ClusterObjects implements AsyncDisposable {
       this.graceMs = options.graceMs;
       this.#runs = options.runs ?? true;
       const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])]);
-      return this.#start(store, definitions, { ...options, signal });
+      // The objects' watches and leases must outlast the program's disposal of its store.
+      return this.#start((store as StoreNode).owner, definitions, { ...options, signal });
     });
     this.#opening = opening.catch(() => undefined);
     const objects = await opening;

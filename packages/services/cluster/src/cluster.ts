@@ -184,7 +184,7 @@ export interface Cluster extends AsyncDisposable {
   readonly membership: Membership;
   /** Locks, leader election, small files. */
   coordination(wait?: Wait): Promise<Coordination>;
-  /** The replicated key-value store. */
+  /** The replicated key-value store. Disposing of it ends its open watches and lease renewals, but later calls still work. */
   store(wait?: Wait): Promise<Store>;
   queues(wait?: Wait): Promise<Queues>;
   /** Background jobs, on the queues. */

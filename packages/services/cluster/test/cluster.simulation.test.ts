@@ -7,6 +7,7 @@ import "./services/described-service.cases.ts";
 import "./node/shutdown-order.cases.ts";
 import "./node/cluster-node.cases.ts";
 import "./services/costs.cases.ts";
+import "./services/disposal.cases.ts";
 import "./services/write-order.cases.ts";
 import "./recovery/damage.cases.ts";
 import "./recovery/damaged-logs.cases.ts";

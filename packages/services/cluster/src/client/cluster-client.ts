@@ -8,6 +8,7 @@ import { reachJobs } from "@coterie/objects/internal";
 import { remoteObjects } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
+import type { StoreNode } from "@coterie/store/internal";
 import type { TasksHandle } from "@coterie/tasks";
 import { remoteTasks } from "@coterie/tasks/remote";
 import type {
@@ -143,8 +144,8 @@ export class ClusterClient implements ClusterHandle {
     return this.#service("coordination", wait);
   }
 
-  store(wait: Wait = {}): Promise<Store> {
-    return this.#service("store", wait);
+  async store(wait: Wait = {}): Promise<Store> {
+    return (await this.#service<StoreNode>("store", wait)).borrow();
   }
 
   queues(wait: Wait = {}): Promise<Queues> {

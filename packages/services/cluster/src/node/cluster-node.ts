@@ -7,6 +7,7 @@ import { reachJobs } from "@coterie/objects/internal";
 import type { Queues } from "@coterie/queue";
 import { collectReports, type OwnView, statusOfAll } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
+import type { StoreNode } from "@coterie/store/internal";
 import type { TasksHandle } from "@coterie/tasks";
 import { nodeTasks } from "@coterie/tasks/remote";
 import type {
@@ -110,8 +111,8 @@ export class ClusterNode implements ClusterHandle {
     return this.#parts.used.use("coordination", wait);
   }
 
-  store(wait: Wait = {}): Promise<Store> {
-    return this.#parts.used.use("store", wait);
+  async store(wait: Wait = {}): Promise<Store> {
+    return (await this.#parts.used.use<StoreNode>("store", wait)).borrow();
   }
 
   queues(wait: Wait = {}): Promise<Queues> {

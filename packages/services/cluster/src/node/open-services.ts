@@ -17,12 +17,15 @@ import { addGroup } from "../peers/groups.ts";
 import { type JumpParts, NumberJump } from "../recovery/number-jump.ts";
 import type { NodeContext, OpeningContext, ServiceDescription } from "../services/description.ts";
 import type { ServiceList } from "../services/list.ts";
+import { reportDisposal } from "./disposed-replica.ts";
+import type { NodeLife } from "./node-life.ts";
 import { raiseGroup } from "./versions/raise-group.ts";
 import type { VersionKeeper } from "./versions/version-keeper.ts";
 import { isTokenWrite, WriteGate } from "./write-gate.ts";
 
 export interface OpenServicesParts extends NodeContext, JumpParts {
   readonly serviceList: ServiceList;
+  readonly life: NodeLife;
   readonly raft: RaftGroups;
   readonly versions: VersionKeeper;
   /** The services add their groups here. */
@@ -181,11 +184,14 @@ export class OpenServices implements AsyncDisposable {
       return member;
     };
     try {
-      return await description.open({
+      const service = await description.open({
         ...{ ...this.#parts, boundedHost, log, voters },
         jumped: () => this.#jump.complete(description),
         use: (part) => this.#added.use(part),
       });
+      // The program gets only a borrowed handle of the store, whose shards close whenever they move.
+      if (name !== "store") this.#added.defer(reportDisposal(this.#parts, name, groups.get(name) ?? service));
+      return service;
     } catch (error) {
       this.#stops.get(name)?.();
       groups.delete(name);

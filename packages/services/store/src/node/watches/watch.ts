@@ -15,12 +15,24 @@ const batchMax = 500;
 /** A watch reads this much of a revision before it returns a change. So compaction interrupts only larger revisions. */
 const heldBytesMax = 16 * 2 ** 20;
 
+/** Ends several watches with one error. Knows only those whose readers wait, so an abandoned watch needs no cleanup. */
+export class WatchSet {
+  readonly waiting: Set<AbortController> = new Set();
+  error: Error | undefined;
+
+  end(error: Error): void {
+    this.error = error;
+    for (const ended of this.waiting) ended.abort();
+  }
+}
+
 /**
  * A watch is a position in the store's history, which advances as the caller reads. So a slow reader needs no buffer. All
  * members have the same history, so leader changes and restored snapshots do not affect a watch.
  */
 export class Watcher implements Watch {
   readonly #feed: ChangeFeed;
+  readonly #set: WatchSet;
   #position: Position;
   readonly #resume: Resume | undefined;
   readonly #ended: AbortController = new AbortController();
@@ -37,6 +49,7 @@ export class Watcher implements Watch {
 
   constructor(
     feed: ChangeFeed,
+    set: WatchSet,
     position: Position,
     signal: AbortSignal | undefined,
     checkStart?: CheckStart,
@@ -44,6 +57,7 @@ export class Watcher implements Watch {
   ) {
     this.#resume = resume;
     this.#feed = feed;
+    this.#set = set;
     this.#position = position;
     this.#signal = signal;
     this.#batches = this.#read(signal ? [signal, this.#ended.signal] : [this.#ended.signal], checkStart);
@@ -98,6 +112,7 @@ export class Watcher implements Watch {
       const turn = this.#feed.turn(Math.max(1, work));
       if (turn) await turn;
     }
+    if (this.#set.error) throw this.#signal?.aborted ? this.#signal.reason : this.#set.error;
     return undefined;
   }
 
@@ -116,8 +131,11 @@ export class Watcher implements Watch {
     // There can be many watches, and most changes are available immediately. So each of these changes costs only one promise.
     const change = this.#waiting === 0 ? this.#take() : undefined;
     if (change) return Promise.resolve({ value: change, done: false });
-    this.#waiting++;
-    const next = this.#last.then(() => this.#nextBatch()).finally(() => this.#waiting--);
+    if (this.#set.error) this.#ended.abort();
+    if (this.#waiting++ === 0) this.#set.waiting.add(this.#ended);
+    const next = this.#last
+      .then(() => this.#nextBatch())
+      .finally(() => --this.#waiting === 0 && this.#set.waiting.delete(this.#ended));
     this.#last = next.catch(() => {});
     return next;
   }
