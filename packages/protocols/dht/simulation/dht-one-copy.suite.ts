@@ -110,7 +110,7 @@ export const suite: Suite<Dht<Items>, Call> = {
             members: () => nodes.filter((id) => id !== lost),
             copies: 1,
             keepDeletedMs,
-            ...tombstoneOptions(settings, 4_096),
+            ...tombstoneOptions(settings, siblings ? 4_096 : 2_000),
             repairIntervalMs: 2_000,
             ...(siblings ? { siblings } : { merge: union }),
           }),
