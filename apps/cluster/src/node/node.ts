@@ -1,4 +1,5 @@
-// Frozen: the demo's node and its backup get fixes, but no new features. Add those to @coterie/cluster.
+// Composes one node of the demo. It creates a host, and opens gossip and a replicated log on it. The protocols share the host's
+// transport, disk and clock. ../lab/node/extension.ts adds vector clocks, CRDTs, two-phase commit and hashing to the same host.
 import { RunningNode } from "@coterie/server-shell/internal";
 import type { Logger } from "pino";
 import { listen } from "../http/bare.ts";
@@ -17,11 +18,8 @@ import { ReplicatedStore } from "./replicated-store.ts";
 import type { NodeSettings } from "./settings.ts";
 
 /**
- * Starts one node. This function combines Coterie's packages. Start reading here if you want to build your own node. Each part
- * only uses the parts above it. The comment on a part names the flag that disables it. Parts close in reverse order.
- *
- * `RunningNode` guards the founding of the cluster, and repairs damaged files, as it does for the servers. Rejects if a part cannot
- * be opened, after closing the parts that are already open.
+ * Starts one node. `RunningNode` creates the host, guards the founding of the cluster, and repairs damaged files. Rejects if a
+ * part cannot be opened, after closing the parts that are already open.
  */
 export async function startNode(
   settings: NodeSettings,
@@ -30,7 +28,7 @@ export async function startNode(
   signal?: AbortSignal,
 ): Promise<RunningNode> {
   const metrics = createMetrics();
-  // @coterie/host: the clock, the disk and the links to the other nodes. --keys encrypts the links.
+  // @coterie/host: the clock, the disk, and the links of @coterie/transport to the other nodes. --keys encrypts the links.
   const host = await hostOptionsOf(settings, metrics.synced);
   const replicated = [settings.consensus, `${settings.consensus}-groups`];
   const options = { host, group: groupName, replicated, recovery: "run coterie recover", signal };
@@ -40,6 +38,7 @@ export async function startNode(
   });
 }
 
+/** Opens the protocols on the host. Each part only uses the parts above it. Parts close in reverse order. */
 async function openParts(
   parts: RunningNode,
   settings: NodeSettings,
@@ -48,6 +47,7 @@ async function openParts(
   extension: NodeExtension | undefined,
 ): Promise<void> {
   const { cluster, consensus, directory, seeds } = settings;
+  // @coterie/clocks: the extension wraps the host, so that the messages of the protocols below can carry vector clocks.
   const host = afterFirstGroup(extension?.wrapHost(parts.host) ?? parts.host, parts, consensus);
   await checkStored(host, consensus, directory);
 
@@ -69,7 +69,11 @@ async function openParts(
     : undefined;
 
   metrics.watch(parts.groups, host);
+
+  // @coterie/crdt, @coterie/commit and @coterie/hashing: the extension's shared text and bank.
   const extended = extension && parts.use(await extension.open({ settings, host, keys, gossip }));
+
+  // The HTTP API serves the parts above.
   const server = createServer(new ReplicatedStore({ host, consensus, keys, mismatch }), {
     cluster,
     logger,

@@ -35,16 +35,20 @@ export function labExtension(parts: LabParts, lab?: () => LabSettings): NodeExte
         isCut: (to: string) => lab().cut.includes(to),
         delayMs: (to: string) => lab().slow[to] ?? 0,
       };
+      // @coterie/clocks: a vector clock on each message that the page can replay.
       trace = new Trace(withLinkFaults(host, faults), () => lab().trace);
       return trace.host;
     },
     async open({ settings, host, keys, gossip }) {
       await using opening = new AsyncDisposableStack();
+      // @coterie/crdt: the shared text, with a replica on each member of the keys' log.
       const documents = parts.documents ? opening.use(await openDocuments(host, keys.log)) : undefined;
+      // @coterie/commit and @coterie/hashing: transfers between three stores, on Raft or Paxos.
       const bank = parts.bank
         ? opening.use(await openBank(host, settings))
         : trace && opening.use(onDemand(() => openBank(host, settings)));
       const reports = opening.use(new Reports(settings.consensus, host, keys, gossip));
+      // @coterie/gossip: rumors, which spread among the members that gossip has found.
       const rumors = trace && gossip && opening.use(openRumors(host, gossip));
       const opened = opening.move();
       return {
