@@ -39,8 +39,9 @@ export interface DocumentHandle<C extends Content = Content> extends Disposable,
   /** Returns the result of `select` for this server's copy, which includes changes that are not on disk yet. */
   read<T>(select: (root: RootOf<C>) => T): T;
   /**
-   * Runs `edit` as one transaction, and resolves with its result once the change is on this server's disk. There is no rollback:
-   * if `edit` throws, its earlier edits are kept. After a disk error or a timeout, the change may still count.
+   * Runs `edit` as one transaction, and resolves with its result once the change is on this server's disk and the listeners were
+   * called. It does not await them. There is no rollback: if `edit` throws, its earlier edits are kept. After a disk error or a
+   * timeout, the change may still count.
    */
   change<T>(edit: (root: RootOf<C>) => T, wait?: Wait): Promise<T>;
   /** Calls `listener` after one or more changes from any source. Returns a function that removes the listener. */
@@ -130,6 +131,7 @@ class Handle implements Observer {
   #calls = 0;
   #cancelTick: (() => void) | undefined;
   #ended: Error | undefined;
+  postponed: PromiseWithResolvers<void> | undefined;
 
   constructor(host: Host, documents: Documents, name: string, onEnd: () => void) {
     this.#host = host;
@@ -198,6 +200,7 @@ class Handle implements Observer {
     if (this.#calls === 0 && !this.#shared?.whenStored()) this.#rounds = 0;
     if (++this.#rounds > ROUNDS_MAX / 2) this.#awaitTick(0);
     if (this.#rounds <= ROUNDS_MAX) void Promise.resolve().then(() => this.#notify());
+    else this.postponed = Promise.withResolvers();
   }
 
   /** A listener that always writes would never let the event loop turn. It gets one call for each tick instead. */
@@ -214,6 +217,8 @@ class Handle implements Observer {
 
   #notify(): void {
     this.#isNotifying = false;
+    this.postponed?.resolve();
+    this.postponed = undefined;
     for (const call of [...this.#listeners]) if (this.#listeners.has(call)) void call();
   }
 
@@ -229,6 +234,7 @@ class Handle implements Observer {
     this.#ended ??= reason;
     this.#cancelRetry?.();
     this.#cancelTick?.();
+    this.postponed?.resolve();
     this.#listeners.clear();
     this.#shared?.removeObserver(this);
     this.#shared = undefined;
@@ -247,7 +253,9 @@ class Handle implements Observer {
     const { isClosed } = shared;
     // An update that changes nothing visible has no event.
     shared.forwardOwnChanges();
+    const notified = shared.whenNotified();
     await shared.whenStored();
+    await notified;
     if (isClosed) throw this.#notStored(shared);
   }
 

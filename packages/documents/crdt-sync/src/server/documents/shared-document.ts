@@ -20,6 +20,8 @@ export interface Member {
 
 /** A handle of the server's own program. It keeps the document open like a client, but has no copy and no replica id. */
 export interface Observer {
+  /** Defined while a call of its listeners is postponed. Resolves once they were called. */
+  readonly postponed: { readonly promise: Promise<void> } | undefined;
   changed(): void;
   closed(): void;
 }
@@ -141,6 +143,11 @@ export class SharedDocument {
   /** Resolves once all changes so far are on disk; rejects if that fails. Undefined if they already are. */
   whenStored(): Promise<void> | undefined {
     return this.#stored;
+  }
+
+  /** Resolves once the observers have made the calls of their listeners that are postponed now. */
+  whenNotified(): Promise<unknown> {
+    return Promise.all([...this.#observers].flatMap(({ postponed }) => postponed?.promise ?? []));
   }
 
   /** Applies an update from another server or from a backup. */

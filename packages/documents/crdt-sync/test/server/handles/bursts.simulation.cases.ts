@@ -68,6 +68,25 @@ test("a listener hears each of many awaited changes before the change resolves",
     for (const count of upTo(120, 1)) await site.change(hit).then(() => t.is(seen, count));
   }));
 
+for (const whose of ["the same", "another"])
+  test(`in a burst, a change resolves after a listener of ${whose} handle was called, and does not await it`, (t) =>
+    withHandle(async ({ site, handles, store, pause }) => {
+      store.append = async () => {};
+      const heard = whose === "another" ? await handles.open("site") : site;
+      let [seen, calls] = [0, 0];
+      heard.onChange(() => {
+        [seen, calls] = [heard.read(hits), calls + 1];
+        return new Promise(() => {});
+      });
+      for (const count of upTo(110, 1)) await site.change(hit).then(() => t.is(seen, count));
+      const last = follow(site.change(hit));
+      t.is(calls, 110);
+      await heard.close();
+      await pause(10);
+      t.is(calls, 110, "the last call was postponed");
+      t.not(last.end, "pending");
+    }));
+
 test("an onChange that always writes lets timers fire without a debounce", (t) => {
   let calls = 0;
   const onChange = ({ content }) => void (++calls < 50 && hit(content.root));
