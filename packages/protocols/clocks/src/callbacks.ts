@@ -1,4 +1,4 @@
-// Checks of the functions that a program passes. This package has no dependencies, so it cannot use those of @coterie/options.
+// Checks of the functions and options that a program passes. This package has no dependencies, so it cannot use those of @coterie/options.
 import { InvalidArgumentError } from "./errors.ts";
 
 export function isPromise(value: unknown): boolean {
@@ -38,6 +38,13 @@ export function valueResult<Value>(name: string, value: Value): Value {
   return value;
 }
 
+/** Warns of unknown options. They are no error, because earlier releases ignored them. */
+export function warnOfOptions(call: string, options: object | undefined, names: readonly string[]): void {
+  for (const [name, value] of Object.entries(options ?? {}))
+    if (value !== undefined && !names.includes(name))
+      warnOnce(`${call} has no option "${name}" and ignores it. The options are ${names.join(", ")}.`);
+}
+
 function refusal(name: string): InvalidArgumentError {
   return new InvalidArgumentError(
     `${name} must return its result at once, and not a promise. Remove async, and await what it needs beforehand.`,
@@ -47,7 +54,7 @@ function refusal(name: string): InvalidArgumentError {
 const warned: Set<string> = /* @__PURE__ */ new Set();
 
 function warnOnce(text: string): void {
-  if (warned.has(text)) return;
+  if (warned.has(text) || warned.size >= 1_000) return;
   warned.add(text);
   const name = "CoterieOptionWarning";
   // A host's logger gets the warnings of the process through this list of @coterie/options, which is no dependency.

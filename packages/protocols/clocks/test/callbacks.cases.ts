@@ -59,3 +59,21 @@ test("a timestamp that is still encoded gets advice", (t) => {
   const bytes = clocks.encodeVersionVector(clocks.createVectorClock("a").send());
   t.throws(() => clocks.createVectorClock("b").receive(bytes), { message: /decodeVersionVector/ });
 });
+
+test("a misspelled option causes a warning", (t) => {
+  const { emitWarning } = process;
+  const warnings = [];
+  process.emitWarning = (text) => warnings.push(text.split(" and ")[0]);
+  try {
+    clocks.createHybridClock({ wall: () => 1 }, { driftMaxMs: 1, maxDrift: 1 });
+    clocks.createCausalDelivery("a", { heldMax: 1, maxHeld: 1, unset: undefined });
+    clocks.spaceTimeDiagram([], { title: "a", titel: "a" });
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+  t.deepEqual(warnings, [
+    'createHybridClock has no option "maxDrift"',
+    'createCausalDelivery has no option "maxHeld"',
+    'spaceTimeDiagram has no option "titel"',
+  ]);
+});

@@ -1,3 +1,4 @@
+import { warnOfOptions } from "../callbacks.ts";
 import { causalContext, mutableCausalContext } from "../context/causal-context.ts";
 import { gapsMax } from "../context/intervals.ts";
 import type { DotRange, MutableCausalContext } from "../context/types.ts";
@@ -61,6 +62,7 @@ export function createCausalDelivery<Payload>(
   id: ReplicaId,
   options: CausalDeliveryOptions = {},
 ): CausalDelivery<Payload> {
+  warnOfOptions("createCausalDelivery", options, ["heldMax", "delivered"]);
   return new Delivery(id, options);
 }
 

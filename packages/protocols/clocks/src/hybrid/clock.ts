@@ -1,4 +1,4 @@
-import { refuseAsync, syncResult } from "../callbacks.ts";
+import { refuseAsync, syncResult, warnOfOptions } from "../callbacks.ts";
 import { CeilingReachedError, ClockDriftError, InvalidArgumentError } from "../errors.ts";
 import { show } from "../replica.ts";
 import { type HybridStamp, hybridStamp, logicalMax, wallMsMax } from "./stamp.ts";
@@ -45,6 +45,7 @@ export interface HybridClock {
 
 /** Creates a hybrid logical clock based on the machine's clock. */
 export function createHybridClock(wall: WallClock, options: HybridClockOptions = {}): HybridClock {
+  warnOfOptions("createHybridClock", options, ["driftMaxMs", "last", "ceiling"]);
   return new Clock(wall, options);
 }
 
