@@ -1,5 +1,5 @@
 import test from "ava";
-import { authors } from "../src/history/index.ts";
+import { authors, difference } from "../src/history/index.ts";
 import * as crdt from "../src/index.ts";
 
 const { gCounter, schema } = crdt;
@@ -99,4 +99,74 @@ test("anti-entropy needs an awaited host, and close sends the last changes", asy
   exchange.changed();
   await exchange.close();
   t.is(exchange.metrics().pushed, 1);
+});
+
+function warningsOf(act) {
+  const { emitWarning } = process;
+  const warnings = [];
+  process.emitWarning = (text) => warnings.push(text);
+  try {
+    act();
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+  return warnings;
+}
+
+test("a replica id before an element warns, but the arguments of forEach and reduce do not", (t) => {
+  const { orSet, orMap, gSet, twoPhaseSet, text, integer, causalCounter } = crdt;
+  for (const [name, type, method] of [
+    ["orSet", orSet(text), "remove"],
+    ["gSet", gSet(text), "add"],
+    ["twoPhaseSet", twoPhaseSet(text), "add"],
+    ["twoPhaseSet", twoPhaseSet(text), "remove"],
+  ]) {
+    const call = type[method].bind(type, type.bottom());
+    const correct = () => {
+      ["a", "b"].reduce(type[method], type.bottom());
+      for (const all of [["a"], new Set("a"), new Map([["k", "a"]]), ["a"].values()]) all.forEach(call);
+    };
+    t.deepEqual(warningsOf(correct), []);
+    t.regex(
+      warningsOf(() => call("ann", "draft")).join(),
+      new RegExp(`^${name}.${method} takes no replica id`),
+    );
+  }
+  const counts = orMap(integer, causalCounter);
+  const state = counts.bottom();
+  counts.update(state, 0, (count) => causalCounter.add(count, "ann", 1));
+  t.deepEqual(
+    warningsOf(() => Array.from([7], counts.remove.bind(counts, state))),
+    [],
+  );
+  t.regex(warningsOf(() => counts.remove(state, "ann", 0)).join(), /^orMap.remove takes no replica id/);
+  t.true(counts.has(state, 0));
+});
+
+test("a misspelled option warns once, and the options that editors and servers pass do not", (t) => {
+  const options = { replica: "a" };
+  const document = documentOf();
+  const contents = [
+    document,
+    crdt.createText(options),
+    crdt.decodeText(crdt.createText(options).encode(), options),
+    crdt.createRichText(options),
+    crdt.createList(crdt.json, options),
+    crdt.createMovableList(crdt.json, options),
+  ];
+  const calls = [
+    ...contents.map((one) => (more) => one.encode({ history: false, compact: true, lengths: true, ...more })),
+    ...[...contents, titleOf(document)].map(
+      (one) => (more) => one.trackUndo({ isShown: () => true, ...more }),
+    ),
+    (more) => document.takeUpdate({ compact: true, ...more }),
+    (more) => crdt.documentSource(document, { forget: true, ...more }),
+    (more) => authors(document, more),
+    (more) => difference({ content: document }, { content: document }, more),
+  ];
+  for (const [at, call] of calls.entries()) {
+    const warnings = warningsOf(() => [1, 2].map(() => call({ [`typo${at}`]: 1, unset: undefined })));
+    t.like(warnings, { length: 1 }, `${call}`);
+    t.regex(warnings[0], new RegExp(`Unknown option "typo${at}"`));
+  }
 });

@@ -1,4 +1,4 @@
-import { checkFunction, checkReturned } from "../arguments.ts";
+import { checkFunction, checkReturned, warnOfEncoding, warnOfOptions } from "../arguments.ts";
 import { isBytes } from "../bytes/is-bytes.ts";
 import { CrdtError, InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
@@ -91,6 +91,7 @@ export class DocumentReplica {
   }
 
   takeUpdate(options?: { readonly compact?: boolean }): Uint8Array | undefined {
+    warnOfOptions("takeUpdate", options, ["compact"]);
     this.#assertClosed();
     const state = this.#state;
     const { replica, history, epoch, taken: from, raw } = state;
@@ -210,6 +211,7 @@ export class DocumentReplica {
   }
 
   encode(options: DocumentEncodeOptions = {}): Uint8Array {
+    warnOfEncoding(options);
     this.#assertClosed();
     const { raw } = this.#state;
     if (raw !== undefined) return raw.encode(DOCUMENT, options.compression);

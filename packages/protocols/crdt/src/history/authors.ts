@@ -1,3 +1,4 @@
+import { warnOfOptions } from "../arguments.ts";
 import { syncResult } from "../callbacks.ts";
 import { firstIndex, getOrCreate } from "../collections.ts";
 import { idsOf, keysOf } from "../document/contents/reading.ts";
@@ -48,6 +49,7 @@ const byReplica: UserOf = (replica) => (replica.startsWith(`${BASE} `) ? undefin
  * like `at`.
  */
 export function authors<C extends Content>(content: C, options: AuthorsOptions<C> = {}): AuthoredText[] {
+  warnOfOptions("authors", options, ["version", "userOf"]);
   return keyedAuthors(content, options).map(({ path, pieces }) => ({ path, pieces }));
 }
 

@@ -1,3 +1,4 @@
+import { warnOfOptions } from "../arguments.ts";
 import { hunksBetween } from "../diff/hunks.ts";
 import type { Schema } from "../document/schema/schema.ts";
 import { type AuthoredText, authors, type UserOf, type ValuePath } from "./authors.ts";
@@ -28,10 +29,11 @@ interface Place {
 export function difference(
   before: Moment,
   after: Moment,
-  { userOf }: { readonly userOf?: UserOf | undefined } = {},
+  options: { readonly userOf?: UserOf | undefined } = {},
 ): Difference[] {
+  warnOfOptions("difference", options, ["userOf"]);
   const [was, is] = [before, after].map(({ content, version }) => {
-    const texts = authors(content, { version, userOf });
+    const texts = authors(content, { version, userOf: options.userOf });
     return new Map(texts.map(({ path, pieces }) => [JSON.stringify(path), pieces]));
   });
   const comparison = new Comparison(was!, is!);

@@ -1,4 +1,4 @@
-import { checkVersion, describe } from "../arguments.ts";
+import { checkVersion, describe, warnOfEncoding } from "../arguments.ts";
 import { Writer } from "../bytes/writer.ts";
 import { areEqual } from "../collections.ts";
 import { HistoryNotKeptError, InvalidArgumentError, InvalidUpdateError } from "../errors.ts";
@@ -138,7 +138,9 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
   }
 
   /** Hidden elements are always included, because they may contain the value of an item. */
-  override encode({ compression }: EncodeOptions = {}): Uint8Array {
+  override encode(options: EncodeOptions = {}): Uint8Array {
+    warnOfEncoding(options);
+    const { compression } = options;
     return this.engine.encode({ history: true, ...(compression && { compression }) });
   }
 

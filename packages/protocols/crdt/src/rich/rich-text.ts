@@ -1,3 +1,4 @@
+import { warnOfEncoding } from "../arguments.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { frozen } from "../kernel/codec.ts";
 import { TIME_MAX } from "../registers/lww-register.ts";
@@ -126,7 +127,9 @@ class EngineRichText extends EngineText implements RichText {
   }
 
   /** Hidden elements are always included, because marks are hidden. */
-  override encode({ compression }: Pick<EncodeOptions, "compression"> = {}): Uint8Array {
+  override encode(options: Pick<EncodeOptions, "compression"> = {}): Uint8Array {
+    warnOfEncoding(options);
+    const { compression } = options;
     return this.engine.encode({ history: true, ...(compression && { compression }) });
   }
 

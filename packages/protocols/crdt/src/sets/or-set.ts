@@ -1,3 +1,4 @@
+import { warnOfSurplus } from "../arguments.ts";
 import { type Causal, type CausalType, causal, replace } from "../kernel/causal.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
 import { reported } from "../kernel/collect.ts";
@@ -36,7 +37,8 @@ export function orSet<T extends Key>(codec: Codec<T>): ORSetType<T> {
       const before = state.store.get(taken);
       return replaceDots(state, taken, [dot], before === undefined ? [dot] : [dot, ...before]);
     },
-    remove(state, element) {
+    remove(state, element, ...rest: unknown[]) {
+      warnOfSurplus("orSet.remove", element, rest);
       const taken = normalizeKey(codec, element);
       return replaceDots(state, taken, [], state.store.get(taken) ?? []);
     },

@@ -1,3 +1,4 @@
+import { warnOfSurplus } from "../arguments.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
 import { reported } from "../kernel/collect.ts";
 import { type Lattice, productOf } from "../kernel/lattice.ts";
@@ -24,9 +25,14 @@ export function twoPhaseSet<T extends Key>(codec: Codec<T>): TwoPhaseSetType<T> 
   const half = gSet(codec);
   return {
     ...productOf<TwoPhaseSet<T>>("two-phase-set", { added: half, removed: half }),
-    add: (state, element) => reported(state, { added: half.add(state.added, element), removed: new Set() }),
-    remove: (state, element) =>
-      reported(state, { added: new Set(), removed: half.add(state.removed, element) }),
+    add(state, element, ...rest: unknown[]) {
+      warnOfSurplus("twoPhaseSet.add", element, rest);
+      return reported(state, { added: half.add(state.added, element), removed: new Set() });
+    },
+    remove(state, element, ...rest: unknown[]) {
+      warnOfSurplus("twoPhaseSet.remove", element, rest);
+      return reported(state, { added: new Set(), removed: half.add(state.removed, element) });
+    },
     has: (state, element) => state.added.has(element) && !state.removed.has(element),
     values: (state) => [...state.added].filter((element) => !state.removed.has(element)),
   };

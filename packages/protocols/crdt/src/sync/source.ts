@@ -1,3 +1,4 @@
+import { warnOfOptions } from "../arguments.ts";
 import type { Document } from "../document/document.ts";
 import type { DocumentReplica } from "../document/document-replica.ts";
 import type { Schema } from "../document/schema/schema.ts";
@@ -43,8 +44,10 @@ export interface SyncSource {
  */
 export function documentSource<S extends Schema>(
   document: Document<S>,
-  { forget = false }: { readonly forget?: boolean } = {},
+  options: { readonly forget?: boolean } = {},
 ): SyncSource {
+  warnOfOptions("documentSource", options, ["forget"]);
+  const { forget = false } = options;
   // A document of an earlier release lacks some of these methods.
   const replica = document as unknown as DocumentReplica;
   const observe = (peer: string, bytes: Uint8Array): void => {

@@ -232,3 +232,91 @@ test("listeners that delete an absent element come to rest, and add no undo step
   ann.root.rights.at("k").add("guest");
   t.deepEqual(ann.value().rights, { k: [] });
 });
+
+/** An item in each kind of collection, with the function that deletes it. */
+const shelves = [
+  [record(card), { k: cardOf("x") }, (root) => root.delete("k")],
+  [removeWinsRecord(card), { k: cardOf("x") }, (root) => root.delete("k")],
+  [listOf(card), [cardOf("x")], (root) => root.remove(0)],
+  [record(record(text())), { k: { note: "x" } }, (root) => root.delete("k")],
+  [
+    map({ cards: record(card), ids: movableList() }),
+    { cards: { k: cardOf("x") }, ids: ["k"] },
+    ({ cards, ids }) => [cards.delete("k"), ids.remove(0)],
+  ],
+];
+
+test("an item that its writer and another user have deleted returns whole and once", (t) => {
+  for (const [type, value, remove] of shelves)
+    for (const order of [
+      [0, 1],
+      [1, 0],
+    ]) {
+      const { ann, bob, sync, undo } = pair(type, value);
+      const undos = [undo, bob.trackUndo()];
+      for (const one of [ann, bob]) one.transact(remove);
+      for (const at of order) {
+        sync();
+        undos[at].undo();
+        sync();
+        t.deepEqual(bob.value(), value, `${remove} ${order}`);
+      }
+    }
+});
+
+test("undo in a plain record adds a count to a new addition, but not to its restored copy", (t) => {
+  for (const [byOther, expected] of [
+    [(root) => root.at("k").add(1), 2],
+    [(root) => root.add("k").add(5), 6],
+    [(_, undo) => undo.undo(), 1],
+  ]) {
+    const { ann, bob, sync, undo } = pair(record(counter()), { k: 1 });
+    const bobUndo = bob.trackUndo();
+    for (const { root } of [ann, bob]) root.delete("k");
+    byOther(bob.root, bobUndo);
+    sync();
+    undo.undo();
+    t.deepEqual(ann.value(), { k: expected }, `${byOther}`);
+  }
+});
+
+test("a redo does not double an item that another user has restored", (t) => {
+  for (const [type, value, remove] of shelves) {
+    const { ann, bob, sync, undo } = pair(type, createDocument(type, { replica: "eve" }).value());
+    const bobUndo = bob.trackUndo();
+    bob.assign(value);
+    sync();
+    ann.transact(remove);
+    bobUndo.undo();
+    sync();
+    undo.undo();
+    sync();
+    bobUndo.redo();
+    t.deepEqual(bob.value(), value, `${remove}`);
+  }
+});
+
+test("a second undo doubles nothing under a key that a nested add has created", (t) => {
+  const { ann, bob, byBob, sync, undo } = pair(record(map({ tags: record(counter()), note: text() })), {});
+  byBob((root) => [root.at("k").tags.add("urgent"), root.at("k").note.insert(0, "x")]);
+  const undos = [undo, bob.trackUndo()];
+  for (const { root } of [ann, bob]) root.delete("k");
+  for (const one of undos) {
+    sync();
+    one.undo();
+  }
+  t.deepEqual(bob.value(), { k: { tags: { urgent: 0 }, note: "x" } });
+});
+
+test("in a plain record, undo and redo restore a text next to what another user has typed", (t) => {
+  const { ann, bob, byBob, sync, undo } = pair(record(text()), { old: "a" });
+  ann.root.delete("old");
+  bob.root.at("old").insert(1, "b");
+  sync();
+  undo.undo();
+  ann.root.at("new").insert(0, "c");
+  undo.undo();
+  byBob((root) => root.at("new").insert(0, "c"));
+  undo.redo();
+  t.deepEqual(ann.value(), { old: "ab", new: "cc" });
+});

@@ -49,7 +49,7 @@ export class Writing extends UndoSteps<Step> {
   readonly replica: string;
   readonly contents: Contents;
   readonly #history: () => History;
-  readonly #events: Events;
+  readonly events: Events;
   readonly #now: () => number;
   #isOpen = false;
   /** The current transaction: edited texts and lists, changed lattices with their deltas, and inverses. */
@@ -75,7 +75,7 @@ export class Writing extends UndoSteps<Step> {
     this.replica = replica;
     this.contents = contents;
     this.#history = history;
-    this.#events = events;
+    this.events = events;
     this.#now = now;
   }
 
@@ -83,15 +83,11 @@ export class Writing extends UndoSteps<Step> {
     return this.#isOpen;
   }
 
-  get isNotifying(): boolean {
-    return this.#events.isNotifying;
-  }
-
   transact<T>(edits: () => T): T {
     if (this.#isOpen) return edits();
     return runThenNotify(
       () => this.#hold(edits),
-      () => this.#events.notify(),
+      () => this.events.notify(),
     );
   }
 
@@ -133,7 +129,7 @@ export class Writing extends UndoSteps<Step> {
     // If a part has content, all record keys above it are already present.
     const marks = part.length > 0 ? undefined : latticeAccess.provided?.marksOf(part.entry.current());
     // Most texts of a board get one insertion, so a listener alone does not make them build an engine.
-    const { hasListeners } = this.#events;
+    const { hasListeners } = this.events;
     if (this.stepsMax === 0 && part.first?.text === "") part.isFilling = hasListeners;
     else if (this.stepsMax > 0 || hasListeners) part.open();
     if (part.editedFrom < 0) {
@@ -231,7 +227,7 @@ export class Writing extends UndoSteps<Step> {
       entry.delta = delta;
       this.#changed.push([entry, delta]);
     }
-    this.#events.touch(entry);
+    this.events.touch(entry);
     if (this.stepsMax > 0 && inverse !== undefined) this.#inverses.push(inverse);
   }
 
@@ -260,7 +256,7 @@ export class Writing extends UndoSteps<Step> {
       // A text adds a redo step for each undo, even if the undo changed nothing, so the document must add one, too.
       if (this.stepsMax > 0 && (size > 0 || this.mode !== "edit")) sequences.add(part);
       if (part.isCollecting) part.changes.end("local");
-      if (part.isFilling) this.#events.filled(part);
+      if (part.isFilling) this.events.filled(part);
       part.isFilling = part.isCollecting = false;
     }
     for (const deltas of changes) this.#history().addLatticeChanges(this.replica, 1, Change.of(deltas));
@@ -270,7 +266,7 @@ export class Writing extends UndoSteps<Step> {
     // If a listener changes the document afterwards, that change does not belong to the undo.
     this.mode = "edit";
     this.#isIgnored = false;
-    this.#events.raise("local");
+    this.events.raise("local");
     latticeAccess.provided?.dropRemovedKeys(this);
   }
 

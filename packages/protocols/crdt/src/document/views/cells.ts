@@ -63,7 +63,7 @@ export class LatticeCell implements Cell<Causal<unknown>> {
   }
 
   get isNotifying(): boolean {
-    return this.#writing.isNotifying;
+    return this.#writing.events.isNotifying;
   }
 
   get lacksKey(): boolean {

@@ -37,5 +37,11 @@ function showsOthersElements({ engine: { sequence, self }, undo }: SequencePart)
   sequence.tree.visit(0, sequence.tree.length, (replica) => {
     found ||= replica !== self;
   });
-  return found || (undo as UndoHistory<never> | undefined)?.showsRestoredForOthers() === true;
+  if (found) return true;
+  // An undo may have inserted a visible element in place of another replica's.
+  const history = undo as UndoHistory<never> | undefined;
+  for (const { replica, seq, size } of history?.replacements ?? [])
+    for (let at = seq; replica !== self && at < seq + size; at++)
+      if (history!.target.indexOfElement(...history!.replacementOf(replica, at)) !== undefined) return true;
+  return false;
 }

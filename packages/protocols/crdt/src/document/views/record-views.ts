@@ -61,7 +61,8 @@ function noteRemovals(writing: Writing, entry: Entry): void {
   if (entry.isKey) {
     if (!isThere(entry)) return;
     const [value, isShared] = [writing.contents.value(entry), watchForOthers(entry, writing.replica)];
-    writing.addInverse(describedAs({ removed: { entry, isItem: isItem(entry), isShared, value } }));
+    const removed = { entry, isItem: isItem(entry), lacksMark: isBottom(entry.mark), isShared, value };
+    writing.addInverse(describedAs({ removed }));
   }
   for (const below of entry.keys?.values() ?? entry.fields ?? []) if (below) noteRemovals(writing, below);
 }

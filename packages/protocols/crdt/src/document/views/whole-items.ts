@@ -2,10 +2,12 @@
 
 import type { Dot } from "@coterie/clocks";
 import { getOrCreate } from "../../collections.ts";
+import { REMOVE_FORWARD } from "../../sequence/log.ts";
 import { ListUndoHistory } from "../../sequence/undo/list-undo.ts";
 import { findMoves, type Movable, textOf } from "../../sequence/undo/moves.ts";
 import type { StepFilter, UndoHistory } from "../../sequence/undo/undo.ts";
 import { idsOf, isThere, partsOf } from "../contents/reading.ts";
+import type { SequencePart } from "../contents/sequences.ts";
 import { itemFilter, type Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
 
@@ -17,6 +19,8 @@ interface KeyChange {
   readonly entry: Entry;
   /** Whether its parts belong together, unlike the independent values of a plain record. */
   readonly isItem: boolean;
+  /** Whether only its content made it present, such as a key below it. */
+  readonly lacksMark?: boolean;
   /** Whether it shows content by another replica. */
   readonly isShared: () => boolean;
   /** Its value before the removal, or after the step that added it. */
@@ -135,14 +139,17 @@ class Plan {
         for (const key of keysUpFrom(entry)) withReplacedValue.add(key);
     }
     const [inserted, deleted] = [[...this.#added], [...this.#removed]];
-    if (turn === "undo") this.#holdRestored(changes);
+    const isRemovedTwice =
+      changes.removed.size > 0 && [...step.sequences].some((part) => sharesRemoval(part, turn));
+    // At a redo, another user's content under a key is a restored copy only if that user has removed the original too.
+    if (turn === "undo" || isRemovedTwice) this.#holdRestored(changes, writing, isRemovedTwice);
     for (const [key, change] of changes.added) {
       const { entry, isItem, isShared, value } = change;
       const one = this.#candidate(change);
       this.#added.push(one);
       // The step has replaced the key's value, so reverting it leaves a whole item there.
       if (changes.removed.has(key)) continue;
-      const marks = (entry.current().madeMark?.store ?? []) as readonly Dot[];
+      const marks = markDots(entry);
       // If another replica has removed the item, or removed and restored it, a redo must not add it once more.
       const isRestored = isItem && marks.length > 0 && marks.every(({ id }) => id !== writing.replica);
       one.isStuck = isRestored || !this.#isShown(entry);
@@ -158,10 +165,15 @@ class Plan {
     // A removed element that only equals the key of a new item must return.
     const moved = new Set<unknown>();
     for (const { entry } of changes.removed.values()) moved.add(entry.name);
+    const lists = new Set(deleted.filter(({ value }) => moved.has(idOf(value))).map(({ entry }) => entry));
     for (const { value } of inserted) moved.add(idOf(value));
     for (const { value, hold } of [...inserted, ...deleted])
       if (this.ids.has(idOf(value)) && moved.has(idOf(value))) hold();
-    for (const { entry, history } of histories) if (this.holds(entry)) history.held = true;
+    for (const { entry, history } of histories) {
+      if (this.holds(entry)) history.held = true;
+      // A key returns whole and with its place in a list, even if its writer has removed it too.
+      history.restoresAll = lists.has(entry) || keysUpFrom(entry).some((key) => changes.removed.has(key));
+    }
   }
 
   holds(entry: Entry | undefined): boolean {
@@ -194,15 +206,29 @@ class Plan {
     }
   }
 
-  /** If a removed item is back already, restoring it would double its place, texts, lists and counts. */
-  #holdRestored({ added, removed }: KeyChanges): void {
+  /** If a removed key is back already, restoring it would double its place, texts, lists and counts. */
+  #holdRestored(
+    { added, removed }: KeyChanges,
+    { replica, contents }: Writing,
+    isRemovedTwice: boolean,
+  ): void {
     const names = new Set<unknown>();
-    for (const [key, { entry, isItem }] of removed) {
-      if (!isItem || added.has(key) || !this.#isShown(entry)) continue;
+    // In a plain record, a concurrent write also shows a key, but only restoring or adding it sets its mark.
+    const isMarked = (entry: Entry): boolean => markDots(entry).some(({ id }) => id !== replica);
+    const marked = [...removed.values()].map(({ entry }) => entry).filter(isMarked);
+    const above = new Set(marked.flatMap(keysUpFrom));
+    for (const [key, { entry, isItem, lacksMark, value }] of removed) {
+      const isBack = isItem ? this.#isShown(entry) : lacksMark ? above.has(key) : isMarked(entry);
+      if (!isBack || added.has(key)) continue;
       names.add(entry.name);
+      // New additions must add up with the restored count. A write that brings a key back precedes the mark, unlike an undo.
+      const isCopy = isItem || isRemovedTwice || textOf(value) === textOf(contents.value(entry));
+      const isRestored = (dot: Dot): boolean =>
+        isItem || !markDots(entry).some(({ id, counter }) => id === dot.id && counter > dot.counter);
       for (const { key, part, shape, store } of partsOf(entry.current())) {
         const isCount = shape.schema.kind === "counter" || shape.schema.kind === "boundedCounter";
-        if (isCount ? (store as unknown[] | undefined)?.length : part?.length) this.#held.add(key);
+        if (isCount ? isCopy && (store as Dot[] | undefined)?.some(isRestored) : part?.length)
+          this.#held.add(key);
       }
     }
     for (const { entry, value, hold } of this.#removed)
@@ -231,6 +257,24 @@ function nested(all: readonly Candidate[]): Candidate[] {
     (above === undefined ? top : keys.get(above)!.below).push(one);
   }
   return top;
+}
+
+/** Whether another replica has also removed an element that the next undo or redo of a text or list restores. */
+function sharesRemoval({ engine, undo }: SequencePart, turn: Turn): boolean {
+  const { log } = engine.sequence;
+  const step = (undo as UndoHistory<never> | undefined)?.[`${turn}able`].at(-1) ?? [];
+  const pieces = step.filter((piece) => typeof piece === "object");
+  let found = false;
+  log.eachRun((remover, run) => {
+    if (found || remover === engine.self || log.kind(run) < REMOVE_FORWARD) return;
+    const [writer, first, last] = [log.refReplica(run), log.lowestRef(run), log.highestRef(run)];
+    found = pieces.some((one) => one.replica === writer && one.seq <= last && first < one.seq + one.size);
+  });
+  return found;
+}
+
+function markDots(key: Entry): readonly Dot[] {
+  return (key.current().madeMark?.store ?? []) as readonly Dot[];
 }
 
 function keysUpFrom(entry: Entry | undefined): string[] {

@@ -24,6 +24,10 @@ export class ListUndoHistory<Content extends Joinable> extends UndoHistory<Conte
     super.revert(this.held === true ? step : without(step, this.held ?? this.#stuckMoves(step)));
   }
 
+  protected override isReplaced(index: number, value: unknown): boolean {
+    return !this.removesInserted && this.target.holds?.(index, value) === false;
+  }
+
   /** Keeps the values that were inserted into a list, because their removal by another replica erases them. */
   #withValues(piece: Piece<Content> | Inverse): Piece<Content> | Inverse {
     if (typeof piece === "function" || piece.removed !== undefined || piece.values) return piece;

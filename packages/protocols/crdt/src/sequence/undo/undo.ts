@@ -1,7 +1,6 @@
-import { checkCount, checkFunction, describe } from "../../arguments.ts";
+import { checkBoolean, checkCount, checkFunction, warnOfOptions } from "../../arguments.ts";
 import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { firstIndex, getOrCreate } from "../../collections.ts";
-import { InvalidArgumentError } from "../../errors.ts";
 import type { Joinable, Recorder } from "../events/changes.ts";
 import { type Log, REMOVE_FORWARD } from "../log.ts";
 import type { Sequence } from "../sequence.ts";
@@ -60,10 +59,9 @@ export const never = (): boolean => false;
 /** Returns the options with defaults. Throws if an option is invalid. */
 export function undoOptions(options: UndoOptions): Required<UndoOptions> {
   const { stepsMax = 256, joins = never, ignores = never, removesInserted = false } = options;
-  if (typeof removesInserted !== "boolean")
-    throw new InvalidArgumentError(
-      `removesInserted must be true or false, not ${describe(removesInserted)}.`,
-    );
+  // Editors pass `isShown` to every kind of text.
+  warnOfOptions("trackUndo", options, ["stepsMax", "joins", "ignores", "removesInserted", "isShown"]);
+  checkBoolean("removesInserted", removesInserted);
   checkFunction("joins", joins);
   checkFunction("ignores", ignores);
   refuseAsync("joins", joins);
@@ -216,16 +214,18 @@ export class UndoHistory<Content extends Joinable>
   extends UndoSteps<Step<Content>>
   implements Recorder<Content>
 {
-  protected readonly target: Undoable<Content>;
+  readonly target: Undoable<Content>;
   readonly #sequence: Sequence;
   readonly #content: Hiding;
   protected readonly self: number;
   readonly #stop: () => void;
   /** What a document leaves out of the next undo or redo: the ids of some elements, or true for the whole step. */
   held: ReadonlySet<string> | true | undefined;
+  /** Whether the next undo or redo restores a document's key, and so also the elements that their writer has removed. */
+  restoresAll = false;
   #current: Step<Content> = [];
   /** Sorted by replica and seq. An element is replaced at most once. */
-  #replacements: Replacement[] = [];
+  replacements: Replacement[] = [];
 
   constructor(
     target: Undoable<Content>,
@@ -245,7 +245,7 @@ export class UndoHistory<Content extends Joinable>
   stop(): void {
     this.#stop();
     this.forgetSteps();
-    this.#replacements = [];
+    this.replacements = [];
   }
 
   inserted(replica: number, seq: number, size: number, values?: unknown[]): void {
@@ -267,23 +267,14 @@ export class UndoHistory<Content extends Joinable>
       this.addStep(this.#current, this.joinsLast() ? joined : undefined);
       this.#current = [];
       const isFirst = this.undoable.length + this.redoable.length === 1;
-      if (isFirst && this.mode === "edit") this.#replacements = [];
+      if (isFirst && this.mode === "edit") this.replacements = [];
     }
     // If a listener changes the content afterwards, that change does not belong to the undo.
     this.mode = "edit";
   }
 
-  protected isReplaced(index: number, value: unknown): boolean {
-    return !this.removesInserted && this.target.holds?.(index, value) === false;
-  }
-
-  /** Whether an element is visible that an undo has inserted in place of another replica's. */
-  showsRestoredForOthers(): boolean {
-    for (const { replica, seq, size } of this.#replacements)
-      for (let at = seq; replica !== this.self && at < seq + size; at++)
-        if (this.target.indexOfElement(...this.replacementOf(replica, at)) !== undefined) return true;
-    return false;
-  }
+  /** Whether an inserted element stays, because its value was replaced. Only lists have values. */
+  protected isReplaced?(index: number, value: unknown): boolean;
 
   protected override revert(whole: Step<Content>): void {
     const step = this.held === true ? [] : whole;
@@ -323,10 +314,10 @@ export class UndoHistory<Content extends Joinable>
   /** Restores elements, except those that their writer has removed. Insertions by other replicas split them into parts. */
   #insertAgain({ replica, seq, size }: Piece<Content>, removed: Content, continues: boolean): void {
     const { log, tree } = this.#sequence;
-    const gone = replica === this.self ? [] : removedByWriter(log, replica, seq, size);
+    const gone = this.restoresAll || replica === this.self ? [] : removedByWriter(log, replica, seq, size);
     for (let from = 0, to = 1; from < size; from = to, to++) {
-      if (gone[from] === true) continue;
-      while (to < size && gone[to] !== true) to++;
+      if (gone[from]) continue;
+      while (to < size && !gone[to]) to++;
       to = this.#endOfStretch(replica, seq, from, to, removed);
       const isInFront = continues && from === 0;
       if (isInFront) to = Math.min(to, /^\S*\s?/.exec(String(removed))![0].length);
@@ -338,7 +329,7 @@ export class UndoHistory<Content extends Joinable>
       const anchor = isUsable ? before : { replica, seq: seq + to - 1 };
       this.target.insertBehind(anchor.replica, anchor.seq, removed.slice(from, to) as Content);
       const replacement = { replica, seq: seq + from, size: to - from, own };
-      this.#replacements.splice(this.#replacementsUpTo(replica, seq + from), 0, replacement);
+      this.replacements.splice(this.#replacementsUpTo(replica, seq + from), 0, replacement);
     }
   }
 
@@ -349,7 +340,7 @@ export class UndoHistory<Content extends Joinable>
     const place = placeAt(from);
     if (placeAt(to - 1) === place) return to;
     const beyond = firstIndex(from + 1, to - 1, (offset) => placeAt(offset) !== place);
-    const splitsPair = typeof removed === "string" && isLowSurrogate(removed.charCodeAt(beyond));
+    const splitsPair = typeof removed === "string" && (removed.charCodeAt(beyond) & 0xfc00) === 0xdc00;
     return splitsPair ? beyond + 1 : beyond;
   }
 
@@ -360,7 +351,7 @@ export class UndoHistory<Content extends Joinable>
     for (let i = 0; i < size; i++) {
       const [newReplica, newSeq] = this.replacementOf(replica, seq + i);
       const index = this.target.indexOfElement(newReplica, newSeq);
-      if (index !== undefined && values && this.isReplaced(index, values[i])) continue;
+      if (index !== undefined && values && this.isReplaced?.(index, values[i])) continue;
       if (index !== undefined) indexes.push(index);
       else if (newReplica === this.self) gone.push(newSeq);
     }
@@ -382,30 +373,26 @@ export class UndoHistory<Content extends Joinable>
     const first = ordered[0]!;
     const removed = removedByWriter(sequence.log, this.self, first, ordered.at(-1)! - first + 1);
     for (const seq of ordered)
-      if (removed[seq - first] !== true) sequence.removeRun(this.self, 1, REMOVE_FORWARD, this.self, seq);
+      if (!removed[seq - first]) sequence.removeRun(this.self, 1, REMOVE_FORWARD, this.self, seq);
   }
 
-  protected replacementOf(replica: number, seq: number): readonly [replica: number, seq: number] {
+  replacementOf(replica: number, seq: number): readonly [replica: number, seq: number] {
     for (;;) {
-      const next = this.#replacements[this.#replacementsUpTo(replica, seq) - 1];
+      const next = this.replacements[this.#replacementsUpTo(replica, seq) - 1];
       if (next?.replica !== replica || seq >= next.seq + next.size) return [replica, seq];
       [replica, seq] = [this.self, next.own + seq - next.seq];
     }
   }
 
   #replacementsUpTo(replica: number, seq: number): number {
-    const all = this.#replacements;
+    const all = this.replacements;
     return firstIndex(0, all.length, (at) => (all[at]!.replica - replica || all[at]!.seq - seq) > 0);
   }
 }
 
-function isLowSurrogate(unit: number): boolean {
-  return (unit & 0xfc00) === 0xdc00;
-}
-
 /** For each of a replica's elements, whether the replica itself removed it. O(runs of the replica). */
-function removedByWriter(log: Log, replica: number, seq: number, size: number): boolean[] {
-  const removed = Array.from({ length: size }, () => false);
+function removedByWriter(log: Log, replica: number, seq: number, size: number): (true | undefined)[] {
+  const removed = new Array<true>(size);
   for (let place = 0; place < log.runCount(replica); place++) {
     const run = log.run(replica, place);
     if (log.kind(run) < REMOVE_FORWARD || log.refReplica(run) !== replica) continue;
