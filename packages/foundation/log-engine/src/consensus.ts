@@ -208,6 +208,12 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
    */
   addVoter(id: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
   /**
+   * Removes a voter or learner, whether it runs or not. Call it on any member, also on the one that leaves. It can be repeated,
+   * and it continues under a new leader. Warns if the node is no member. Throws `MembersChangeError` for the last voter,
+   * `TimeoutError`, `OptionError`, `StoppedError`, or the signal's reason.
+   */
+  removeVoter(id: NodeId, wait?: ChangeOptions): Promise<void>;
+  /**
    * Takes a snapshot on this member, with all that the group has acknowledged. A state machine on disk is synced instead. Resolves
    * once that is durable. Throws `TimeoutError`, `WitnessError`, `StoppedError`, or the signal's reason.
    */

@@ -1,8 +1,10 @@
 import { testAddVoter } from "@coterie/raft/test/add-voter";
 import { testBeginning } from "@coterie/raft/test/beginning";
+import { testRemoveVoter } from "@coterie/raft/test/remove-voter";
 import { testSecondGroup } from "@coterie/raft/test/second-group";
 import { beginFrom, createZab, createZabGroups } from "../src/index.ts";
 
 testAddVoter("Zab", createZab);
+testRemoveVoter("Zab", createZab);
 testBeginning("Zab", createZab, beginFrom);
 testSecondGroup("Zab", createZab, createZabGroups, beginFrom);

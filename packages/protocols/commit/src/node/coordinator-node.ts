@@ -423,12 +423,19 @@ export class CoordinatorNode implements Coordinator {
   }
 
   async addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void> {
-    const log = this.#decisionLog as Partial<Pick<Coordinator, "addVoter">> | undefined;
-    if (log?.addVoter === undefined)
-      throw new OptionError(
-        'Call addVoter on a voter of termination: "replicated", whose log can change its members, such as createRaft.',
-      );
-    await log.addVoter(id, address, wait);
+    await this.#logWith("addVoter").addVoter(id, address, wait);
+  }
+
+  async removeVoter(id: NodeId, wait?: Wait): Promise<void> {
+    await this.#logWith("removeVoter").removeVoter(id, wait);
+  }
+
+  #logWith(method: "addVoter" | "removeVoter"): Pick<CoordinatorNode, typeof method> {
+    const log = this.#decisionLog as Pick<CoordinatorNode, typeof method> | undefined;
+    if (log?.[method] !== undefined) return log;
+    throw new OptionError(
+      `Call ${method} on a voter of termination: "replicated", whose log has that method, such as createRaft.`,
+    );
   }
 
   on<Name extends keyof CoordinatorEvents>(

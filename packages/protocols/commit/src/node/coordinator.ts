@@ -67,6 +67,12 @@ export interface Coordinator extends AsyncDisposable {
    * Throws `OptionError` if this node is not a member of such a log, and the errors of the log's `addVoter`.
    */
   addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void>;
+  /**
+   * `removeVoter(id, wait?): Promise<void>` removes a running or dead node from the replicated log of decisions. Throws as
+   * `addVoter` does. Every coordinator has it. It is declared as optional, so that a program's own wrappers still have this type.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: with any other type, callers would have to test for the method.
+  removeVoter?: any;
   /** Returns a function that removes the listener. */
   on<Name extends keyof CoordinatorEvents>(
     name: Name,

@@ -76,6 +76,16 @@ test("the log of decisions takes new nodes, which continue without its founder",
   t.like(await call(others, ({ run }) => run()), [{ status: "committed" }, { status: "committed" }]);
 });
 
+test("the log of decisions loses its voters one by one, and the last one decides alone", async (t) => {
+  const { world, call } = await start((ids) => terminations.replicated(ids));
+  const [first, ...others] = world.ids;
+  for (const id of others) {
+    await call([id], ({ coordinator }) => coordinator.removeVoter(id));
+    await call([id], close);
+  }
+  t.like(await call([first], ({ run }) => run()), [{ status: "committed" }]);
+});
+
 for (const isClean of [true, false])
   test(`a participant is removed after ${isClean ? "a clean stop" : "a crash"}`, async (t) => {
     let options = {};

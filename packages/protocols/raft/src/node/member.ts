@@ -32,10 +32,10 @@ import { coreOptionsOf, isSoleFounder, type SharedParts } from "./core-options.t
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { MemberHealth } from "./member-health.ts";
-import { AddVoterCalls } from "./membership/add-voter.ts";
 import { contactPeers } from "./membership/earlier-groups.ts";
 import { Membership, type MembershipParts } from "./membership/member-changes.ts";
 import { RemovalNotice } from "./membership/removal-notice.ts";
+import { VoterCalls } from "./membership/voter-calls.ts";
 import {
   ElectionsWarning,
   joinWarning,
@@ -71,7 +71,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #log: LogNode<LeaderMessage<Body>, LeaderEffect, Command, Result, Query, Answer>;
   readonly #events: Events<ConsensusEvents> = new Events(eventNames);
   readonly #membership: Membership;
-  readonly #addVoter: AddVoterCalls;
+  readonly #voterCalls: VoterCalls;
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
   readonly #electionsWarning: ElectionsWarning;
@@ -153,7 +153,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       },
     };
     this.#membership = new Membership(membership);
-    this.#addVoter = new AddVoterCalls(membership, random.fork(`add-voter/${epoch}`));
+    this.#voterCalls = new VoterCalls(membership, random.fork(`add-voter/${epoch}`));
     this.#health = new MemberHealth({
       host,
       group,
@@ -178,7 +178,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       if (this.#core.suspect(peer, clock.now())) this.#log.touch();
     });
     this.#log = new LogNode(
-      { ...opened, channel: withUrgentMessages(this.#addVoter.overhear(channel)) },
+      { ...opened, channel: withUrgentMessages(this.#voterCalls.overhear(channel)) },
       {
         core: this.#core,
         events: this.#events,
@@ -195,7 +195,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
           stopHints?.();
           this.#transfers.refuseAll(() => error(false));
           this.#membership.refuseAll(() => error(true));
-          this.#addVoter.refuseAll(() => error(true));
+          this.#voterCalls.refuseAll(() => error(true));
         },
       },
     );
@@ -258,7 +258,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
 
   async addVoter(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
     this.#log.demandOpen();
-    await this.#addVoter.add(id, address, this.#calls.checked("addVoter", wait)).catch(this.#removal.explain);
+    await this.#voterCalls
+      .call("addVoter", id, address, this.#calls.checked("addVoter", wait))
+      .catch(this.#removal.explain);
   }
 
   addLearner(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
@@ -273,13 +275,24 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     return this.#membership.promote(id, this.#calls.checked("promote", wait));
   }
 
-  async remove(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
-    const { all } = this.inspect().members;
-    await this.#membership.remove(id, this.#calls.checked("remove", wait));
+  remove(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
+    return this.#removing(id, () => this.#membership.remove(id, this.#calls.checked("remove", wait)));
+  }
+
+  async removeVoter(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
+    this.#log.demandOpen();
+    const call = (): Promise<void> =>
+      this.#voterCalls.call("removeVoter", id, "", this.#calls.checked("removeVoter", wait));
+    await this.#removing(id, call).catch(this.#removal.explain);
+  }
+
+  async #removing(id: NodeId, remove: () => Promise<void>): Promise<void> {
+    const before = this.inspect().members;
+    await remove();
     // It is no error, because programs repeat a removal whose outcome they do not know.
-    if (!all.includes(id))
+    if (!before.all.includes(id) && this.inspect().members.index === before.index)
       this.#host.warn?.(
-        `Nothing was removed from group "${this.#group}": "${id}" is not a member. The members are ${all.join(", ")}.`,
+        `Nothing was removed from group "${this.#group}": "${id}" is not a member. The members are ${before.all.join(", ")}.`,
       );
   }
 

@@ -4,9 +4,9 @@ import type { AdmissionAnswer, AdmissionRequest } from "../../gen/leader.ts";
 import { CatchUp } from "./catch-up.ts";
 import { describeReach, type MembershipParts, without } from "./member-changes.ts";
 
-type Outcome = Pick<AdmissionAnswer, "isDone" | "refusal" | "text">;
+export type Outcome = Pick<AdmissionAnswer, "isDone" | "refusal" | "text">;
 
-const changing: Outcome = { text: "A change of members is not complete yet." };
+export const changing: Outcome = { text: "A change of members is not complete yet." };
 
 /**
  * The leader's side of one call of `addVoter`. Each request takes the next step that the current members allow. So any leader can
@@ -81,14 +81,25 @@ export class Admission {
     return { text: `${id} has not caught up: it has ${matchIndex(id)} of ${commitIndex} entries.` };
   }
 
-  #change(wanted: WantedMembers, { membersIndex, force }: AdmissionRequest): Outcome {
-    const { core, clock } = this.#parts;
-    const reach = core.reach({ ...wanted, commitQuorum: core.inspection.members.commitQuorum }, clock.now());
-    if (!reach.isEnough && !force)
-      return { text: `The group would be left without a reachable majority. ${describeReach(reach)}` };
-    const result = core.changeMembers({ ...wanted, expect: membersIndex }, clock.now());
-    if (typeof result === "number") this.#hasStoredAddress = true;
-    else if (result !== "in-progress" && result !== "changed") return { refusal: result };
-    return changing;
+  #change(wanted: WantedMembers, request: AdmissionRequest): Outcome {
+    return beginChange(this.#parts, wanted, request, () => {
+      this.#hasStoredAddress = true;
+    });
   }
+}
+
+/** Begins a change for a request, unless the new voters could not commit it. */
+export function beginChange(
+  { core, clock }: MembershipParts,
+  wanted: WantedMembers,
+  { membersIndex, force }: Pick<AdmissionRequest, "membersIndex" | "force">,
+  onBegun?: () => void,
+): Outcome {
+  const reach = core.reach({ ...wanted, commitQuorum: core.inspection.members.commitQuorum }, clock.now());
+  if (!reach.isEnough && !force)
+    return { text: `The group would be left without a reachable majority. ${describeReach(reach)}` };
+  const result = core.changeMembers({ ...wanted, expect: membersIndex }, clock.now());
+  if (typeof result === "number") onBegun?.();
+  else if (result !== "in-progress" && result !== "changed") return { refusal: result };
+  return changing;
 }

@@ -5,14 +5,23 @@ import type { LeaderMessage } from "../../core/replication-state.ts";
 import type { AdmissionAnswer, AdmissionRequest, ReadRequest, ReadResponse } from "../../gen/leader.ts";
 import { Admission } from "./admission.ts";
 import type { MembershipParts } from "./member-changes.ts";
+import { Removal } from "./removal.ts";
 
-// The caller of `addVoter` repeats its request to the current leader until the node is a voter. A request travels in a survey of
-// the log's end with the ticket 0, which no read has. A leader of an earlier release answers only the survey, and so shows that it
-// does not know the request.
+// The caller of `addVoter` or `removeVoter` repeats its request to the current leader until the change is committed. A request
+// travels in a survey of the log's end, with a ticket that no read has. A leader of an earlier release answers only the survey, and
+// the ticket then shows which request it does not know.
+
+type Kind = "addVoter" | "removeVoter";
+
+const kinds: Readonly<Record<Kind, { readonly ticket: number; readonly instead: string }>> = {
+  addVoter: { ticket: 0, instead: "addLearner and promote" },
+  removeVoter: { ticket: Number.MAX_SAFE_INTEGER, instead: "remove" },
+};
 
 type Refusal = ConstructorParameters<ConsensusErrors["MembersChangeError"]>[0];
 
 interface Call {
+  readonly kind: Kind;
   readonly request: AdmissionRequest;
   /** Without a timeout from the caller, each sign of progress moves the deadline. */
   readonly isPatient: boolean;
@@ -28,12 +37,13 @@ const servedMax = 1_024;
 /** A leader drops its side of a call after this many election timeouts without a request. */
 const servedTimeouts = 3;
 
-/** Carries the calls of `addVoter` from any member to the leader. */
-export class AddVoterCalls {
+/** Carries the calls of `addVoter` and `removeVoter` from any member to the leader. */
+export class VoterCalls {
   readonly #parts: MembershipParts;
   readonly #waiting: Waiting<void>;
   readonly #calls: Map<number, Call> = new Map();
-  readonly #served: Map<string, { readonly admission: Admission; readonly cancel: Cancel }> = new Map();
+  readonly #served: Map<string, { readonly change: Admission | Removal; readonly cancel: Cancel }> =
+    new Map();
   #send: (to: NodeId, body: MessageBody) => void = () => {};
   #next: number;
   #isStopped = false;
@@ -53,16 +63,22 @@ export class AddVoterCalls {
     channel.receive = (receiver) =>
       receive((from, message) => {
         const { body, term } = message;
-        if (body?.$case === "readRequest" && (body.value as ReadRequest).admission)
-          this.#onRequest(from, term, (body.value as ReadRequest).admission!);
-        else if (body?.$case === "readResponse" && (body.value as ReadResponse).ticket === 0)
-          this.#onAnswer(from, term, (body.value as ReadResponse).admission);
+        const request = body?.$case === "readRequest" ? (body.value as ReadRequest) : undefined;
+        const response = body?.$case === "readResponse" ? (body.value as ReadResponse) : undefined;
+        if (request?.admission) this.#onRequest("addVoter", from, term, request.admission);
+        else if (request?.removal)
+          this.#onRequest("removeVoter", from, term, { ...request.removal, address: "", wasMember: false });
+        else if (response?.ticket === kinds.addVoter.ticket)
+          this.#onAnswer("addVoter", from, term, response.admission);
+        else if (response?.ticket === kinds.removeVoter.ticket)
+          this.#onAnswer("removeVoter", from, term, response.admission);
         else receiver(from, message);
       });
     return channel;
   }
 
-  async add(id: NodeId, address: string, wait: ChangeOptions): Promise<void> {
+  /** A removal has no `address`. */
+  async call(kind: Kind, id: NodeId, address: string, wait: ChangeOptions): Promise<void> {
     const { errors, clock, core, connect } = this.#parts;
     const checks = new Checks(errors);
     checks.name("A member's id", id);
@@ -74,6 +90,7 @@ export class AddVoterCalls {
     const { timeoutMs = this.#parts.timeoutMs, force = false } = wait;
     const number = this.#next++;
     const call: Call = {
+      kind,
       request: { call: number, id, address, force, membersIndex: 0, wasMember: false },
       isPatient: wait.timeoutMs === undefined,
       timeoutMs,
@@ -94,10 +111,11 @@ export class AddVoterCalls {
   #ask(call: Call): void {
     const { clock, core, heartbeatIntervalMs, touch } = this.#parts;
     const { id: self, leader, term, members } = core.inspection;
-    const { request, last } = call;
+    const { kind, request, last } = call;
     const now = clock.now();
-    // The caller's own `status()` should show the new voter.
-    if (last?.isDone && (members.index >= last.membersIndex || now >= call.deadline))
+    const isLeaving = kind === "removeVoter" && request.id === self;
+    // The caller's own `status()` should show the change. But a removed node gets no further entries.
+    if (last?.isDone && (isLeaving || members.index >= last.membersIndex || now >= call.deadline))
       return this.#waiting.answer(request.call, undefined);
     if (now >= call.deadline) return this.#waiting.refuse(request.call, this.#timedOut(call));
     call.cancel = clock.wake(Math.min(call.deadline, now + heartbeatIntervalMs), () => this.#ask(call));
@@ -107,36 +125,40 @@ export class AddVoterCalls {
       core.probe([], now);
       touch();
     }
-    const admission = { ...request, membersIndex: last?.membersIndex ?? members.index };
-    if (leader === self) this.#onRequest(self, term, admission);
-    else if (leader !== null)
-      this.#send(leader, { $case: "readRequest", value: { ticket: 0, survey: true, admission } });
+    const asked = { ...request, membersIndex: last?.membersIndex ?? members.index };
+    if (leader === self) return this.#onRequest(kind, self, term, asked);
+    const field = kind === "addVoter" ? "admission" : "removal";
+    const value: ReadRequest = { ticket: kinds[kind].ticket, survey: true, [field]: asked };
+    // A removed node does not learn of the next leader, so it asks all voters.
+    for (const to of isLeaving ? members.voters : leader === null ? [] : [leader])
+      if (to !== self) this.#send(to, { $case: "readRequest", value });
   }
 
-  #timedOut({ request, last, timeoutMs, isPatient }: Call): Error {
+  #timedOut({ kind, request, last, timeoutMs, isPatient }: Call): Error {
     const { id, leader, term, members } = this.#parts.core.inspection;
-    const what = `addVoter("${request.id}") in group "${this.#parts.group}"`;
+    const what = `${kind}("${request.id}") in group "${this.#parts.group}"`;
     const error = new this.#parts.errors.TimeoutError(what, timeoutMs, leader, true);
     let reason = "No leader answers: is a majority of the voters up?";
     if (leader !== null && last?.term === term && last.text) reason = last.text;
-    else if (!members.all.includes(id)) reason = `${id} is not a member yet, so make the call on a member.`;
+    else if (!members.all.includes(id)) reason = `${id} is not a member, so make the call on a member.`;
     const ending = isPatient ? "has made no progress for" : "has not finished within";
     error.message = `${what} ${ending} ${Math.round(timeoutMs)} ms. ${reason} It is safe to repeat the call.`;
     return error;
   }
 
-  #onAnswer(from: NodeId, term: number, answer: AdmissionAnswer | undefined): void {
+  #onAnswer(kind: Kind, from: NodeId, term: number, answer: AdmissionAnswer | undefined): void {
     const { errors, core, clock } = this.#parts;
-    if (from !== core.inspection.leader || term !== core.inspection.term) return;
-    if (answer === undefined)
-      return this.#waiting.refuseAll(
-        () =>
-          new errors.OptionError(
-            `The leader ${from} runs an earlier release, which lacks addVoter. Upgrade it, transfer the leadership to an upgraded member, or call addLearner and promote on it.`,
-          ),
-      );
+    // A quorum has confirmed the leader that reports a removal, even if this node does not know that leader.
+    const isConfirmed = kind === "removeVoter" && answer?.isDone;
+    if (!isConfirmed && (from !== core.inspection.leader || term !== core.inspection.term)) return;
+    if (answer === undefined) {
+      const text = `The leader ${from} runs an earlier release, which lacks ${kind}. Upgrade it, transfer the leadership to an upgraded member, or call ${kinds[kind].instead} on it.`;
+      for (const [number, call] of this.#calls)
+        if (call.kind === kind) this.#waiting.refuse(number, new errors.OptionError(text));
+      return;
+    }
     const call = this.#calls.get(answer.call);
-    if (call === undefined || call.last?.isDone) return;
+    if (call?.kind !== kind || call.last?.isDone) return;
     const { request, last } = call;
     const { refusal, text, advances, membersIndex } = answer;
     if (refusal !== undefined) {
@@ -155,32 +177,37 @@ export class AddVoterCalls {
     this.#ask(call);
   }
 
-  #onRequest(from: NodeId, term: number, request: AdmissionRequest): void {
+  #onRequest(kind: Kind, from: NodeId, term: number, request: AdmissionRequest): void {
     const { id: self, role, term: ownTerm, members } = this.#parts.core.inspection;
-    if (this.#isStopped || role !== "leader" || term !== ownTerm || !members.all.includes(from)) return;
-    const admission = this.#serve(from, term, request);
+    // A node that is no longer a member may only ask about its own removal, which changes nothing.
+    const mayAsk = members.all.includes(from)
+      ? term === ownTerm
+      : kind === "removeVoter" && request.id === from;
+    if (this.#isStopped || role !== "leader" || !mayAsk) return;
+    const admission = this.#serve(kind, from, ownTerm, request);
     if (admission === undefined) return;
-    if (from === self) this.#onAnswer(self, term, admission);
-    else this.#send(from, { $case: "readResponse", value: { ticket: 0, index: 0, admission } });
+    if (from === self) this.#onAnswer(kind, self, term, admission);
+    else
+      this.#send(from, { $case: "readResponse", value: { ticket: kinds[kind].ticket, index: 0, admission } });
   }
 
-  #serve(from: NodeId, term: number, request: AdmissionRequest): AdmissionAnswer | undefined {
+  #serve(kind: Kind, from: NodeId, term: number, request: AdmissionRequest): AdmissionAnswer | undefined {
     const { clock, timeoutFor } = this.#parts;
     const { call, id } = request;
-    const key = JSON.stringify([term, from, call, id]);
+    const key = JSON.stringify([kind, term, from, call, id]);
     const served = this.#served.get(key);
     if (served === undefined && this.#served.size >= servedMax) return undefined;
     served?.cancel();
-    let admission: Admission;
+    let change = served?.change;
     try {
-      admission = served?.admission ?? new Admission(this.#parts, request);
+      change ??= kind === "addVoter" ? new Admission(this.#parts, request) : new Removal(this.#parts);
     } catch (error) {
       const text = errorText(error);
       return { call, membersIndex: 0, advances: 0, isMember: false, refusal: "address", text };
     }
     const dropAt = clock.now() + servedTimeouts * timeoutFor(from);
-    this.#served.set(key, { admission, cancel: clock.wake(dropAt, () => this.#served.delete(key)) });
-    return admission.step(request);
+    this.#served.set(key, { change, cancel: clock.wake(dropAt, () => this.#served.delete(key)) });
+    return change.step(request);
   }
 
   refuseAll(error: () => Error): void {
