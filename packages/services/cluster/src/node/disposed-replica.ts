@@ -7,17 +7,19 @@ const patienceMs = 1_000;
 
 /**
  * Reports a problem if the program stops a replica while its node goes on. `replica` is the service's member of its group, or
- * the service itself if it has no group.
+ * the service itself if it has no group. Such a service has lost no vote, so the node stays ready, and only `list` gets the problem.
  */
 export function reportDisposal(
   { host, life }: { readonly host: Host; readonly life: NodeLife },
   service: string,
   replica: AsyncDisposable,
+  list: (text: string) => void,
 ): Cancel {
   const dispose = replica[Symbol.asyncDispose].bind(replica);
   const text = `The program has closed the service ${service} on node ${host.id}, which has stopped its replica. Restart the node, and close only the cluster.`;
   const refuse = (): Promise<never> => Promise.reject(new StoppedError(false, { cause: new Error(text) }));
-  const report = (): unknown => life.closing ?? (host.health ? host.health.impair(text) : host.warn?.(text));
+  const report = (): unknown =>
+    life.closing ?? ("propose" in replica && host.health ? host.health.impair(text) : list(text));
   let cancel: Cancel | undefined;
   replica[Symbol.asyncDispose] = () =>
     Promise.resolve(dispose()).finally(() => {

@@ -37,6 +37,8 @@ export interface OpenServicesParts extends NodeContext, JumpParts {
 
 /** The services that are open on this node. Knows them only by their descriptions. */
 export class OpenServices implements AsyncDisposable {
+  /** Describes each service without a group that the program has closed. */
+  readonly disposals: string[] = [];
   readonly #parts: OpenServicesParts;
   readonly #opening: Map<string, Promise<AsyncDisposable>> = new Map();
   readonly #open: Map<string, AsyncDisposable> = new Map();
@@ -190,7 +192,10 @@ export class OpenServices implements AsyncDisposable {
         use: (part) => this.#added.use(part),
       });
       // The program gets only a borrowed handle of the store, whose shards close whenever they move.
-      if (name !== "store") this.#added.defer(reportDisposal(this.#parts, name, groups.get(name) ?? service));
+      if (name !== "store")
+        this.#added.defer(
+          reportDisposal(this.#parts, name, groups.get(name) ?? service, (text) => this.disposals.push(text)),
+        );
       return service;
     } catch (error) {
       this.#stops.get(name)?.();

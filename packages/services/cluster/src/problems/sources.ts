@@ -15,6 +15,7 @@ import type { ProblemSource } from "./problem-list.ts";
 import { slotProblems, typeProblems } from "./run-problems.ts";
 
 interface SourceParts {
+  readonly id: string;
   readonly clock: Clock;
   readonly services: OpenServices;
   readonly meter: NodeMeter;
@@ -23,7 +24,14 @@ interface SourceParts {
 }
 
 /** What the services add to the list of problems. */
-export function problemSources({ clock, services, meter, inspector, gauges }: SourceParts): ProblemSource[] {
+export function problemSources({
+  id,
+  clock,
+  services,
+  meter,
+  inspector,
+  gauges,
+}: SourceParts): ProblemSource[] {
   const ofTypes = (types: readonly Views.TypeHealth[]): ListedProblem[] =>
     types.flatMap((type) => [...typeProblems(type, clock.wall())]);
   const placed = (problem: WorkProblem): ListedProblem => ({
@@ -43,6 +51,10 @@ export function problemSources({ clock, services, meter, inspector, gauges }: So
   };
   return [
     { name: "metrics", read: async () => gauges.read() },
+    {
+      name: "services",
+      read: async () => services.disposals.map((text) => ({ kind: "closed", about: "node", name: id, text })),
+    },
     { name: "waits", read: async () => stuck(), latest: stuck },
     {
       name: "jobs",

@@ -43,8 +43,10 @@ for (const role of ["node", "client"])
 
         for (const close of [() => store.close(), () => store[Symbol.asyncDispose]()]) {
           const [waiting, unread] = [codeOf(store.watch("quiet").next()), store.watch("quiet")];
-          await store.put("old", "", { lease: await store.lease({ ttlMs: 1_000 }) });
+          const old = await store.lease({ ttlMs: 1_000 });
+          await store.put("old", "", { lease: old });
           await close();
+          t.false(old.lost.aborted);
           t.deepEqual([await waiting, await codeOf(unread.next())], ["COTERIE_STOPPED", "COTERIE_STOPPED"]);
           await using watch = store.watch("new");
           await using lease = await store.lease({ ttlMs: 1_000 });
@@ -52,6 +54,7 @@ for (const role of ["node", "client"])
           t.is((await watch.next()).value.key, "new");
           await sleep(node, 3_000);
           t.deepEqual([await store.get("old"), (await store.get("new"))?.key], [null, "new"]);
+          t.deepEqual([old.lost.aborted, lease.lost.aborted], [true, false]);
         }
 
         t.is(await cluster.store(), store);
@@ -80,11 +83,15 @@ for (const [name, calls] of Object.entries(laterCalls))
     await nodes.ask("a", () => service.close());
     await nodes.world.runFor(5_000);
     const cause = new RegExp(`The program has closed the service ${name} on node a`);
-    t.regex(JSON.stringify(await nodes.ask("b", (node) => node.inspector.problems())), cause);
+    const problemsOn = async (id) => JSON.stringify(await nodes.ask(id, (node) => node.inspector.problems()));
+    for (const id of ["a", "b"]) t.regex(await problemsOn(id), cause);
     const failure = (id, call, message) => t.throwsAsync(nodes.ask(id, call), { message });
-    await failure("a", (node) => node.ready({ timeoutMs: 500 }), cause);
-    await failure("b", (node) => node.ready({ allVoters: true, timeoutMs: 500 }), /the vote of a does not/);
-    for (const call of calls) await failure("a", () => call(service), /closed|No documents can be opened/);
+    if (name === "documents") t.deepEqual(nodes.world.node("a").host.health?.problems ?? [], []);
+    else {
+      await failure("a", (node) => node.ready({ timeoutMs: 500 }), cause);
+      await failure("b", (node) => node.ready({ allVoters: true, timeoutMs: 500 }), /the vote of a does not/);
+    }
+    for (const call of calls) await failure("a", () => call(service), /closed/);
     await nodes.ask("a", async (node) => (await node.store()).put("greeting", "still here"));
     await nodes.ask("a", (node) => node.close());
     t.deepEqual(nodes.world.failures, []);

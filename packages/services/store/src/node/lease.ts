@@ -21,6 +21,7 @@ export class LeaseKeeper implements Lease {
   readonly #lost: AbortController = new AbortController();
   readonly #deadline: LeaseDeadline;
   #isClosed = false;
+  #renews = true;
   #cancelRenewal: Cancel = () => {};
 
   constructor(parts: LeaseParts) {
@@ -39,7 +40,7 @@ export class LeaseKeeper implements Lease {
   #renewIn(ms: number): void {
     const { clock } = this.#parts;
     this.#cancelRenewal();
-    if (!this.#isClosed) this.#cancelRenewal = clock.wake(clock.now() + ms, () => void this.#renew());
+    if (this.#renews) this.#cancelRenewal = clock.wake(clock.now() + ms, () => void this.#renew());
   }
 
   async #renew(): Promise<void> {
@@ -65,10 +66,16 @@ export class LeaseKeeper implements Lease {
     withoutContext(() => this.#lost.abort(new LeaseLostError(this.id)));
   }
 
-  /** Stops renewing the lease, which then expires. */
+  /** Stops renewing the lease. `lost` aborts before it expires. */
+  letExpire(): void {
+    this.#renews = false;
+    this.#cancelRenewal();
+  }
+
+  /** Stops renewing and watching the lease, which then expires. */
   stop(): void {
     this.#isClosed = true;
-    this.#cancelRenewal();
+    this.letExpire();
     this.#deadline.close();
     this.#parts.closed(this);
   }

@@ -6,6 +6,7 @@ import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/remote";
 import type { RunInfo } from "@coterie/objects/workflows";
 import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/server-shell/internal/http";
 import { continuing } from "@coterie/service-blocks/internal";
+import type { StoreNode } from "@coterie/store/internal";
 import type { Cluster } from "../../cluster.ts";
 import { nextPartHeader } from "../exchange.ts";
 import { streamPart } from "./streams.ts";
@@ -31,7 +32,8 @@ export class HttpWorkflows {
   }
 
   async #open(wait: Wait): Promise<Objects> {
-    const store = await this.#cluster.store(wait);
+    // Open calls must outlast the program's disposal of its store.
+    const store = ((await this.#cluster.store(wait)) as StoreNode).owner;
     this.#closed.throwIfAborted();
     this.#opening ??= namedWorkflows(this.#cluster.host, store, { signal: this.#closed }).then(
       (workflows) => {
