@@ -13,7 +13,7 @@ export class ForeignFolderError extends Error {
   override readonly name = "ForeignFolderError";
   constructor(directory: string, found: string, wanted: string) {
     super(
-      `${directory} belongs to ${found}, not to ${wanted}. A node must not use another node's data. Correct the id, the cluster name or the folder. To rename this node's cluster and keep its data, call adoptFolder(directory, { cluster }) before the start.`,
+      `${directory} belongs to ${found}, not to ${wanted}. A node must not use another node's data. Correct the id, the cluster name or the folder. If only the cluster's name has changed, keep the data: call adoptFolder(directory, { cluster }) before the start.`,
     );
   }
 

@@ -57,7 +57,7 @@ export class Namesakes {
     const { id, warn } = this.#parts;
     if (refuser.isFound && !refuser.isReported)
       warn(
-        `Node ${id} begins no group, because the voter ${voter} has refused it: ${voter} knows other folders of ${id}'s peers, and may have data that they have lost. To keep that data, stop the nodes with new folders, and empty them again. If they were a majority, call recoverQuorum on the survivor with the latest log, which a dry run on each shows. Then start them one at a time with voters: [], and call addVoter for each. To begin without the data, start ${voter} with an empty folder. Or stop ${voter}, and then restart the nodes with new folders.`,
+        `Node ${id} begins no group, because the voter ${voter} has refused it: ${voter} knows other folders of ${id}'s peers, and may have data that they have lost. To keep that data, stop the nodes with new folders, and empty them again. If they were a majority, call recoverQuorum on the survivor with the latest log, which a dry run on each shows. Then start them one at a time with voters: [], and call addVoter for each. To begin without the data, start ${voter} with an empty folder and the list of voters. Or stop ${voter}, and then restart the emptied nodes with that list.`,
         { peer: voter },
       );
     refuser.isReported = refuser.isFound;

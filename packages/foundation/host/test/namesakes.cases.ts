@@ -3,7 +3,7 @@ import { Namesakes } from "../src/namesakes.ts";
 
 test("a voter's refusal outlasts its silence, and ends when it is admitted", async (t) => {
   const [clock, warnings] = [{ now: () => now }, []];
-  let [now, isUp] = [0, true];
+  let [now, isUp] = [0, false];
   const namesakes = new Namesakes({
     id: "a",
     clock,
@@ -13,8 +13,11 @@ test("a voter's refusal outlasts its silence, and ends when it is admitted", asy
       namesakes.found("c", address);
     },
   });
-  t.false(namesakes.holdsBack("c"));
   namesakes.refusedBy("c", "tcp://127.0.0.1:1");
+  await new Promise(setImmediate);
+  t.false(namesakes.holdsBack("c"), "the first question has no answer");
+  [now, isUp] = [2_000, true];
+  t.true(namesakes.holdsBack("c"));
   isUp = false;
   for (; now < 20_000; now += 2_000) {
     await new Promise(setImmediate);

@@ -161,6 +161,8 @@ export function otherOptionsWarning(
     priorities: ({ voters }) =>
       voters.every((voter) => (priorities?.[voter.id] ?? 0) === (voter.priority ?? 0)),
   };
+  if (now.voters.length === 0 && witness !== undefined && witness !== id)
+    return `${id} joins group "${group}" as a full member, because the option witness names ${witness}. If ${id} should be the witness, empty its folder, and pass its own id.`;
   const stored = [first ?? now, now].filter(({ voters }) => voters.length > 0);
   // A founder that lists the voters describes the whole group, so an option that it leaves out may differ too.
   const isWhole = options.voters.length > 0 && stored.length === 2;

@@ -250,6 +250,12 @@ test("a witness's folder stays one, and a changed quorum gets no warning", async
   t.deepEqual([changed.warnings, changed.world.failures], [[], []]);
 });
 
+test("a new node warns if its option witness names another node", async (t) => {
+  const group = new Group(5, { n4: { witness: "N4" }, n5: { witness: "n5" } });
+  await group.lead();
+  t.regex(group.warnings.join("\n"), /^n4: n4 joins group "registers" as a full member.*$/);
+});
+
 test("each timeout of a call names its group", async (t) => {
   const group = new Group(3, {});
   const leader = await group.lead();
