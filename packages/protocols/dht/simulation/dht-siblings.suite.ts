@@ -48,6 +48,8 @@ export const suite: Suite<Member, Call> = {
       if (call.op === "replace") {
         const { values, seen } = await table.get(call.key, wait);
         const past = new Set(values.flatMap((value) => [value.id, ...value.past]));
+        // The simulator may repeat a call, and a value must not count as its own replacement.
+        past.delete(call.id);
         await table.put(call.key, { id: call.id, past: [...past] }, { ...wait, seen });
         return undefined;
       }
