@@ -22,8 +22,8 @@ const cardOf = (id) => ({
   note: undefined,
 });
 
-function pair(type, value, options = {}) {
-  const [ann, bob] = ["ann", "bob"].map((replica) => createDocument(type, { replica }));
+function pair(type, value, options = {}, documentOptions = {}) {
+  const [ann, bob] = ["ann", "bob"].map((replica) => createDocument(type, { replica, ...documentOptions }));
   const sync = () => {
     ann.apply(bob.updateSince(ann.version()));
     bob.apply(ann.updateSince(bob.version()));
@@ -248,36 +248,84 @@ const shelves = [
 
 test("an item that its writer and another user have deleted returns whole and once", (t) => {
   for (const [type, value, remove] of shelves)
-    for (const order of [
-      [0, 1],
-      [1, 0],
-    ]) {
-      const { ann, bob, sync, undo } = pair(type, value);
-      const undos = [undo, bob.trackUndo()];
-      for (const one of [ann, bob]) one.transact(remove);
-      for (const at of order) {
-        sync();
-        undos[at].undo();
-        sync();
-        t.deepEqual(bob.value(), value, `${remove} ${order}`);
+    // With room for one byte, the history does not know who has deleted a key.
+    for (const first of [0, 1])
+      for (const historyBytesMax of [1, 1_000_000]) {
+        const { ann, bob, sync, undo } = pair(type, value, {}, { historyBytesMax });
+        const undos = [undo, bob.trackUndo()];
+        for (const one of [ann, bob]) one.transact(remove);
+        for (const at of [first, 1 - first]) {
+          sync();
+          undos[at].undo();
+          sync();
+          t.deepEqual(bob.value(), value, `${remove} ${first} ${historyBytesMax}`);
+        }
       }
-    }
 });
 
-test("undo in a plain record adds a count to a new addition, but not to its restored copy", (t) => {
-  for (const [byOther, expected] of [
-    [(root) => root.at("k").add(1), 2],
-    [(root) => root.add("k").add(5), 6],
-    [(_, undo) => undo.undo(), 1],
+test("an item returns whole although the other deleter has not seen all of it", (t) => {
+  const { ann, bob, sync, undo } = pair(record(text()), { k: "a" });
+  ann.root.at("k").insert(1, "b");
+  for (const { root } of [ann, bob]) root.delete("k");
+  sync();
+  undo.undo();
+  t.deepEqual(ann.value(), { k: "ab" });
+});
+
+test("if only one user has deleted a key, undo keeps the other's edits and restores the rest", (t) => {
+  const [texts, counts] = [record(text()), record(map({ n: counter(), note: text() }))];
+  const columns = (ids) => map({ cards: texts, todo: ids, done: ids });
+  const at = (todo, done) => ({ cards: { j: "y", k: "x" }, todo, done });
+  const drop = (root) => root.delete("k");
+  const dropCard = ({ cards, todo }) => [cards.delete("k"), todo.remove(0)];
+  const dropFirst = (root) => root.remove(0);
+  const items = map({ todo: listOf(text()), done: listOf(text()) });
+  // Ann deletes, while Bob assigns the value that must result.
+  for (const [type, value, remove, edited] of [
+    [columns(list()), at(["k"], []), dropCard, at([], ["k"])],
+    [columns(movableList()), at(["k"], []), dropCard, at([], ["k"])],
+    [columns(list()), at(["k", "j"], []), dropCard, at(["j", "k"], [])],
+    [items, { todo: ["x"], done: [] }, ({ todo }) => todo.remove(0), { todo: [], done: ["x"] }],
+    [texts, { k: "Long minutes" }, drop, { k: "Short" }],
+    [texts, { k: "Long minutes" }, drop, { k: "" }],
+    [texts, { k: "Meet at 3" }, drop, { k: "Meet at 4" }],
+    [removeWinsRecord(text()), { k: "Meet at 3" }, drop, { k: "Meet at 4" }],
+    [listOf(text()), ["Meet at 3"], dropFirst, ["Meet at 4"]],
+    [record(list()), { k: ["ann", "eve"] }, drop, { k: ["ann"] }],
+    [record(listOf(text())), { k: ["eve"] }, drop, { k: [] }],
   ]) {
-    const { ann, bob, sync, undo } = pair(record(counter()), { k: 1 });
-    const bobUndo = bob.trackUndo();
-    for (const { root } of [ann, bob]) root.delete("k");
-    byOther(bob.root, bobUndo);
+    const { ann, bob, sync, undo } = pair(type, value);
+    ann.transact(remove);
+    bob.assign(edited);
     sync();
     undo.undo();
-    t.deepEqual(ann.value(), { k: expected }, `${byOther}`);
+    t.deepEqual(ann.value(), edited);
   }
+  // Ann deletes, and Bob writes under the key after he has received that.
+  for (const [type, value, write, expected] of [
+    [texts, "old", (root) => root.at("k").insert(0, "!"), "!old"],
+    [record(list()), [1, 2], (root) => root.at("k").insert(0, 3), [3, 1, 2]],
+    [record(counter()), 1, (root) => root.add("k").add(1), 2],
+    [record(counter()), 2, (root) => [root.at("k").add(1), root.at("k").add(1)], 4],
+    [counts, { n: 1, note: "a" }, (root) => root.add("k").n.add(1), { n: 2, note: "a" }],
+  ]) {
+    const { ann, byBob, undo } = pair(type, { k: value });
+    ann.transact(drop);
+    byBob(write);
+    undo.undo();
+    t.deepEqual(ann.value(), { k: expected });
+  }
+});
+
+test("a key that two users have deleted does not affect the step's other keys", (t) => {
+  const type = map({ cards: record(map({ n: counter(), note: text() })), ids: list() });
+  const cards = { j: { n: 1, note: "y" }, k: { n: 10, note: "x" } };
+  const { ann, bob, byBob, undo } = pair(type, { cards, ids: ["j", "k"] });
+  ann.assign({ cards: {}, ids: [] });
+  bob.assign({ cards: { k: cards.k }, ids: [] });
+  byBob((root) => root.cards.add("k").n.add(2));
+  undo.undo();
+  t.deepEqual(ann.value(), { cards: { ...cards, k: { n: 12, note: "x" } }, ids: ["j"] });
 });
 
 test("a redo does not double an item that another user has restored", (t) => {

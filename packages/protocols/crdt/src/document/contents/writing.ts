@@ -1,4 +1,3 @@
-import { syncResult } from "../../callbacks.ts";
 import type { Causal } from "../../kernel/causal.ts";
 import { runThenNotify } from "../../sequence/events/listeners.ts";
 import { never, type StepFilter, type UndoOptions, UndoSteps } from "../../sequence/undo/undo.ts";
@@ -48,9 +47,9 @@ interface Step {
 export class Writing extends UndoSteps<Step> {
   readonly replica: string;
   readonly contents: Contents;
-  readonly #history: () => History;
+  readonly history: () => History;
   readonly events: Events;
-  readonly #now: () => number;
+  readonly now: () => number;
   #isOpen = false;
   /** The current transaction: edited texts and lists, changed lattices with their deltas, and inverses. */
   #edited: SequencePart[] = [];
@@ -74,9 +73,9 @@ export class Writing extends UndoSteps<Step> {
     super();
     this.replica = replica;
     this.contents = contents;
-    this.#history = history;
+    this.history = history;
     this.events = events;
-    this.#now = now;
+    this.now = now;
   }
 
   get isOpen(): boolean {
@@ -103,7 +102,7 @@ export class Writing extends UndoSteps<Step> {
 
   /** Inserts a unique id into a list. A refused insertion must not count, or the next transaction would repeat an id. */
   freshId(insert: (id: string) => void): string {
-    const id = `${this.replica} ${this.#history().next(this.replica) + this.#ids}`;
+    const id = `${this.replica} ${this.history().next(this.replica) + this.#ids}`;
     insert(id);
     this.#ids++;
     return id;
@@ -112,11 +111,6 @@ export class Writing extends UndoSteps<Step> {
   /** Returns a function that throws if a nested value above the entry has been removed from its list. */
   removalCheck(entry: Entry): () => void {
     return latticeAccess.provided?.removalCheck(this, entry) ?? nothing;
-  }
-
-  /** Whether the current transaction is neither an undo nor a redo. */
-  get isEdited(): boolean {
-    return this.mode === "edit";
   }
 
   edit(entry: Entry, edit: (part: SequencePart) => void): void {
@@ -140,14 +134,6 @@ export class Writing extends UndoSteps<Step> {
     edit(part);
     // If the part is still empty, do not make the keys present. An undo leaves it empty if others have removed the content.
     if (marks && part.length > 0) latticeAccess.required.markKeysAbove(this, marks);
-  }
-
-  get time(): number {
-    return syncResult("nowMs", this.#now());
-  }
-
-  get operations(): number {
-    return this.#history().size;
   }
 
   /** Records a function that reverts the latest changes. */
@@ -252,14 +238,14 @@ export class Writing extends UndoSteps<Step> {
       const before = part.editedFrom;
       part.editedFrom = -1;
       const size = part.next(this.replica) - before;
-      if (size > 0) this.#history().addPartOperations(this.replica, part.key, before, size);
+      if (size > 0) this.history().addPartOperations(this.replica, part.key, before, size);
       // A text adds a redo step for each undo, even if the undo changed nothing, so the document must add one, too.
       if (this.stepsMax > 0 && (size > 0 || this.mode !== "edit")) sequences.add(part);
       if (part.isCollecting) part.changes.end("local");
       if (part.isFilling) this.events.filled(part);
       part.isFilling = part.isCollecting = false;
     }
-    for (const deltas of changes) this.#history().addLatticeChanges(this.replica, 1, Change.of(deltas));
+    for (const deltas of changes) this.history().addLatticeChanges(this.replica, 1, Change.of(deltas));
     // An undo without effect is still recorded, so that it can be redone.
     if (this.isTracked && !this.#isIgnored && (sequences.size + inverses.length > 0 || this.mode !== "edit"))
       this.addStep({ sequences, inverses }, this.#joinsLast ? joined : undefined);

@@ -1,3 +1,4 @@
+import { syncResult } from "../../callbacks.ts";
 import type { Causal } from "../../kernel/causal.ts";
 import { marksOf } from "../contents/reading.ts";
 import type { SequenceCell, SequencePart } from "../contents/sequences.ts";
@@ -55,11 +56,11 @@ export class LatticeCell implements Cell<Causal<unknown>> {
   }
 
   get time(): number {
-    return this.#writing.time;
+    return syncResult("nowMs", this.#writing.now());
   }
 
   get operations(): number {
-    return this.#writing.operations;
+    return this.#writing.history().size;
   }
 
   get isNotifying(): boolean {

@@ -13,7 +13,7 @@ import { describedAs } from "./whole-items.ts";
 export function markKey(writing: Writing, mark: Entry, isWhole = false): void {
   if (!isBottom(mark.current())) return;
   (mark.shape.leaf!.view(latticeAccess.required.cell(writing, mark)) as FlagView).enable();
-  if (!writing.isTracked || !writing.isEdited) return;
+  if (!writing.isTracked || writing.mode !== "edit") return;
   const entry = mark.above!;
   const isShared = watchForOthers(entry, writing.replica);
   writing.addInverse(describedAs({ added: { entry, isItem: isWhole || isItem(entry), isShared } }));

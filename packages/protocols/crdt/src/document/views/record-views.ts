@@ -12,7 +12,7 @@ import { LatticeCell } from "./cells.ts";
 import { hasOthersEvents, watchForOthers } from "./others-content.ts";
 import { isItem, markKey, markKeysAbove } from "./presence-marks.ts";
 import { mapView, viewOf } from "./views.ts";
-import { describedAs } from "./whole-items.ts";
+import { describedAs, markDots } from "./whole-items.ts";
 
 export function recordView(writing: Writing, record: Entry): RecordView<unknown> {
   const under = (key: string): Entry => record.current().under(checkedKey(key));
@@ -61,7 +61,7 @@ function noteRemovals(writing: Writing, entry: Entry): void {
   if (entry.isKey) {
     if (!isThere(entry)) return;
     const [value, isShared] = [writing.contents.value(entry), watchForOthers(entry, writing.replica)];
-    const removed = { entry, isItem: isItem(entry), lacksMark: isBottom(entry.mark), isShared, value };
+    const removed = { entry, isItem: isItem(entry), marks: markDots(entry), isShared, value };
     writing.addInverse(describedAs({ removed }));
   }
   for (const below of entry.keys?.values() ?? entry.fields ?? []) if (below) noteRemovals(writing, below);
@@ -171,7 +171,7 @@ export function removalCheck(writing: Writing, entry: Entry): (() => void) | und
   const items = itemsAbove(entry);
   if (items.length === 0) return undefined;
   return () => {
-    if (!writing.isEdited) return;
+    if (writing.mode !== "edit") return;
     for (const item of items) {
       // The presence mark is cheap to check, and agrees with the list's order except while several changes are undone together.
       if (!isBottom(item.current().mark)) continue;

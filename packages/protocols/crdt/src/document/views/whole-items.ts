@@ -2,25 +2,27 @@
 
 import type { Dot } from "@coterie/clocks";
 import { getOrCreate } from "../../collections.ts";
-import { REMOVE_FORWARD } from "../../sequence/log.ts";
 import { ListUndoHistory } from "../../sequence/undo/list-undo.ts";
 import { findMoves, type Movable, textOf } from "../../sequence/undo/moves.ts";
 import type { StepFilter, UndoHistory } from "../../sequence/undo/undo.ts";
+import type { Version } from "../../sequence/version.ts";
 import { idsOf, isThere, partsOf } from "../contents/reading.ts";
 import type { SequencePart } from "../contents/sequences.ts";
 import { itemFilter, type Writing } from "../contents/writing.ts";
 import type { Entry } from "../entries/entry.ts";
+import { markRemovers, removersOfAll } from "./other-deleters.ts";
 
 type Step = Writing["undoable"][number];
 type Turn = "undo" | "redo";
+type Deleters = ReadonlyMap<string, Set<string>>;
 
 /** A record key, or an item of a `listOf`, that a step has added or removed. */
 interface KeyChange {
   readonly entry: Entry;
   /** Whether its parts belong together, unlike the independent values of a plain record. */
   readonly isItem: boolean;
-  /** Whether only its content made it present, such as a key below it. */
-  readonly lacksMark?: boolean;
+  /** The dots of its presence mark before the removal. It has none if only its content made it present. */
+  readonly marks?: readonly Dot[];
   /** Whether it shows content by another replica. */
   readonly isShared: () => boolean;
   /** Its value before the removal, or after the step that added it. */
@@ -43,6 +45,8 @@ interface KeyChanges {
   readonly removed: Map<string, KeyChange>;
   /** The added keys whose `value` is outdated. */
   readonly stale: Set<KeyChange>;
+  /** The document's version at the step's first removal. */
+  seen?: Version;
 }
 
 /** An added or removed key, or an element of the list at `entry`. */
@@ -51,6 +55,8 @@ interface Candidate extends Movable {
   readonly below: this[];
   /** Whether a move to this place cannot be taken back. */
   isStuck?: boolean;
+  /** The id of a list's element. */
+  readonly id?: string;
   hold(): void;
 }
 
@@ -74,9 +80,9 @@ class WholeItems implements StepFilter<Step> {
   }
 
   record(transaction: Step, step: Step): void {
-    const { isEdited, contents } = this.#writing;
+    const { mode, contents } = this.#writing;
     const inverses: readonly Inverse[] = transaction.inverses;
-    let changes = isEdited ? this.#changes.get(step.inverses) : this.#reverting;
+    let changes = mode === "edit" ? this.#changes.get(step.inverses) : this.#reverting;
     for (const { added, removed } of inverses) {
       const key = (added ?? removed)?.entry.key;
       if (key === undefined) continue;
@@ -89,8 +95,9 @@ class WholeItems implements StepFilter<Step> {
     for (const { entry } of [...inverses, ...transaction.sequences])
       for (const key of keysUpFrom(entry))
         if (changes.added.has(key)) changes.stale.add(changes.added.get(key)!);
-    // Only moves need the values.
     if (changes.removed.size === 0) return;
+    changes.seen ??= this.#writing.history().version();
+    // Only moves need the values.
     for (const one of changes.stale) one.value = contents.value(one.entry);
     changes.stale.clear();
   }
@@ -99,7 +106,11 @@ class WholeItems implements StepFilter<Step> {
     const changes = this.#changes.get(step.inverses) ?? noChanges();
     const plan = new Plan(this.#writing, step, changes, turn);
     const reverted = (all: Map<string, KeyChange>): Map<string, KeyChange> =>
-      new Map([...all].filter(([, { entry }]) => !plan.holds(entry)));
+      new Map(
+        [...all]
+          .filter(([, { entry }]) => !plan.holds(entry))
+          .map(([key, change]) => [key, { ...change, marks: markDots(change.entry) }]),
+      );
     this.#reverting = {
       added: reverted(changes.removed),
       removed: reverted(changes.added),
@@ -118,10 +129,12 @@ class Plan {
   readonly #lists = new Map<string, Set<unknown>>();
   readonly #added: Candidate[] = [];
   readonly #removed: Candidate[] = [];
+  /** The removed keys that another replica has restored or added since. */
+  readonly #back = new Set<string>();
 
   constructor(writing: Writing, step: Step, changes: KeyChanges, turn: Turn) {
-    const histories = [...step.sequences].flatMap(({ entry, undo }) =>
-      undo ? [{ entry, history: undo as UndoHistory<never> }] : [],
+    const histories = [...step.sequences].flatMap(({ entry, engine, undo }) =>
+      undo ? [{ entry, engine, history: undo as UndoHistory<never> }] : [],
     );
     const withReplacedValue = new Set<string>();
     for (const { entry, history } of histories) {
@@ -139,10 +152,9 @@ class Plan {
         for (const key of keysUpFrom(entry)) withReplacedValue.add(key);
     }
     const [inserted, deleted] = [[...this.#added], [...this.#removed]];
-    const isRemovedTwice =
-      changes.removed.size > 0 && [...step.sequences].some((part) => sharesRemoval(part, turn));
-    // At a redo, another user's content under a key is a restored copy only if that user has removed the original too.
-    if (turn === "undo" || isRemovedTwice) this.#holdRestored(changes, writing, isRemovedTwice);
+    this.#findBack(changes, writing.replica);
+    const deleters = this.#otherDeleters(writing, step, changes, turn);
+    this.#holdRestored(changes, deleters, turn);
     for (const [key, change] of changes.added) {
       const { entry, isItem, isShared, value } = change;
       const one = this.#candidate(change);
@@ -165,14 +177,26 @@ class Plan {
     // A removed element that only equals the key of a new item must return.
     const moved = new Set<unknown>();
     for (const { entry } of changes.removed.values()) moved.add(entry.name);
-    const lists = new Set(deleted.filter(({ value }) => moved.has(idOf(value))).map(({ entry }) => entry));
     for (const { value } of inserted) moved.add(idOf(value));
     for (const { value, hold } of [...inserted, ...deleted])
       if (this.ids.has(idOf(value)) && moved.has(idOf(value))) hold();
-    for (const { entry, history } of histories) {
+    // A key returns whole and with its place in a list, even if its writer has deleted it too.
+    const missing = new Map<unknown, Set<string>>();
+    for (const [key, all] of deleters)
+      if (!this.#back.has(key)) missing.set(changes.removed.get(key)!.entry.name, all);
+    const places = new Map(deleted.map(({ entry, id, value }) => [`${id} ${entry.key}`, idOf(value)]));
+    for (const { entry, engine, history } of histories) {
       if (this.holds(entry)) history.held = true;
-      // A key returns whole and with its place in a list, even if its writer has removed it too.
-      history.restoresAll = lists.has(entry) || keysUpFrom(entry).some((key) => changes.removed.has(key));
+      const above = keysUpFrom(entry).filter((key) => changes.removed.has(key));
+      const restores = (replica: number, seq: number): boolean => {
+        const writer = engine.sequence.replicas.id(replica);
+        if (above.length > 0) return above.some((key) => deleters.get(key)?.has(writer));
+        return missing.get(places.get(`${replica} ${seq} ${entry.key}`))?.has(writer) === true;
+      };
+      const revive: typeof history.revive = (replica, seq, gone) => {
+        for (const at of gone.keys()) if (gone[at] && restores(replica, seq + at)) gone[at] = undefined;
+      };
+      history.revive = deleters.size > 0 ? revive : undefined;
     }
   }
 
@@ -206,28 +230,49 @@ class Plan {
     }
   }
 
+  #findBack({ removed }: KeyChanges, self: string): void {
+    for (const [key, { entry, isItem }] of removed) {
+      // In a plain record, a concurrent write also shows a key, but does not set its mark.
+      if (!(isItem ? this.#isShown(entry) : markDots(entry).some(({ id }) => id !== self))) continue;
+      this.#back.add(key);
+      for (const above of keysUpFrom(entry))
+        if (removed.get(above)?.marks?.length === 0) this.#back.add(above);
+    }
+  }
+
+  /** For each removed key that other replicas have deleted too, these replicas. */
+  #otherDeleters(writing: Writing, step: Step, { removed, seen }: KeyChanges, turn: Turn): Deleters {
+    if (seen === undefined) return new Map();
+    const { byKey, unknown } = markRemovers(writing, removed, seen);
+    // The history cannot tell if it lacks changes, or if a key had no mark. Then a deleter is who has emptied all texts and lists.
+    for (const [key, { entry, marks }] of removed) {
+      if (unknown.size === 0 && (marks?.length || byKey.size === 0)) continue;
+      const all = partsOf(entry.current());
+      const below = marks?.length ? [] : all.flatMap(({ above }) => [...(byKey.get(above!.key) ?? [])]);
+      const parts = all.map(({ part }) => part as SequencePart).filter((part) => step.sequences.has(part));
+      if (!this.#back.has(key) && parts.some((part) => part.length > 0)) continue;
+      const removers = parts.map((part) => removersOfAll(part, turn));
+      for (const replica of removers[0] ?? [])
+        if ((unknown.has(replica) || below.includes(replica)) && removers.every((one) => one.has(replica)))
+          getOrCreate(byKey, key, () => new Set()).add(replica);
+    }
+    return byKey;
+  }
+
   /** If a removed key is back already, restoring it would double its place, texts, lists and counts. */
-  #holdRestored(
-    { added, removed }: KeyChanges,
-    { replica, contents }: Writing,
-    isRemovedTwice: boolean,
-  ): void {
+  #holdRestored({ added, removed }: KeyChanges, deleters: Deleters, turn: Turn): void {
     const names = new Set<unknown>();
-    // In a plain record, a concurrent write also shows a key, but only restoring or adding it sets its mark.
-    const isMarked = (entry: Entry): boolean => markDots(entry).some(({ id }) => id !== replica);
-    const marked = [...removed.values()].map(({ entry }) => entry).filter(isMarked);
-    const above = new Set(marked.flatMap(keysUpFrom));
-    for (const [key, { entry, isItem, lacksMark, value }] of removed) {
-      const isBack = isItem ? this.#isShown(entry) : lacksMark ? above.has(key) : isMarked(entry);
-      if (!isBack || added.has(key)) continue;
+    for (const [key, { entry, isItem }] of removed) {
+      // Only a replica that has deleted the key can restore it. An undo also leaves an item that was added anew.
+      if (!this.#back.has(key) || added.has(key) || !(deleters.has(key) || (isItem && turn === "undo")))
+        continue;
       names.add(entry.name);
-      // New additions must add up with the restored count. A write that brings a key back precedes the mark, unlike an undo.
-      const isCopy = isItem || isRemovedTwice || textOf(value) === textOf(contents.value(entry));
-      const isRestored = (dot: Dot): boolean =>
-        isItem || !markDots(entry).some(({ id, counter }) => id === dot.id && counter > dot.counter);
-      for (const { key, part, shape, store } of partsOf(entry.current())) {
+      const parts = partsOf(entry.current());
+      // In a plain record, a count without a text or list may be a new one, which must add up with the restored count.
+      const holdsCounts = isItem || parts.some(({ part }) => part?.length);
+      for (const { key, part, shape, store } of parts) {
         const isCount = shape.schema.kind === "counter" || shape.schema.kind === "boundedCounter";
-        if (isCount ? isCopy && (store as Dot[] | undefined)?.some(isRestored) : part?.length)
+        if (isCount ? holdsCounts && (store as unknown[] | undefined)?.length : part?.length)
           this.#held.add(key);
       }
     }
@@ -259,22 +304,8 @@ function nested(all: readonly Candidate[]): Candidate[] {
   return top;
 }
 
-/** Whether another replica has also removed an element that the next undo or redo of a text or list restores. */
-function sharesRemoval({ engine, undo }: SequencePart, turn: Turn): boolean {
-  const { log } = engine.sequence;
-  const step = (undo as UndoHistory<never> | undefined)?.[`${turn}able`].at(-1) ?? [];
-  const pieces = step.filter((piece) => typeof piece === "object");
-  let found = false;
-  log.eachRun((remover, run) => {
-    if (found || remover === engine.self || log.kind(run) < REMOVE_FORWARD) return;
-    const [writer, first, last] = [log.refReplica(run), log.lowestRef(run), log.highestRef(run)];
-    found = pieces.some((one) => one.replica === writer && one.seq <= last && first < one.seq + one.size);
-  });
-  return found;
-}
-
-function markDots(key: Entry): readonly Dot[] {
-  return (key.current().madeMark?.store ?? []) as readonly Dot[];
+export function markDots(key: Entry): readonly Dot[] {
+  return [...((key.current().madeMark?.store ?? []) as readonly Dot[])];
 }
 
 function keysUpFrom(entry: Entry | undefined): string[] {

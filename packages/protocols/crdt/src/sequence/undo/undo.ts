@@ -76,7 +76,7 @@ export abstract class UndoSteps<Step> implements GroupingUndo {
   removesInserted = false;
   stepFilter: StepFilter<Step> | undefined;
   /** What the current transaction does. */
-  protected mode: "edit" | "undo" | "redo" = "edit";
+  mode: "edit" | "undo" | "redo" = "edit";
   /** 0 if transactions are not recorded. */
   protected stepsMax = 0;
   protected joins: () => boolean = never;
@@ -221,8 +221,8 @@ export class UndoHistory<Content extends Joinable>
   readonly #stop: () => void;
   /** What a document leaves out of the next undo or redo: the ids of some elements, or true for the whole step. */
   held: ReadonlySet<string> | true | undefined;
-  /** Whether the next undo or redo restores a document's key, and so also the elements that their writer has removed. */
-  restoresAll = false;
+  /** Lets a document unmark elements from `seq` on that their writer has removed, so that the next undo or redo restores them. */
+  declare revive: ((replica: number, seq: number, gone: (true | undefined)[]) => void) | undefined;
   #current: Step<Content> = [];
   /** Sorted by replica and seq. An element is replaced at most once. */
   replacements: Replacement[] = [];
@@ -314,7 +314,8 @@ export class UndoHistory<Content extends Joinable>
   /** Restores elements, except those that their writer has removed. Insertions by other replicas split them into parts. */
   #insertAgain({ replica, seq, size }: Piece<Content>, removed: Content, continues: boolean): void {
     const { log, tree } = this.#sequence;
-    const gone = this.restoresAll || replica === this.self ? [] : removedByWriter(log, replica, seq, size);
+    const gone = replica === this.self ? [] : removedByWriter(log, replica, seq, size);
+    this.revive?.(replica, seq, gone);
     for (let from = 0, to = 1; from < size; from = to, to++) {
       if (gone[from]) continue;
       while (to < size && !gone[to]) to++;

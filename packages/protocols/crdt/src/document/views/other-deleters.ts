@@ -1,0 +1,51 @@
+// Finds the other replicas that have deleted the same keys as a step, as opposed to editing their content.
+
+import type { Dot } from "@coterie/clocks";
+import { getOrCreate } from "../../collections.ts";
+import { REMOVE_FORWARD } from "../../sequence/log.ts";
+import type { UndoHistory } from "../../sequence/undo/undo.ts";
+import type { Version } from "../../sequence/version.ts";
+import type { SequencePart } from "../contents/sequences.ts";
+import type { Writing } from "../contents/writing.ts";
+import { isDiscarded } from "../history/history.ts";
+
+/**
+ * For each removed key, the other replicas whose changes after `seen` remove the same presence mark. `unknown` has the replicas
+ * of whose changes the history lacks some.
+ */
+export function markRemovers(
+  writing: Writing,
+  removed: ReadonlyMap<string, { readonly marks?: readonly Dot[] }>,
+  seen: Version,
+): { readonly byKey: Map<string, Set<string>>; readonly unknown: Set<string> } {
+  const [byKey, unknown, history] = [new Map<string, Set<string>>(), new Set<string>(), writing.history()];
+  for (const replica of history.replicas())
+    for (const run of replica === writing.replica ? [] : history.since(replica, seen.get(replica) ?? 0)) {
+      if (isDiscarded(run)) unknown.add(replica);
+      const marks = (run.delta?.deltasIn(writing.contents.lattices) ?? []).filter(([{ name }]) => name === 0);
+      const addsKey = marks.some(([, { store }]) => (store as Dot[]).length > 0);
+      for (const [{ above: key }, { context }] of marks) {
+        // A `listOf` moves an item by removing it and adding a copy.
+        if (addsKey && key!.above!.above?.shape.isList) continue;
+        if (removed.get(key!.key)?.marks?.some(({ id, counter }) => context.has(id, counter)))
+          getOrCreate(byKey, key!.key, () => new Set()).add(replica);
+      }
+    }
+  return { byKey, unknown };
+}
+
+/** The replicas that have removed all elements that the next undo or redo of a text or list restores. */
+export function removersOfAll({ engine, undo }: SequencePart, turn: "undo" | "redo"): Set<string> {
+  const { log, replicas } = engine.sequence;
+  const elements = new Set<string>();
+  for (const piece of (undo as UndoHistory<never> | undefined)?.[`${turn}able`].at(-1) ?? [])
+    if (typeof piece === "object" && piece.removed !== undefined)
+      for (let at = 0; at < piece.size; at++) elements.add(`${piece.replica} ${piece.seq + at}`);
+  const counts = new Map<number, number>();
+  log.eachRun((replica, run) => {
+    if (log.kind(run) < REMOVE_FORWARD) return;
+    for (let seq = log.lowestRef(run); seq <= log.highestRef(run); seq++)
+      if (elements.has(`${log.refReplica(run)} ${seq}`)) counts.set(replica, (counts.get(replica) ?? 0) + 1);
+  });
+  return new Set([...counts].filter(([, count]) => count >= elements.size).map(([one]) => replicas.id(one)));
+}
