@@ -56,7 +56,8 @@ for (const b of ["emptied", "old"])
       await g.startInOrder(order);
       t.true([101, "failed"].includes(await g.add("a", 1, beyondPatience).catch(() => "failed")));
       t.is(
-        g.said.filter((line) => /^a: Node a begins no group while the voter c runs/.test(line)).length,
+        g.said.filter((line) => /^a: Node a begins no group, because the voter c has refused it/.test(line))
+          .length,
         Number(isRefused),
       );
       t.false(Object.values(g.nodes).some(({ host }) => host.failed.aborted));
@@ -68,7 +69,7 @@ for (const [how, options] of Object.entries({
   seeds: { usesSeeds: true },
   groups: { sharesJournal: true },
 }))
-  for (const end of ["stops", "is emptied"])
+  for (const end of ["has stopped and they restart", "is emptied"])
     test(`refused founders with ${how} also wait after a restart, and go on once the voter ${end} [slow]`, async (t) => {
       const g = await stoppedGroup(t, "abc", options);
       await g.wipe("ab");
@@ -76,10 +77,12 @@ for (const [how, options] of Object.entries({
       await t.throwsAsync(g.add("a", 1, beyondPatience));
       await g.stop("ab");
       await g.start("ab");
-      // Longer than it takes to find that a voter has stopped.
-      await t.throwsAsync(g.add("a", 1, { timeoutMs: 8_000 }));
+      await t.throwsAsync(g.add("a", 1, beyondPatience));
       await g.stop("c");
+      // Longer than it takes to find that a voter has stopped.
+      await t.throwsAsync(g.add("a", 0, { timeoutMs: 8_000 }));
       if (end === "is emptied") await g.wipe("c").then(() => g.start("c"));
+      else await g.stop("ab").then(() => g.start("ab"));
       t.is(await g.add("a", 1, patient), 1);
     });
 

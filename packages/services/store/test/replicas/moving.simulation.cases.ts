@@ -128,7 +128,7 @@ test("a write without a majority times out without effect", async (t) => {
   await world.runFor(5_000);
   const error = await world.call("n1", (store) => store.put("key", "", { timeoutMs: 700 }).catch((e) => e));
   t.like(error, { code: "RAFT_TIMEOUT", mayCommit: false });
-  t.regex(error.message, /^A proposal was not answered within 700 ms/);
+  t.regex(error.message, /^A proposal in group ".+" was not answered within 700 ms/);
 });
 
 test("a move does not wait for a lost node that is no longer planned", async (t) => {
