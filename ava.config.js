@@ -8,10 +8,7 @@ export default {
     "--conditions=@coterie/source",
     `--import=${new URL("tools/test-support/src/properties.ts", import.meta.url).href}`,
   ],
-  // `npm test` sets this variable to learn which tests are slow, and which failed ones it may repeat.
-  require: process.env.COTERIE_TEST_RECORD
-    ? [fileURLToPath(new URL("tools/ci/runner/recorder.ts", import.meta.url))]
-    : [],
+  require: [fileURLToPath(new URL("tools/ci/runner/priority.ts", import.meta.url))],
   // Each test file runs in its own process, and most load the same sources. With a compile cache, short ones take half the time.
   environmentVariables: {
     NODE_COMPILE_CACHE: fileURLToPath(new URL("node_modules/.cache/compiled", import.meta.url)),

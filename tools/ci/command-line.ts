@@ -72,7 +72,7 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
   return `${[head, head.map(() => "---"), ...rows].map((row) => `| ${row.join(" | ")} |\n`).join("")}\n`;
 }
 
-/** The demo is frozen, and no application depends on it. So the page leaves its flags to `--help`. */
+/** No application depends on the demo, so the page leaves its flags to `--help`. */
 const demoGroup = "The demo";
 
 const commonFlagsOf = (command: Command): string =>

@@ -9,6 +9,7 @@
 import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { projectFolders, root } from "../launch/projects.mjs";
+import { mainFilesOf } from "./runner/projects.ts";
 
 const needed = ["core", "node", "options.ts", "errors.ts", "index.ts"];
 const impure = /from "(?:node:|@coterie\/storage|@coterie\/transport|(?:\.\.\/)+node\/)/;
@@ -82,6 +83,12 @@ function testFaultsOf(folder: string): string[] {
   });
 }
 
+/** AVA would ignore a file that was renamed. */
+const missingMainFilesOf = (project: string): string[] =>
+  mainFilesOf(project)
+    .filter((file) => !existsSync(join(root, project, file)))
+    .map((file) => `the script "test:main" names ${file}, which does not exist`);
+
 let found = 0;
 for (const project of projectFolders()) {
   const folder = join(root, project);
@@ -89,6 +96,7 @@ for (const project of projectFolders()) {
     ...(isProtocol(project) ? faultsOf(folder) : []),
     ...impureFilesOf(project),
     ...testFaultsOf(folder),
+    ...missingMainFilesOf(project),
   ]) {
     console.error(`shape: ${project}: ${fault}`);
     found++;

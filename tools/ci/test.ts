@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
 import { projectFolders, root } from "../launch/projects.mjs";
 import { parts } from "./runner/parts.ts";
-import { manifestOf, scriptOf } from "./runner/projects.ts";
+import { mainFilesOf, manifestOf, projectsWith, scriptOf, testFilesOf } from "./runner/projects.ts";
 import { Results } from "./runner/results.ts";
 import { runTasks, runTests } from "./runner/run-tasks.ts";
 import { isListedSkip } from "./runner/skips.ts";
@@ -14,8 +14,10 @@ const usage = `Usage: npm test -- [OPTION...]
        npm run test:affected -- [BASE] [OPTION...]
        .ci/run [--all | --part A,B] [OPTION...]
 
-  -p, --projects A,B   runs only the tests of these projects, such as raft,queue
-  --full               adds the slow tests, and runs each search to its end
+Without options, npm test runs only the main test files of a project that has the script test:main.
+
+  -p, --projects A,B   runs all quick tests of these projects, such as raft,queue
+  --full               runs all files with their slow tests, and each search to its end
   --trials             adds the trials of the projects
   --all                runs all parts, and not only the gate
   --part A,B           runs these parts: ${[...parts.keys()].join(", ")}
@@ -71,6 +73,9 @@ const results = new Results({
 });
 const targets = "--targets=lint,compile,manual,check";
 const depth = flags.full ? "full" : "short";
+const isMainOnly = !(flags.ci || flags.affected || flags.projects || flags.full || flags.trials);
+// `task.ts` reads this variable, and it is an input of nx's cache.
+process.env.COTERIE_TEST_FILES = isMainOnly ? "main" : "all";
 
 const build = (): Promise<void> => runTasks(results, ["run-many", "--targets=fill-compile-cache,compile"]);
 
@@ -149,6 +154,19 @@ async function runChosen(projects: readonly string[]): Promise<void> {
   await runTrials(results, projects);
 }
 
+function describeLeftOut(): string[] {
+  const counts = (isMainOnly ? projectsWith("test:main") : []).map(
+    (project) => testFilesOf(project).filter((file) => !mainFilesOf(project).includes(file)).length,
+  );
+  const files = counts.reduce((sum, count) => sum + count, 0);
+  const isShort = flags.ci ? !flags.all && namesIn(flags.part ?? ["gate"]).includes("gate") : !flags.full;
+  return [
+    isMainOnly &&
+      `This run left out all or part of ${files} test files in ${counts.length} projects outside the core. .ci/run runs them, and so does npm test -- -p NAME.`,
+    isShort && "This run left out slow tests and long searches. .ci/run --all runs them, and the trials.",
+  ].filter((line) => line !== false);
+}
+
 if (flags.ci) await runParts(namesIn(flags.part ?? (flags.all ? [...parts.keys()] : ["gate"])));
 else if (flags.affected) await runAffected(positionals[0]);
 else if (flags.projects) await runChosen(namesIn(flags.projects).map(folderOf));
@@ -158,6 +176,6 @@ else {
 }
 await results.repeatFailures();
 
-const { text, hasPassed } = results.summary();
+const { text, hasPassed } = results.summary(describeLeftOut());
 console.log(text);
 process.exitCode = hasPassed ? 0 : 1;

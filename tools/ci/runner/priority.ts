@@ -1,13 +1,13 @@
+// AVA loads this file before each test file (`ava.config.js`). A simulation has no real deadline, so its process gives way
+// whenever another test needs a core.
 import { constants, getPriority, setPriority } from "node:os";
 import { basename } from "node:path";
+import test from "ava";
+import { isSimulation } from "./failed-files.ts";
 
 /** In these packages, `quick.test.ts` mostly simulates and searches. */
 const computing = "broker client-protocol crdt dht log-engine paxos raft tasks zab".split(" ");
 
-/** A simulation has no real deadline. So its process gives way whenever another test needs a core. */
-export function giveWayIfSimulated(file: string): void {
-  const isSimulated =
-    file.endsWith(".simulation.test.ts") ||
-    (basename(file) === "quick.test.ts" && computing.includes(basename(process.cwd())));
-  if (isSimulated) setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
-}
+const { file } = test.meta;
+if (isSimulation(file) || (basename(file) === "quick.test.ts" && computing.includes(basename(process.cwd()))))
+  setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));

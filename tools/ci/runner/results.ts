@@ -1,6 +1,7 @@
 // Prints each step's result, repeats the failures that a busy machine can cause, and writes the closing lines.
-import { attempt, attemptTests, type Report, slowestOf } from "./attempt.ts";
+import { attempt, attemptTests, type Report } from "./attempt.ts";
 import type { Command, Place } from "./command.ts";
+import { isSimulation } from "./failed-files.ts";
 import { needOf } from "./skips.ts";
 import { isPassOrSkip } from "./tally.ts";
 
@@ -12,9 +13,6 @@ export interface Rules {
   readonly isVerbose: boolean;
   readonly print: (text: string) => void;
 }
-
-/** AVA reads `*` and `!` in a title as a pattern. */
-const matching = (title: string): string => `--match=${title.replace(/[\\*!]/g, "\\$&")}`;
 
 const listOf = (heading: string, items: readonly string[]): string[] => [
   `${heading}${items.length > 0 ? ":" : ""}`,
@@ -71,7 +69,7 @@ export class Results {
     this.#waiting.push(async () => {
       const selection = narrow(first.output.join("\n"));
       first.passed = first.failed = 0;
-      await this.#repeat(name, [[name, ...selection].join(" ")], [...command, ...selection], place);
+      await this.#repeat([name, ...selection].join(" "), [...command, ...selection], place);
     });
   }
 
@@ -81,10 +79,18 @@ export class Results {
     this.planRepeats(this.add(await attemptTests(name, args, place)), flags, place);
   }
 
-  /** Lets `repeatFailures` run a report's failed real tests again, with these flags for AVA. */
+  /** Lets `repeatFailures` run each failed file of a report once more, with these flags for AVA, unless it is a simulation. */
   planRepeats(first: Report, flags: readonly string[], place: Place): void {
-    if (this.#rules.mayRepeat && first.failedFiles.length > 0)
-      this.#waiting.push(() => this.#repeatTests(first, flags, place));
+    if (!this.#rules.mayRepeat || first.failedFiles.length === 0) return;
+    this.#waiting.push(async () => {
+      first.failed = 0;
+      for (const { file, passed, failed } of first.failedFiles)
+        if (file === undefined || isSimulation(file)) first.failed += failed;
+        else {
+          first.passed -= passed;
+          await this.#repeat(`${first.name}: ${file}`, ["ava", file, ...flags], place);
+        }
+    });
   }
 
   /** Runs the repeats that are due, one at a time. Call it when nothing else runs. */
@@ -92,17 +98,13 @@ export class Results {
     for (const repeat of this.#waiting.splice(0)) await repeat();
   }
 
-  /** The text ends with `N passed, N failed`. */
-  summary(): { readonly text: string; readonly hasPassed: boolean } {
+  /** The text ends with `N passed, N failed`. `leftOut` says what this run has not tried. */
+  summary(leftOut: readonly string[] = []): { readonly text: string; readonly hasPassed: boolean } {
     const reports = this.#reports;
     const sum = (key: "passed" | "failed"): number => reports.reduce((n, one) => n + one[key], 0);
     const skipped = reports.flatMap(({ name, skipped }) => skipped.map((title) => `${name}: ${title}`));
     const unlisted = skipped.filter((test) => !this.#rules.maySkip(test));
     const [passed, failed] = [sum("passed"), sum("failed") + unlisted.length];
-    // A project may run again at full depth.
-    const latest = [...new Map(reports.map((report) => [report.name, report])).values()];
-    const leftOut = latest.reduce((n, report) => n + report.leftOut, 0);
-    const slowest = slowestOf(latest.flatMap((report) => report.slowest));
     const skips = [...Map.groupBy(skipped, needOf)]
       .sort(([, a], [, b]) => b.length - a.length)
       .flatMap(([need, tests]) => (need === undefined ? tests : [`${tests.length} without ${need}`]));
@@ -113,12 +115,9 @@ export class Results {
         ...output.filter((line) => !isPassOrSkip(line)),
         "",
       ]),
-      slowest.length > 0 && "The slowest tests:",
-      ...slowest.map(({ name, seconds }) => `${seconds.toFixed(1).padStart(7)} s  ${name}`),
       this.#cached > 0 &&
         `${this.#cached} of ${reports.length} steps were cached. To run them again, add --skip-nx-cache.`,
-      leftOut > 0 &&
-        `This run left out slow tests (${leftOut}) and long searches. .ci/run --all runs them, and the trials.`,
+      ...leftOut,
       ...listOf(`${skipped.length} skipped`, skips),
       ...unlisted.map((test) => `Failed, because tools/ci/runner/skips.ts does not list this skip: ${test}`),
       ...listOf(`${this.#repeated.length} repeated`, this.#repeated),
@@ -127,26 +126,11 @@ export class Results {
     return { text: lines.filter((line) => line !== false).join("\n"), hasPassed: failed === 0 && passed > 0 };
   }
 
-  async #repeat(name: string, items: readonly string[], command: Command, place: Place): Promise<void> {
+  async #repeat(name: string, command: Command, place: Place): Promise<void> {
     const report = await attempt(`the repeat of ${name}`, command, place);
     // A repeat that only skips proves nothing. The first attempt has listed the other skips.
     if (report.passed === 0) report.failed ||= 1;
     this.add({ ...report, skipped: [] });
-    for (const item of items)
-      this.#repeated.push(`${item} (the repeat ${report.failed > 0 ? "failed" : "passed"})`);
-  }
-
-  async #repeatTests(first: Report, flags: readonly string[], place: Place): Promise<void> {
-    first.failed = first.failedFiles.reduce((n, { final }) => n + final, 0);
-    for (const { file, repeat, passed } of first.failedFiles) {
-      const where = `${first.name}: ${file}`;
-      if (repeat === "file") {
-        first.passed -= passed;
-        await this.#repeat(where, [where], ["ava", file, ...flags], place);
-      } else if (repeat.length > 0) {
-        const items = repeat.map((title) => `${where}: ${title}`);
-        await this.#repeat(where, items, ["ava", file, ...flags, ...repeat.map(matching)], place);
-      }
-    }
+    this.#repeated.push(`${name} (the repeat ${report.failed > 0 ? "failed" : "passed"})`);
   }
 }

@@ -4,7 +4,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { attempt, attemptTests, type Report } from "./attempt.ts";
-import { placeOf, projectsWith } from "./projects.ts";
+import { mainFilesOf, placeOf, projectsWith, testFilesOf } from "./projects.ts";
 
 const script = (name: string): Promise<Report> =>
   attempt(`tools/ci/${name}.ts`, ["node", "--conditions=@coterie/source", `tools/ci/${name}.ts`]);
@@ -44,7 +44,9 @@ mkdirSync(dirname(file), { recursive: true });
 writeFileSync(file, "{}");
 const steps = { lint, manual, compile }[name];
 const reports: Report[] = [];
-for await (const report of steps?.() ?? [attemptTests(name, [], placeOf(name))]) reports.push(report);
+const filesOf = process.env.COTERIE_TEST_FILES === "main" ? mainFilesOf : testFilesOf;
+for await (const report of steps?.() ?? [attemptTests(name, filesOf(name), placeOf(name))])
+  reports.push(report);
 writeFileSync(file, JSON.stringify({ run: process.env.COTERIE_TEST_RUN, reports }));
 // Without `npm test`, nothing reads the report.
 if (!process.env.COTERIE_TEST_RUN)

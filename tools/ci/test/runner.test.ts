@@ -4,80 +4,83 @@ import { join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { projectFolders } from "../../launch/projects.mjs";
+import { failedFiles } from "../runner/failed-files.ts";
 import { parts, projectsOf } from "../runner/parts.ts";
 import { Results } from "../runner/results.ts";
 import { isListedSkip } from "../runner/skips.ts";
+import { Tally } from "../runner/tally.ts";
 import { failedPackages, failedPlatformChecks } from "../runner/trials.ts";
 
 const url = (specifier) => JSON.stringify(import.meta.resolve(specifier));
 const preamble = `
-  import { spawn, spawnSync } from "node:child_process";
-  import { once } from "node:events";
   import { appendFileSync, readFileSync } from "node:fs";
-  import { connect, createServer } from "node:net";
-  import { setTimeout as sleep } from "node:timers/promises";
   import test from ${url("ava")};
   import { depth, needs } from ${url("@coterie/test-support")};
   function isRepeat(name) {
     appendFileSync("runs", name + "\\n");
     return readFileSync("runs", "utf8").split("\\n").filter((line) => line === name).length > 1;
   }
-  const failsOnce = (title, body) => test(title, async (t) => { await body(t); t.true(isRepeat(title)); });
+  const failsOnce = (title) => test(title, (t) => t.true(isRepeat(title)));
 `;
 const lenient = { mayRepeat: true, maySkip: () => true, isVerbose: false, print() {} };
 
 /** Runs a project with these test files. `twice` names what has run twice. */
 async function runProject(t, files, rules = {}, env = {}) {
   const cwd = temporaryFolder(t);
-  mkdirSync(join(cwd, "test"));
+  mkdirSync(join(cwd, "test/a"), { recursive: true });
   writeFileSync(join(cwd, "package.json"), '{ "type": "module" }');
   writeFileSync(join(cwd, "ava.config.js"), `export { default } from ${url("../../../ava.config.js")};`);
   for (const [name, code] of Object.entries(files))
     writeFileSync(join(cwd, `test/${name}.test.ts`), preamble + code);
   const results = new Results({ ...lenient, ...rules });
-  await results.tests("tiny", [], { cwd, env });
+  const args = Object.keys(files).map((name) => `test/${name}.test.ts`);
+  await results.tests("tiny", args, { cwd, env });
   await results.repeatFailures();
   const runs = readFileSync(join(cwd, "runs"), "utf8").trim().split("\n");
   return { ...results.summary(), twice: runs.filter((name, i) => runs.indexOf(name) < i).sort() };
 }
 
-test("of the tests that run at once in a file, only the failed real ones are repeated [slow]", async (t) => {
+test("each failed file runs once more, unless it is a simulation [slow]", async (t) => {
   const { text, hasPassed, twice } = await runProject(t, {
-    mixed: `
-      spawnSync(process.execPath, ["-v"]);
-      let shared;
-      test.serial("connects", async (t) => {
-        const server = createServer((socket) => socket.unref()).listen(0, "127.0.0.1").unref();
-        await once(server, "listening");
-        shared = connect(server.address().port, "127.0.0.1").unref();
-        t.pass();
-      });
-      failsOnce("! timer *", () => sleep(1));
-      failsOnce("process", () => once(spawn(process.execPath, ["-v"]), "close"));
-      failsOnce("blocking process", () => spawnSync(process.execPath, ["-v"]));
-      failsOnce("shared socket", () => shared?.write("a"));
-      failsOnce("pure", async (t) => { t.timeout(200_000); console.log("a"); await new Promise(setImmediate); });
-      test("! timer that passes", async (t) => { await sleep(1); t.false(isRepeat(t.title)); });`,
-    shared: `await sleep(1); failsOnce("with setup", () => {});`,
+    a: `failsOnce("test"); test("neighbor", (t) => t.truthy([isRepeat("neighbor")]));`,
+    "a/passes": `test("passes", (t) => t.false(isRepeat("passes")));`,
+    hook: `test.after((t) => t.true(isRepeat("hook"))); test("a", (t) => t.pass());`,
+    stray: `test("a", (t) => { if (!isRepeat("stray")) Promise.reject(new Error("stray")); t.pass(); });`,
+    crash: `if (!isRepeat("crash")) process.kill(process.pid, "SIGKILL"); test("a", (t) => t.pass());`,
+    "nodes.simulation": `failsOnce("simulation");`,
   });
-  t.deepEqual(twice, ["! timer *", "blocking process", "process", "shared socket", "with setup"]);
-  t.regex(text, /\n5 repeated:\n( {2}tiny: .*\(the repeat passed\)\n){5}7 passed, 1 failed$/);
+  t.deepEqual(twice, ["crash", "hook", "neighbor", "stray", "test"]);
+  t.regex(text, /\n4 repeated:\n( {2}tiny: test.*\(the repeat passed\)\n){4}6 passed, 1 failed$/);
   t.false(hasPassed);
 });
 
-test("a failure outside the tests repeats the file only if it has a real test [slow]", async (t) => {
-  const { text, twice } = await runProject(t, {
-    hook: `test.after((t) => t.true(isRepeat("hook"))); test("a", async (t) => t.falsy(await sleep(1)));`,
-    pure: `test("a", (t) => { if (!isRepeat("pure")) Promise.reject(new Error("stray")); t.pass(); });`,
-  });
-  t.deepEqual(twice, ["hook"]);
-  t.regex(text, /\n1 repeated:\n.*\n2 passed, 1 failed$/);
+test("a failure that names no file is final, and so is a run that AVA has not finished", (t) => {
+  const files = ["test/a.test.ts", "test/b.test.ts"];
+  const output = [
+    "  ✘ Timed out while running tests",
+    "  2 tests were pending in test/b.test.ts",
+    "  ✘ Internal error",
+  ];
+  t.deepEqual(failedFiles(files, output), []);
+  t.like(failedFiles(files, [...output, "  ─"]), [
+    { file: "test/b.test.ts" },
+    { file: undefined, failed: 1 },
+  ]);
+});
+
+test("every kind of failure counts, but neither a title nor a skip does", (t) => {
+  const tally = new Tally();
+  for (const line of ["  ✔ a title may end with 7 tests failed", "  - [skip] a › b"]) tally.read(line);
+  for (const kind of ["tests failed", "tests remained pending after a timeout"]) tally.read(`  2 ${kind}`);
+  for (const kind of ["uncaught exceptions", "unhandled rejections"])
+    tally.read(`\u001b[31m2 ${kind}\u001b[39m`);
+  t.like(tally, { passed: 1, failed: 8, skipped: ["a › b"] });
 });
 
 test("strict rules repeat nothing, and fail on a skip that is not listed [slow]", async (t) => {
   const { text, twice } = await runProject(
     t,
-    { a: `failsOnce("timer", () => sleep(1)); test.skip("listed", () => {}); test.skip("other", () => {});` },
+    { a: `failsOnce("timer"); test.skip("listed", () => {}); test.skip("other", () => {});` },
     { mayRepeat: false, maySkip: (title) => title === "tiny: listed" },
   );
   t.deepEqual(twice, []);
@@ -86,7 +89,7 @@ test("strict rules repeat nothing, and fail on a skip that is not listed [slow]"
   t.false(isListedSkip("apps/notes: it types [needs Chromium]"));
 });
 
-test("a short run prints one line for a project, and ends with what it has not run", async (t) => {
+test("a short run prints one line for a project, and ends with its skips", async (t) => {
   const a = `
     test("search of " + depth(100), (t) => t.false(isRepeat("search")));
     test("sweep [slow]", (t) => t.fail("the sweep has run"));
@@ -95,11 +98,13 @@ test("a short run prints one line for a project, and ends with what it has not r
   const print = (line) => lines.push(line);
   const short = await runProject(t, { a }, { print }, { TEST_DEPTH: "short" });
   t.regex(lines.join("\n"), /^✔ tiny: 1 passed, 2 skipped \(\d+ s\)$/);
-  t.regex(
-    short.text,
-    /s {2}tiny: search of 10\n.*slow tests \(1\).*\.ci\/run.*\n2 skipped:\n {2}2 without etcd\n/,
+  t.regex(short.text, /\n2 skipped:\n {2}2 without etcd\n/);
+  const full = await runProject(
+    t,
+    { a },
+    { print, isVerbose: true, mayRepeat: false },
+    { TEST_DEPTH: "full" },
   );
-  const full = await runProject(t, { a }, { print, isVerbose: true }, { TEST_DEPTH: "full" });
   t.regex(lines.join("\n"), /✔ search of 100/);
   t.regex(full.text, /the sweep has run.*\n1 passed, 1 failed$/s);
 });
