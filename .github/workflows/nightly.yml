@@ -36,6 +36,20 @@ jobs:
             tee -a "$GITHUB_STEP_SUMMARY"
       - run: .ci/run --part ${{ matrix.part }} --no-repeats --listed-skips
 
+  # A node usually selects `net`, so the other jobs seldom run the protocols on libzmq.
+  libzmq:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare-checks
+      - run: npm run generate && .ci/install
+      - run: npm test -- -p transport,host,gossip,crdt,commit,raft,paxos --full --no-repeats --listed-skips
+        env:
+          COTERIE_SOCKETS: libzmq
+
   planted:
     runs-on: ubuntu-latest
     timeout-minutes: 150
