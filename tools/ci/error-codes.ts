@@ -118,7 +118,9 @@ export class Catalog {
   }
 
   #addClass(one: ErrorClass): void {
-    const { source, name, body, comment } = one;
+    const { source, name, base, body, comment } = one;
+    // A protocol's subclass repeats its parent's comment for editors. See `#addLogClass`.
+    if (base.startsWith("errors.")) return;
     const [, literal, constant] = /readonly code(?:: string)? = (?:"([^"]+)"|(\w+))/.exec(body) ?? [];
     const code = constant ? new RegExp(`const ${constant} = "(.+)"`).exec(source.text)?.[1] : literal;
     if (!literal && !constant && !comment.includes("May have happened")) return;
@@ -138,12 +140,16 @@ export class Catalog {
   }
 
   /** Adds a class that `protocolErrors` derives from a class of log-engine. */
-  #addLogClass({ source, name, base }: ErrorClass): void {
+  #addLogClass({ source, name, base, comment }: ErrorClass): void {
     const prefix = /protocolErrors\("(\w+)"\)/.exec(source.text)?.[1];
     if (prefix === undefined || !base.startsWith("errors.")) return;
     const parent = this.#find(base.slice("errors.".length), ["log-engine"]);
     const general = this.codes.find(({ description }) => description === this.#descriptions.get(parent!));
     if (general === undefined) return;
+    if (comment.includes("May have happened") && comment !== parent!.comment)
+      this.problems.push(
+        `${source.path}: the comment of ${name} differs from that in ${parent!.source.path}`,
+      );
     const code = general.code!.replace(/^LOG/, prefix);
     this.codes.push({ ...general, package: source.package, code, carrier: name });
   }
