@@ -23,6 +23,7 @@ import {
   warnOfUnknown,
   withoutContext,
 } from "@coterie/node-kit";
+import type { AllowUndefined } from "@coterie/options";
 import { type Disk, diskRoomOf, fileDisk, lockFolder } from "@coterie/storage";
 import {
   type Channel,
@@ -130,24 +131,29 @@ function diskOf(options: HostOptions, files: Disk): Disk {
   return disk;
 }
 
+/** What `createHost` resolves with. */
+export type HostHandle = Host & Closable;
+
 /**
  * Creates a host on this machine: ZeroMQ, the files of one folder, the monotonic clock. Throws `HostOptionError`,
  * `InvalidNodeIdError`, `FolderInUseError`, `ForeignFolderError`, `NewerDataError`, and errors of the transport (such as `AddressInUseError`) and
  * the disk. If it throws, nothing stays open.
  */
-export async function createHost(options: HostOptions): Promise<Host & Closable> {
+export async function createHost(
+  options: AllowUndefined<HostOptions, "transport" | "security" | "certificates">,
+): Promise<HostHandle> {
   checkNode();
   const log = openLog(options?.logger, { node: options?.id });
   try {
-    checkOptions(options);
-    return await openHost(options, log);
+    checkOptions(options as HostOptions);
+    return await openHost(options as HostOptions, log);
   } catch (error) {
     log.close();
     throw error;
   }
 }
 
-async function openHost(options: HostOptions, log: Log): Promise<Host & Closable> {
+async function openHost(options: HostOptions, log: Log): Promise<HostHandle> {
   const { id, directory, cluster = "coterie", peers = {}, undecided, sameClusterOnly, logger } = options;
   const warn = (text: string): void => log.write("warn", text);
   const health = new NodeHealth({ clock: systemClock({ keepAlive: false }), warn });
@@ -298,8 +304,8 @@ class RealHost implements Host, Closable {
       (transport?.onRefused ?? warnOfRefusal)(refused);
     };
     this.#transport = await createZmqTransport({
-      keepAlive,
       ...transport,
+      keepAlive: transport?.keepAlive ?? keepAlive,
       id,
       epoch,
       listen,

@@ -74,7 +74,7 @@ export { createHost } from "#node/create-host";
 export { dataFolderOf } from "#node/data-folder";
 export { adoptFolder, folderOwner } from "#node/folder";
 export { keysFromSecretFile } from "#node/secret-file";
-export type { HostOptions } from "./create-host.ts";
+export type { HostHandle, HostOptions } from "./create-host.ts";
 export type { DataFolder } from "./data-folder.ts";
 export { raiseFormat } from "./data-format.ts";
 export {
@@ -166,3 +166,4 @@ export {
   within,
   withTimeLimit,
 } from "@coterie/node-kit";
+export type { AllowUndefined } from "@coterie/options";

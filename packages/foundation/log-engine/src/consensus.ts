@@ -1,6 +1,7 @@
 import type { NodeId, Wait } from "@coterie/host";
 import type { Log } from "./core/log.ts";
 import type { Members } from "./core/members.ts";
+import type { ReadOptions } from "./options.ts";
 import type { LogEvents, LogStatus, ReplicatedLog } from "./replicated-log.ts";
 
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
@@ -42,6 +43,11 @@ export interface LeaderInspection {
   readonly isRestoring?: boolean;
   /** Whether `recoverQuorum` has ever replaced the group's members. */
   readonly isRecovered?: boolean;
+  /**
+   * Whether this member has found, since it was opened, that the whole group continues from a copy, which may lack acknowledged
+   * writes: all voters had restored folders, or this is the first start after `beginFrom` or `recoverQuorum`.
+   */
+  readonly continuesFromCopy?: boolean;
   /** True until the voters have confirmed that this member has forgotten no vote. Until then, it is not part of any quorum. */
   readonly isUnconfirmed?: boolean;
   /**
@@ -200,6 +206,14 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
   extends Consensus<Command, Result, Query, Answer> {
   /** Disposes of the handle, as `using` does. A second call has no further effect. */
   close(): Promise<void>;
+  /** Reads a state machine whose `query` takes no argument. Throws as `read(query)` does. */
+  read(): Promise<Answer>;
+  // This overload must be the last, because TypeScript infers `Query` from the last.
+  /**
+   * Reads the state machine of this member. Throws `TimeoutError`, `StaleError`, `BusyError`, `WitnessError`, `OptionError`,
+   * `StoppedError`, or the signal's reason.
+   */
+  read(query: Query, options?: ReadOptions): Promise<Answer>;
   /**
    * Adds a running node, waits while it catches up, and makes it a voter. Also brings back a voter that has lost its disk or has a
    * new address. Call it on any member. It can be repeated, several calls can run at once, and it continues under a new leader.

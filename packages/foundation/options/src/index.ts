@@ -1,3 +1,4 @@
+export type { AllowUndefined } from "./allow-undefined.ts";
 export { refuseAsync, syncResult } from "./callbacks.ts";
 export { NodeOnlyError, OptionError } from "./errors.ts";
 export { parseExactJson } from "./exact-json.ts";

@@ -6,13 +6,18 @@ export type { Site, TransactionId } from "./core/transaction-id.ts";
 export type { InDoubt } from "./core/two-phase/participants-core.ts";
 export { ConflictError, EndedError, LostError, UnavailableError } from "./errors.ts";
 export type { Coordinator, CoordinatorEvents, Outcome } from "./node/coordinator.ts";
-export { createCoordinator } from "./node/open.ts";
+export { type CoordinatorHandle, createCoordinator } from "./node/open.ts";
 export type { Transaction } from "./node/running-transaction.ts";
 export { via } from "./node/subordinate.ts";
 export { drawTimeline, type Step, type TimelineOptions } from "./node/timeline.ts";
 export type { CoordinatorOptions, TransactionOptions } from "./options.ts";
 export { type KeyValueSession, keyValueSession } from "./participants/key-values/key-value-session.ts";
-export { type KeyValuesOptions, keyValues, openKeyValues } from "./participants/key-values/key-values.ts";
+export {
+  type KeyValuesHandle,
+  type KeyValuesOptions,
+  keyValues,
+  openKeyValues,
+} from "./participants/key-values/key-values.ts";
 export type { KeyValues } from "./participants/key-values/store.ts";
 export { asMysqlPool } from "./participants/mysql/as-mysql-pool.ts";
 export { type MysqlOptions, mysql } from "./participants/mysql/mysql.ts";

@@ -12,6 +12,7 @@ import "./paxos-commit/non-blocking.simulation.cases.ts";
 import "./node/operations-faults.simulation.cases.ts";
 import "./replicated/replicated.simulation.cases.ts";
 import "./replicated/restart.simulation.cases.ts";
+import "./replicated/restored.simulation.cases.ts";
 import "./retries/retries.simulation.cases.ts";
 import "./node/scripted.simulation.cases.ts";
 import "./two-phase/suite.simulation.cases.ts";

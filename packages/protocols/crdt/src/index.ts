@@ -1,5 +1,5 @@
 /** Conflict-free replicated data types: replicas change data independently and always converge. */
-export type { ReadonlyCausalContext } from "@coterie/clocks";
+export type { AllowUndefined, ReadonlyCausalContext } from "@coterie/clocks";
 export { schema } from "./all-parts.ts";
 export {
   type Awareness,
@@ -132,12 +132,18 @@ export { type GSetType, gSet } from "./sets/g-set.ts";
 export { type ORSet, type ORSetType, orSet } from "./sets/or-set.ts";
 export { type RemoveWinsSet, type RemoveWinsSetType, removeWinsSet } from "./sets/remove-wins-set.ts";
 export { type TwoPhaseSet, type TwoPhaseSetType, twoPhaseSet } from "./sets/two-phase-set.ts";
-export { type AntiEntropy, type AntiEntropyOptions, createAntiEntropy } from "./sync/anti-entropy.ts";
+export {
+  type AntiEntropy,
+  type AntiEntropyHandle,
+  type AntiEntropyOptions,
+  createAntiEntropy,
+} from "./sync/anti-entropy.ts";
 export type { BytesChannel, Closable, SyncHost } from "./sync/channel.ts";
 export { createDeltaSync, type DeltaSync, type DeltaSyncOptions } from "./sync/delta-sync.ts";
 export {
   createLongMessages,
   type LongMessages,
+  type LongMessagesHandle,
   type LongMessagesOptions,
 } from "./sync/long/long-messages.ts";
 export { documentSource, type SyncSource, sequenceSource } from "./sync/source.ts";

@@ -77,6 +77,19 @@ test("errors for invalid indexes and counts contain the length", (t) => {
   t.deepEqual([text.toString(), list.toArray(), moving.toArray()], ["hello", [1, 2, 3], [1, 2, 3]]);
 });
 
+test("a limit that is undefined has its default", (t) => {
+  const options = {
+    replica: "a",
+    elementsMax: undefined,
+    replicasMax: undefined,
+    pendingBytesMax: undefined,
+  };
+  const text = createText(options);
+  text.insert(0, "a");
+  t.is(decodeText(text.encode(), options).toString(), "a");
+  t.notThrows(() => createDocument(schema.map({ title: schema.text() }), options).root.title.insert(0, "a"));
+});
+
 test("errors for invalid options contain their names", (t) => {
   for (const bad of [Number.NaN, 0, -1, 1.5, Number.POSITIVE_INFINITY, "x", null]) {
     for (const name of ["elementsMax", "replicasMax", "pendingBytesMax", "historyBytesMax", "partsMax"]) {

@@ -8,7 +8,13 @@ export { ringNeighbours } from "./core/overlay.ts";
 export type { Peers } from "./core/peers.ts";
 export * from "./errors.ts";
 export * from "./node/dissemination/gossip-channel.ts";
-export { createReplicatedMap, type MapChange, type MapVersion, type ReplicatedMap } from "./node/map-node.ts";
+export {
+  createReplicatedMap,
+  type MapChange,
+  type MapVersion,
+  type ReplicatedMap,
+  type ReplicatedMapHandle,
+} from "./node/map-node.ts";
 export type {
   ClusterEvent,
   FollowOptions,
@@ -20,7 +26,7 @@ export type {
   MembershipEvents,
   ReadyOptions,
 } from "./node/membership/membership.ts";
-export { createMembership } from "./node/membership/membership-node.ts";
+export { createMembership, type MembershipHandle } from "./node/membership/membership-node.ts";
 export type { Answer, QueryOptions } from "./node/membership/queries.ts";
 export { isSeed } from "./node/seeds/seed-patterns.ts";
 export { withSeedLookup } from "./node/seeds/seeds.ts";

@@ -12,5 +12,5 @@ export {
 export { ChannelInUseError } from "@coterie/transport";
 export * from "./errors.ts";
 export * from "./node/paxos.ts";
-export { createSynod, type Synod } from "./node/synod.ts";
+export { createSynod, type Synod, type SynodHandle } from "./node/synod.ts";
 export type { PaxosGroupsOptions, PaxosOptions, SynodOptions } from "./options.ts";

@@ -1,4 +1,4 @@
-import { warnOfUnknown } from "@coterie/options";
+import { type AllowUndefined, warnOfUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { type Closable, closable } from "../closable.ts";
 import type { Host } from "../host/host.ts";
@@ -78,8 +78,14 @@ function warnOfCallOptions(options: CallOptions, isStrict: boolean): void {
       warnOfUnknown("call", { [name]: options[name as keyof CallOptions] }, callOptions);
 }
 
+/** What `createRpc` returns. */
+export type RpcHandle = Rpc & Closable;
+
 /** Opens the channel for calls. A transport can open each channel name only once at a time. */
-export function createRpc(dependencies: RpcDependencies, options: RpcOptions = {}): Rpc & Closable {
+export function createRpc(
+  dependencies: RpcDependencies,
+  options: AllowUndefined<RpcOptions> = {},
+): RpcHandle {
   const { transport, clock } = requireDependencies("createRpc", dependencies);
   warnOfUnknown("createRpc", options, ["channel", "timeoutMs", "callsMax", "servingMax", "answersMax"]);
   // Services have channels of their own, and pass on their callers' options. There, only `timeout` is surely a mistake.

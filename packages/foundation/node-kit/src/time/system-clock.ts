@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock } from "@coterie/ports";
 import { withoutContext } from "#context";
 
@@ -19,7 +20,7 @@ export interface SystemClockOptions {
  * are delivered first. Otherwise a stalled loop would run a probe's timeout before it reads the response in the socket, and
  * every healthy peer would look dead.
  */
-export function systemClock(options: SystemClockOptions = {}): Clock {
+export function systemClock(options: AllowUndefined<SystemClockOptions> = {}): Clock {
   const keepAlive = options.keepAlive ?? true;
   const now = (): number => performance.now();
   return {

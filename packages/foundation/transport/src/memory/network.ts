@@ -1,4 +1,5 @@
 import { type Closable, closable } from "@coterie/node-kit";
+import type { AllowUndefined } from "@coterie/options";
 import type { Channel, ChannelOptions, Codec, NodeId, SendOptions, Transport, Wait } from "@coterie/ports";
 import { isNodeId } from "@coterie/ports";
 import { Channels, type MessageSender, type OpenChannel } from "../channels.ts";
@@ -31,10 +32,14 @@ export interface MemoryNetwork {
   transport(id: NodeId, options?: MemoryTransportOptions): Transport;
 }
 
+/** What `memoryNetwork` returns. */
+export type MemoryNetworkHandle = {
+  /** Creates a transport. Throws `AddressInUseError` if another open transport has the same address. */
+  transport(id: NodeId, options?: AllowUndefined<MemoryTransportOptions>): Transport & Closable;
+};
+
 /** Creates a network. Transports of different networks cannot reach each other. */
-export function memoryNetwork(): {
-  transport(id: NodeId, options?: MemoryTransportOptions): Transport & Closable;
-} {
+export function memoryNetwork(): MemoryNetworkHandle {
   const listening = new Map<string, MemoryTransport>();
   return {
     transport(id, options = {}) {
@@ -42,7 +47,7 @@ export function memoryNetwork(): {
       refuseAsyncGreeting(options.greeting);
       const address = options.listen ?? `memory://${id}`;
       if (listening.has(address)) throw new AddressInUseError(address);
-      const transport = new MemoryTransport(id, address, listening, options);
+      const transport = new MemoryTransport(id, address, listening, options as MemoryTransportOptions);
       listening.set(address, transport);
       return closable(transport);
     },

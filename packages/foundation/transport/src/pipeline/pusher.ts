@@ -1,6 +1,7 @@
 import { type Closable, closable, Fifo, warnOfUnknown } from "@coterie/node-kit";
 import { requireDependencies, Sending } from "@coterie/node-kit/rpc";
 import { FastWriter } from "@coterie/node-kit/wire";
+import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError, QueueFullError, TaskFailedError, TransportClosedError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";
@@ -66,12 +67,15 @@ const empty = PipelineMessage.decode(new Uint8Array(0));
 const lateAdvice =
   ". If that worker still runs, lower its credit or raise leaseMs on both sides: credit times a task's computing time must stay below half of leaseMs";
 
+/** What `createPusher` returns. */
+export type PusherHandle<Task> = Pusher<Task> & Closable;
+
 /** Opens the channel for tasks. A transport can open each channel name only once at a time. */
 export function createPusher<Task>(
   dependencies: { readonly transport: Transport; readonly clock: Clock },
   codec: Codec<Task>,
-  options: PusherOptions = {},
-): Pusher<Task> & Closable {
+  options: AllowUndefined<PusherOptions> = {},
+): PusherHandle<Task> {
   const { transport, clock } = requireDependencies("createPusher", dependencies);
   warnOfUnknown("createPusher", options, optionNames);
   const { policy = "least-loaded", attemptsMax = 1, leaseMs = 15_000, queueMax = 10_000 } = options;

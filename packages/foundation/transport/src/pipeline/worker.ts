@@ -2,6 +2,7 @@ import { type Closable, closable, warnOfSetting, warnOfUnknown, withoutContext }
 import { sendWhenRoom } from "@coterie/node-kit/internal";
 import { failureOf, requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded } from "@coterie/node-kit/wire";
+import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PipelineKind, PipelineMessage } from "../gen/pipeline.ts";
@@ -42,6 +43,9 @@ interface Held {
   readonly tasks: Set<number>;
 }
 
+/** What `createWorker` returns. */
+export type PipelineWorkerHandle = PipelineWorker & Closable;
+
 /**
  * Executes tasks from the given pushers until it is disposed of. A task is done once the handler has resolved. If the handler
  * throws, the pusher gets a `TaskFailedError`. A transport can open each channel name only once at a time.
@@ -51,8 +55,8 @@ export function createWorker<Task>(
   codec: Codec<Task>,
   pushers: readonly NodeId[],
   handler: (task: Task, from: NodeId) => void | Promise<void>,
-  options: WorkerOptions = {},
-): PipelineWorker & Closable {
+  options: AllowUndefined<WorkerOptions> = {},
+): PipelineWorkerHandle {
   const { transport, clock } = requireDependencies("createWorker", dependencies);
   warnOfUnknown("createWorker", options, optionNames);
   const { credit = 16, leaseMs = 15_000 } = options;

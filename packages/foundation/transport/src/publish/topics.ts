@@ -1,6 +1,7 @@
 import { type Closable, closable, warnOfUnknown, withoutContext } from "@coterie/node-kit";
 import { requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded } from "@coterie/node-kit/wire";
+import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, SendOptions, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
 import { PublishKind, PublishMessage } from "../gen/publish.ts";
@@ -68,12 +69,15 @@ function isFor({ topic, subscription, prefixes }: PublishMessage, number: number
   return number < subscription && prefixes.includes(prefix);
 }
 
+/** What `createTopics` returns. */
+export type TopicsHandle<Message> = Topics<Message> & Closable;
+
 /** Opens the channel for publications. A transport can open each channel name only once at a time. */
 export function createTopics<Message>(
   dependencies: { readonly transport: Transport; readonly clock: Clock },
   codec: Codec<Message>,
-  options: TopicsOptions = {},
-): Topics<Message> & Closable {
+  options: AllowUndefined<TopicsOptions> = {},
+): TopicsHandle<Message> {
   const { transport, clock } = requireDependencies("createTopics", dependencies);
   warnOfUnknown("createTopics", options, [
     "channel",

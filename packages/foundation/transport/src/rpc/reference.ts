@@ -36,6 +36,9 @@ function release(object: string): CleanupMethod {
 /** The number of exported objects. */
 const exported = new WeakMap<Rpc, number>();
 
+/** What `exportObject` returns. */
+export type ExportedObjectHandle = ExportedObject & Closable;
+
 /**
  * Lets other nodes call an object. Send them its reference in a message. The object is served until it is disposed of, or until
  * a holder of the reference releases it. A holder that crashes never releases the object, so dispose of the object yourself
@@ -46,7 +49,7 @@ export function exportObject<Service extends ServiceDefinition>(
   node: NodeId,
   service: Service,
   implementation: Implementation<Service>,
-): ExportedObject & Closable {
+): ExportedObjectHandle {
   const count = (exported.get(rpc) ?? 0) + 1;
   exported.set(rpc, count);
   // The name contains the start time, so an old reference never matches an object of a later process.
@@ -63,12 +66,15 @@ export function exportObject<Service extends ServiceDefinition>(
   return closable({ reference: { node, object }, [Symbol.dispose]: dispose });
 }
 
+/** What `followReference` returns. */
+export type ReferenceHandle<Service extends ServiceDefinition> = Client<Service> & Disposable;
+
 /** Creates a stub for an object of another node. Disposing of the stub releases the object. */
 export function followReference<Service extends ServiceDefinition>(
   rpc: Rpc,
   service: Service,
   { node, object }: Reference,
-): Client<Service> & Disposable {
+): ReferenceHandle<Service> {
   const stub = createClient(rpc, service, node, object);
   return Object.assign(stub, {
     [Symbol.dispose](): void {

@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "../allow-undefined.ts";
 import { warnOfOptions } from "../callbacks.ts";
 import { causalContext, mutableCausalContext } from "../context/causal-context.ts";
 import { gapsMax } from "../context/intervals.ts";
@@ -60,10 +61,10 @@ export interface CausalDelivery<Payload> {
 /** Creates the causal delivery of one member. */
 export function createCausalDelivery<Payload>(
   id: ReplicaId,
-  options: CausalDeliveryOptions = {},
+  options: AllowUndefined<CausalDeliveryOptions> = {},
 ): CausalDelivery<Payload> {
   warnOfOptions("createCausalDelivery", options, ["heldMax", "delivered"]);
-  return new Delivery(id, options);
+  return new Delivery(id, options as CausalDeliveryOptions);
 }
 
 class Delivery<Payload> implements CausalDelivery<Payload> {

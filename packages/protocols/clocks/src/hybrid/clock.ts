@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "../allow-undefined.ts";
 import { refuseAsync, syncResult, warnOfOptions } from "../callbacks.ts";
 import { CeilingReachedError, ClockDriftError, InvalidArgumentError } from "../errors.ts";
 import { show } from "../replica.ts";
@@ -44,9 +45,12 @@ export interface HybridClock {
 }
 
 /** Creates a hybrid logical clock based on the machine's clock. */
-export function createHybridClock(wall: WallClock, options: HybridClockOptions = {}): HybridClock {
+export function createHybridClock(
+  wall: WallClock,
+  options: AllowUndefined<HybridClockOptions> = {},
+): HybridClock {
   warnOfOptions("createHybridClock", options, ["driftMaxMs", "last", "ceiling"]);
-  return new Clock(wall, options);
+  return new Clock(wall, options as HybridClockOptions);
 }
 
 class Clock implements HybridClock {

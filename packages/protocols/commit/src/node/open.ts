@@ -1,10 +1,18 @@
-import { type Closable, closable, type Host, nextOpening, requireHost } from "@coterie/host";
+import {
+  type AllowUndefined,
+  type Closable,
+  closable,
+  type Host,
+  nextOpening,
+  requireHost,
+} from "@coterie/host";
 import { diskRoomOf } from "@coterie/storage";
 import { CommitCore } from "../core/commit-core.ts";
 import { decisionMachine } from "../core/replicated/decision-machine.ts";
 import { drawRun } from "../core/replicated/registrations.ts";
 import { Message } from "../gen/commit.ts";
 import { type CoordinatorOptions, chooseCoordinatorOptions } from "../options.ts";
+import { warnIfRestored } from "../participants/replicated/restored-warning.ts";
 import { takeoversOf } from "../participants/takeover/takeover.ts";
 import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
@@ -24,6 +32,9 @@ const decisionGroup = "commit-decisions";
 /** Number of quorum decisions that a node remembers, for nodes that were disconnected. */
 const membershipsMax = 100_000;
 
+/** What `createCoordinator` resolves with. */
+export type CoordinatorHandle = Coordinator & Closable;
+
 /**
  * Starts this host's coordinator with the decisions on its disk. Resolves once the participants have recovered their prepared
  * transactions. A participant that cannot be reached is recovered later.
@@ -32,10 +43,10 @@ const membershipsMax = 100_000;
  */
 export async function createCoordinator(
   host: Host,
-  options: CoordinatorOptions = {},
-): Promise<Coordinator & Closable> {
+  options: AllowUndefined<CoordinatorOptions> = {},
+): Promise<CoordinatorHandle> {
   requireHost("createCoordinator", host);
-  const given = chooseCoordinatorOptions(options);
+  const given = chooseCoordinatorOptions(options as CoordinatorOptions);
   const { deployment, takeovers } = takeoversOf(host, given);
   const chosen = { ...given, participants: [...given.participants, ...takeovers] };
   // Opened before the log, so that a second coordinator fails here and never writes to the first coordinator's journal.
@@ -50,6 +61,7 @@ export async function createCoordinator(
   const decisionLog = voters.includes(host.id)
     ? await chosen.log(host, { group: decisionGroup, voters: chosen.voters, stateMachine: decisionMachine() })
     : undefined;
+  if (decisionLog) warnIfRestored(host, decisionGroup, decisionLog);
   // If the disk was wiped, the epoch starts again at 1. The random part keeps incarnations distinct even then.
   const incarnation = (host.random.uint32() % 2 ** 31) * 2 ** 21 + host.epoch;
   const opening = nextOpening(host, "commit");

@@ -100,3 +100,10 @@ for (const isClean of [true, false])
     t.is(world.node(id).coordinator.metrics().undelivered, isClean ? 0 : 1);
     t.regex(warnings.join(), isClean ? /^$/ : /no longer has: x, y\./);
   });
+
+test("a closed coordinator refuses a transaction, and says that it cannot commit", async (t) => {
+  const { call } = await start();
+  await call(["n1"], close);
+  const [error] = await call(["n1"], ({ run }) => run().catch((thrown) => thrown));
+  t.like(error, { code: "COTERIE_STOPPED", mayCommit: false });
+});

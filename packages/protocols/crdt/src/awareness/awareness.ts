@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/clocks";
 import { checkCount, checkDuration, checkOptions } from "../arguments.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
@@ -57,8 +58,8 @@ const MESSAGE = 0xc6;
 /** Far below the largest safe integer, so that a replica can always write a higher clock than any clock that it receives. */
 const CLOCK_MAX = 2 ** 52;
 
-export function createAwareness<T>(codec: Codec<T>, options: AwarenessOptions): Awareness<T> {
-  return new AwarenessReplica(codec, options);
+export function createAwareness<T>(codec: Codec<T>, options: AllowUndefined<AwarenessOptions>): Awareness<T> {
+  return new AwarenessReplica(codec, options as AwarenessOptions);
 }
 
 class AwarenessReplica<T> implements Awareness<T> {

@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/clocks";
 import { CorruptBytesError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
 import type { Compression } from "../sequence/formats/body.ts";
@@ -98,9 +99,12 @@ export interface Document<in out S extends Schema> {
 }
 
 /** Creates an empty document. Throws InvalidArgumentError for an invalid schema or option. */
-export function createDocument<const S extends Schema>(schema: S, options: DocumentOptions): Document<S> {
+export function createDocument<const S extends Schema>(
+  schema: S,
+  options: AllowUndefined<DocumentOptions>,
+): Document<S> {
   checkDocumentSchema(schema);
-  return new DocumentReplica(schema, options) as unknown as Document<S>;
+  return new DocumentReplica(schema, options as DocumentOptions) as unknown as Document<S>;
 }
 
 /**
@@ -110,11 +114,11 @@ export function createDocument<const S extends Schema>(schema: S, options: Docum
 export function decodeDocument<const S extends Schema>(
   schema: S,
   bytes: Uint8Array,
-  options: DocumentOptions & { readonly compression?: Compression },
+  options: AllowUndefined<DocumentOptions & { readonly compression?: Compression }>,
 ): Document<S> {
   checkDocumentSchema(schema);
-  checkOptions(options);
+  checkOptions(options as DocumentOptions);
   // Without bytes, DocumentReplica would create an empty document.
   if (bytes === undefined) throw new CorruptBytesError("there are none");
-  return new DocumentReplica(schema, options, bytes) as unknown as Document<S>;
+  return new DocumentReplica(schema, options as DocumentOptions, bytes) as unknown as Document<S>;
 }

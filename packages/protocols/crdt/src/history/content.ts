@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/clocks";
 import { describe } from "../arguments.ts";
 import type { Document } from "../document/document.ts";
 import { DocumentReplica } from "../document/document-replica.ts";
@@ -41,14 +42,22 @@ export function operationCount(content: Content, replica: string): number {
 }
 
 /** Decodes a text if `model` is a text, and otherwise a document with the model's schema. Has the errors of decoding. */
-export function decodeLike<C extends Content>(model: C, bytes: Uint8Array, options: SequenceOptions): C {
+export function decodeLike<C extends Content>(
+  model: C,
+  bytes: Uint8Array,
+  options: AllowUndefined<SequenceOptions>,
+): C {
   const schema = stateOf(model)?.contents.root;
-  const decoded = schema ? new DocumentReplica(schema, options, bytes) : decodeText(bytes, options);
+  const decoded = schema
+    ? new DocumentReplica(schema, options as SequenceOptions, bytes)
+    : decodeText(bytes, options);
   return decoded as unknown as C;
 }
 
 /** Creates an empty text if `model` is a text, and otherwise an empty document with the model's schema. */
-export function emptyLike<C extends Content>(model: C, options: SequenceOptions): C {
+export function emptyLike<C extends Content>(model: C, options: AllowUndefined<SequenceOptions>): C {
   const schema = stateOf(model)?.contents.root;
-  return (schema ? new DocumentReplica(schema, options) : createText(options)) as unknown as C;
+  return (schema
+    ? new DocumentReplica(schema, options as SequenceOptions)
+    : createText(options)) as unknown as C;
 }

@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/clocks";
 import type { Codec } from "../kernel/codec.ts";
 import { normalizeValue } from "../kernel/normalize.ts";
 import { Engine } from "../sequence/engine.ts";
@@ -35,8 +36,8 @@ export interface InsertsAll {
 }
 
 /** Creates an empty list for the codec's values. */
-export function createList<T>(codec: Codec<T>, options: ListOptions): List<T> {
-  const settled = sequenceOptions(options);
+export function createList<T>(codec: Codec<T>, options: AllowUndefined<ListOptions>): List<T> {
+  const settled = sequenceOptions(options as ListOptions);
   const values = new Values(codec);
   return new EngineList(Engine.create(values, settled), values, codec, options.history);
 }
@@ -45,9 +46,9 @@ export function createList<T>(codec: Codec<T>, options: ListOptions): List<T> {
 export function decodeList<T>(
   codec: Codec<T>,
   bytes: Uint8Array,
-  options: ListOptions & { readonly compression?: Compression },
+  options: AllowUndefined<ListOptions & { readonly compression?: Compression }>,
 ): List<T> {
-  const settled = sequenceOptions(options);
+  const settled = sequenceOptions(options as ListOptions);
   const values = new Values(codec);
   return new EngineList(Engine.decode(bytes, values, settled), values, codec, options.history);
 }

@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/clocks";
 import { checkVersion, describe, warnOfEncoding } from "../arguments.ts";
 import { Writer } from "../bytes/writer.ts";
 import { areEqual } from "../collections.ts";
@@ -65,21 +66,31 @@ export interface MovableList<T> extends Replicated, Editable<readonly T[]>, Iter
 }
 
 /** Creates an empty movable list for the codec's values. */
-export function createMovableList<T>(codec: Codec<T>, options: PartOptions): MovableList<T> {
-  const settled = sequenceOptions(options, "records");
+export function createMovableList<T>(codec: Codec<T>, options: AllowUndefined<PartOptions>): MovableList<T> {
+  const settled = sequenceOptions(options as PartOptions, "records");
   const slots = new Slots(codec);
-  return new EngineMovableList(Engine.create(slots, settled), slots, codec, retentionOf(options));
+  return new EngineMovableList(
+    Engine.create(slots, settled),
+    slots,
+    codec,
+    retentionOf(options as PartOptions),
+  );
 }
 
 /** Decodes a movable list from the bytes of `encode`. Throws CorruptBytesError, InvalidUpdateError or LimitExceededError. */
 export function decodeMovableList<T>(
   codec: Codec<T>,
   bytes: Uint8Array,
-  options: PartOptions & { readonly compression?: Compression },
+  options: AllowUndefined<PartOptions & { readonly compression?: Compression }>,
 ): MovableList<T> {
-  const settled = sequenceOptions(options, "records");
+  const settled = sequenceOptions(options as PartOptions, "records");
   const slots = new Slots(codec);
-  return new EngineMovableList(Engine.decode(bytes, slots, settled), slots, codec, retentionOf(options));
+  return new EngineMovableList(
+    Engine.decode(bytes, slots, settled),
+    slots,
+    codec,
+    retentionOf(options as PartOptions),
+  );
 }
 
 function retentionOf({ history, records }: PartOptions): Retention {

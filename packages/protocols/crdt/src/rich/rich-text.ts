@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/clocks";
 import { warnOfEncoding } from "../arguments.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { frozen } from "../kernel/codec.ts";
@@ -92,8 +93,8 @@ export interface RichText extends Omit<Text, "onChange" | "encode"> {
 }
 
 /** Creates an empty rich text. */
-export function createRichText(options: RichTextOptions): RichText {
-  const settled = sequenceOptions(options, "marks");
+export function createRichText(options: AllowUndefined<RichTextOptions>): RichText {
+  const settled = sequenceOptions(options as RichTextOptions, "marks");
   const units = new RichUnits();
   return new EngineRichText(Engine.create(units, settled), units, settled);
 }
@@ -101,9 +102,9 @@ export function createRichText(options: RichTextOptions): RichText {
 /** Decodes a rich text from the bytes of `encode`. Throws CorruptBytesError, InvalidUpdateError or LimitExceededError. */
 export function decodeRichText(
   bytes: Uint8Array,
-  options: RichTextOptions & { readonly compression?: Compression },
+  options: AllowUndefined<RichTextOptions & { readonly compression?: Compression }>,
 ): RichText {
-  const settled = sequenceOptions(options, "marks");
+  const settled = sequenceOptions(options as RichTextOptions, "marks");
   const units = new RichUnits();
   return new EngineRichText(Engine.decode(bytes, units, settled), units, settled);
 }

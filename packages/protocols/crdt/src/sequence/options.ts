@@ -56,8 +56,10 @@ export function limitsOf<Options extends Partial<SequenceLimits>>(
   options: Options,
 ): Options & SequenceLimits {
   const limits = { ...DEFAULT_LIMITS, ...options };
-  for (const name of ["elementsMax", "replicasMax", "pendingBytesMax"] as const)
+  for (const name of ["elementsMax", "replicasMax", "pendingBytesMax"] as const) {
+    if (limits[name] === undefined) Object.assign(limits, { [name]: DEFAULT_LIMITS[name] });
     checkCount(name, limits[name]);
+  }
   checkBoolean("shortUpdates", limits.shortUpdates);
   return limits;
 }

@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/clocks";
 import { checkDuration, checkOptions } from "../arguments.ts";
 import { refuseAsync, syncResult } from "../callbacks.ts";
 import { areEqual } from "../collections.ts";
@@ -81,14 +82,20 @@ const OPTIONS = [
   "onForgotten",
 ];
 
+/** What `createAntiEntropy` returns. */
+export type AntiEntropyHandle = AntiEntropy & Closable;
+
 /**
  * Anti-entropy by push and pull (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", 1987). Local changes
  * are pushed to all peers immediately, but these messages may be lost. Each peer therefore also receives the local version at
  * regular intervals, and replies with the missing changes.
  */
-export function createAntiEntropy(host: SyncHost, options: AntiEntropyOptions): AntiEntropy & Closable {
+export function createAntiEntropy(
+  host: SyncHost,
+  options: AllowUndefined<AntiEntropyOptions>,
+): AntiEntropyHandle {
   requireHost("createAntiEntropy", host);
-  return new Exchange(host, options);
+  return new Exchange(host, options as AntiEntropyOptions);
 }
 
 class Exchange implements AntiEntropy {

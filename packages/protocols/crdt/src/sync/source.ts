@@ -44,7 +44,7 @@ export interface SyncSource {
  */
 export function documentSource<S extends Schema>(
   document: Document<S>,
-  options: { readonly forget?: boolean } = {},
+  options: { readonly forget?: boolean | undefined } = {},
 ): SyncSource {
   warnOfOptions("documentSource", options, ["forget"]);
   const { forget = false } = options;

@@ -1,5 +1,6 @@
 import { hybridStamp } from "@coterie/clocks";
 import {
+  type AllowUndefined,
   type Channel,
   type Closable,
   closable,
@@ -85,16 +86,19 @@ export interface ReplicatedMap<Value> extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
+/** What `createReplicatedMap` resolves with. */
+export type ReplicatedMapHandle<Value> = ReplicatedMap<Value> & Closable;
+
 /**
  * Opens this node's copy of a map. Throws `OptionError`, `ChannelInUseError` if the name is in use, and disk errors. A damaged
  * copy is fetched again from the peers. If `peers` is a list without other nodes, throws `JournalCorruptError` instead.
  */
 export async function createReplicatedMap<Value>(
   host: Host,
-  options: ReplicatedMapOptions<Value>,
-): Promise<ReplicatedMap<Value> & Closable> {
+  options: AllowUndefined<ReplicatedMapOptions<Value>, "rumors">,
+): Promise<ReplicatedMapHandle<Value>> {
   requireHost("createReplicatedMap", host);
-  const chosen = mapSettings(options);
+  const chosen = mapSettings(options as ReplicatedMapOptions<Value>);
   const settings = {
     ...chosen,
     peers: checkedPeers("peers", chosen.peers),

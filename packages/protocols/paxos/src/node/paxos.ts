@@ -1,4 +1,4 @@
-import type { Host, Wait } from "@coterie/host";
+import type { AllowUndefined, Host, Wait } from "@coterie/host";
 import type {
   Consensus,
   ConsensusEvents,
@@ -54,9 +54,9 @@ export interface PaxosEvents extends ConsensusEvents {}
  */
 export function createPaxos<Command, Result, Query = never, Answer = never>(
   host: Host,
-  options: PaxosOptions<Command, Result, Query, Answer>,
+  options: AllowUndefined<PaxosOptions<Command, Result, Query, Answer>, "sessions">,
 ): Promise<PaxosHandle<Command, Result, Query, Answer>> {
-  return openConsensus(host, protocol, options);
+  return openConsensus(host, protocol, options as PaxosOptions<Command, Result, Query, Answer>);
 }
 
 /** Many Paxos groups on one host. */
@@ -74,9 +74,9 @@ export interface PaxosGroupsStatus extends GroupsStatus {}
  */
 export async function createPaxosGroups(
   host: Host,
-  options: PaxosGroupsOptions = {},
+  options: AllowUndefined<PaxosGroupsOptions> = {},
 ): Promise<PaxosGroupsHandle> {
-  return openConsensusGroups(host, protocol, options);
+  return openConsensusGroups(host, protocol, options as PaxosGroupsOptions);
 }
 
 /** What the recovery found and did in each group. */

@@ -1,4 +1,5 @@
 import {
+  type AllowUndefined,
   type Channel,
   type Chosen,
   type Closable,
@@ -37,16 +38,19 @@ export interface Synod<Value> extends AsyncDisposable {
   readonly chosen: Value | undefined;
 }
 
+/** What `createSynod` resolves with. */
+export type SynodHandle<Value> = Synod<Value> & Closable;
+
 /**
  * Takes part in an agreement on one value. The node's promises and accepted proposals are stored on the host's disk. Throws
  * `OptionError`, the disk's errors, and the transport's `ChannelInUseError` if this host already takes part.
  */
 export async function createSynod<Value>(
   host: Host,
-  options: SynodOptions<Value>,
-): Promise<Synod<Value> & Closable> {
+  options: AllowUndefined<SynodOptions<Value>>,
+): Promise<SynodHandle<Value>> {
   new Checks({ OptionError }).host("createSynod", host);
-  const chosen = chooseSynodOptions(options);
+  const chosen = chooseSynodOptions(options as SynodOptions<Value>);
   refuseAsync("values.encode", chosen.values.encode, OptionError);
   const { name, acceptors, quorums, distinguished, retryMs } = chosen;
   const channel = host.transport.open(`synod/${name}`, SynodMessage);

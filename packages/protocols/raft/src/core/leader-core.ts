@@ -165,6 +165,7 @@ export abstract class LeaderCore<
       electionDeadline: this.s.electionDeadline,
       isUnconfirmed: identity !== null && !identity.isConfirmed,
       isRecovered: recoveredIn(members.configuration.firstMembers) > 0,
+      continuesFromCopy: identity?.copies?.continuesFromCopy === true,
       isRestoring: Boolean(identity?.copies?.restored),
       lostDiskSeenBy: seenBy,
       strangerTo: seenBy,

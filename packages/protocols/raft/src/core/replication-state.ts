@@ -27,7 +27,7 @@ import {
   type TransferRefused,
 } from "../gen/leader.ts";
 import type { LeaderOptions } from "./leader-options.ts";
-import { DiskIdentity, type KnownIdentity, newIdentity } from "./lost-disks/disk-identity.ts";
+import { beginsFromCopy, DiskIdentity, type KnownIdentity, newIdentity } from "./lost-disks/disk-identity.ts";
 import { GroupIdentity, noMembers } from "./membership/group-identity.ts";
 import { Proposals } from "./proposals/pending-proposals.ts";
 import { Quiescence } from "./quiescence-state.ts";
@@ -314,6 +314,8 @@ export abstract class ReplicationState {
     this.identity = options.marksFolder
       ? new DiskIdentity(born ?? newIdentity(random, hasLived, options), now, options, random)
       : null;
+    if (this.identity && beginsFromCopy(options.id, recovered, term))
+      this.identity.copies!.continuesFromCopy = true;
     this.loyalUntil =
       term > 0 || this.identity?.copies?.restored
         ? now + options.electionTimeoutMs

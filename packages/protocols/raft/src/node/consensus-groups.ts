@@ -1,4 +1,5 @@
 import {
+  type AllowUndefined,
   type Chosen,
   chooseOptions,
   guarded,
@@ -49,7 +50,7 @@ export interface ConsensusGroupsHandle extends ConsensusGroups {
   close(group: string): Promise<void>;
   open<Command, Result, Query = never, Answer = never>(
     group: string,
-    options: GroupOptions<Command, Result, Query, Answer>,
+    options: AllowUndefined<GroupOptions<Command, Result, Query, Answer>, "sessions">,
   ): Promise<ConsensusHandle<Command, Result, Query, Answer>>;
 }
 

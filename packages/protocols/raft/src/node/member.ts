@@ -220,8 +220,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     return this.#log.propose(command, this.#calls.timed("propose", options)).catch(this.#explain);
   }
 
-  read(query: Query, options?: ReadOptions): Promise<Answer> {
-    return this.#log.read(query, this.#calls.timed("read", options)).catch(this.#explain);
+  read(query?: Query, options?: ReadOptions): Promise<Answer> {
+    return this.#log.read(query as Query, this.#calls.timed("read", options)).catch(this.#explain);
   }
 
   barrier(wait?: Wait): Promise<void> {

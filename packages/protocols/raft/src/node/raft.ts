@@ -1,4 +1,4 @@
-import type { Host, Wait } from "@coterie/host";
+import type { AllowUndefined, Host, Wait } from "@coterie/host";
 import type {
   Consensus,
   ConsensusEvents,
@@ -57,9 +57,9 @@ export interface RaftEvents extends ConsensusEvents {}
  */
 export function createRaft<Command, Result, Query = never, Answer = never>(
   host: Host,
-  options: RaftOptions<Command, Result, Query, Answer>,
+  options: AllowUndefined<RaftOptions<Command, Result, Query, Answer>, "sessions">,
 ): Promise<RaftHandle<Command, Result, Query, Answer>> {
-  return openConsensus(host, protocol, options);
+  return openConsensus(host, protocol, options as RaftOptions<Command, Result, Query, Answer>);
 }
 
 /** Many Raft groups on one host. */
@@ -77,9 +77,9 @@ export interface RaftGroupsStatus extends GroupsStatus {}
  */
 export async function createRaftGroups(
   host: Host,
-  options: RaftGroupsOptions = {},
+  options: AllowUndefined<RaftGroupsOptions> = {},
 ): Promise<RaftGroupsHandle> {
-  return openConsensusGroups(host, protocol, options);
+  return openConsensusGroups(host, protocol, options as RaftGroupsOptions);
 }
 
 /** What the recovery found and did in each group. */

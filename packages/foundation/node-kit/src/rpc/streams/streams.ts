@@ -1,4 +1,4 @@
-import { emitWarning, warnOfUnknown } from "@coterie/options";
+import { type AllowUndefined, emitWarning, warnOfUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { type Closable, closable } from "../../closable.ts";
@@ -52,11 +52,14 @@ export interface Streams extends Disposable {
 /** A reader's messages overtake the streams that its own node writes. */
 const urgent = { urgent: true } as const;
 
+/** What `createStreams` returns. */
+export type StreamsHandle = Streams & Closable;
+
 /** Opens the channel for streams. A transport can open each channel name only once at a time. */
 export function createStreams(
   dependencies: { readonly transport: Transport; readonly clock: Clock },
-  options: StreamsOptions = {},
-): Streams & Closable {
+  options: AllowUndefined<StreamsOptions> = {},
+): StreamsHandle {
   const { transport, clock } = requireDependencies("createStreams", dependencies);
   warnOfUnknown("createStreams", options, [
     "channel",

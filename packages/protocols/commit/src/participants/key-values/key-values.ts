@@ -1,4 +1,5 @@
 import {
+  type AllowUndefined,
   type Closable,
   chooseOptions,
   closable,
@@ -32,14 +33,20 @@ const table: OptionTable<KeyValuesOptions> = {
   deadlocks: { default: "wound-wait", oneOf: ["wound-wait", "detect"] },
 };
 
+/** What `keyValues` returns and `openKeyValues` resolves with. */
+export type KeyValuesHandle = KeyValues & Closable;
+
 /** Creates an in-memory store, whose data is lost when the process ends. Throws `OptionError`. */
-export function keyValues(options: KeyValuesOptions): KeyValues & Closable {
+export function keyValues(options: AllowUndefined<KeyValuesOptions>): KeyValuesHandle {
   const chosen = chooseOptions("keyValues", options, table);
   return closable(new Store(chosen, { data: new Map(), prepared: new Map() }));
 }
 
 /** Opens a store. Open it before the coordinator and close it afterwards. Throws `OptionError` and journal errors. */
-export async function openKeyValues(host: Host, options: KeyValuesOptions): Promise<KeyValues & Closable> {
+export async function openKeyValues(
+  host: Host,
+  options: AllowUndefined<KeyValuesOptions>,
+): Promise<KeyValuesHandle> {
   requireHost("openKeyValues", host);
   const chosen = chooseOptions("openKeyValues", options, table);
   const journal = await StoreJournal.open(host, chosen.name, chosen.transactionBytesMax);

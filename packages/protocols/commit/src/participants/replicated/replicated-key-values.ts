@@ -1,4 +1,5 @@
 import {
+  type AllowUndefined,
   type Chosen,
   type Closable,
   chooseOptions,
@@ -32,6 +33,7 @@ import {
   keyValuesMachine,
   type PreparedEntry,
 } from "./key-values-machine.ts";
+import { warnIfRestored } from "./restored-warning.ts";
 
 type OpenStoreLog = OpenLog<KeyValuesCommand, boolean, KeyValuesQuery, KeyValuesAnswer>;
 type Log = Awaited<ReturnType<OpenStoreLog>>;
@@ -63,11 +65,14 @@ export interface ReplicatedKeyValues extends Participant<KeyValueSession>, Async
   get<Value = unknown>(key: string): Promise<Value | undefined>;
 }
 
+/** What `openReplicatedKeyValues` resolves with. */
+export type ReplicatedKeyValuesHandle = ReplicatedKeyValues & Closable;
+
 /** Opens this host's member. Open it before the coordinator and close it afterwards. Throws `OptionError` and log errors. */
 export async function openReplicatedKeyValues(
   host: Host,
-  options: ReplicatedKeyValuesOptions,
-): Promise<ReplicatedKeyValues & Closable> {
+  options: AllowUndefined<ReplicatedKeyValuesOptions>,
+): Promise<ReplicatedKeyValuesHandle> {
   requireHost("openReplicatedKeyValues", host);
   const chosen = chooseOptions("openReplicatedKeyValues", options, table);
   const { log, name, voters } = chosen;
@@ -77,7 +82,9 @@ export async function openReplicatedKeyValues(
     for (const work of works.values())
       work.missedKey ||= key === undefined ? [...work.reads.values()].includes(0) : work.reads.get(key) === 0;
   });
-  return closable(new ReplicatedStore(host, chosen, await log(host, { group, voters, stateMachine }), works));
+  const member = await log(host, { group, voters, stateMachine });
+  warnIfRestored(host, group, member);
+  return closable(new ReplicatedStore(host, chosen, member, works));
 }
 
 /** One transaction's reads and writes. They stay on this node until the transaction prepares. */

@@ -1,3 +1,4 @@
+import type { AllowUndefined } from "@coterie/clocks";
 import { checkOptions, describe } from "../../arguments.ts";
 import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { CorruptBytesError, InvalidArgumentError } from "../../errors.ts";
@@ -68,6 +69,9 @@ export interface LongMessages extends BytesChannel, Disposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
+/** What `createLongMessages` returns. */
+export type LongMessagesHandle = LongMessages & Closable;
+
 /**
  * Sends short messages as they are, and long messages in parts. Each part is repeated until it is acknowledged. Long messages
  * arrive completely and once, or not at all. The receiver's memory is limited by the parts that have arrived, not by the
@@ -76,10 +80,10 @@ export interface LongMessages extends BytesChannel, Disposable {
 export function createLongMessages(
   host: SyncHost,
   channel: BytesChannel,
-  options: LongMessagesOptions = {},
-): LongMessages & Closable {
+  options: AllowUndefined<LongMessagesOptions> = {},
+): LongMessagesHandle {
   requireHost("createLongMessages", host);
-  return new Long(host, channel, options);
+  return new Long(host, channel, options as LongMessagesOptions);
 }
 
 class Long implements LongMessages {

@@ -44,7 +44,7 @@ export function keepMajority(): SplitBrainResolver {
  */
 export function keepOldest(
   ages: (id: NodeId) => number,
-  options: { readonly downIfAlone?: boolean } = {},
+  options: { readonly downIfAlone?: boolean | undefined } = {},
 ): SplitBrainResolver {
   const { downIfAlone = true } = options;
   refuseAsync("ages", ages, OptionError);

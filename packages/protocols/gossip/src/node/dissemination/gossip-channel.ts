@@ -1,4 +1,5 @@
 import {
+  type AllowUndefined,
   type ChannelOptions,
   type Closable,
   type Codec,
@@ -68,6 +69,9 @@ const backlogBytesMax = 16 * 2 ** 20;
 const idOf = ({ id }: Item<unknown>): string => id;
 const bytesOf = ({ payload }: Item<unknown>): number => payload.length + idBytesMax;
 
+/** What `createRumors`, `createFlooding` and `createBroadcast` return. */
+export type GossipChannelHandle<Message> = GossipChannel<Message> & Closable;
+
 /**
  * Spreads small messages by rumor mongering (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987,
  * section 1.4). Reaches nearly all nodes, in a time that grows with the logarithm of their number. With `feedback` and `coin`,
@@ -75,8 +79,8 @@ const bytesOf = ({ payload }: Item<unknown>): number => payload.length + idBytes
  */
 export function createRumors<Message>(
   host: Host,
-  options: RumorsOptions<Message>,
-): GossipChannel<Message> & Closable {
+  options: AllowUndefined<RumorsOptions<Message>>,
+): GossipChannelHandle<Message> {
   requireHost("createRumors", host);
   const settings = chooseOptions("createRumors", options, rumorsTable, OptionError);
   checkLoss(settings);
@@ -102,8 +106,8 @@ export function createRumors<Message>(
  */
 export function createFlooding<Message>(
   host: Host,
-  options: FloodingOptions<Message>,
-): GossipChannel<Message> & Closable {
+  options: AllowUndefined<FloodingOptions<Message>>,
+): GossipChannelHandle<Message> {
   requireHost("createFlooding", host);
   const settings = chooseOptions("createFlooding", options, floodingTable, OptionError);
   const random = host.random.fork(`gossip/flooding/${settings.name}`);
@@ -118,8 +122,8 @@ export function createFlooding<Message>(
  */
 export function createBroadcast<Message>(
   host: Host,
-  options: BroadcastOptions<Message>,
-): GossipChannel<Message> & Closable {
+  options: AllowUndefined<BroadcastOptions<Message>>,
+): GossipChannelHandle<Message> {
   requireHost("createBroadcast", host);
   const settings = chooseOptions("createBroadcast", options, broadcastTable, OptionError);
   const core = new PlumtreeCore<Item<Message>>({

@@ -1,6 +1,7 @@
 import type { NodeId, Random } from "@coterie/host";
-import type { Members } from "@coterie/log-engine";
+import { Configuration, type Members, type RecoveredLog } from "@coterie/log-engine";
 import type { Birth } from "../../gen/leader.ts";
+import { recoveredIn } from "../fingerprint.ts";
 import type { LeaderOptions } from "../leader-options.ts";
 
 // A voter that has lost its disk has forgotten its votes and acknowledgements, but the other members rely on both. So each new
@@ -144,6 +145,15 @@ export function newIdentity(
   return { mark, isGrown: hasLived, isIntroduced: false, met: new Map(), copies };
 }
 
+/** Whether a member starts with what `beginFrom` or `recoverQuorum` has stored, and has not held an election since. */
+export function beginsFromCopy(id: NodeId, recovered: RecoveredLog, term: number): boolean {
+  const { state, snapshot, configuration, configurationIndex, configurations } = recovered;
+  if (state === null && snapshot.index > 0 && configurationIndex === 0)
+    return configuration.voters.length === 1 && configuration.voters[0]!.id === id;
+  const last = configurations.at(-1);
+  return last?.term === term && recoveredIn(Configuration.decode(last.data).firstMembers) === term;
+}
+
 /** Whether this member must not be part of any quorum, because it may have forgotten its votes and acknowledgements. */
 export function isUnconfirmed({ identity }: { readonly identity: DiskIdentity | null }): boolean {
   return identity !== null && !identity.isConfirmed;
@@ -172,6 +182,8 @@ export class Restored {
   /** Any log that reaches this position contains every entry that may be committed. Null while the position is unknown. */
   floor: LogEnd | null = null;
   answersWithoutReport = 0;
+  /** Whether another voter has sent a message while it was unconfirmed too. */
+  hasMetUnconfirmed?: boolean;
   /** When to warn the operator that this member is still waiting. */
   warnAt: number;
 
@@ -189,6 +201,8 @@ export class FolderCopies {
   wentBack?: boolean;
   /** Set while this member's folder is restored and the other members have not confirmed it yet. */
   restored: Restored | null = null;
+  /** Whether this member has found that the whole group continues from a copy. It is not stored, so a restart resets it. */
+  continuesFromCopy?: boolean;
   /** While `isCompared` is true: the voters that have since reported that they take part in quorums again. */
   readonly counting: Set<NodeId> = new Set();
   /** The mark in the last greeting of each member. */

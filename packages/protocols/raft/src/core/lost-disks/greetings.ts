@@ -88,6 +88,9 @@ export function onGreetingMessage(
   message: LeaderMessage<{ readonly $case: string }>,
 ): boolean {
   const { body } = message as LeaderMessage<LeaderBody>;
+  const restored = s.identity?.copies?.restored;
+  if (restored && message.newborn && from !== s.id && s.members.isVoter(from))
+    restored.hasMetUnconfirmed = true;
   if (body?.$case === "greeting") onGreeting(s, from, body.value);
   else if (body?.$case === "greetingAnswer") onGreetingAnswer(s, from, message, body.value);
   const { identity } = s;

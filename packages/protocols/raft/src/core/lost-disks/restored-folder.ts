@@ -98,7 +98,7 @@ export function tryToConfirmRestored(s: ReplicationState): void {
 }
 
 /** The position that the next leader's log must at least reach. Null if this member cannot know it or does not need it. */
-function floorOf(s: ReplicationState, { reports }: Restored): LogEnd | null {
+function floorOf(s: ReplicationState, { reports, hasMetUnconfirmed }: Restored): LogEnd | null {
   const members = latestMembers(s, reports);
   if (!members.isVoter(s.id)) return null;
   const others = votersExcept(members, s.id);
@@ -112,6 +112,9 @@ function floorOf(s: ReplicationState, { reports }: Restored): LogEnd | null {
   // A quorum may have consisted of restored members only. If all members are restored, no better logs exist.
   if (sure.length > 0 && reachedByQuorum(members, (id) => (isSure(id) ? 0 : 1)) > 0) return null;
   s.identity!.copies!.isCompared = sure.length === 0 && others.length > 0;
+  // The others may still be unsure from an earlier restore, because followers rarely hear from each other.
+  if (sure.length === 0 && (hasMetUnconfirmed || others.length === 0))
+    s.identity!.copies!.continuesFromCopy = true;
   // Enters a new term, because this member may have forgotten a vote in an earlier term.
   const term = Math.max(s.term, ...known.map((report) => report!.term));
   if (others.length > 0) becomeFollower(s, term + 1, null);
