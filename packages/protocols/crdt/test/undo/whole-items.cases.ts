@@ -247,8 +247,8 @@ const shelves = [
 ];
 
 test("an item that its writer and another user have deleted returns whole and once", (t) => {
+  // With room for one byte, the history does not know who has deleted a key.
   for (const [type, value, remove] of shelves)
-    // With room for one byte, the history does not know who has deleted a key.
     for (const first of [0, 1])
       for (const historyBytesMax of [1, 1_000_000]) {
         const { ann, bob, sync, undo } = pair(type, value, {}, { historyBytesMax });
