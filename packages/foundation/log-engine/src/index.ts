@@ -92,7 +92,14 @@ export {
   /** @deprecated Only Coterie's own packages need it. */
   SendWindow,
 } from "./overload/send-window.ts";
-export * from "./protocol.ts";
+export {
+  type ConsensusErrors,
+  groupsFolder,
+  type LogErrors,
+  type Protocol,
+  type ProtocolErrors,
+  protocolErrors,
+} from "./protocol.ts";
 export { readmitVoters } from "./readmit.ts";
 export type { LogEvents, LogStatus, ReplicatedLog, WriteTimes } from "./replicated-log.ts";
 export { CommittedLog } from "./snapshots/committed-log.ts";
