@@ -1,14 +1,17 @@
 // Builds every image and starts every deployment, with bubblewrap in place of an engine. See ../README.md.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import test from "ava";
 import { parseAllDocuments } from "yaml";
 import { missing, Network } from "../../../apps/cluster/hosts/network.ts";
+import { allProtocols, generateApp } from "../../plugin/test/support/deployment.ts";
 import { Builder, online } from "../src/builder.ts";
 import { hasCompose, planService, readProject } from "../src/compose.ts";
 import { Container } from "../src/container.ts";
+import { isIgnored } from "../src/dockerfile.ts";
 import { composeFiles, dockerfiles, manifestFiles, root } from "../src/files.ts";
 import { hasProgram, run } from "../src/programs.ts";
 import { layersOf, sandbox } from "../src/sandbox.ts";
@@ -67,6 +70,30 @@ async function buildApplication({ path, text }) {
   return builder.build({ dockerfile: text, ignoreFile, context, mounts });
 }
 
+/** Generates an app in a copy of the repository, and builds the app's Dockerfile. */
+async function buildGeneratedApp() {
+  const app = await generateApp(newFolder(), allProtocols);
+  const [dockerfile, ignoreFile] = ["Dockerfile", "Dockerfile.dockerignore"].map((name) =>
+    readFileSync(join(app, name), "utf8"),
+  );
+  const context = newFolder();
+  cpSync(root, context, { recursive: true, filter: (path) => !isIgnored(ignoreFile, relative(root, path)) });
+  cpSync(app, join(context, "apps/mystack"), { recursive: true });
+  await run(
+    [
+      join(root, "node_modules/.bin/pnpm"),
+      "--dir",
+      context,
+      "install",
+      "--lockfile-only",
+      "--no-frozen-lockfile",
+      "--prefer-offline",
+    ],
+    { env: process.env },
+  );
+  return builder.build({ dockerfile, ignoreFile, context });
+}
+
 test.before("every Dockerfile has a tag", async (t) => {
   scratch = mkdtempSync(join(tmpdir(), "images-"));
   builder = new Builder(process.env.IMAGE_LAYERS ?? join(scratch, "layers"));
@@ -80,7 +107,11 @@ test.before("every Dockerfile has a tag", async (t) => {
       );
       paths.add(path);
     }
-  const others = dockerfiles.filter(({ path }) => !paths.has(path));
+  // Generated apps have copies of the template's Dockerfile.
+  recipes.set("mystack", buildGeneratedApp);
+  const others = dockerfiles.filter(
+    ({ path }) => !paths.has(path) && !/^apps\/[^/]+\/Dockerfile$/.test(path),
+  );
   t.deepEqual(
     others.map(({ path }) => path),
     ["docs/operations/kubernetes.md"],
@@ -169,6 +200,30 @@ trial("the server's image has fewer than 45 packages, and no code of the demo", 
 trial("both images of a node have `coterie serve`", async (t) => {
   for (const tag of ["coterie", "coterie-server"])
     t.regex(await outputOf(await imageOf(tag), "coterie", "serve", "--help"), /--http/, tag);
+});
+
+trial("a generated app's containers become ready, remove a dead node, and start again", async (t) => {
+  const image = await imageOf("mystack");
+  await t.throwsAsync(outputOf(image, "ls", "/source"), { message: /No such file/ });
+  t.true(Number.parseInt(await outputOf(image, "du", "-sm", "/app"), 10) < 70);
+  const peers = (...ids) => ids.map((id) => `${id}=tcp://${id}:7601`).join();
+  const settings = {
+    COTERIE_CLUSTER: "production",
+    COTERIE_PEERS: peers("n1", "n2", "n3"),
+    COTERIE_SECRET: randomBytes(32).toString("hex"),
+    COTERIE_START: "found",
+  };
+  const folder = newFolder();
+  const { serve } = await deploy(t, ["n1", "n2", "n3"], async (name, address) => {
+    const volumes = [{ type: "volume", source: name, target: "/data" }];
+    const service = { environment: { ...settings, COTERIE_ID: name }, volumes, tmpfs: ["/tmp"] };
+    const plan = await planService({ services: { [name]: service } }, name, image, folder);
+    return { ...plan, probes: [`http://${address}:7600/ready`] };
+  });
+  await serve(["n1", "n2", "n3"]);
+  // With this list, the command must reach another machine.
+  const remove = ["env", `COTERIE_PEERS=${peers("n2", "n3")}`, "node", "remove.mjs", "n3"];
+  await serve(["n1", "n2"], async ({ n1 }) => t.is(await n1.exec(...remove), "n3 is removed."));
 });
 
 for (const file of composeFiles)

@@ -24,9 +24,9 @@ test("an app has the named protocols and the transport, and depends on exactly w
   for (const named of [all, ["transport"], ["raft", "gossip", "raft"], ...all.map((one) => [one])]) {
     const tree = await generate(...named);
     const protocols = [...new Set(["transport", ...named])];
-    const files = [...protocols, "examples", "node", "settings", "stack", "start"].map(
-      (name) => `${name}.ts`,
-    );
+    const common = ["examples", "node", "remove", "roster", "routes", "settings", "stack", "start"];
+    const groups = named.some((one) => ["commit", "raft"].includes(one)) ? ["groups"] : [];
+    const files = [...protocols, ...common, ...groups].map((name) => `${name}.ts`);
     t.deepEqual(tree.children("apps/my-app/src").sort(), files.sort());
     const read = (file: string): string => tree.read(`apps/my-app/${file}`, "utf8")!;
     const sources = files.map((file) => read(`src/${file}`)).join();
@@ -43,7 +43,7 @@ test("an app's ring follows gossip's members, if the app has gossip", async (t) 
   const ringOf = async (...named: string[]) =>
     (await generate(...named)).read("apps/my-app/src/hashing.ts", "utf8")!;
   t.regex(await ringOf("hashing", "gossip"), /members\.follow\(ring\)/);
-  t.regex(await ringOf("hashing"), /new HashRing\(nodes\)/);
+  t.regex(await ringOf("hashing"), /new HashRing\(roster\.members\(\)\)/);
 });
 
 test("the root tsconfig.json and the site's menu list an app, and git ignores its data", async (t) => {

@@ -1,7 +1,8 @@
 // Deploys generated apps as the guide "Run your own stack" says, with real processes and a real Prometheus.
 import { spawn, spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,12 +10,11 @@ import { isDeepStrictEqual } from "node:util";
 import { eventually, freePort, needs, until } from "@coterie/test-support";
 import ava, { type ExecutionContext } from "ava";
 import { parseMetrics } from "../../nodes/test/prometheus.ts";
-import { allProtocols, Deployment, type Node } from "./support/deployment.ts";
+import { allProtocols, Deployment, guide, type Node } from "./support/deployment.ts";
 
 const test = ava.serial;
 const isInstalled = ["prometheus", "promtool"].every((name) => spawnSync(name, ["--version"]).status === 0);
 const read = (path: string) => readFileSync(new URL(path, import.meta.url), "utf8");
-const guide = read("../../../docs/guides/run-your-stack.md");
 const dashboard = JSON.parse(read("../../../packages/services/cluster/deploy/grafana.json"));
 
 /** Waits until `get` returns the value. */
@@ -147,6 +147,137 @@ needs(
     await becomes(t, firing, []);
   },
 );
+
+const sum = (numbers: number[]) => numbers.reduce((a, b) => a + b, 0);
+
+test("under steady traffic, the app grows to five nodes, shrinks to three, and is backed up, destroyed and restored", async (t) => {
+  const cluster = await Deployment.create(t);
+  const { nodes, app } = cluster;
+  const bytes = sum(readdirSync(app, { recursive: true }).map((file) => statSync(join(app, file)).size));
+  t.true(bytes < 70e6);
+  await cluster.found();
+  await nodes.n1.ask("propose", "first");
+  await nodes.n1.ask("tag", "early");
+  for (const id of cluster.ids) await nodes[id].ask("startTraffic");
+  const votersAre = async (ids: string[]) => {
+    for (const id of ids) await becomes(t, () => nodes[id].ask("voters"), Array(5).fill(ids.join()));
+  };
+
+  // The old nodes keep running with the old list.
+  for (const id of ["n4", "n5"]) await cluster.newMachine(id);
+  cluster.ids.push("n4", "n5");
+  for (const node of ["n4", "n5"].map((id) => cluster.start(id))) {
+    await node.ready();
+    t.true((await node.ask("tags")).includes("early"));
+    t.false(await node.ask("isAcceptor"));
+    await node.ask("startTraffic");
+  }
+  await votersAre(cluster.ids);
+
+  const refused = await cluster.remove("n1", "n2", { COTERIE_SECRET: randomBytes(32).toString("hex") });
+  t.is(refused.status, 1);
+  t.regex(refused.output, /COTERIE_SECRET/);
+  t.like(await cluster.remove("n9", "n2"), { status: 1 });
+  await votersAre(cluster.ids);
+
+  const reports = [];
+  const { leader } = await nodes.n1.ask("status");
+  const dead = ["n1", "n2"].find((id) => id !== leader);
+  for (const id of [leader, dead]) reports.push(await nodes[id].ask("stopTraffic"));
+  const rest = cluster.ids.filter((id) => id !== leader && id !== dead);
+  // A crashed machine loses the tags that it has not sent.
+  await until(async () => (await nodes[rest[0]].ask("tags")).includes(reports[1].tags.at(-1)));
+  await nodes[dead].stop("SIGKILL");
+  t.is((await nodes[leader].ask("status")).role, "leader");
+  for (const id of [leader, dead, dead]) t.like(await cluster.remove(id, leader), { status: 0 });
+  t.is(await nodes[leader].ended, 2);
+  for (const COTERIE_START of ["found", "join"]) {
+    const node = cluster.start(dead, { COTERIE_START });
+    t.is(await node.ended, 2);
+    t.regex(node.output, /^COTERIE_ID names a node that was removed/m);
+  }
+  cluster.ids = rest;
+  await votersAre(rest);
+  for (const id of rest) {
+    await becomes(t, async () => [...new Set(await nodes[id].ask("owners"))].sort(), rest);
+    for (const gone of [leader, dead])
+      await becomes(t, async () => (await nodes[id].ask("members"))[gone], "left");
+    const listed = JSON.parse((await nodes[id].get("/nodes")).text);
+    t.deepEqual(listed.flatMap(({ id, state }) => (state === "member" ? [id] : [])).sort(), rest);
+  }
+
+  // The last node's calls are still in flight when all nodes stop.
+  for (const id of rest) reports.push(await nodes[id].ask("stopTraffic"));
+  const [total, balances] = [await nodes[rest[0]].ask("total"), await nodes[rest[0]].ask("balances")];
+  await nodes[rest.at(-1)].ask("startTraffic");
+  await until(async () => (await nodes[rest[0]].ask("total")) > total + 10);
+  t.deepEqual(await Promise.all(rest.map((id) => nodes[id].stop())), [0, 0, 0]);
+  for (const id of rest) await cluster.backUp(id);
+  await Promise.all(rest.map((id) => cluster.start(id).ready()));
+  await nodes[rest[0]].ask("tag", "late");
+  await cluster.restore();
+
+  const isCounted = (kind: string, found: number) => {
+    const [done, failed] = [
+      sum(reports.map((one) => one[kind])),
+      sum(reports.map((one) => one.failed[kind])),
+    ];
+    t.log(`${done} ${kind} acknowledged, ${failed} failed`);
+    return reports.every((one) => one[kind] > 0) && found >= done && found <= done + failed;
+  };
+  t.log(`${bytes} bytes built; removed the leader ${leader} and the dead ${dead}`);
+  t.true(isCounted("adds", total));
+  t.true(isCounted("transfers", balances[1] - 100));
+  await votersAre(rest);
+  for (const id of rest) {
+    t.true((await nodes[id].ask("total")) > total + 10);
+    const restored = await nodes[id].ask("balances");
+    t.is(sum(restored), 300);
+    t.true(restored[1] >= balances[1]);
+    const tags = new Set(await nodes[id].ask("tags"));
+    t.deepEqual(
+      reports.flatMap((one) => one.tags).filter((tag) => !tags.has(tag)),
+      [],
+    );
+    t.false(tags.has("late"));
+    t.is(await nodes[id].ask("propose", "second"), "first");
+    await nodes[id].ask("add");
+  }
+  t.false(cluster.output.includes(cluster.secret));
+});
+
+test("a stack without commit is backed up one node at a time under steady traffic, and restored", async (t) => {
+  const cluster = await Deployment.create(
+    t,
+    allProtocols.filter((protocol) => protocol !== "commit"),
+  );
+  const { nodes, ids } = cluster;
+  await cluster.found();
+  await nodes.n1.ask("propose", "first");
+  await nodes.n1.ask("add", 100);
+  for (const id of ids) await nodes[id].ask("tag", id);
+  let acknowledged = 100;
+  for (const id of ids) {
+    const [writer] = cluster.othersThan(id);
+    await writer.ask("startTraffic");
+    t.is(await nodes[id].stop(), 0);
+    await cluster.backUp(id);
+    await cluster.start(id).ready();
+    const { adds, failed } = await writer.ask("stopTraffic");
+    t.true(adds > 0);
+    t.is(failed.adds, 0);
+    if (id !== "n3") acknowledged += adds;
+  }
+  await cluster.restore();
+  for (const id of ids) {
+    t.true((await nodes[id].ask("total")) >= acknowledged);
+    t.deepEqual(
+      (await nodes[id].ask("tags")).filter((tag) => ids.includes(tag)),
+      ids,
+    );
+    t.is(await nodes[id].ask("propose", "second"), "first");
+  }
+});
 
 test("a rolling restart under steady Raft writes fails no write of the other nodes", async (t) => {
   const cluster = await Deployment.create(t);
@@ -296,7 +427,7 @@ test("joining nodes with empty folders begin no second cluster, and are not read
   const cluster = await Deployment.create(t, ["raft"]);
   const nodes = cluster.ids.map((id) => cluster.start(id, { COTERIE_START: "join" }));
   for (const node of nodes) await until(() => node.output.includes("has not joined yet"));
-  for (const node of nodes) t.is((await node.get("/ready")).status, 503);
+  for (const node of nodes) for (const path of ["/ready", "/nodes"]) t.is((await node.get(path)).status, 503);
   for (const node of nodes) t.is(await node.stop(), 0, node.output);
 });
 
@@ -312,14 +443,20 @@ test("a node is not ready while it stops", async (t) => {
 });
 
 for (const protocol of ["transport", ...allProtocols])
-  test(`an unchanged app with only ${protocol} starts, gets a new machine, and stops`, async (t) => {
+  test(`an unchanged app with only ${protocol} starts, gets a new machine, grows, shrinks and stops`, async (t) => {
     const cluster = await Deployment.create(t, [protocol], { keepExamples: true });
     const hasRun = (node: Node) => until(() => node.output.includes(`"msg":"${protocol}: `));
     await cluster.found();
     for (const node of Object.values(cluster.nodes)) await hasRun(node);
     await hasRun(await cluster.replace("n1"));
     t.true(parseMetrics((await cluster.nodes.n1.get("/metrics")).text).length > 0);
-    for (const node of Object.values(cluster.nodes)) t.is(await node.stop(), 0, node.output);
+    await cluster.newMachine("n4");
+    cluster.ids.push("n4");
+    await cluster.start("n4").ready();
+    await hasRun(cluster.nodes.n4);
+    t.like(await cluster.remove("n3", "n4"), { status: 0 });
+    t.is(await cluster.nodes.n3.ended, 2);
+    for (const node of cluster.othersThan("n3")) t.is(await node.stop(), 0, node.output);
     t.notRegex(cluster.output, /Error/);
   });
 
@@ -360,8 +497,7 @@ test("values work as people save them, and a node may listen elsewhere than it a
 test("a bad value is refused by its variable's name, and the secret is never printed", async (t) => {
   const cluster = await Deployment.create(t, ["transport"]);
   const { machines, secret, app } = cluster;
-  await cluster.start("n2").ready();
-  await cluster.start("n3").ready();
+  await Promise.all(["n2", "n3"].map((id) => cluster.start(id).ready()));
   await cluster.nodes.n3.stop();
   const own = `n1=${machines.n1.address}`;
   const refused = {
@@ -378,7 +514,7 @@ test("a bad value is refused by its variable's name, and the secret is never pri
       `${own},n2=tcp://localhost:65536`,
       "n2=tcp://localhost:1,n3=tcp://localhost:2",
     ],
-    COTERIE_DATA: ["", "data", join(app, "package.json"), machines.n2.data, machines.n3.data],
+    COTERIE_DATA: ["", "data", join(app, "node.mjs"), machines.n2.data, machines.n3.data],
     COTERIE_START: ["", "true"],
     COTERIE_SECRET: ["short", `"${secret}"`, /COTERIE_SECRET=(.*)/.exec(guide)[1]],
     COTERIE_LISTEN: ["7601", "tcp://127.0.0.1:0", machines.n2.address],

@@ -1,9 +1,11 @@
-// Generates an app in a temporary folder, and runs its nodes as real processes on loopback.
-import { type ChildProcess, spawn } from "node:child_process";
+// Generates and builds an app in a temporary folder, and runs a copy of the built folder as real processes on loopback.
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { eventually, freePort, temporaryFolder } from "@coterie/test-support";
 import { createTreeWithEmptyWorkspace } from "@nx/devkit/testing";
 import type { ExecutionContext } from "ava";
@@ -12,6 +14,12 @@ import appGenerator from "../../src/app/generator.ts";
 
 export const allProtocols = ["clocks", "crdt", "gossip", "hashing", "commit", "raft", "paxos"];
 const endWithParent = new URL("../../../nodes/test/end-with-parent.ts", import.meta.url);
+const esbuild = new URL("../../../bundle/node_modules/esbuild", import.meta.url);
+export const guide = readFileSync(
+  new URL("../../../../docs/guides/run-your-stack.md", import.meta.url),
+  "utf8",
+);
+const execute = promisify(execFile);
 
 /** Returns the app's folder. Its packages are links to this workspace, so it needs no install. */
 export async function generateApp(folder: string, protocols: string[]): Promise<string> {
@@ -27,6 +35,7 @@ export async function generateApp(folder: string, protocols: string[]): Promise<
   mkdirSync(join(folder, "node_modules/@coterie"), { recursive: true });
   for (const [name, path] of packageFolders())
     symlinkSync(join(root, path), join(folder, "node_modules/@coterie", name), "junction");
+  symlinkSync(fileURLToPath(esbuild), join(folder, "node_modules/esbuild"), "junction");
   return join(folder, "apps/mystack");
 }
 
@@ -40,17 +49,14 @@ export class Node {
   output = "";
   #calls = 0;
 
-  constructor(app: string, env: Record<string, string>) {
-    this.id = env.COTERIE_ID;
-    this.env = env;
-    this.child = spawn(
-      process.execPath,
-      ["--conditions=@coterie/source", `--import=${endWithParent}`, join(app, "src/node.ts")],
-      {
-        env: { ...process.env, ...env },
-        stdio: ["pipe", "pipe", "pipe", "ipc"],
-      },
-    );
+  /** `changes` are set in the environment, which wins over the file of settings. */
+  constructor([, ...args]: string[], settings: Record<string, string>, changes: Record<string, string>) {
+    this.id = settings.COTERIE_ID;
+    this.env = { ...settings, ...changes };
+    this.child = spawn(process.execPath, [`--import=${endWithParent}`, ...args], {
+      env: changes,
+      stdio: ["pipe", "pipe", "pipe", "ipc"],
+    });
     for (const stream of [this.child.stdout, this.child.stderr])
       stream.setEncoding("utf8").on("data", (text) => (this.output += text));
     this.ended = once(this.child, "close").then(([status, signal]) => status ?? signal);
@@ -98,9 +104,10 @@ export class Node {
 
 const freeAddress = async () => `127.0.0.1:${await freePort()}`;
 
-/** Three machines, operated as the guide "Run your own stack" says. */
+/** At first three machines, operated as the guide "Run your own stack" says. */
 export class Deployment {
-  readonly ids = ["n1", "n2", "n3"];
+  /** The nodes in COTERIE_PEERS. */
+  ids = ["n1", "n2", "n3"];
   name = "production";
   secret = randomBytes(32).toString("hex");
   /** The latest process of each node. */
@@ -109,6 +116,7 @@ export class Deployment {
   readonly #processes: Node[] = [];
   #isFounded = false;
   folder: string;
+  /** The copy of the built folder. */
   app: string;
 
   /** With `keepExamples`, the app stays as it was generated, and its nodes answer no `ask`. */
@@ -116,9 +124,14 @@ export class Deployment {
     const deployment = new Deployment();
     deployment.folder = temporaryFolder(t);
     t.teardown(() => Promise.all(deployment.#processes.map((node) => node.stop("SIGKILL"))));
-    deployment.app = await generateApp(deployment.folder, protocols);
+    const clone = join(deployment.folder, "clone");
+    const source = await generateApp(clone, protocols);
     if (!keepExamples)
-      copyFileSync(new URL("remote-control.ts", import.meta.url), join(deployment.app, "src/examples.ts"));
+      copyFileSync(new URL("remote-control.ts", import.meta.url), join(source, "src/examples.ts"));
+    await execute(process.execPath, [join(source, "build.ts")]);
+    deployment.app = join(deployment.folder, "app");
+    cpSync(join(source, "dist"), deployment.app, { recursive: true });
+    rmSync(clone, { recursive: true });
     for (const id of deployment.ids) await deployment.newMachine(id);
     return deployment;
   }
@@ -142,8 +155,8 @@ export class Deployment {
     };
   }
 
-  start(id: string, changes: Record<string, string> = {}): Node {
-    const node = new Node(this.app, {
+  #settingsOf(id: string): Record<string, string> {
+    return {
       COTERIE_ID: id,
       COTERIE_CLUSTER: this.name,
       COTERIE_PEERS: this.ids.map((peer) => `${peer}=${this.machines[peer].address}`).join(),
@@ -151,8 +164,56 @@ export class Deployment {
       COTERIE_SECRET: this.secret,
       COTERIE_START: this.#isFounded ? "join" : "found",
       COTERIE_HTTP: this.machines[id].http,
-      ...changes,
-    });
+    };
+  }
+
+  /** Writes a machine's settings, and returns the words of a command in the guide, with that machine's paths. */
+  #command(id: string, pattern: RegExp): string[] {
+    const file = join(this.folder, `${id}.env`);
+    writeFileSync(
+      file,
+      Object.entries(this.#settingsOf(id))
+        .map(([name, value]) => `${name}=${value}\n`)
+        .join(""),
+    );
+    return pattern
+      .exec(guide)[0]
+      .replace("/etc/mystack.env", file)
+      .replace("/opt/mystack", this.app)
+      .replace("/var/lib/mystack", this.machines[id].data)
+      .replace("/backup/n1", join(this.folder, id))
+      .split(" ");
+  }
+
+  /** Runs the guide's command on the machine `on`. */
+  remove(id: string, on: string, changes: Record<string, string> = {}) {
+    const [, ...args] = this.#command(on, /^node .*remove\.mjs/m);
+    return execute(process.execPath, [...args, id], { env: changes }).then(
+      ({ stdout, stderr }) => ({ status: 0, output: stdout + stderr }),
+      ({ code, stdout, stderr }) => ({ status: code, output: stdout + stderr }),
+    );
+  }
+
+  async backUp(id: string): Promise<void> {
+    const [program, ...args] = this.#command(id, /^tar -c.*/m);
+    await execute(program, args);
+  }
+
+  /** Destroys all machines, and restores their backups on new ones. */
+  async restore(): Promise<void> {
+    for (const id of this.ids) {
+      await this.nodes[id].stop("SIGKILL");
+      rmSync(this.machines[id].data, { recursive: true });
+      await this.newMachine(id);
+      mkdirSync(this.machines[id].data);
+      const [program, ...args] = this.#command(id, /^tar -x.*/m);
+      await execute(program, args);
+    }
+    await Promise.all(this.ids.map((id) => this.start(id).ready()));
+  }
+
+  start(id: string, changes: Record<string, string> = {}): Node {
+    const node = new Node(this.#command(id, /^node .*node\.mjs/m), this.#settingsOf(id), changes);
     this.#processes.push(node);
     this.nodes[id] = node;
     return node;

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 export async function runExamples(host, stack): Promise<void> {
   let writer: Promise<unknown>;
   let isWriting = false;
+  let traffic: Promise<unknown>;
   const actions = {
     add: (count = 1) =>
       Promise.all(Array.from({ length: count }, () => stack.counter.propose({ add: 1 }))).then(() => {}),
@@ -17,6 +18,28 @@ export async function runExamples(host, stack): Promise<void> {
     balances: () => stack.bank.balances(),
     members: () => Object.fromEntries(stack.members.members().map(({ id, state }) => [id, state])),
     owners: () => Array.from({ length: 30 }, (_, key) => stack.ring.owner(`key ${key}`)),
+    voters: () => stack.groups.all.map((group) => group.status().voters.toSorted().join()),
+    /** Adds, tags and transfers one after the other until `stopTraffic`, which returns what was acknowledged and what has failed. */
+    startTraffic() {
+      isWriting = true;
+      const done = { adds: 0, tags: [], transfers: 0, failed: { adds: 0, tags: 0, transfers: 0 } };
+      const repeat = async (kind, pauseMs, call) => {
+        for (; isWriting; await sleep(pauseMs)) await call().catch(() => done.failed[kind]++);
+      };
+      const addTag = (tag) => stack.tags.add(tag).then(() => done.tags.push(tag));
+      traffic = Promise.all([
+        repeat("adds", 20, () => stack.counter.propose({ add: 1 }).then(() => done.adds++)),
+        repeat("tags", 200, () => addTag(crypto.randomUUID())),
+        stack.bank &&
+          repeat("transfers", 100, () =>
+            stack.bank.transfer("n2", 1, { from: "n1" }).then(() => done.transfers++),
+          ),
+      ]).then(() => done);
+    },
+    stopTraffic() {
+      isWriting = false;
+      return traffic;
+    },
     crashAt(point) {
       host.reach = (reached) => reached === point && process.kill(process.pid, "SIGKILL");
     },
