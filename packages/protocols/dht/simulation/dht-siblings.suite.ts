@@ -4,12 +4,13 @@ import { tombstoneOptions } from "./tombstones.ts";
 
 /** A value that names the values that its writer had seen, directly or indirectly. */
 interface Value {
-  readonly id: number;
-  readonly past: readonly number[];
+  readonly id: string;
+  readonly past: readonly string[];
 }
 
 interface Member {
   readonly table: Dht<Value>;
+  readonly now: () => number;
 }
 
 /** Replaces a key's siblings by a new value. The audit reads all keys after everything has healed. */
@@ -34,7 +35,7 @@ export const suite: Suite<Member, Call> = {
       timeoutMs: 5_000,
       ...tombstoneOptions(settings),
     });
-    return Object.assign(table, { table });
+    return Object.assign(table, { table, now: () => host.clock.now() });
   },
   heals: "all",
   livenessMs: 60_000,
@@ -44,14 +45,14 @@ export const suite: Suite<Member, Call> = {
       key: keys[random.between(0, keys.length - 1)]!,
       id: client * 100_000 + index,
     }),
-    perform: async ({ table }, call, wait) => {
+    perform: async ({ table, now }, call, wait) => {
       if (call.op === "replace") {
         const { values, seen } = await table.get(call.key, wait);
         const past = new Set(values.flatMap((value) => [value.id, ...value.past]));
-        // The simulator may repeat a call, and a value must not count as its own replacement.
-        past.delete(call.id);
-        await table.put(call.key, { id: call.id, past: [...past] }, { ...wait, seen });
-        return undefined;
+        // The simulator may repeat a call, and each attempt writes a value of its own.
+        const id = `${call.id}@${now().toFixed(2)}`;
+        await table.put(call.key, { id, past: [...past] }, { ...wait, seen });
+        return id;
       }
       return Promise.all(keys.map(async (key) => (await table.get(key, wait)).values));
     },
@@ -69,10 +70,10 @@ function judge(history: readonly Operation<Call>[]): string | undefined {
       const replaced = new Set(values.flatMap(({ past }) => past));
       const left = new Set(values.map(({ id }) => id));
       const confirmed = history.filter((write) => write.outcome === "ok");
-      for (const { input: write } of confirmed)
+      for (const { input: write, output: id } of confirmed)
         if (write.op === "replace" && write.key === key)
-          if (!left.has(write.id) && !replaced.has(write.id))
-            return `${write.id} was lost from ${key}, and no remaining value replaces it`;
+          if (!left.has(id as string) && !replaced.has(id as string))
+            return `${id} was lost from ${key}, and no remaining value replaces it`;
       const returned = values.find(({ id }) => replaced.has(id));
       if (returned) return `${returned.id} is back in ${key}, although it was replaced`;
     }
