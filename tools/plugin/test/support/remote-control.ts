@@ -1,7 +1,7 @@
 // Takes the place of a generated app's examples.ts, as a user's own code does. A trial calls the actions over IPC.
 import { setTimeout as sleep } from "node:timers/promises";
 
-export async function runExamples(host, stack): Promise<void> {
+export async function runExamples(host, stack, _logger, signal): Promise<void> {
   let writer: Promise<unknown>;
   let isWriting = false;
   let traffic: Promise<unknown>;
@@ -24,7 +24,7 @@ export async function runExamples(host, stack): Promise<void> {
       isWriting = true;
       const done = { adds: 0, tags: [], transfers: 0, failed: { adds: 0, tags: 0, transfers: 0 } };
       const repeat = async (kind, pauseMs, call) => {
-        for (; isWriting; await sleep(pauseMs)) await call().catch(() => done.failed[kind]++);
+        for (; isWriting && !signal.aborted; await sleep(pauseMs)) await call().catch(() => done.failed[kind]++);
       };
       const addTag = (tag) => stack.tags.add(tag).then(() => done.tags.push(tag));
       traffic = Promise.all([
