@@ -215,7 +215,9 @@ test("under steady traffic, the app grows to five nodes, shrinks to three, and i
   for (const id of rest) await cluster.backUp(id);
   await Promise.all(rest.map((id) => cluster.start(id).ready()));
   await nodes[rest[0]].ask("tag", "late");
+  t.notRegex(cluster.output, /may be incomplete/);
   await cluster.restore();
+  await until(() => cluster.output.includes("transactions may be incomplete"));
 
   const isCounted = (kind: string, found: number) => {
     const [done, failed] = [

@@ -11,7 +11,7 @@ const founders = ["n1", "n2", "n3"];
 const ids = [...founders, "n4", "n5"];
 
 /** Founds a cluster of n1, n2 and n3. The other machines are off. */
-async function found(t: ExecutionContext, protocols: string[]) {
+async function found(t: ExecutionContext, protocols: string[], network = {}) {
   const app = await generateApp(temporaryFolder(t), protocols);
   const { openStack } = await import(pathToFileURL(join(app, "src/stack.ts")).href);
   const settings = new Map(founders.map((id) => [id, { listed: founders, founds: true }]));
@@ -20,6 +20,7 @@ async function found(t: ExecutionContext, protocols: string[]) {
   const world = new World({
     seed: Number(process.env.SEED ?? 1),
     nodes: ids,
+    network,
     async start(host) {
       if (!settings.has(host.id)) return {};
       const { listed, founds } = settings.get(host.id);
@@ -195,6 +196,19 @@ for (const protocols of choices) {
     await cluster.consistsOf(founders);
   });
 }
+
+test("a new node has the documents on its disk as soon as it has joined", async (t) => {
+  // The document takes seconds to arrive.
+  const cluster = await found(t, ["crdt"], { bytesPerMs: 50 });
+  const { world } = cluster;
+  const tag = Array.from({ length: 20_000 }, () => world.random.uint32()).join();
+  await world.call("n1", ({ tags }) => tags.add(tag));
+  cluster.restart("n4");
+  await cluster.join("n4");
+  for (const id of founders) world.crash(id);
+  cluster.restart("n4");
+  t.true((await world.call("n4", ({ tags }) => tags.values())).includes(tag));
+});
 
 test("a removal that is interrupted at any moment lets no node back in, and another member finishes it", async (t) => {
   let partial = 0;

@@ -24,7 +24,8 @@ export async function runExamples(host, stack, _logger, signal): Promise<void> {
       isWriting = true;
       const done = { adds: 0, tags: [], transfers: 0, failed: { adds: 0, tags: 0, transfers: 0 } };
       const repeat = async (kind, pauseMs, call) => {
-        for (; isWriting && !signal.aborted; await sleep(pauseMs)) await call().catch(() => done.failed[kind]++);
+        for (; isWriting && !signal.aborted; await sleep(pauseMs))
+          await call().catch(() => done.failed[kind]++);
       };
       const addTag = (tag) => stack.tags.add(tag).then(() => done.tags.push(tag));
       traffic = Promise.all([
