@@ -1,5 +1,6 @@
 // Finds in the output of AVA the test files that have failed.
 import { dirname, relative } from "node:path";
+import { cutMark } from "./tally.ts";
 
 export interface FailedFile {
   /** Undefined for failures that name no file. */
@@ -27,9 +28,9 @@ function prefixesOf(files: readonly string[]): (readonly [prefix: string, file: 
   return files.map((file) => [prefixOf(file), file] as const).sort(([a], [b]) => b.length - a.length);
 }
 
-/** Returns no file if AVA has not come to the rule before its summary, because other files may not have run. */
+/** Returns no file if the output was cut, or lacks the rule before the summary, because it may then miss failures. */
 export function failedFiles(files: readonly string[], output: readonly string[]): FailedFile[] {
-  if (files.length === 0 || !output.includes("  ─")) return [];
+  if (files.length === 0 || !output.includes("  ─") || output[0] === cutMark) return [];
   const prefixes = prefixesOf(files);
   const fileOf = (line: string): string | undefined => {
     if (files.length === 1) return files[0];

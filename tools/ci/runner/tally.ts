@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 
 const linesMax = 50_000;
+export const cutMark = "(earlier lines are left out)";
 const failures =
   /(?:^|\s)(\d+) (?:tests? (?:failed|remained pending after a timeout)|(?:uncaught exception|unhandled rejection)s?)$/;
 const skip = /^\s*(?:- \[skip\]|Skipped:) (.*)$/;
@@ -17,8 +18,7 @@ export class Tally {
 
   read(text: string): void {
     const line = stripVTControlCharacters(text).trimEnd();
-    if (this.output.push(line) > linesMax)
-      this.output.splice(0, linesMax / 2, "(earlier lines are left out)");
+    if (this.output.push(line) > linesMax) this.output.splice(0, linesMax / 2, cutMark);
     // AVA prints the number of passed tests only if none has failed.
     if (line.includes(" ✔ ")) this.passed++;
     else if (skip.test(line)) this.skipped.push(skip.exec(line)![1]!);

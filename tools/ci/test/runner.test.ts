@@ -8,7 +8,7 @@ import { failedFiles } from "../runner/failed-files.ts";
 import { parts, projectsOf } from "../runner/parts.ts";
 import { Results } from "../runner/results.ts";
 import { isListedSkip } from "../runner/skips.ts";
-import { Tally } from "../runner/tally.ts";
+import { cutMark, Tally } from "../runner/tally.ts";
 import { failedPackages, failedPlatformChecks } from "../runner/trials.ts";
 
 const url = (specifier) => JSON.stringify(import.meta.resolve(specifier));
@@ -61,7 +61,7 @@ test("a failure that names no file is final, and so is a run that AVA has not fi
     "  2 tests were pending in test/b.test.ts",
     "  ✘ Internal error",
   ];
-  t.deepEqual(failedFiles(files, output), []);
+  for (const part of [output, [cutMark, ...output, "  ─"]]) t.deepEqual(failedFiles(files, part), []);
   t.like(failedFiles(files, [...output, "  ─"]), [
     { file: "test/b.test.ts" },
     { file: undefined, failed: 1 },

@@ -53,8 +53,8 @@ export function testRemoveVoter(name, create) {
     `removeVoter, ${name}: keeps a reachable majority, and outlasts its leader [slow]`,
     async (t) => {
       const g = await grown({ nodes: 3 });
+      // The leader has not noticed this failure yet.
       g.world.crash("n3");
-      await g.world.runFor(5_000);
       t.regex((await g.remove("n2", "n2")).message, /group "g".*without a reachable majority/);
       g.world.crash("n1");
       const call = g.begin("n2", (member) => member.removeVoter("n1"));

@@ -1,3 +1,4 @@
+import type { NodeId } from "@coterie/host";
 import type { AdmissionAnswer, RemovalRequest } from "../../gen/leader.ts";
 import { beginChange, changing, type Outcome } from "./admission.ts";
 import { type MembershipParts, without } from "./member-changes.ts";
@@ -34,6 +35,12 @@ export class Removal {
         : { text: `A majority has not confirmed the leader ${self} yet.` };
     const voters = without(members.configuration.voters, id);
     if (voters.length === 0) return { refusal: "no-such-configuration", text: "It is the last voter." };
+    // A voter that has just died still counts as reachable for a while.
+    const isSilent = (voter: NodeId): boolean =>
+      voter !== self && core.follower(voter, clock.now()).answeredRound <= this.#staleRound;
+    const silent = request.force ? [] : core.reach({ voters }, clock.now()).answer.filter(isSilent);
+    if (silent.length > 0)
+      return { text: `${silent.join(", ")} has not answered the leader since the call.` };
     return beginChange(
       this.#parts,
       { voters, learners: without(members.configuration.learners, id) },
