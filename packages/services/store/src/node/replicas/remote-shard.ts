@@ -327,7 +327,12 @@ export class RemoteShard implements AsyncDisposable {
       return (await this.#log.propose(command, options)) as Result;
     } catch (error) {
       if (!foundNoMember(error)) throw error;
-      throw new LogTimeoutError("A proposal", wait.timeoutMs ?? this.#timeoutMs, this.status().leader, false);
+      throw new LogTimeoutError(
+        `A proposal in group "${this.status().group}"`,
+        wait.timeoutMs ?? this.#timeoutMs,
+        this.status().leader,
+        false,
+      );
     }
   }
 
@@ -379,7 +384,12 @@ export class RemoteShard implements AsyncDisposable {
         if (clock.now() - began >= limitMs) this.#patience.expired(limitMs);
         if (!(error instanceof TimeoutError) && !foundNoMember(error)) throw error;
         if (deadline - clock.now() <= 0)
-          throw new LogTimeoutError("A read", timeoutMs, this.status().leader, false);
+          throw new LogTimeoutError(
+            `A read in group "${this.status().group}"`,
+            timeoutMs,
+            this.status().leader,
+            false,
+          );
       }
     }
   }

@@ -319,7 +319,12 @@ export class ShardReplica implements AsyncDisposable {
     const [target, begun] = [this.#target, clock.now()];
     const instead = async (): Promise<never> => {
       const what = `A proposal to a replica that has left ${this.name}`;
-      throw new LogTimeoutError(what, clock.now() - begun, this.status().leader, true);
+      throw new LogTimeoutError(
+        `${what} in group "${this.status().group}"`,
+        clock.now() - begun,
+        this.status().leader,
+        true,
+      );
     };
     const options = this.#parts.endsAtSilence ? { ...wait, endsAtSilence: true } : wait;
     return this.#calls.add({ target, isWrite: true, instead }, target.propose(command, options));
@@ -333,7 +338,12 @@ export class ShardReplica implements AsyncDisposable {
     } catch (error) {
       const { timeoutMs = this.#parts.timeoutMs } = wait;
       if (error instanceof TimeoutError && !wait.signal?.aborted)
-        error.message = new LogTimeoutError("A proposal", timeoutMs, this.status().leader, false).message;
+        error.message = new LogTimeoutError(
+          `A proposal in group "${this.status().group}"`,
+          timeoutMs,
+          this.status().leader,
+          false,
+        ).message;
       throw error;
     }
     return this.#write(command, rest());
