@@ -14,7 +14,7 @@ export class DocumentsFullError extends Error {
   constructor(openMax?: number) {
     super(
       openMax === undefined
-        ? "No documents can be opened because the document server was closed, or is closing."
+        ? "No documents can be opened because the server is shutting down, or was closed."
         : `All ${openMax} documents that may be open at a time are in use. Raise openMax, or add a server.`,
     );
   }
