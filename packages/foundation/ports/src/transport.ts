@@ -38,7 +38,7 @@ export interface SendOptions {
   readonly watcher?: SendWatcher;
   /**
    * The message is routine traffic of a protocol that checks its peers itself, such as a probe. A link that has carried nothing
-   * else may rest: it has fewer heartbeats. A transport may ignore this option.
+   * else may close sooner when it is unused. A transport may ignore this option.
    * @internal
    */
   readonly upkeep?: boolean;
@@ -63,8 +63,7 @@ export interface QueuedMessage {
 export interface LinkStatus {
   /**
    * The time since anything arrived from the peer: a message, a piece of one, or an acknowledgement. Infinity if nothing has.
-   * It shows that the peer's process runs, not that a certain protocol does. It grows while neither node uses the link,
-   * and reaches about seven seconds in a large cluster while the link carries only gossip's routine messages.
+   * It shows that the peer's process runs, not that a certain protocol does. It grows while neither node uses the link.
    */
   readonly silentMs: number;
   /** Whether the control lane is opening a connection, and the attempt before it, if any, has not failed. */

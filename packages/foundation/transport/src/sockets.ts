@@ -21,8 +21,6 @@ export interface Sockets {
    * reading, a message without `rest` may be dropped. One with `rest` belongs to a reversed connection, and fails instead.
    */
   reply(route: string, frame: Buffer, rest?: readonly Uint8Array[]): Promise<boolean>;
-  /** Delays TCP's keep-alive on a connection that a peer has made, while that rests. libzmq cannot change an open connection. */
-  setResting?(route: string, isResting: boolean): void;
   /** Whether the peer of a connection has shown a valid certificate. */
   isCertified?(route: string): boolean;
   /** The gauges of the certificates, if there are any. */

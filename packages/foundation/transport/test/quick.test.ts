@@ -20,7 +20,7 @@ import "./link/outgoing.cases.ts";
 import "./link/peer-location.cases.ts";
 import "./wire/pieces.cases.ts";
 import "./reverse/reversed.cases.ts";
-import "./link/resting.cases.ts";
+import "./link/upkeep.cases.ts";
 import "./link/sending.cases.ts";
 import "./link/unused.cases.ts";
 import "./link/window.cases.ts";

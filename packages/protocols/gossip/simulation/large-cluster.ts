@@ -12,8 +12,7 @@ export interface LargeClusterOptions {
 
 /** A link stays open for this long after its last message. */
 const openMs = 60_000;
-/** A resting link has a heartbeat at this interval. */
-const restMs = 8_000;
+const heartbeatMs = 1_000;
 /** The name of the second process with the subject's id. */
 export const second = "second";
 
@@ -32,7 +31,7 @@ export class LargeCluster {
   readonly #usedAt = new Map<string, number>();
   /** Links whose connections a firewall has forgotten. Each has the time of its first lost message or heartbeat. */
   readonly #forgotten = new Map<string, number>();
-  /** The members that probe at random. Their links never rest. */
+  /** The members that probe at random. */
   readonly earlier: ReadonlySet<NodeId>;
   #reconnectMs = 0;
 
@@ -95,10 +94,8 @@ export class LargeCluster {
   /** Each open link loses its messages, until it reconnects this long after the first message or heartbeat. New links work. */
   forgetConnections(reconnectMs: number): void {
     this.#reconnectMs = reconnectMs;
-    for (const link of this.#usedAt.keys()) {
-      const noticedInMs = this.earlier.has(link.split(">")[0]!) ? 1_000 : restMs;
-      if (this.#isOpen(link)) this.#forgotten.set(link, this.now + noticedInMs);
-    }
+    for (const link of this.#usedAt.keys())
+      if (this.#isOpen(link)) this.#forgotten.set(link, this.now + heartbeatMs);
   }
 
   #isOpen(link: string): boolean {

@@ -90,7 +90,7 @@ export const planted = [
   },
   {
     name: "entries-as-upkeep",
-    what: "sends entries on a resting link",
+    what: "marks entries as upkeep",
     file: "src/core/map/anti-entropy-core.ts",
     find: "return isIdle && ",
     replace: "return ",

@@ -6,13 +6,8 @@ import { Window, type WindowLimits } from "./window.ts";
 export const unusedMs = 8_000;
 /** This many of the most recently used links stay open, so that a small cluster needs no handshakes for a failover. */
 export const keptLinks = 16;
-/**
- * A resting link without messages asks at its first heartbeat after this time. That is longer than a round of probes among six
- * neighbors, and short enough to notice a failed machine in about ten seconds.
- */
-export const restMs = 6_500;
-/** A resting link closes after this time without a message. */
-export const restingUnusedMs = 30_000;
+/** In a large cluster, a link that has carried only upkeep closes after this time without a message, even if it is among them. */
+export const upkeepUnusedMs = 30_000;
 /** An unused link that cannot connect pauses for this share of the time since its last message. */
 const unusedPauseShare = 1 / 4;
 const unusedPauseMsMax = 600_000;
@@ -31,13 +26,8 @@ export interface OutgoingSettings extends OpeningSettings {
   readonly pauseMsMax: number;
 }
 
-/** Whether a node's links may rest, in both directions. `restMs` suits only the default heartbeats. */
-export function allowsRest({ askEveryMs, silenceMs }: OutgoingSettings): boolean {
-  return askEveryMs === 1_000 && silenceMs === 10_000;
-}
-
-/** What the driver of a link must do next. `rest` takes the place of a heartbeat that is left out. */
-export type Task = "connect" | "ask" | "rest" | "break";
+/** What the driver of a link must do next. */
+export type Task = "connect" | "ask" | "break";
 
 /**
  * The state of a link on the sending side, without sockets, clocks or randomness. A link is a series of connections:
@@ -48,9 +38,6 @@ export type Task = "connect" | "ask" | "rest" | "break";
  *     up       -> pause     when the connection breaks, or the peer is silent although it was asked
  *
  * A broken connection is never repaired. The link opens a new connection, which shares no state with the broken one.
- *
- * A link that has carried only upkeep *rests*: it asks right after its messages, and otherwise only after `restMs`. Each question
- * tells the peer whether the link rests. With `staysAwake`, the driver forbids the rest.
  */
 export class OutgoingLink {
   readonly #settings: OutgoingSettings;
@@ -71,13 +58,6 @@ export class OutgoingLink {
   pieceBytesMax = 0;
   /** How long the data may have needed that was in flight when the last connection broke. The next one gets that long. */
   stalledMs = 0;
-  /** Whether the peer lets the current connection rest. */
-  isRestAllowed = false;
-  /** Undefined before the first message. */
-  #hasOnlyUpkeep: boolean | undefined;
-  #awakeUntil = Number.NEGATIVE_INFINITY;
-  /** When the last question was asked, if that has told the peer that the link rests. */
-  #restsSince: number | undefined;
 
   constructor(settings: OutgoingSettings, wallOffsetMs = 0, siblings: Siblings = {}) {
     this.opening = new Opening(settings);
@@ -100,47 +80,8 @@ export class OutgoingLink {
     return 4 * (pace.roundTripMs ?? this.opening.stepMs) + transferMs;
   }
 
-  get isResting(): boolean {
-    return this.#restsSince !== undefined;
-  }
-
-  /** Whether a question must follow the frame that was just sent. It then shares the frame's packet. */
-  get isQuestionDue(): boolean {
-    const { questionDue, askedAt } = this.window;
-    return questionDue || (this.isResting && (askedAt === undefined || !this.#hasOnlyUpkeep));
-  }
-
-  /** A message was offered to the link. */
-  used(isUpkeep: boolean): void {
-    this.#hasOnlyUpkeep = isUpkeep && this.#hasOnlyUpkeep !== false;
-  }
-
-  /** Two processes claim the id of one end. The link has all its heartbeats for a while, which show who is alive. */
-  contested(now: number): void {
-    this.#awakeUntil = now + this.#settings.silenceMs;
-  }
-
-  /** The driver sends a question, which must tell the peer `isResting`. */
-  asked(now: number, staysAwake: boolean): void {
-    this.window.asked(now);
-    this.#restsSince = this.#mayRest(now, staysAwake) ? now : undefined;
-  }
-
-  #mayRest(now: number, staysAwake: boolean): boolean {
-    if (!allowsRest(this.#settings) || !this.isRestAllowed || staysAwake) return false;
-    return this.#hasOnlyUpkeep === true && now >= this.#awakeUntil;
-  }
-
-  #skipsHeartbeat(now: number, staysAwake: boolean): boolean {
-    const since = this.#restsSince;
-    if (since === undefined || now - since >= restMs || !this.#mayRest(now, staysAwake)) return false;
-    // What has silenced another connection, such as a firewall that forgot it, may have hit this one too.
-    if (since < (this.#siblings.unansweredAt ?? since)) return false;
-    return this.window.askedAt === undefined && this.window.frames === 0;
-  }
-
   /** Returns what the driver must do now, if anything. */
-  advance(now: number, staysAwake = false): Task | undefined {
+  advance(now: number): Task | undefined {
     if (now < this.deadline) return undefined;
     if (this.phase === "pause") {
       this.phase = "opening";
@@ -154,10 +95,8 @@ export class OutgoingLink {
     const { askedAt } = this.window;
     const silentMs = askedAt === undefined ? 0 : now - Math.max(askedAt, this.heardAt);
     if (silentMs >= this.#settings.silenceMs + this.graceMs) return "break";
-    if (askedAt !== undefined && silentMs >= this.#settings.askEveryMs / 2 + this.graceMs)
-      this.#siblings.unansweredAt = Math.max(askedAt, this.#siblings.unansweredAt ?? askedAt);
     this.deadline = this.#nextQuestion(now);
-    return this.#skipsHeartbeat(now, staysAwake) ? "rest" : "ask";
+    return "ask";
   }
 
   progressed(now: number, progress: Progress): void {
@@ -193,7 +132,6 @@ export class OutgoingLink {
     if (this.phase === "pause") return;
     if (this.phase === "up") this.stalledMs = Math.min(this.window.bytes / slowestBytesPerMs, stalledMsMax);
     this.phase = "pause";
-    this.#restsSince = undefined;
     const share = 0.5 + random / 2;
     this.deadline = Math.max(now + this.#settings.pauseMs * share, this.#begunAt + this.#pauseMs * share);
     // A peer that has replied with a refusal is there, and may admit the next attempt.

@@ -20,8 +20,6 @@ export interface Siblings {
   fastest?: { readonly pace: Pace; readonly bytesPerMs: number; readonly until: number };
   /** Until this time, another full connection is so much slower that its claim cannot make up for it. */
   unevenUntil?: number;
-  /** When the latest question was asked whose answer has become overdue. */
-  unansweredAt?: number;
 }
 
 /** How long data may wait in the buffers of the network, in addition to half a round trip. */

@@ -21,6 +21,3 @@ export function readLinkFrame(frame: Uint8Array | undefined): LinkMessage | unde
 
 /** Asks for the id of the node that is listening. Always consists of the same bytes, because version-1 nodes compare them. */
 export const question: Buffer = linkFrame({ kind: LinkKind.QUESTION });
-
-/** The question of a link that rests. Only a peer that has allowed it understands these bytes. */
-export const restingQuestion: Buffer = linkFrame({ kind: LinkKind.QUESTION, resting: true });

@@ -1,5 +1,5 @@
 import { timingSafeEqual } from "node:crypto";
-import { isNodeId, type NodeId } from "@coterie/ports";
+import { isNodeId } from "@coterie/ports";
 import type { Hello } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
 import { type Identity, parseIdentity } from "../legacy/routing-id.ts";
@@ -20,10 +20,6 @@ export interface AdmissionParts {
   readonly proofs: Proofs | undefined;
   /** Tells the peer of a connection that another process uses its id. Resolves with false if the connection is gone. */
   warnOfRival(route: string, address: string): Promise<boolean>;
-  /** Whether a link from this node to the peer is up. */
-  isLinked(peer: NodeId): boolean;
-  /** Called when a second process claims the id of a connected peer. */
-  contested(peer: NodeId): void;
   /** Called for every admitted peer. */
   welcome(connection: IncomingConnection, route: string): void;
 }
@@ -172,13 +168,12 @@ export class Admission {
   async #rivalled(connection: IncomingConnection): Promise<Rejection | undefined> {
     const { from, epoch, address } = connection;
     let active: IncomingConnection | undefined;
-    for (const [route, rival] of this.incoming.rivals(connection, this.#parts.isLinked(from))) {
+    for (const [route, rival] of this.incoming.rivals(connection)) {
       // Version-1 nodes do not read warnings, so the incarnation with the higher epoch wins.
       const lives = rival.wire === 1 ? rival.epoch >= epoch : await this.#parts.warnOfRival(route, address);
       if (lives) active = rival;
     }
     if (active === undefined) return undefined;
-    this.#parts.contested(from);
     // The other incarnation may have just ended, so the peer should try again.
     if (!this.incoming.isProvenAlive(from)) return { as: "fenced", reason: "" };
     const reason = `another process speaks as "${from}", from ${active.address}; stop one of the two`;

@@ -50,10 +50,6 @@ export interface LinkParts {
   readonly carried: CarriedConnections;
   /** The peer needs a carrier on this lane. */
   openLink(peer: NodeId, lane: "control" | "bulk"): void;
-  /** A connection to the peer that was up has broken. */
-  lost(peer: NodeId): void;
-  /** Whether this node has more than `keptLinks` peers. */
-  hasManyPeers(): boolean;
   nextConnection(): number;
   /** The listeners of `onUnreachable`. */
   readonly unreachable: Set<(peer: NodeId) => void>;

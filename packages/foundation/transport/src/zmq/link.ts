@@ -12,7 +12,7 @@ import { Direction } from "../reverse/direction.ts";
 import { WayBack } from "../reverse/way-back.ts";
 import { type Connection, type ConnectionUser, endingMax } from "../sockets.ts";
 import { frameBytes, type SealedFrame } from "../wire/frame.ts";
-import { linkFrame, linkMagic, question, restingQuestion } from "../wire/link-frame.ts";
+import { linkFrame, linkMagic, question } from "../wire/link-frame.ts";
 import { createHello } from "./hello.ts";
 import { publishChange } from "./link-changes.ts";
 import type { LinkParts, LinkTarget } from "./link-parts.ts";
@@ -47,6 +47,8 @@ export class ZmqLink implements ConnectionUser {
   /** Whether the peer has asked for unused links to be closed. */
   isPeerCrowded = false;
   #closed = false;
+  /** Undefined before the first message. */
+  #hasOnlyUpkeep: boolean | undefined;
   #ups = 0;
   /** When the current or most recent connection was started. */
   #begunAt = 0;
@@ -101,13 +103,9 @@ export class ZmqLink implements ConnectionUser {
     return this.isReversed && this.#target.ways.there === "dialed";
   }
 
-  get isResting(): boolean {
-    return this.#state.isResting;
-  }
-
-  /** A link does not rest if it is reversed or may carry a reversed one. In a small cluster, quick verdicts are worth their cost. */
-  get #staysAwake(): boolean {
-    return this.#reversed !== undefined || this.wayBack.isExpected || !this.#parts.hasManyPeers();
+  /** Whether only upkeep needs the link. A link that is reversed, or may carry a reversed one, has another use. */
+  get servesOnlyUpkeep(): boolean {
+    return this.#hasOnlyUpkeep === true && this.#reversed === undefined && !this.wayBack.isExpected;
   }
 
   get isOpening(): boolean {
@@ -134,9 +132,9 @@ export class ZmqLink implements ConnectionUser {
 
   // --- Sending ---------------------------------------------------------------------------------------------------
 
-  /** Call this before offering a record to the outbox. */
+  /** A message was offered to the link. */
   used(isUpkeep: boolean): void {
-    this.#state.used(isUpkeep);
+    this.#hasOnlyUpkeep = isUpkeep && this.#hasOnlyUpkeep !== false;
   }
 
   /** Call this after offering a record to the outbox. Full frames are sent at once, the open frame at the end of the turn. */
@@ -184,7 +182,7 @@ export class ZmqLink implements ConnectionUser {
     window.sent(bytes, this.#parts.clock.now(), frame.filled);
     this.#transfers.sent(frame, bytes, window);
     this.outbox.setInFlight(window.bytes);
-    if (this.#state.isQuestionDue) this.#ask();
+    if (window.questionDue) this.#ask();
     return frame;
   }
 
@@ -230,7 +228,7 @@ export class ZmqLink implements ConnectionUser {
   get listening(): boolean {
     const { phase, window } = this.#state;
     if (phase === "opening") return true;
-    const isAwaiting = window.askedAt !== undefined || this.wayBack.isExpected || this.isResting;
+    const isAwaiting = window.askedAt !== undefined || this.wayBack.isExpected;
     return isAwaiting && !(this.#connection?.sending && window.open);
   }
 
@@ -244,21 +242,13 @@ export class ZmqLink implements ConnectionUser {
     else if (kind === LinkKind.REFUSAL) this.#break(reason);
     else if (kind === LinkKind.OPEN && isUp)
       this.#parts.openLink(this.#target.peer, message.bulk ? "bulk" : "control");
-    else if (kind === LinkKind.RIVAL) {
-      this.contested();
+    else if (kind === LinkKind.RIVAL)
       this.#parts.refused.refuse({
         peer,
         address,
         reason: `another process uses the id of this node, and "${this.#target.peer}" refuses it`,
         by: "there",
       });
-    }
-  }
-
-  /** Two processes claim the id of this node, or that of the peer. */
-  contested(): void {
-    this.#state.contested(this.#parts.clock.now());
-    if (this.isResting) this.#ask();
   }
 
   carried(header: Buffer, parts: readonly Buffer[]): void {
@@ -301,7 +291,6 @@ export class ZmqLink implements ConnectionUser {
       return this.#break("", settings.lingerMs);
     }
     this.#state.pieceBytesMax = message.pieceBytesMax;
-    this.#state.isRestAllowed = message.resting;
     if (message.reversible) this.wayBack.open({ connection: this.#connection!, peer, key: this.#serverKey });
     // A secured peer with version 1 then sends a challenge over its own link.
     if (message.wire === 0 && this.#parts.challenges !== undefined)
@@ -374,7 +363,6 @@ export class ZmqLink implements ConnectionUser {
       counters.refusedThere++;
       refused.refuse({ peer, address: this.#address, reason, by: "there" });
     }
-    if (wasUp) this.#parts.lost(peer);
     if (wasUp) publishChange(this.#parts.self.id, this.#target, false);
     else if (!wasReversed) location.failed(this.#address);
     if (wasReversed) this.#resolveFlushed();
@@ -451,12 +439,12 @@ export class ZmqLink implements ConnectionUser {
     if (this.#closed) return;
     const { clock } = this.#parts;
     this.#cancel();
-    const task = this.#state.advance(clock.now(), this.#staysAwake);
+    const task = this.#state.advance(clock.now());
     if (task === "connect") this.#connect();
-    else if (task === "ask" || task === "rest") {
+    else if (task === "ask") {
       this.outbox.shrink();
       this.#transfers.forgetDelivered(this.#state.window);
-      if (task === "ask") this.#ask();
+      this.#ask();
     } else if (task === "break") return this.#break();
     const { phase, opening, deadline } = this.#state;
     const isDialing = phase === "opening" && this.#reversed === undefined;
@@ -518,8 +506,8 @@ export class ZmqLink implements ConnectionUser {
   }
 
   #ask(): void {
-    this.#state.asked(this.#parts.clock.now(), this.#staysAwake);
-    this.#connection?.sendFirst(this.isResting ? restingQuestion : question);
+    this.#state.window.asked(this.#parts.clock.now());
+    this.#connection?.sendFirst(question);
     this.#connection?.listen();
   }
 }

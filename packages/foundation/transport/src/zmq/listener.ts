@@ -7,14 +7,13 @@ import type { Challenges } from "../legacy/challenges.ts";
 import { beginsWithHello, parseIdentity } from "../legacy/routing-id.ts";
 import { Arrivals } from "../link/arrivals.ts";
 import type { IncomingConnection } from "../link/incoming.ts";
-import { allowsRest } from "../link/outgoing.ts";
 import type { Counters } from "../metrics.ts";
 import type { ZmqSettings } from "../options.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
 import type { CarriedConnections } from "../reverse/carried.ts";
 import type { Carriers } from "../reverse/carriers.ts";
 import type { Sockets } from "../sockets.ts";
-import { linkFrame, linkMagic, question, readLinkFrame, restingQuestion } from "../wire/link-frame.ts";
+import { linkFrame, linkMagic, question, readLinkFrame } from "../wire/link-frame.ts";
 import { Assembly, pieceMagic } from "../wire/pieces.ts";
 import { reversedMagic } from "../wire/reversed.ts";
 import type { Admission } from "./admission.ts";
@@ -114,24 +113,16 @@ export class Listener {
       release(parts[0]!);
   }
 
-  #onQuestion(
-    route: string,
-    connection: IncomingConnection | undefined,
-    isResting: boolean,
-  ): Promise<boolean> {
-    const { admission, settings, clock, sockets } = this.#parts;
-    if (connection !== undefined) {
-      if (isResting !== (connection.isResting ?? false)) sockets.setResting?.(route, isResting);
-      connection.isResting = isResting;
-      connection.isInDoubt = false;
-    }
+  #onQuestion(route: string, connection: IncomingConnection | undefined): Promise<boolean> {
+    const { admission, settings, clock } = this.#parts;
     if (connection !== undefined && connection.rejected === undefined) this.#confirm(route, connection);
     connection?.arrivals?.answered();
     const crowded = admission.incoming.isCrowded;
     const clockMs = connection?.wantsProgress ? clock.now() : undefined;
-    // A resting link knows who answers, and these answers are much of its traffic.
-    const self = isResting ? undefined : { node: settings.id, wire: 2 };
-    return this.#parts.reply(route, linkFrame({ kind: LinkKind.ANSWER, ...self, crowded, clockMs }));
+    return this.#parts.reply(
+      route,
+      linkFrame({ kind: LinkKind.ANSWER, node: settings.id, wire: 2, crowded, clockMs }),
+    );
   }
 
   /** A question on an admitted connection shows that the link is up at the peer's end, too. */
@@ -165,12 +156,11 @@ export class Listener {
   async #onLinkMessage(route: string, frame: Buffer, rest: readonly Buffer[]): Promise<void> {
     const { admission, challenges, counters, refused } = this.#parts;
     const connection = admission.incoming.find(route);
-    const isResting = restingQuestion.equals(frame);
-    if (isResting || question.equals(frame)) {
+    if (question.equals(frame)) {
       if (rest[0] !== undefined) await this.#onHello(route, rest[0], rest.slice(1));
       else if (connection?.rejected !== undefined && connection.wire === 2)
         await this.#reject(route, connection);
-      else await this.#onQuestion(route, connection, isResting);
+      else await this.#onQuestion(route, connection);
       return;
     }
     const message = readLinkFrame(frame);
@@ -214,7 +204,6 @@ export class Listener {
     const reversible = admitted !== undefined && hello.reversible && dialed === undefined;
     if (reversible) admitted.offeredAt = this.#parts.clock.now();
     const { sockets, frameBytesMax } = this.#parts;
-    const resting = admitted !== undefined && allowsRest(settings.link);
     // A piece needs room for its header.
     const pieceBytesMax = Math.min(
       frameBytesMax >>> 1,
@@ -223,7 +212,7 @@ export class Listener {
     await this.#parts.reply(
       route,
       rejection === undefined
-        ? linkFrame({ kind: LinkKind.ANSWER, node, wire: 2, greeting, pieceBytesMax, reversible, resting })
+        ? linkFrame({ kind: LinkKind.ANSWER, node, wire: 2, greeting, pieceBytesMax, reversible })
         : linkFrame({ kind: LinkKind.REFUSAL, reason: rejection.reason.slice(0, 1_000) }),
     );
   }

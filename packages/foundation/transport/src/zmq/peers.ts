@@ -35,15 +35,10 @@ export class Peer implements Traffic {
     this.#addedAt = now;
   }
 
-  /** Whether a link to the peer is up. */
-  get isLinked(): boolean {
-    return (this.links.control?.pace ?? this.links.bulk?.pace) !== undefined;
-  }
-
   /** Whether the peer is connected, or expected to be soon. */
   isPresent(now: number): boolean {
     const { control, bulk } = this.links;
-    if (this.isLinked) return true;
+    if (control?.pace || bulk?.pace) return true;
     const link = control ?? bulk;
     if (link !== undefined) return link.isOpening;
     const seenAt = this.location.isConfigured ? Math.max(this.#addedAt, this.heardAt) : this.heardAt;

@@ -127,11 +127,6 @@ export class Session implements FrameSink {
     this.#socket.uncork();
   }
 
-  /** Sets the idle time after which the kernel checks the connection. */
-  keepAliveAfter(idleMs: number): void {
-    this.#socket.setKeepAlive(true, idleMs);
-  }
-
   destroy(): void {
     this.#ended = true;
     this.#socket.destroy();

@@ -40,7 +40,6 @@ export async function openNetSockets(
       router.receiver = receiver;
     },
     reply: async (route, frame, rest) => router.reply(route, frame, rest),
-    setResting: (route, isResting) => router.setResting(route, isResting),
     isCertified: (route) => router.isCertified(route),
     metrics: () => tls?.metrics() ?? {},
     connect(to, options, user) {

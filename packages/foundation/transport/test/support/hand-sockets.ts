@@ -150,13 +150,12 @@ export class HandSockets {
   /** A transport with one channel on each lane. `place` names its address. */
   node(id, { place = id, ...options } = {}) {
     const address = addressOf(place);
-    const node = { id, address, heard: [], refused: [], keepAlives: [] };
+    const node = { id, address, heard: [], refused: [] };
     const router = this.listen(address);
     const sockets = {
       address,
       read: (receiver, arriving) => Object.assign(router, { receiver, arriving }),
       reply: router.reply,
-      setResting: (_route, isResting) => node.keepAlives.push(isResting ? "resting" : "awake"),
       connect: (...parts) => this.#connect(node, ...parts),
       close: async () => Object.assign(router, { isOpen: false }),
     };

@@ -108,7 +108,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
     else this.#answer(from, message.value, now);
   }
 
-  /** Whether the message may travel on a resting link: this node prefers its neighbors, and two equal replicas would send it. */
+  /** Whether the message is routine traffic: this node prefers its neighbors, and two equal replicas would send it. */
   isUpkeep({ $case, value }: SyncMessage): boolean {
     const isIdle =
       $case === "request"

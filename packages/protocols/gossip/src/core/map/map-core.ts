@@ -219,7 +219,7 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
     return effects;
   }
 
-  /** Whether the message may travel on a resting link. */
+  /** Whether the message is routine traffic, for which no link needs to stay open. */
   isUpkeep(message: MapMessage): boolean {
     return message.$case !== "rumors" && this.#sync.isUpkeep(message);
   }
