@@ -59,7 +59,7 @@ class MembersRun {
   readonly #neighbors: Map<NodeId, readonly NodeId[]> = new Map();
   #isCut: (from: NodeId, to: NodeId) => boolean = () => false;
   /** Counts the messages of the maps that may prefer neighbors. */
-  #counts = { syncs: 0, withNeighbors: 0, waking: 0 };
+  #counts = { syncs: 0, withNeighbors: 0, notUpkeep: 0 };
 
   constructor(drawn: Drawn) {
     this.#drawn = drawn;
@@ -109,10 +109,10 @@ class MembersRun {
 
   async #idle(): Promise<void> {
     await this.#world.runFor(2_000);
-    this.#counts = { syncs: 0, withNeighbors: 0, waking: 0 };
+    this.#counts = { syncs: 0, withNeighbors: 0, notUpkeep: 0 };
     await this.#world.runFor(33_000);
-    const { syncs, withNeighbors, waking } = this.#counts;
-    if (!(withNeighbors > 0.9 * syncs && withNeighbors < syncs) || waking > 0)
+    const { syncs, withNeighbors, notUpkeep } = this.#counts;
+    if (!(withNeighbors > 0.9 * syncs && withNeighbors < syncs) || notUpkeep > 0)
       this.#stage.violate("invariant", `The idle maps have sent ${JSON.stringify(this.#counts)}`);
   }
 
@@ -169,7 +169,7 @@ class MembersRun {
         if (options?.upkeep && (isEarlier || hasEntries(message)))
           this.#stage.violate("invariant", `${from} has marked ${JSON.stringify(message)} as upkeep`);
         if (message.$case === "rumors") return true;
-        if (!isEarlier && !options?.upkeep) this.#counts.waking++;
+        if (!isEarlier && !options?.upkeep) this.#counts.notUpkeep++;
         if (!isEarlier && message.$case === "request" && message.value.step === 0) {
           this.#counts.syncs++;
           if (this.#neighbors.get(from)!.includes(to)) this.#counts.withNeighbors++;

@@ -11,7 +11,7 @@ export interface LargeClusterOptions {
 }
 
 /** A link stays open for this long after its last message. */
-const openMs = 60_000;
+const openMs = 30_000;
 const heartbeatMs = 1_000;
 /** The name of the second process with the subject's id. */
 export const second = "second";
