@@ -9,7 +9,7 @@ import { divertWarnings } from "@coterie/options";
 import { openSqliteOutbox } from "@coterie/outbox";
 import { stateMachine } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
-import { memoryNetwork, systemClock } from "@coterie/transport";
+import { createRpc, memoryNetwork, systemClock } from "@coterie/transport";
 import test, { type ExecutionContext } from "ava";
 import { isPlumbing } from "../../../apps/docs/src/plumbing.ts";
 import { entrySources } from "../../../tools/ci/exported-names.ts";
@@ -19,6 +19,8 @@ import * as exported from "./factories.ts";
 interface Row {
   /** Valid options, which are the last argument. */
   readonly options?: object;
+  /** Creates further options that need the host. */
+  readonly optionsFor?: (host: Host, opened: AsyncDisposableStack) => object;
   /** Creates the arguments between the host and the options. */
   readonly parts?: (host: Host, opened: AsyncDisposableStack) => unknown[] | Promise<unknown[]>;
   /** For each callback whose result is needed at once, options in which it is async. */
@@ -115,6 +117,10 @@ const rows: Record<keyof typeof factories, Row> = {
   createReplicatedMap: gossiping("peers"),
   createRumors: gossiping("peers"),
   createSharedLedger: { options: { ...service, key: createKey("example.com/audit") } },
+  createStack: {
+    options: { name: "shop", addresses: { a: "memory://a" }, founds: true, parts: {} },
+    optionsFor: (host, opened) => ({ rpc: opened.use(createRpc(host)) }),
+  },
   createStore: { options: service, callbacks: { members: { members: async () => [] } } },
   createSynod: {
     options: { name: "value", acceptors: voters },
@@ -165,7 +171,7 @@ const others: readonly string[] = [
   ],
   ...["openFollowed", "readmitVoters", "requireHost", "withHost", "withSeedLookup"],
   // These are parts for the authors of protocols and services, whose own factories check the host.
-  ...["beginGroup", "drive", "openFollowChannels", "openGroups", "openLog", "openRoads"],
+  ...["beginGroup", "drawGroupId", "drive", "openFollowChannels", "openGroups", "openLog", "openRoads"],
   ...["HoldingChannel", "LogClient", "SharedJournal"],
 ];
 
@@ -196,8 +202,9 @@ async function prepare(t: ExecutionContext, name: string) {
   t.teardown(() => opened.disposeAsync());
   const row: Row = rows[name];
   const parts = (await row.parts?.(host, opened)) ?? [];
+  const own = row.optionsFor?.(host, opened);
   const open = async (changes: object = {}, first: unknown = host) =>
-    opened.use(await factories[name](first, ...parts, { ...row.options, ...changes }));
+    opened.use(await factories[name](first, ...parts, { ...row.options, ...own, ...changes }));
   return { host, warnings, open };
 }
 

@@ -26,6 +26,7 @@ export { createObjects } from "@coterie/objects";
 export { createPaxos, createPaxosGroups, createSynod } from "@coterie/paxos";
 export { createQueues } from "@coterie/queue";
 export { createRaft, createRaftGroups } from "@coterie/raft";
+export { createStack } from "@coterie/stack";
 export { createStore } from "@coterie/store";
 export { createBalancer, createTasks } from "@coterie/tasks";
 export { createZab, createZabGroups } from "@coterie/zab";
