@@ -47,6 +47,7 @@ export function testFormerSelves(name, Core) {
     for (const [old, added, commitQuorum, down] of [
       ["a", "bcd", 1, ""],
       ["abc", "de", 2, "c"],
+      ["abc", "defg", 2, "c"],
     ]) {
       const cores = coresOf([...old], { firstMembers: [...old].join(", ") }).start();
       cores.down = new Set(down);

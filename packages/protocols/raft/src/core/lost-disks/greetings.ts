@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { majority, tally, votersExcept } from "@coterie/log-engine";
+import { reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
 import { foundersIn } from "../fingerprint.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "../replication-state.ts";
@@ -25,8 +25,8 @@ import {
 //
 // An unconfirmed node may itself have been emptied, and then knows neither marks nor a floor. So its welcome counts only where no
 // other one can be had: between two founders, and from a voter that a joint configuration brings in. With a small
-// `commitQuorum`, the old voters leave that configuration alone, and an election needs the new ones. There, such welcomes count
-// once the others make a majority, or once all voters have replied.
+// `commitQuorum`, the old voters leave that configuration alone, and an election needs the new ones. So such welcomes also count
+// once the others make a commit quorum. It shares a voter with the election quorum that has welcomed an earlier folder.
 
 /** A leader of an earlier version that leaves this many greetings unanswered does not support greetings. */
 const unansweredMax = 8;
@@ -226,10 +226,9 @@ export function tryToConfirm(s: ReplicationState): void {
   const patientUntil = identity.patientUntil + 2 * (longestTimeout(s) - s.options.electionTimeoutMs);
   const mayConfirm = isKnownToAll || (s.now >= patientUntil && !isRefused(s));
   const isIncoming = (id: NodeId): boolean => s.members.isJoint && !s.members.outgoing.includes(id);
-  const sure = welcomes.filter((id) => !identity.asked.get(id)!.isUnsure || isIncoming(id));
-  const isVouchedFor =
-    sure.length + 1 >= majority(s.members.voters.length) || (isKnownToAll && sure.length > 0);
-  const counted = s.members.commitQuorum !== undefined && isVouchedFor ? welcomes : sure;
+  const sure = welcomes.filter((id) => !identity.asked.get(id)!.isUnsure);
+  const isVouchedFor = reachedByQuorum(s.members, (id) => Number(sure.includes(id))) > 0;
+  const counted = welcomes.filter((id) => isVouchedFor || sure.includes(id) || isIncoming(id));
   const votes = new Map([s.id, ...counted].map((id) => [id, true]));
   // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
   const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);
