@@ -197,8 +197,12 @@ export interface Consensus<Command, Result, Query, Answer>
   replace(leaving: NodeId, joining: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
   status(): ConsensusStatus;
   // With two signatures, TypeScript also accepts a member of an earlier release, which has fewer events.
+  // They must be equal, or it cannot infer the parameters of a wrapper's `on`.
   /** Returns a function that removes the listener. */
-  on<Name extends keyof LogEvents>(name: Name, listener: (event: LogEvents[Name]) => void): () => void;
+  on<Name extends keyof ConsensusEvents>(
+    name: Name,
+    listener: (event: ConsensusEvents[Name]) => void,
+  ): () => void;
   /** Returns a function that removes the listener. */
   on<Name extends keyof ConsensusEvents>(
     name: Name,
