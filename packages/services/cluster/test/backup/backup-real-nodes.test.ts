@@ -38,8 +38,15 @@ test.serial(
   async (t) => {
     const { path, open } = await place(t);
     const cluster = await open("a", { thread: true });
-    await rename(path("bucket"), path("away"));
-    await writeFile(path("bucket"), "");
+    // The uploader may create the folder again before the file takes its place.
+    let moves = 0;
+    await until(async () => {
+      await rename(path("bucket"), path(`away-${moves++}`));
+      return writeFile(path("bucket"), "").then(
+        () => true,
+        () => false,
+      );
+    });
     await write(cluster, "last");
     await t.throwsAsync(cluster.close({ timeoutMs: 1_000 }), { code: "CLUSTER_BACKUP" });
     await (await open("a", { backup: false, exclusive: true })).close();
