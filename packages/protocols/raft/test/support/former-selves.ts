@@ -58,6 +58,20 @@ export function testFormerSelves(name, Core) {
     }
   });
 
+  test(`${name}: unconfirmed voters get their votes during a second change that needs them`, (t) => {
+    const cores = coresOf(["a"], { firstMembers: "a" }).start();
+    const { core } = cores.get("a");
+    for (const id of "bcde") cores.join(id);
+    cores.down = new Set("bcde");
+    core.changeMembers({ voters: voters(..."abc"), learners: [], commitQuorum: 1 }, cores.now);
+    cores.run(10);
+    core.changeMembers({ voters: voters(..."abcde"), learners: [], commitQuorum: 3 }, cores.now);
+    t.like(core.s.members, { outgoing: [..."abc"], commitQuorum: 3 });
+    cores.down.clear();
+    cores.run(10_000).restart("a");
+    t.is(leaders(cores.run(10_000), "abcde").length, 1);
+  });
+
   test(`${name}: voters that are restored twice from one backup lead other terms each time`, (t) => {
     for (const some of [["a"], ids]) {
       const cores = coresOf(some, { firstMembers: some.join(", "), termStep: 65_536 }).start();

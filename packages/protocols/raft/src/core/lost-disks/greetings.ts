@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
+import { type Quorum, reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
 import { foundersIn } from "../fingerprint.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "../replication-state.ts";
@@ -213,6 +213,12 @@ function isRefused({ id, identity, members }: ReplicationState): boolean {
   return lostDiskSeenBy(identity!).some((voter) => (asked.get(voter)!.refusedAt ?? learnerAt) >= learnerAt);
 }
 
+/** The voters without those that a joint configuration brings in, which may all be waiting to be confirmed. */
+function establishedVoters({ members }: ReplicationState): Quorum {
+  const { outgoing: voters, outgoingCommitQuorum: commitQuorum, outgoingWeights: weights } = members;
+  return members.isJoint ? { voters, outgoing: [], commitQuorum, weights } : members;
+}
+
 /** Confirms this member once enough voters have accepted it and no voter knows a different mark for it. */
 export function tryToConfirm(s: ReplicationState): void {
   const { identity } = s;
@@ -227,7 +233,7 @@ export function tryToConfirm(s: ReplicationState): void {
   const mayConfirm = isKnownToAll || (s.now >= patientUntil && !isRefused(s));
   const isIncoming = (id: NodeId): boolean => s.members.isJoint && !s.members.outgoing.includes(id);
   const sure = welcomes.filter((id) => !identity.asked.get(id)!.isUnsure);
-  const isVouchedFor = reachedByQuorum(s.members, (id) => Number(sure.includes(id))) > 0;
+  const isVouchedFor = reachedByQuorum(establishedVoters(s), (id) => Number(sure.includes(id))) > 0;
   const counted = welcomes.filter((id) => isVouchedFor || sure.includes(id) || isIncoming(id));
   const votes = new Map([s.id, ...counted].map((id) => [id, true]));
   // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
