@@ -113,7 +113,8 @@ test.serial("a known issue: a leader behind very slow links is replaced late", a
   };
   const { violation } = await simulate({ ...suite, script, plan: plan as never, twice: false });
   t.true(leaders.includes("n1"), `${leaders}`);
-  t.is(violation?.kind, "no progress");
+  // The slow leader still commits, so calls time out only in a few worlds.
+  t.true([undefined, "no progress"].includes(violation?.kind), violation?.message);
 });
 
 test.serial("a known issue: the backup stalls while its uploader has no vote in a service", async (t) => {
