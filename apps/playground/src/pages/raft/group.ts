@@ -61,7 +61,8 @@ function changeOf(before: State, after: Pick<State, "voters" | "oldVoters" | "le
   );
 }
 
-function describe(channel: string, { term, body }: { term: number; body: OneOf }): Description {
+function describe(channel: string, { term, body }: { term: number; body?: OneOf }): Description {
+  if (body === undefined) return { topic: "heartbeats", what: "am I still a member?", body: { term } };
   const { $case: type, value } = body;
   if (channel.startsWith("placement/")) return { topic: "probes", what: "measures the link" };
   const say = (topic: string, what: string, more = {}): Description => ({
