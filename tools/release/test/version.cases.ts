@@ -47,10 +47,7 @@ test("what users must do comes before the other changes, and earlier releases st
     ),
   );
   t.is(arranged("### Patch Changes", "- Upgrading: Wait."), changelog("### Upgrading", "- Wait."));
-  t.is(
-    arranged("### Major Changes", "- Nothing breaks."),
-    changelog("### Compatibility", "- Nothing breaks."),
-  );
+  t.is(arranged("### Major Changes", "- A new package."), changelog("### First release", "- A new package."));
   t.is(arranged("### Minor Changes", "- A feature."), changelog("### New", "- A feature."));
   t.is(
     arranged("No changes in this release."),
