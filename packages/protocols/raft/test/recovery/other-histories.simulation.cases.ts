@@ -99,6 +99,28 @@ test("a returning learner that holds its former members is not confirmed by anot
   t.like(world.node("b").inspect(), { members: { voters: ids }, isUnconfirmed: true });
 });
 
+test("with majorities, emptied voters do not confirm each other in a joint configuration [slow]", async (t) => {
+  let founders = [..."abxy"];
+  const { world } = worldOf([..."abxytuvws"], ({ id }) => ({
+    voters: founders.includes(id) ? founders : [],
+  }));
+  await world.call("a", (log) => log.propose("first"));
+  await world.call(world.node("a").status().leader, (log) => log.transferLeadership("a"));
+  // The added voters never meet the first folder of x.
+  world.crash("x");
+  await world.runFor(4_000);
+  await world.call("a", (log) => log.changeMembers({ voters: world.ids }));
+  await world.runFor(5_000);
+  await world.call("a", (log) => log.changeMembers({ voters: [..."abxyu"], leave: "explicit" }));
+  await world.call("a", (log) => log.transferLeadership("u"));
+  founders = [];
+  for (const id of "aby") world.crash(id);
+  for (const id of "xy") world.wipe(id);
+  for (const id of "xy") world.start(id);
+  await world.runFor(12_000);
+  t.like(world.node("x").inspect(), { members: { isJoint: true }, isUnconfirmed: true });
+});
+
 test("late founders that have received a snapshot confirm each other [slow]", async (t) => {
   const five = [..."abcde"];
   const { world, write, read } = worldOf(five, () => ({ voters: five, priorities: { c: 1 } }));

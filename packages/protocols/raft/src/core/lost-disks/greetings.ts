@@ -25,8 +25,8 @@ import {
 //
 // An unconfirmed node may itself have been emptied, and then knows neither marks nor a floor. So its welcome counts only where no
 // other one can be had: between two founders, and from a voter that a joint configuration brings in. With a small
-// `commitQuorum`, the old voters leave that configuration alone, and an election needs the new ones. So such welcomes also count
-// once the others make a commit quorum. It shares a voter with the election quorum that has welcomed an earlier folder.
+// `commitQuorum`, the old voters can end that configuration without the new ones, which the next election needs. Only in such a
+// group do these welcomes also count once the other welcomes make a commit quorum. INTERNALS.md gives the argument and its limit.
 
 /** A leader of an earlier version that leaves this many greetings unanswered does not support greetings. */
 const unansweredMax = 8;
@@ -215,8 +215,8 @@ function isRefused({ id, identity, members }: ReplicationState): boolean {
 
 /** The voters without those that a joint configuration brings in, which may all be waiting to be confirmed. */
 function establishedVoters({ members }: ReplicationState): Quorum {
-  const { outgoing: voters, outgoingCommitQuorum: commitQuorum, outgoingWeights: weights } = members;
-  return members.isJoint ? { voters, outgoing: [], commitQuorum, weights } : members;
+  const { outgoing: voters, outgoingCommitQuorum: commitQuorum } = members;
+  return members.isJoint ? { voters, outgoing: [], commitQuorum } : members;
 }
 
 /** Confirms this member once enough voters have accepted it and no voter knows a different mark for it. */
@@ -233,7 +233,10 @@ export function tryToConfirm(s: ReplicationState): void {
   const mayConfirm = isKnownToAll || (s.now >= patientUntil && !isRefused(s));
   const isIncoming = (id: NodeId): boolean => s.members.isJoint && !s.members.outgoing.includes(id);
   const sure = welcomes.filter((id) => !identity.asked.get(id)!.isUnsure);
-  const isVouchedFor = reachedByQuorum(establishedVoters(s), (id) => Number(sure.includes(id))) > 0;
+  const established = establishedVoters(s);
+  const isVouchedFor =
+    established.commitQuorum !== undefined &&
+    reachedByQuorum(established, (id) => Number(sure.includes(id))) > 0;
   const counted = welcomes.filter((id) => isVouchedFor || sure.includes(id) || isIncoming(id));
   const votes = new Map([s.id, ...counted].map((id) => [id, true]));
   // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
