@@ -152,7 +152,7 @@ const bugs: readonly PlantedBug[] = [
     "compares-in-its-old-term",
     "may vote again in a term that it has forgotten",
     "lost-disks/restored-folder",
-    "Math.max(term + 1, ...(mayRepeat ? proposals : []))",
+    "Math.max(term + 1, ...(mustSkipTerms ? proposals : []))",
     "term",
   ),
   change(
@@ -165,9 +165,9 @@ const bugs: readonly PlantedBug[] = [
   change(
     "trusts-one-survivor",
     "compares logs although two restored members were a quorum",
-    "lost-disks/restored-folder",
-    "if (sure.length > 0 && reachedByQuorum",
-    "if (sure.length > 9 && reachedByQuorum",
+    "lost-disks/restore-verdict",
+    "if (!areAllRestored && canCommit",
+    "if (sure.length > 9 && canCommit",
   ),
   change(
     "follows-the-lost-members",

@@ -25,6 +25,7 @@ import "./membership/change-checks.cases.ts";
 import "./reads/read-parts.cases.ts";
 import "./reads/reads.cases.ts";
 import "./recovery/recovered-members.cases.ts";
+import "./lost-disks/restore-verdict.cases.ts";
 import "./search.cases.ts";
 import "./snapshots/snapshots.cases.ts";
 import "./reads/staleness.cases.ts";

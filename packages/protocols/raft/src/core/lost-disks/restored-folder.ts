@@ -1,10 +1,11 @@
 import type { NodeId } from "@coterie/host";
-import { EntryKind, Members, reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
+import { EntryKind, Members, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
 import { appendOwn, becomeFollower, resetProgress } from "../leadership.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { isUnconfirmed, type LogEnd, noteWentBack, type Restored } from "./disk-identity.ts";
 import { isRefusedFounder } from "./refused-founder.ts";
+import { type CompareLogs, restoreVerdictOf } from "./restore-verdict.ts";
 
 // A folder that was restored from a backup lacks the votes and entries that its member stored after the backup, and other
 // members rely on both. So the member is not part of any quorum until one of two conditions holds:
@@ -104,43 +105,40 @@ export function onReport(
 export function tryToConfirmRestored(s: ReplicationState): void {
   const restored = s.identity?.copies?.restored;
   if (!restored) return;
-  restored.floor ??= floorOf(s, restored);
+  if (restored.floor === null) {
+    const { reports } = restored;
+    const members = latestMembers(s, reports);
+    const verdict = restoreVerdictOf({ id: s.id, members, reports });
+    if (verdict.kind === "compareLogs") enterTermAndSetFloor(s, restored, members, verdict);
+  }
   if (restored.floor !== null && goesAsFar(s.log.last, restored.floor)) confirm(s);
   else if (s.now >= restored.warnAt) warnOperator(s, restored);
 }
 
-/** The position that the next leader's log must at least reach. Null if this member cannot know it or does not need it. */
-function floorOf(s: ReplicationState, restored: Restored): LogEnd | null {
-  const { reports, hasMetUnconfirmed } = restored;
-  const members = latestMembers(s, reports);
-  if (!members.isVoter(s.id)) return null;
-  const others = votersExcept(members, s.id);
-  const known = others.map((id) => reports.get(id));
-  if (known.includes(undefined)) return null;
-  const isSure = (id: NodeId): boolean => reports.get(id)?.isUnsure === false;
-  const sure = others.filter(isSure);
-  const votes = new Map(others.map((id) => [id, isSure(id)]));
-  // The other members can elect a leader and commit an entry, which will confirm this member.
-  const canCommit = reachedByQuorum(members, (id) => Number(isSure(id))) > 0;
-  if (canCommit && tally(members, votes.set(s.id, false)) === "won") return null;
-  // A quorum may have consisted of restored members only. If all members are restored, no better logs exist.
-  if (sure.length > 0 && reachedByQuorum(members, (id) => (isSure(id) ? 0 : 1)) > 0) return null;
-  s.identity!.copies!.isCompared = sure.length === 0 && others.length > 0;
+/** Carries out the verdict "compareLogs". The floor is the position that the next leader's log must at least reach. */
+function enterTermAndSetFloor(
+  s: ReplicationState,
+  restored: Restored,
+  members: Members,
+  { areAllRestored, mustSkipTerms }: CompareLogs,
+): void {
+  const copies = s.identity!.copies!;
+  const reports = votersExcept(members, s.id).map((id) => restored.reports.get(id)!);
+  const isSoleVoter = reports.length === 0;
+  copies.isCompared = areAllRestored && !isSoleVoter;
   // The others may still be unsure from an earlier restore, because followers rarely hear from each other.
-  if (sure.length === 0 && (hasMetUnconfirmed || others.length === 0))
-    s.identity!.copies!.continuesFromCopy = true;
+  if (areAllRestored && (restored.hasMetUnconfirmed || isSoleVoter)) copies.continuesFromCopy = true;
   // Enters a new term, because this member may have forgotten a vote in an earlier term.
-  const term = Math.max(s.term, ...known.map((report) => report!.term));
-  // If restored members alone can elect a leader, a learner may hold entries of terms that no voter remembers.
-  const mayRepeat = tally(members, new Map([s.id, ...others].map((id) => [id, !isSure(id)]))) === "won";
+  const term = Math.max(s.term, ...reports.map((report) => report.term));
   // All take the highest proposal, so that different terms do not delay the election.
-  const proposals = [skipTo(s, restored), ...known.map((report) => report!.skipTo ?? 0)];
-  const next = Math.max(term + 1, ...(mayRepeat ? proposals : []));
-  if (others.length > 0 || s.leader !== null) becomeFollower(s, next, null);
+  const proposals = [skipTo(s, restored), ...reports.map((report) => report.skipTo ?? 0)];
+  const next = Math.max(term + 1, ...(mustSkipTerms ? proposals : []));
+  if (!isSoleVoter || s.leader !== null) becomeFollower(s, next, null);
   else s.setTerm(next, null);
-  return known.reduce<LogEnd>((furthest, report) => {
-    return goesAsFar(furthest, report!.end) ? furthest : report!.end;
-  }, s.log.last);
+  restored.floor = reports.reduce<LogEnd>(
+    (furthest, { end }) => (goesAsFar(furthest, end) ? furthest : end),
+    s.log.last,
+  );
 }
 
 /** The number is random, because a backup may be restored twice. */
