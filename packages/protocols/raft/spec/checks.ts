@@ -124,8 +124,8 @@ const bugs: readonly PlantedBug[] = [
     "does-not-wait-for-all",
     "counts as soon as a majority has welcomed it",
     "lost-disks/greetings",
-    "s.now >= patientUntil && ",
-    "",
+    "hasWaited: s.now >= patientUntil",
+    "hasWaited: true",
   ),
   change(
     "does-not-store-marks",
@@ -159,8 +159,8 @@ const bugs: readonly PlantedBug[] = [
     "ignores-floors",
     "counts before its log has the entry that a welcome names",
     "lost-disks/greetings",
-    "isAccepted && floors.length === 0",
-    "isAccepted",
+    'verdict.kind !== "confirm"',
+    'verdict.kind === "wait"',
   ),
   change(
     "trusts-one-survivor",

@@ -1,14 +1,21 @@
 import type { NodeId } from "@coterie/host";
-import { type Quorum, reachedByQuorum, tally, votersExcept } from "@coterie/log-engine";
+import { votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
 import { foundersIn } from "../fingerprint.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { longestTimeout } from "../timeouts.ts";
+import {
+  type ConfirmationContext,
+  confirmationOf,
+  isWelcomedByAll,
+  type Welcome,
+  type WelcomeFacts,
+  waitsForFounders,
+} from "./confirmation.ts";
 import { type Asked, type LogEnd, lostDiskSeenBy } from "./disk-identity.ts";
 import { isRefusedFounder } from "./refused-founder.ts";
 import {
   asksForReports,
-  goesAsFar,
   noteCountingVoter,
   noteMark,
   onReport,
@@ -23,10 +30,7 @@ import {
 // folder would count as its former self. So a welcome names a *floor*, an entry that follows the removal. The member is confirmed
 // once its log has that entry. Until then, it votes only for candidates whose logs go as far.
 //
-// An unconfirmed node may itself have been emptied, and then knows neither marks nor a floor. So its welcome counts only where no
-// other one can be had: between two founders, and from a voter that a joint configuration brings in. With a small
-// `commitQuorum`, the old voters can end that configuration without the new ones, which the next election needs. Only in such a
-// group do these welcomes also count once the other welcomes make a commit quorum. INTERNALS.md gives the argument and its limit.
+// confirmation.ts decides which welcomes count, and whether they suffice.
 
 /** A leader of an earlier version that leaves this many greetings unanswered does not support greetings. */
 const unansweredMax = 8;
@@ -213,44 +217,48 @@ function isRefused({ id, identity, members }: ReplicationState): boolean {
   return lostDiskSeenBy(identity!).some((voter) => (asked.get(voter)!.refusedAt ?? learnerAt) >= learnerAt);
 }
 
-/** The voters without those that a joint configuration brings in, which may all be waiting to be confirmed. */
-function establishedVoters({ members }: ReplicationState): Quorum {
-  const { outgoing: voters, outgoingCommitQuorum: commitQuorum } = members;
-  return members.isJoint ? { voters, outgoing: [], commitQuorum } : members;
+function welcomesFrom(s: ReplicationState, voters: readonly NodeId[]): Map<NodeId, Welcome> {
+  const welcomes = new Map<NodeId, Welcome>();
+  for (const voter of voters) {
+    const asked = s.identity!.asked.get(voter);
+    if (asked?.answer !== "welcome") continue;
+    const { isUnsure = false, hasBegun = false, floor } = asked;
+    welcomes.set(voter, { isUnsure, hasBegun, missingFloor: lacks(s, floor) ? floor : undefined });
+  }
+  return welcomes;
 }
 
-/** Confirms this member once enough voters have accepted it and no voter knows a different mark for it. */
+function confirmationContext(s: ReplicationState, facts: WelcomeFacts): ConfirmationContext {
+  // A distant voter replies only once a connection has opened in each direction.
+  const patientUntil = s.identity!.patientUntil + 2 * (longestTimeout(s) - s.options.electionTimeoutMs);
+  const founding = { needsAllFounders: s.options.needsAllFounders ?? false, hasLeader: s.leader !== null };
+  return {
+    ...founding,
+    hasWaited: s.now >= patientUntil,
+    isRefused: isRefused(s),
+    // This question may make the host contact a voter and warn, so a founder that waits anyway does not ask it.
+    isRefusedFounder: !waitsForFounders(facts, founding) && isRefusedFounder(s),
+  };
+}
+
+/** Confirms this member once enough voters have accepted it, and records when all of them have. */
 export function tryToConfirm(s: ReplicationState): void {
-  const { identity } = s;
+  const { id, identity, members } = s;
   if (identity?.copies?.restored) return tryToConfirmRestored(s);
   if (identity === null || identity.isIntroduced) return;
-  const voters = votersExcept(s.members, s.id);
-  if (!identity.isConfirmed && voters.length === 0 && !mayConfirmItself(s)) return;
-  const welcomes = voters.filter((id) => identity.asked.get(id)?.answer === "welcome");
-  const isKnownToAll = welcomes.length === voters.length && s.members.voters.length > 0;
-  // A distant voter replies only once a connection has opened in each direction.
-  const patientUntil = identity.patientUntil + 2 * (longestTimeout(s) - s.options.electionTimeoutMs);
-  const mayConfirm = isKnownToAll || (s.now >= patientUntil && !isRefused(s));
-  const isIncoming = (id: NodeId): boolean => s.members.isJoint && !s.members.outgoing.includes(id);
-  const sure = welcomes.filter((id) => !identity.asked.get(id)!.isUnsure);
-  const established = establishedVoters(s);
-  const isVouchedFor =
-    established.commitQuorum !== undefined &&
-    reachedByQuorum(established, (id) => Number(sure.includes(id))) > 0;
-  const counted = welcomes.filter((id) => isVouchedFor || sure.includes(id) || isIncoming(id));
-  const votes = new Map([s.id, ...counted].map((id) => [id, true]));
-  // A founder that does not reply may have the data. One that has seen an election may have removed the others since.
-  const areAllNew = isKnownToAll && !voters.some((id) => identity.asked.get(id)!.hasBegun);
-  const mayBegin = (!s.options.needsAllFounders || areAllNew || s.leader !== null) && !isRefusedFounder(s);
-  const isAccepted = !identity.isConfirmed && mayConfirm && mayBegin && tally(s.members, votes) === "won";
-  const floors = welcomes.map((id) => identity.asked.get(id)!.floor).filter((floor) => lacks(s, floor));
-  identity.floor = isAccepted
-    ? floors.find((one) => floors.every((other) => goesAsFar(one, other)))
-    : undefined;
-  const isNew = isAccepted && floors.length === 0;
-  if (!isNew && !(identity.isConfirmed && isKnownToAll)) return;
+  const voters = votersExcept(members, id);
+  const isNew = !identity.isConfirmed;
+  if (isNew && voters.length === 0 && !mayConfirmItself(s)) return;
+  const facts = { id, members, welcomes: welcomesFrom(s, voters) };
+  const context = confirmationContext(s, facts);
+  identity.floor = undefined;
+  if (isNew) {
+    const verdict = confirmationOf(facts, context);
+    if (verdict.kind === "catchUp") identity.floor = verdict.floor;
+    if (verdict.kind !== "confirm") return;
+  } else if (!isWelcomedByAll(facts)) return;
   identity.isConfirmed = true;
-  identity.isIntroduced = isKnownToAll;
+  identity.isIntroduced = isWelcomedByAll(facts);
   identity.deadline = Number.POSITIVE_INFINITY;
   s.persistence.stateChanged();
   if (isNew) s.wakeLeader();
