@@ -43,6 +43,7 @@ export class CarefulOperator {
   /** The index of the last configuration whose voters were all running and confirmed. */
   #wholeAt: number | undefined;
   #backup: Backup | undefined;
+  #failuresSeen = 0;
 
   constructor(site: Site) {
     this.#site = site;
@@ -348,8 +349,22 @@ export class CarefulOperator {
     for (const id of this.#leftovers) this.#wipe(id, { history, voters: [] });
   }
 
+  /** Judges the stops since the last call. A restarted node may have repeated its error before the operator could empty it. */
+  judgeStops(): void {
+    const { world, stage } = this.#site;
+    const judged = new Set<string>();
+    for (const { node, how, error } of world.failures.slice(this.#failuresSeen)) {
+      const stop = `${node} ${(error as Error).name}`;
+      if (judged.has(stop)) continue;
+      judged.add(stop);
+      if (node === undefined || !this.#onStopped(node, error as Error))
+        stage.violate("node failed", `${node} ${how}: ${error}`);
+    }
+    this.#failuresSeen = world.failures.length;
+  }
+
   /** Follows the advice of an error that the manual allows. Returns false for any other error. */
-  onStopped(id: NodeId, { name }: Error): boolean {
+  #onStopped(id: NodeId, { name }: Error): boolean {
     const { history, mayStopWith } = this.#site.folder(id);
     if (history !== this.#site.history) return name === "FirstMembersError";
     if (name !== mayStopWith) return false;

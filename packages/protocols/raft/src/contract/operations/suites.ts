@@ -157,12 +157,8 @@ async function run(site: Site, plan: Plan<OperationCall>, actions: Actions): Pro
   const { world, stage, settings } = site;
   const operator = new CarefulOperator(site);
   const load = world.random.fork("load");
-  let failuresSeen = 0;
   const tick = (): void => {
-    for (const { node, how, error } of world.failures.slice(failuresSeen))
-      if (node === undefined || !operator.onStopped(node, error as Error))
-        stage.violate("node failed", `${node} ${how}: ${error}`);
-    failuresSeen = world.failures.length;
+    operator.judgeStops();
     site.call(pick(load, [...world.ids, ...site.leaders]), "write");
     site.call(pick(load, world.ids), settings.usesLeases ? "lease" : "read");
     world.at(world.now + Number(settings.callEveryMs), tick);
