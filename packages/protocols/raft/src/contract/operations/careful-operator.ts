@@ -6,13 +6,19 @@
 // - One member at a time is emptied before its removal, if the other voters know its folder and form a majority. A witness may
 //   then start as a full member.
 // - All voters are restored from one cold backup. Learners keep the abandoned history, and all other nodes are emptied.
+// - With the setting `restoresMinority`, fewer than half of the voters are restored, each from a cold backup of any age, and so
+//   are learners. Removed nodes stay stopped until the restored ones have caught up. See minority-restore.ts. A sole voter's
+//   folder is also moved while its learners run. No backup is older than the last emptying of its folder. These groups have
+//   no witness, because a full member may then have the only copy of a write.
 // - `recoverQuorum` and `beginFrom` begin a new history on one node, while the old members run behind a partition that heals.
 //   They are all emptied before the new group grows.
 import type { NodeId, Random } from "@coterie/host";
 import type { Members } from "@coterie/log-engine";
-import { pick, type World } from "@coterie/simulation";
+import { pick } from "@coterie/simulation";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import { fallBehind, lasts } from "./disturbances.ts";
+import { type DiskCopy, FolderCopies } from "./folder-copies.ts";
+import { MinorityRestore } from "./minority-restore.ts";
 import type { KnownRows } from "./rows.ts";
 import { type Folder, group, type Site } from "./site.ts";
 
@@ -28,13 +34,15 @@ interface Settled {
 
 interface Backup {
   readonly history: KnownRows;
-  readonly disks: ReadonlyMap<NodeId, ReturnType<World<unknown>["backUp"]>>;
+  readonly disks: ReadonlyMap<NodeId, DiskCopy>;
+  readonly takenAt: number;
   /** The learners that have neither been emptied nor promoted since. */
   readonly learners: Set<NodeId>;
 }
 
 /** Changes the members and the folders of a site, one procedure at a time. */
 export class CarefulOperator {
+  readonly copies: FolderCopies = new FolderCopies();
   readonly #site: Site;
   /** The first folders, while an emptied node may still be started with their options. */
   #firstFolders: ReadonlyMap<NodeId, Folder>;
@@ -43,6 +51,7 @@ export class CarefulOperator {
   /** The index of the last configuration whose voters were all running and confirmed. */
   #wholeAt: number | undefined;
   #backup: Backup | undefined;
+  #minority: MinorityRestore | undefined;
   #failuresSeen = 0;
 
   constructor(site: Site) {
@@ -62,38 +71,44 @@ export class CarefulOperator {
     return this.#where(({ isLost }) => isLost);
   }
 
+  /** Whether a restored minority has neither caught up nor been emptied yet. */
+  get isRestoring(): boolean {
+    return this.#minority !== undefined;
+  }
+
   /** Finds the leader of the current history, and has it confirmed by a majority. */
   async settle(): Promise<Settled | undefined> {
     const site = this.#site;
     const find = (): NodeId | undefined =>
-      site.leaders.find((id) => site.folder(id).history === site.history);
+      site.leaders.find((id) => site.folder(id).history === site.history && !this.#minority?.isBehind(id));
     for (let i = 0; i < 10 && find() === undefined; i++) await site.rest(100);
     const leader = find();
     if (leader === undefined || !(await site.ask(leader, (member, wait) => member.barrier(wait), 500)))
       return;
     const { role, members, commitIndex } = site.member(leader)?.inspect() ?? {};
     if (role !== "leader" || members!.isJoint || members!.index > commitIndex!) return;
+    const diverged = this.#minority?.outcome(leader);
+    if (diverged) return (await this.#endRestore(this.#minority!, diverged)) ? this.settle() : undefined;
     for (const id of this.#lost) site.folder(id).isLost = members!.all.includes(id);
     if (this.#isWhole(members!)) this.#wholeAt = members!.index;
     return { leader, members: members! };
   }
 
-  #isWhole({ voters, index }: Members): boolean {
-    return voters.every((id) => {
-      const is = this.#site.member(id)?.inspect();
-      const isCurrent =
-        is !== undefined && is.members.index === index && is.stableIndex >= Math.max(1, index);
-      return isCurrent && !is.isUnconfirmed && !this.#site.folder(id).isLost;
-    });
+  #isWhole(members: Members): boolean {
+    const site = this.#site;
+    return members.voters.every(
+      (id) =>
+        site.hasStored(id, members) && !site.member(id)!.inspect().isUnconfirmed && !site.folder(id).isLost,
+    );
   }
 
-  /** The members may change once all founders have begun, and no node of an earlier history is left. */
-  async #ready(): Promise<Settled | undefined> {
+  /** The members may change once all founders have begun, no node of an earlier history is left, and no restore is under way. */
+  async ready(): Promise<Settled | undefined> {
     const settled = this.#leftovers.length === 0 ? await this.settle() : undefined;
-    return this.#wholeAt === undefined ? undefined : settled;
+    return this.#wholeAt === undefined || this.isRestoring ? undefined : settled;
   }
 
-  async #change(leader: NodeId, call: ChangeCall, id: NodeId): Promise<boolean> {
+  async change(leader: NodeId, call: ChangeCall, id: NodeId): Promise<boolean> {
     this.#site.note(leader, `${call}(${id})`);
     if (call === "addVoter") this.#backup?.learners.delete(id);
     return this.#site.ask(leader, (member, wait) =>
@@ -104,7 +119,7 @@ export class CarefulOperator {
   /** Adds a node in any role that its options allow, or promotes a learner. */
   async add(random: Random): Promise<void> {
     const site = this.#site;
-    const settled = await this.#ready();
+    const settled = await this.ready();
     if (settled === undefined) return;
     const { leader, members } = settled;
     if (this.#lost.length > 0) return this.mend(settled, random);
@@ -120,7 +135,7 @@ export class CarefulOperator {
     // In a small group, each vote matters most.
     if (members.voters.length > 2 && members.all.includes(id) && random.float() < 0.7) return;
     const asLearner = !members.all.includes(id) && random.float() < Number(site.settings.learnerShare);
-    await this.#change(leader, witness === id ? "addWitness" : asLearner ? "addLearner" : "addVoter", id);
+    await this.change(leader, witness === id ? "addWitness" : asLearner ? "addLearner" : "addVoter", id);
   }
 
   /** Removes or readmits a member whose folder was replaced. */
@@ -131,13 +146,13 @@ export class CarefulOperator {
     const folder = site.folder(id);
     const mayReturn = members.isVoter(id) && !members.isWitness(id) && folder.mayStopWith === undefined;
     const call = mayReturn && random.float() < 0.5 ? "addVoter" : "remove";
-    if (await this.#change(leader, call, id)) folder.isLost = false;
+    if (await this.change(leader, call, id)) folder.isLost = false;
   }
 
   /** Removes a member, or replaces it with another node. Its folder is often emptied next. */
   async remove(random: Random): Promise<void> {
     const site = this.#site;
-    const settled = await this.#ready();
+    const settled = await this.ready();
     if (settled === undefined) return;
     const { leader, members } = settled;
     if (this.#lost.length > 0) return this.mend(settled, random);
@@ -155,14 +170,14 @@ export class CarefulOperator {
       site.note(leader, `replace(${id}, ${joining})`);
       this.#backup?.learners.delete(joining);
       await site.ask(leader, (member, wait) => member.replace(id, joining, undefined, wait));
-    } else await this.#change(leader, "remove", id);
+    } else await this.change(leader, "remove", id);
     if (random.float() < 0.8) await this.empty(random, id);
   }
 
   /** Empties a node's folder, and starts the node again. */
   async empty(random: Random, chosen?: NodeId): Promise<void> {
     const site = this.#site;
-    const settled = await this.#ready();
+    const settled = await this.ready();
     if (settled === undefined) return;
     const { leader, members } = settled;
     const hasWitness = members.voters.some((id) => members.isWitness(id));
@@ -183,7 +198,7 @@ export class CarefulOperator {
     if (mayRefound && random.float() < (isLost ? 0.2 : 0.7)) {
       this.#refounder = id;
       folder = { ...folder, voters: first!.voters, witness: first!.witness };
-    } else if (random.float() < 0.25 && (!isLost || members.isWitness(id)))
+    } else if (random.float() < 0.25 && !site.settings.restoresMinority && (!isLost || members.isWitness(id)))
       folder = { ...folder, witness: id };
     else if (members.isWitness(id)) folder.mayStopWith = "GroupStateError";
     // The manual allows `destroy` only after the removal.
@@ -198,6 +213,7 @@ export class CarefulOperator {
     this.#backup?.learners.delete(id);
     // The simulator counts a node's starts since its last wipe, and could not show that an older backup is a copy.
     if (this.#backup?.disks.has(id)) this.#backup = undefined;
+    this.copies.discard((copy) => copy.id === id);
     world.crash(id, "process");
     world.wipe(id);
     folders.set(id, folder);
@@ -211,6 +227,7 @@ export class CarefulOperator {
     site.stage.count("destroy");
     site.note(id, `destroy(), then voters [${folder.voters}], witness ${folder.witness}`);
     this.#backup?.learners.delete(id);
+    this.copies.discard((copy) => copy.id === id);
     const isDone = await site.ask(id, async (_member, _wait, node) => {
       node.member = undefined;
       await node.groups!.destroy(group);
@@ -235,7 +252,7 @@ export class CarefulOperator {
   async backUp(): Promise<void> {
     const site = this.#site;
     const { world } = site;
-    const { members } = (await this.#ready()) ?? {};
+    const { members } = (await this.ready()) ?? {};
     // The group can stay without a leader if a witness's copy is ahead.
     if (members === undefined || !this.#isWhole(members) || members.all.some((id) => members.isWitness(id)))
       return;
@@ -244,9 +261,33 @@ export class CarefulOperator {
     this.#backup = {
       history: site.history.fork(site.history.length),
       disks: new Map(members.voters.map((id) => [id, world.backUp(id)])),
+      takenAt: world.now,
       learners: new Set(members.learners.filter((id) => !site.folder(id).isLost)),
     };
+    for (const [id, disk] of this.#backup.disks) this.copies.add({ id, disk, members, takenAt: world.now });
     for (const id of members.voters) world.start(id);
+  }
+
+  async restoreMinority(random: Random): Promise<void> {
+    const site = this.#site;
+    const { members } = (await this.ready()) ?? {};
+    if (members === undefined || this.#lost.length > 0) return;
+    if (!(await site.world.until(() => this.#isWhole(members), 1_000))) return;
+    const copies = this.copies.drawMinority(random, members);
+    if (copies.length === 0) return;
+    this.#minority = new MinorityRestore(site, copies, members);
+    await this.#minority.begin(random);
+  }
+
+  /** Ends the restore of a minority, and empties the nodes that have continued from a copy. */
+  async #endRestore(minority: MinorityRestore, diverged: readonly NodeId[]): Promise<boolean> {
+    if (!(await minority.isStored(diverged))) return false;
+    await this.#shutDown(diverged);
+    this.judgeStops();
+    for (const id of diverged) this.#wipe(id, { history: this.#site.history, voters: [], isLost: true });
+    minority.end();
+    this.#minority = undefined;
+    return true;
   }
 
   /** Stops nodes until their last messages have arrived. An emptied node would join the history of such a message. */
@@ -260,8 +301,9 @@ export class CarefulOperator {
   async restore(random: Random): Promise<void> {
     const site = this.#site;
     const { world, folders } = site;
-    if (this.#backup === undefined) return;
-    const { disks, learners, history: backedUp } = this.#backup;
+    if (this.#backup === undefined || this.isRestoring) return;
+    const { disks, learners, takenAt, history: backedUp } = this.#backup;
+    this.copies.discard((copy) => copy.takenAt > takenAt);
     site.stage.count("restore");
     await this.#shutDown(world.ids);
     const history = this.#begin(backedUp.fork(backedUp.length));
@@ -316,7 +358,7 @@ export class CarefulOperator {
 
   async beginFrom(random: Random): Promise<void> {
     const site = this.#site;
-    const settled = site.settings.sharesHost ? undefined : await this.#ready();
+    const settled = site.settings.sharesHost ? undefined : await this.ready();
     if (settled === undefined) return;
     const history = site.history.fork(site.history.length);
     const chunks: Uint8Array[] = [];
@@ -364,10 +406,11 @@ export class CarefulOperator {
   }
 
   /** Follows the advice of an error that the manual allows. Returns false for any other error. */
-  #onStopped(id: NodeId, { name }: Error): boolean {
+  #onStopped(id: NodeId, error: Error): boolean {
+    const { name } = error;
     const { history, mayStopWith } = this.#site.folder(id);
     if (history !== this.#site.history) return name === "FirstMembersError";
-    if (name !== mayStopWith) return false;
+    if (name !== mayStopWith) return this.#minority?.onStopped(id, error) ?? false;
     if (name !== "FirstMembersError")
       this.#wipe(id, { history, voters: [], isLost: true, mayStopWith: undefined });
     return true;

@@ -1,6 +1,13 @@
 import type { Host, NodeId, Random, Wait } from "@coterie/host";
-import type { ConsensusHandle } from "@coterie/log-engine";
-import { type Operation, pick, type Settings, type Stage, type World } from "@coterie/simulation";
+import type { ConsensusHandle, Members } from "@coterie/log-engine";
+import {
+  type Operation,
+  pick,
+  type Settings,
+  type Stage,
+  simulatedAddress,
+  type World,
+} from "@coterie/simulation";
 import type { Disk } from "@coterie/storage";
 import type { ConsensusGroupsHandle, ConsensusGroupsOptions } from "../../node/consensus-groups.ts";
 import type { ConsensusOptions } from "../../node/consensus-options.ts";
@@ -52,7 +59,11 @@ export interface Folder {
 }
 
 export const group = "rows";
-const timing = { electionTimeoutMs: 500, heartbeatIntervalMs: 100, journalSegmentBytes: 16_384 } as const;
+export const timing = {
+  electionTimeoutMs: 500,
+  heartbeatIntervalMs: 100,
+  journalSegmentBytes: 16_384,
+} as const;
 const shared = { ...timing, commandBytesMax: 1_024 } as const;
 const callMs = 3_000;
 /** A program that writes at its start waits this long for its node to be added. */
@@ -69,6 +80,9 @@ export class Site {
   history: KnownRows = new KnownRows();
   /** Ends the faults that actions have begun. */
   readonly repairs: (() => void)[] = [];
+  /** For nodes whose answers may turn out to be exempt: a function that runs the check of an answer later, or never. */
+  readonly deferrals: Map<NodeId, (check: () => void) => void> = new Map();
+  readonly #keptDown: Set<NodeId> = new Set();
   readonly #calls: Operation<unknown>[];
   #lastChosen: NodeId | undefined;
 
@@ -99,6 +113,12 @@ export class Site {
     return this.world.node(id)?.member;
   }
 
+  /** Whether a node is running, and has stored this configuration as its last. */
+  hasStored(id: NodeId, { index }: Members): boolean {
+    const is = this.member(id)?.inspect();
+    return is !== undefined && is.members.index === index && is.stableIndex >= Math.max(1, index);
+  }
+
   /** The running members that consider themselves leaders, in any history. */
   get leaders(): NodeId[] {
     return this.world.ids.filter((id) => this.member(id)?.status().role === "leader");
@@ -117,6 +137,21 @@ export class Site {
 
   async rest(ms: number): Promise<void> {
     await this.world.run(this.world.now + ms, () => this.stage.stop());
+  }
+
+  /** Stops nodes until `release`. If a fault or an action starts one of them, its process opens no member. */
+  keepDown(ids: readonly NodeId[]): void {
+    for (const id of ids) {
+      this.#keptDown.add(id);
+      this.world.crash(id, "process");
+    }
+  }
+
+  release(ids: readonly NodeId[]): void {
+    for (const id of ids) {
+      if (this.#keptDown.delete(id)) this.world.crash(id, "process");
+      this.world.start(id);
+    }
   }
 
   /** Makes a call on a node, and runs the world until it ends. Returns whether it has succeeded. */
@@ -144,6 +179,9 @@ export class Site {
 
   async start(host: Host): Promise<OperatedNode> {
     const node: OperatedNode = { host };
+    if (this.#keptDown.has(host.id)) return node;
+    if (this.settings.hasPeers)
+      for (const id of this.world.ids) host.transport.connect(id, simulatedAddress(id));
     const folder = this.folder(host.id);
     await folder.prepare?.(host);
     folder.prepare = undefined;
@@ -209,9 +247,14 @@ export class Site {
     const answer = await call.catch(() => undefined);
     if (answer === undefined) return false;
     this.#calls[row] = { ...begun, completedAt: this.world.now, outcome: "ok" };
-    const wrong =
-      typeof answer === "number" ? history.written(row, answer, before) : history.read(answer, before);
-    if (wrong !== undefined) this.stage.violate("history", `on ${id}, ${wrong}`);
+    const check = (): void => {
+      const wrong =
+        typeof answer === "number" ? history.written(row, answer, before) : history.read(answer, before);
+      if (wrong !== undefined) this.stage.violate("history", `on ${id}, ${wrong}`);
+    };
+    const defer = this.deferrals.get(id);
+    if (defer === undefined) check();
+    else defer(check);
     return true;
   }
 }

@@ -2,6 +2,7 @@ import { type NodeId, type Random, seededRandom } from "@coterie/host";
 import { type Operation, type Plan, pick, type Settings, type Suite } from "@coterie/simulation";
 import { CarefulOperator } from "./careful-operator.ts";
 import * as disturb from "./disturbances.ts";
+import { grow } from "./growth.ts";
 import { type Operated, type OperatedNode, Site } from "./site.ts";
 
 /**
@@ -24,6 +25,8 @@ interface Parts extends Pick<Suite<OperatedNode>, "name" | "nodes"> {
   readonly mix: readonly string[];
   /** Each world draws a theme, which overrides some settings. A rare sequence of actions is more likely among fewer kinds. */
   readonly themes?: Readonly<Record<string, Settings>>;
+  /** Returns the settings that a world overrides after its theme. */
+  readonly vary?: (settings: Settings) => Settings;
   readonly restsMs: readonly number[];
   readonly durationMs: number;
 }
@@ -33,6 +36,19 @@ const seldom: readonly boolean[] = [false, false, true];
 const noChanges: Settings = { remove: false, empty: false };
 const noRestores: Settings = { backUp: false, restore: false };
 const noRecoveries: Settings = { recoverQuorum: false, beginFrom: false };
+
+/** Any theme can restore minorities. Its group then mostly begins small, so that the backups have fewer voters than the group. */
+function withMinorities({ restoresMinority, fewFounders }: Settings): Settings {
+  if (!restoresMinority) return { hasPeers: false };
+  return {
+    ...noRecoveries,
+    backUp: true,
+    restore: true,
+    founders: fewFounders!,
+    hasWitness: false,
+    rowBytes: 4,
+  };
+}
 
 /**
  * Lease reads under load, while the leadership is moved and contested all the time. See disturbances.ts.
@@ -70,7 +86,12 @@ export function historiesSuite(operated: Operated): Suite<OperatedNode, Operatio
     remove: (_site, random, operator) => operator.remove(random),
     empty: (_site, random, operator) => operator.empty(random),
     backUp: (_site, _random, operator) => operator.backUp(),
-    restore: (_site, random, operator) => operator.restore(random),
+    restore: async (site, random, operator) => {
+      if (!site.settings.restoresMinority) return operator.restore(random);
+      if (random.float() < 0.3) await operator.restore(random);
+      await grow(site, random, operator, pick(random, [3, site.world.ids.length]));
+      await operator.restoreMinority(random);
+    },
     recoverQuorum: (_site, random, operator) => operator.recoverQuorum(random),
     beginFrom: (_site, random, operator) => operator.beginFrom(random),
     retire: (_site, _random, operator) => operator.retire(),
@@ -84,6 +105,9 @@ export function historiesSuite(operated: Operated): Suite<OperatedNode, Operatio
     mix: [...Object.keys(actions), "add", "add", "remove", "restartAll"],
     settings: {
       founders: [3, 3, 3, 1],
+      restoresMinority: seldom,
+      fewFounders: [1, 1, 1, 2, 3],
+      hasPeers: [false, true, true, true],
       hasWitness: seldom,
       sharesHost: seldom,
       usesLeases: seldom,
@@ -94,6 +118,7 @@ export function historiesSuite(operated: Operated): Suite<OperatedNode, Operatio
       rowBytes: [4, 4, 2_000],
       ...{ transfer: seldom, cutLink: seldom, fallBehind: seldom, stop: mostly, restartAll: mostly },
     },
+    vary: withMinorities,
     themes: {
       everything: {},
       members: { ...noRestores, ...noRecoveries },
@@ -114,7 +139,7 @@ export function historiesSuite(operated: Operated): Suite<OperatedNode, Operatio
 }
 
 function operatedSuite(operated: Operated, parts: Parts): Suite<OperatedNode, OperationCall> {
-  const { actions, mix, restsMs, themes, settings, ...rest } = parts;
+  const { actions, mix, restsMs, themes, vary, settings, ...rest } = parts;
   /** By the list of nodes, which all processes of a world share. */
   const sites = new WeakMap<readonly NodeId[], Site>();
   return {
@@ -143,7 +168,7 @@ function operatedSuite(operated: Operated, parts: Parts): Suite<OperatedNode, Op
         history,
         run(stage) {
           const themed = { ...plan.settings, ...themes?.[String(plan.settings!.theme)] };
-          const site = new Site(stage, operated, themed, history);
+          const site = new Site(stage, operated, { ...themed, ...vary?.(themed) }, history);
           sites.set(stage.world.ids, site);
           return run(site, plan, actions);
         },
@@ -194,6 +219,8 @@ async function recover(site: Site, operator: CarefulOperator, withinMs: number):
     const settled = await operator.settle();
     wrong = "the group has no leader that can commit";
     if (settled === undefined) continue;
+    wrong = "a restored node has neither caught up nor stopped";
+    if (operator.isRestoring) continue;
     await operator.mend(settled, random);
     const silent: NodeId[] = [];
     for (const id of settled.members.all.filter((id) => !settled.members.isWitness(id))) {
