@@ -25,7 +25,7 @@ export const histories: readonly PlantedBug[] = [
     "restored-term-repeated",
     "continues with the next term after all voters were restored",
     "core/lost-disks/restored-folder.ts",
-    { find: "(mustSkipTerms ? proposals", replace: "(false ? proposals" },
+    { find: "(mustSkipTerms || continues ? proposals", replace: "(false ? proposals" },
     200,
     suite,
   ),

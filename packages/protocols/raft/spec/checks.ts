@@ -152,7 +152,7 @@ const bugs: readonly PlantedBug[] = [
     "compares-in-its-old-term",
     "may vote again in a term that it has forgotten",
     "lost-disks/restored-folder",
-    "Math.max(term + 1, ...(mustSkipTerms ? proposals : []))",
+    "Math.max(term + 1, ...(mustSkipTerms || continues ? proposals : []))",
     "term",
   ),
   change(

@@ -25,6 +25,7 @@ export { isOverdue } from "./core/timeouts.ts";
 export {
   AppendRequest,
   AppendResponse,
+  Continuation,
   Greeting,
   GreetingAnswer,
   HardState,

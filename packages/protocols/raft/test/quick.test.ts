@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./replication/commit-notices.cases.ts";
 import "./lost-disks/confirmation.cases.ts";
+import "./lost-disks/continuation.cases.ts";
 import "./core/core-contract.cases.ts";
 import "./core/core.cases.ts";
 import "./election/elections.cases.ts";

@@ -1,6 +1,7 @@
 import { testAddVoter } from "@coterie/raft/test/add-voter";
 import { testBeginning } from "@coterie/raft/test/beginning";
 import { testFollowing } from "@coterie/raft/test/following";
+import { testOldCopies } from "@coterie/raft/test/old-copies";
 import { testRemoveVoter } from "@coterie/raft/test/remove-voter";
 import { testSecondGroup } from "@coterie/raft/test/second-group";
 import { beginFrom, createPaxos, createPaxosGroups } from "../../src/index.ts";
@@ -10,3 +11,4 @@ testRemoveVoter("Paxos", createPaxos);
 testFollowing("Paxos", createPaxos);
 testBeginning("Paxos", createPaxos, beginFrom);
 testSecondGroup("Paxos", createPaxos, createPaxosGroups, beginFrom);
+testOldCopies("Paxos", createPaxos, createPaxosGroups);

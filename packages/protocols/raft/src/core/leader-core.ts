@@ -28,6 +28,11 @@ import { quietTransferAt, transferToPreferred } from "./election/preferred-leade
 import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } from "./election/suspicion.ts";
 import { recoveredIn } from "./fingerprint.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader, isUnresponsive } from "./leadership.ts";
+import {
+  onRivalMessage,
+  takeContinuationWithTerm,
+  takeLeadersContinuation,
+} from "./lost-disks/continuation.ts";
 import { lostDiskSeenBy } from "./lost-disks/disk-identity.ts";
 import {
   askForMarks,
@@ -214,11 +219,12 @@ export abstract class LeaderCore<
     const { s } = this;
     s.now = now;
     const { body, term } = message;
-    if (body === undefined || this.#refusesOtherGroup(from, message, body)) return;
-    if (isFromBeforeRecovery(s, from, message)) return;
+    if (body === undefined || onRivalMessage(s, from, message, isLeaders(body))) return;
+    if (this.#refusesOtherGroup(from, message, body) || isFromBeforeRecovery(s, from, message)) return;
     if (onGreetingMessage(s, from, message) || onQuorumRead(s, from, body, term)) return;
     wakeOnMessage(s, from, message);
     if (this.isDisruptive(from, term, withoutLateTransfer(s, body, message.transferTerm))) return;
+    if (term > s.term) takeContinuationWithTerm(s, message);
     // A later term makes any member a follower.
     if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
     if (term < s.term) return this.#answerStale(from, body);
@@ -228,6 +234,7 @@ export abstract class LeaderCore<
       noteWhetherItCounts(s, from, message);
     }
     this.#handle(from, message, body as LeaderBody);
+    if (isLeaders(body)) takeLeadersContinuation(s, message);
   }
 
   /** Refuses a message from a member with other first members or another history. Returns false for any other message. */

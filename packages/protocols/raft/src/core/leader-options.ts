@@ -49,6 +49,8 @@ export interface LeaderOptions extends Required<TuningOptions> {
   readonly marksFolder: boolean;
   /** The number of the start at which this node's folder was found to be restored from a copy (`Host.restoredAt`). */
   readonly restoredAt?: number | undefined;
+  /** Without this, a restored member asks only the members in its copy. */
+  readonly afterRestore?: AfterRestore | undefined;
   /** By how much an election raises the term. Default: 1. */
   readonly termStep?: number | undefined;
   /** Whether a member with a new folder is confirmed only by all voters, unless it follows a leader. */
@@ -81,6 +83,15 @@ export interface LeaderOptions extends Required<TuningOptions> {
    * Whether the group stops sending heartbeats when it is idle. Only for hosts that report whether a peer's process is alive.
    */
   readonly quiescence: QuiescenceOptions | null;
+}
+
+/** What a host knows about nodes that may have joined a group after its folder was copied. */
+export interface AfterRestore {
+  /** Until this time, a member listens for the host's peers. The groups of a host share it. */
+  readonly listensUntil: number;
+  readonly peerCount: () => number;
+  /** The nodes that have sent messages to the group before it was open. */
+  readonly senders: readonly NodeId[];
 }
 
 /** What a node has measured about the voters to which it could hand over. */

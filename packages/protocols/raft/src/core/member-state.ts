@@ -48,6 +48,10 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     const { index, all } = this.members;
     if (index > 0 && this.group && (body.value as { firstMembers?: string }).firstMembers && all.includes(to))
       message.added = true;
+    if (this.continuation !== undefined) {
+      message.continuation = this.continuation;
+      if (!this.members.isVoter(to)) message.toNonVoter = true;
+    }
     return message;
   }
 
@@ -62,6 +66,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
       vote: this.vote ?? "",
       birth: this.identity?.written,
       ...this.group?.written,
+      continuation: this.continuation,
     }).finish();
 
   setTerm(term: number, vote: NodeId | null): void {

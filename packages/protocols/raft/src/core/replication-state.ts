@@ -14,6 +14,7 @@ import {
 import {
   type AppendRequest,
   type AppendResponse,
+  type Continuation,
   type Greeting,
   type GreetingAnswer,
   HardState,
@@ -66,6 +67,10 @@ export interface LeaderMessage<Body> {
   added?: boolean | undefined;
   /** In a request for votes after a transfer: the term of the leader that asked the sender to take over. */
   transferTerm?: number | undefined;
+  /** Set if the sender's history continues from restored copies. */
+  continuation?: Continuation | undefined;
+  /** With `continuation`: the receiver is no voter in the sender's configuration. */
+  toNonVoter?: boolean | undefined;
 }
 
 export type StrangerReason =
@@ -79,6 +84,10 @@ export type StrangerReason =
   | "went-back"
   /** `to` does not belong: it is no member, and its log is from before the group's recovery. */
   | "before-recovery"
+  /** `to` is ignored: its history continues from a copy that is older than this member's promotion. */
+  | "old-copy"
+  /** This member must stop: its history continues from a copy, but the group has moved on under the leader `to`. */
+  | "moved-on"
   /** This member does not begin a group, because the group of `to` counts it as a member. */
   | "joins";
 
@@ -106,10 +115,12 @@ export type LeaderEffect =
       readonly waits?: {
         readonly silent: readonly NodeId[];
         readonly unsure: readonly NodeId[];
+        /** Nodes outside this member's own voters that have reported later members. */
+        readonly knowLater?: readonly NodeId[];
         /** Set if the witness's log is ahead of the other voters' logs. `isAheadOfAll`: also of this member's. */
         readonly witness?: { readonly id: NodeId; readonly isAheadOfAll: boolean };
       };
-      /** With `diverged`: the index up to which this member has committed. */
+      /** With `diverged` and `moved-on`: the index up to which this member has committed. */
       readonly divergedAt?: number;
       /** Set with `went-back`. */
       readonly wentBack?: true;
@@ -289,6 +300,8 @@ export abstract class ReplicationState {
   readonly quiescence: Quiescence = new Quiescence();
   readonly identity: DiskIdentity | null;
   readonly group?: GroupIdentity | undefined;
+  /** The last time that this member's history has continued from restored copies. See continuation.ts. */
+  continuation?: Continuation | undefined;
 
   constructor(options: LeaderOptions, random: Random, recovered: RecoveredLog, now: number) {
     const { term, vote, born } = storedVoteIn(recovered);
@@ -322,8 +335,12 @@ export abstract class ReplicationState {
     this.identity = options.marksFolder
       ? new DiskIdentity(born ?? newIdentity(random, hasLived, options), now, options, random)
       : null;
-    if (this.identity && beginsFromCopy(options.id, recovered, term))
-      this.identity.copies!.continuesFromCopy = true;
+    if (this.identity && beginsFromCopy(options.id, recovered, term)) {
+      const copies = this.identity.copies!;
+      copies.continuesFromCopy = true;
+      if (copies.restored) copies.restored.isForced = true;
+    }
+    this.continuation = HardState.decode(recovered.state ?? new Uint8Array()).continuation;
     this.loyalUntil =
       term > 0 || this.identity?.copies?.restored
         ? now + options.electionTimeoutMs

@@ -42,7 +42,7 @@ export class CallOptions {
     if (listensMs > 0) this.#listensUntil = clock.now() + listensMs;
   }
 
-  /** The default timeout. It does not run while a founder listens for an earlier group of its own. */
+  /** The default timeout. It does not run while a founder or a restored member listens for its group. */
   get timeoutMs(): number {
     const listensMs = this.#listensUntil === undefined ? 0 : this.#listensUntil - this.#clock.now();
     if (listensMs <= 0) this.#listensUntil = undefined;

@@ -25,6 +25,7 @@ import type { LeaderMessage } from "../core/replication-state.ts";
 import { type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
 import { LeaderPlacement, type PlacementPolicy } from "./leader-placement.ts";
 import { EarlierGroups } from "./membership/earlier-groups.ts";
+import { LaterMembers } from "./membership/later-members.ts";
 import { openConsensus } from "./open-member.ts";
 import { weighMessage } from "./urgent-messages.ts";
 
@@ -78,9 +79,14 @@ export function fillLog(
 const placements: WeakMap<object, LeaderPlacement> = new WeakMap();
 /** A cluster asks the other nodes before it begins, and records who founds each group. So its founders need not listen. */
 const ofClusters: WeakSet<object> = new WeakSet();
+const laterMembersOf: WeakMap<object, LaterMembers> = new WeakMap();
 
-/** Marks these groups as a cluster's, and adds its wishes to the choice of leaders. */
-export function placeLeaders(groups: ConsensusGroups, policy: PlacementPolicy): void {
+/**
+ * Marks these groups as a cluster's, and adds its wishes to the choice of leaders. `peersMin` is the number of other nodes that
+ * the cluster's seeds promise. Restored groups listen for them.
+ */
+export function placeLeaders(groups: ConsensusGroups, policy: PlacementPolicy, peersMin = 0): void {
+  laterMembersOf.get(groups)!.peersMin = peersMin;
   placements.get(groups)!.follow(policy);
   ofClusters.add(groups);
 }
@@ -176,6 +182,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
   const placement = new LeaderPlacement(host, protocol.name);
   const turns = new TransferTurns(heartbeatIntervalMs / 2);
   const earlier: EarlierGroups = new EarlierGroups(host, electionTimeoutMs, () => groups.wakePeers());
+  const laterMembers = new LaterMembers(host, electionTimeoutMs);
   const groups: Groups<LeaderMessage<Body>, AnyOptions, GroupMember> = await openGroups(host, {
     ...settings,
     protocol,
@@ -183,6 +190,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
     weigh: weighMessage,
     onUnknownGroup: (group, from) => {
       earlier.heard(group);
+      laterMembers.heard(group, from);
       guarded("The function given as onUnknownGroup", () => settings.onUnknownGroup(group, from));
     },
     start: async (groupHost, group, groupOptions, open) => {
@@ -210,6 +218,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
         open,
         placement,
         listensMs,
+        laterMembers,
         isOfCluster: ofClusters.has(groups),
         destroy: groups.destroyerOf(group),
       };
@@ -223,7 +232,9 @@ export async function openConsensusGroups<Body extends MessageBody>(
     },
   });
   for (const group of groups.stored) earlier.ignore(group);
+  if (host.restoredAt) laterMembers.watch(groups.stored);
   placements.set(groups, placement);
+  laterMembersOf.set(groups, laterMembers);
   // Each group has its own command type, which its caller knows.
   return groups as unknown as ConsensusGroupsHandle & GroupCopies;
 }

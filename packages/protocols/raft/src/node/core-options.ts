@@ -3,9 +3,11 @@ import { drawGroupId, linksOf, type Opened } from "@coterie/log-engine";
 import type { openJournal } from "@coterie/storage";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import { defaultLeaderOptions } from "../core/leader-options.ts";
+import { storedVoteIn } from "../core/replication-state.ts";
 import { type ConsensusOptions, given } from "./consensus-options.ts";
 import type { MemberPlacement } from "./leader-placement.ts";
 import { hasPeers, refusalsOf } from "./membership/earlier-groups.ts";
+import { LaterMembers } from "./membership/later-members.ts";
 
 /** A journal that several groups share, and the function that deletes a member's records from the journal. */
 export interface SharedParts {
@@ -15,6 +17,7 @@ export interface SharedParts {
   readonly isOfCluster?: boolean;
   /** How long a single founder listens for an earlier group of its own. Default: not at all. */
   readonly listensMs?: (isFounder: boolean) => number;
+  readonly laterMembers?: LaterMembers;
 }
 
 type CoreOptions = Parameters<ConsensusProtocol<MessageBody>["createCore"]>[0];
@@ -30,6 +33,12 @@ export function isSoleFounder({ host, durable }: OpenedFolder): boolean {
   return log.lastIndex === 0 && voters.length === 1 && voters[0]!.id === host.id;
 }
 
+/** Whether this member's folder is a copy that the other members have not confirmed. */
+function isRestored({ host: { restoredAt = 0 }, durable: { recovered } }: OpenedFolder): boolean {
+  if (restoredAt === 0 || recovered.state === null) return false;
+  return restoredAt > (storedVoteIn(recovered).born?.copies.confirmed ?? 0);
+}
+
 export function coreOptionsOf<Command, Result, Query, Answer>(
   opened: OpenedFolder,
   options: ConsensusOptions<Command, Result, Query, Answer>,
@@ -38,7 +47,8 @@ export function coreOptionsOf<Command, Result, Query, Answer>(
 ): CoreOptions & { readonly [Name in "founding" | "links"]: NonNullable<CoreOptions[Name]> } {
   const { host, epoch, durable, isWitness } = opened;
   const { id, restoredAt } = host;
-  const { group, needsAllFounders } = options;
+  const { group, needsAllFounders, electionTimeoutMs = defaultLeaderOptions.electionTimeoutMs } = options;
+  const laterMembers = shared?.laterMembers ?? new LaterMembers(host, electionTimeoutMs);
   return {
     ...defaultLeaderOptions,
     ...given(options),
@@ -54,6 +64,7 @@ export function coreOptionsOf<Command, Result, Query, Answer>(
       listensMs: shared?.listensMs?.(isSoleFounder(opened)),
       isRefusedBy: refusalsOf(host),
     },
+    afterRestore: isRestored(opened) ? laterMembers.opens(group) : undefined,
     ...{ id, epoch, isWitness, marksFolder: true, restoredAt, needsAllFounders },
   };
 }

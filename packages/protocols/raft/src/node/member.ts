@@ -24,6 +24,7 @@ import {
 } from "@coterie/log-engine";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
+import { waitsForAllTimeouts } from "../core/lost-disks/disk-identity.ts";
 import { reasonOf, type StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
 import { CallOptions, eventNames, noteMissingAddresses } from "./call-advice.ts";
@@ -41,7 +42,9 @@ import { VoterCalls } from "./membership/voter-calls.ts";
 import {
   ElectionsWarning,
   joinWarning,
+  movedOnText,
   NoLeaderWarning,
+  oldCopyWarning,
   oldNodeWarning,
   otherHistoryWarning,
   otherOptionsWarning,
@@ -122,7 +125,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#protocol = protocol;
     this.#group = group;
     const { listens, listensMs = electionTimeoutMs } = coreOptions.founding;
-    const waitsMs = isFounder && listens ? listensMs : 0;
+    const asksMs = coreOptions.afterRestore ? waitsForAllTimeouts * electionTimeoutMs : 0;
+    const waitsMs = isFounder && listens ? listensMs : asksMs;
     const calls = new CallOptions(clock, limits.timeoutMs, waitsMs, checksCallOptions);
     this.#calls = calls;
     this.#isWitness = isWitness;
@@ -468,6 +472,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         return host.warn?.(restoredFolderWarning(group, host.id, effect.waits!));
       case "diverged":
         return this.#log.fail(new this.#protocol.errors.DivergedError(group, effect.divergedAt!, [to]));
+      case "moved-on": {
+        const text = movedOnText(group, host.id, to);
+        return this.#log.fail(new this.#protocol.errors.DivergedError(group, effect.divergedAt!, [to], text));
+      }
+      case "old-copy":
+        return this.#warnOf(to, oldCopyWarning);
       case "went-back":
         return this.#health.wentBack(to);
       case "before-recovery":

@@ -111,9 +111,11 @@ export class ElectionsWarning {
 export function restoredFolderWarning(
   group: string,
   id: NodeId,
-  { silent, unsure, witness }: NonNullable<StrangerEffect["waits"]>,
+  { silent, unsure, witness, knowLater }: NonNullable<StrangerEffect["waits"]>,
 ): string {
   const why = `The folder of ${id} is a copy: it was restored from a backup, or moved. It may lack acknowledged writes of group "${group}", so ${id} neither votes nor counts until the other voters have confirmed it.`;
+  if (silent.length > 0 && knowLater)
+    return `${why} Start ${silent.join(", ")}: the group has changed its members since the copy, as reported by ${knowLater.join(", ")}. To go back to the copy on purpose, empty the folders of all nodes that were not restored, and restart ${id}.`;
   if (silent.length > 0)
     return `${why} Start ${silent.join(", ")}. If a majority of the voters is lost for good, see your server's command recover, or recoverQuorum.`;
   if (witness?.isAheadOfAll)
@@ -123,6 +125,16 @@ export function restoredFolderWarning(
   if (witness)
     return `${why} They cannot: the witness ${witness.id} is ahead of the other full members. If the copy lacks nothing, stop all nodes, and call adoptFolder for the folder of each. Otherwise, call recoverQuorum on ${id}.`;
   return `${why} They have not elected a leader yet.`;
+}
+
+/** The warning of a voter that ignores a history from a copy that is older than its promotion. */
+export function oldCopyWarning(group: string, id: NodeId, old: NodeId): string {
+  return `${id} ignores ${old} in group "${group}", because ${old} continues from a copy of a folder that was made before ${id} became a voter. Stop ${old}, and keep its folder, which may have acknowledged writes. Then start it with an empty folder and voters: [], and call addVoter for it. To go back to the copy on purpose, empty the folders of ${id} and the other later voters instead.`;
+}
+
+/** The error of a member that has continued from a copy, and then hears the leader of the later voters. */
+export function movedOnText(group: string, id: NodeId, leader: NodeId): string {
+  return `${id} has continued group ${group} from a copy of a folder, but the group has added voters since that copy, and ${leader} leads them. This member of the group has stopped. Keep its folder, which may have the only copy of acknowledged writes. To join the others, move the folder aside, start the node with voters: [], and add it again. To go back to the copy on purpose, the folders of the later voters must be emptied first.`;
 }
 
 /** The warning when a node returns that a recovery has removed from the group. */

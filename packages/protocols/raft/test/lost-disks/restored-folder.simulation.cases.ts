@@ -3,7 +3,8 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import type { RegistersMember as Member } from "../../src/contract/calls.ts";
-import { createRaft } from "../../src/index.ts";
+import { createRaft, createRaftGroups } from "../../src/index.ts";
+import { testOldCopies } from "../support/old-copies.ts";
 import { smallJournal } from "../support/small-journal.ts";
 
 /** Members without faults, in virtual time. */
@@ -269,3 +270,5 @@ test("a member that has a snapshot but has lost its journal does not vote", asyn
   world.start(leader);
   t.is(await group.get(await group.lead(), "acknowledged"), 1);
 });
+
+testOldCopies("Raft", createRaft, createRaftGroups);

@@ -135,7 +135,8 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       queues: withFolder("queues", options.queues, stateFolder).folder,
     };
     const machine = { stateFolder, quotaBytes: settings.quotaBytes, measure: () => measureMachine(folders) };
-    const more = { ...backups, cluster, founders, seedAddresses, hasFixedAddress, watchProblems };
+    const peersMin = seeds.filter((seed) => seed !== listen && seed !== advertise).length;
+    const more = { ...backups, cluster, founders, seedAddresses, peersMin, hasFixedAddress, watchProblems };
     const logs = { log: logOf(options), decisionLog: options.logger && log };
     const node = await startNode(stack, host, membership, {
       ...options,

@@ -109,11 +109,15 @@ export async function startNode(
     stack.use(raft);
     // The meter's last sample reads the groups.
     stack.defer(() => meter.close());
-    placeLeaders(raft, {
-      isPreferred: zone !== undefined && zone === settings.preferredZone,
-      isLeaving: () => node?.isLeaving === true,
-      log: (text, isProblem) => (isProblem ? tell(text) : log.write(text)),
-    });
+    placeLeaders(
+      raft,
+      {
+        isPreferred: zone !== undefined && zone === settings.preferredZone,
+        isLeaving: () => node?.isLeaving === true,
+        log: (text, isProblem) => (isProblem ? tell(text) : log.write(text)),
+      },
+      options.peersMin,
+    );
 
     // 5. Begin a cluster or find one, and open its record.
     const opened = { origin, groups, meter, rpc, log, damagedLogs, quotas, raft };

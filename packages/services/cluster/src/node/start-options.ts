@@ -71,6 +71,8 @@ export interface NodeStartOptions extends StartOptions {
   readonly continuousRestore?: Restore | undefined;
   /** Like `continuousRestore`, but the cluster begins empty if there is no backup yet, and the node joins any running cluster. */
   readonly autoRestore?: Exclude<Restore, BackupSource> | undefined;
+  /** How many other nodes the seeds lead to at least. A restored folder waits for them for a while. Default: 0. */
+  readonly peersMin?: number | undefined;
   /** Called with the time of the restored data. */
   readonly onRestored?: ((time: number) => void) | undefined;
   /** The clock by which the replicated logs measure delays and leases. Default: the host's clock. */

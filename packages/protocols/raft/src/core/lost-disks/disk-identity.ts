@@ -56,7 +56,7 @@ export interface Asked {
 }
 
 /** For this many election timeouts, the member waits for all voters, because the last voter to reply may have the data. */
-const waitsForAllTimeouts = 3;
+export const waitsForAllTimeouts = 3;
 /** After this many election timeouts, the operator is warned that a restored member is still unconfirmed. */
 const warnsAfterTimeouts = 5;
 
@@ -193,11 +193,16 @@ export class Restored {
   skipTo?: number | undefined = undefined;
   /** Whether another voter has sent a message while it was unconfirmed too. */
   hasMetUnconfirmed?: boolean;
+  /** Whether the operator has chosen this copy, with `recoverQuorum` or `beginFrom`. */
+  isForced?: boolean;
+  /** Until this time, the member waits for the reports of nodes that are not its voters. */
+  readonly asksUntil?: number;
   /** When to warn the operator that this member is still waiting. */
   warnAt: number;
 
   constructor(at: number, now: number, electionTimeoutMs: number) {
     this.at = at;
+    this.asksUntil = now + waitsForAllTimeouts * electionTimeoutMs;
     this.warnAt = now + warnsAfterTimeouts * electionTimeoutMs;
   }
 }

@@ -16,10 +16,10 @@ import { type Asked, type LogEnd, lostDiskSeenBy } from "./disk-identity.ts";
 import { isRefusedFounder } from "./refused-founder.ts";
 import {
   asksForReports,
+  nodesToAsk,
   noteCountingVoter,
   noteMark,
   onReport,
-  reportedVoters,
   reportFor,
   tryToConfirmRestored,
 } from "./restored-folder.ts";
@@ -42,7 +42,7 @@ const refusalsToReport = 5;
 
 /** Greets every voter that has not accepted this member yet. */
 export function greet(s: ReplicationState): void {
-  for (const id of [...votersExcept(s.members, s.id), ...reportedVoters(s)]) greetVoter(s, id);
+  for (const id of [...votersExcept(s.members, s.id), ...nodesToAsk(s)]) greetVoter(s, id);
 }
 
 /** `mayIgnore`: the voter is up, and may run a version without greetings. */

@@ -1,8 +1,10 @@
 import type { NodeId } from "@coterie/host";
 import { EntryKind, Members, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
+import { promiseEnd } from "../election/election-timeout.ts";
 import { appendOwn, becomeFollower, resetProgress } from "../leadership.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
+import { beginContinuation } from "./continuation.ts";
 import { isUnconfirmed, type LogEnd, noteWentBack, type Restored } from "./disk-identity.ts";
 import { isRefusedFounder } from "./refused-founder.ts";
 import { type CompareLogs, restoreVerdictOf } from "./restore-verdict.ts";
@@ -14,6 +16,7 @@ import { type CompareLogs, restoreVerdictOf } from "./restore-verdict.ts";
 //    and the member's log has that entry. Then the member's log holds everything that was ever committed.
 // 2. The other members cannot elect a leader and commit on their own, and all of them have reported how far their logs go. If these logs
 //    must contain all committed entries, the member votes for candidates whose log goes as far as the furthest of these logs.
+//    The members in a copy may be outdated, so it first asks the other nodes. If it goes on without them, see continuation.ts.
 //
 // A folder that went back with a snapshot of its disk looks like the original. Its member is treated in the same way as soon as
 // a leader shows that acknowledged entries are missing.
@@ -53,9 +56,11 @@ export function asksForReports({ identity }: ReplicationState): boolean {
 
 // Functions for the restored member.
 
-/** The voters of the latest configuration in any report. This member waits for their reports too. */
-export function reportedVoters(s: ReplicationState): readonly NodeId[] {
-  return asksForReports(s) ? votersExcept(latestMembers(s, s.identity!.copies!.restored!.reports), s.id) : [];
+/** The members of the latest configuration in any report, and the other nodes that are known to have this group. */
+export function nodesToAsk(s: ReplicationState): readonly NodeId[] {
+  if (!asksForReports(s)) return [];
+  const { all } = latestMembers(s, s.identity!.copies!.restored!.reports);
+  return [...all, ...(s.options.afterRestore?.senders ?? [])].filter((id) => id !== s.id);
 }
 
 /** A heartbeat names an entry that this member has acknowledged. If the log lacks that entry, the folder has gone back. */
@@ -86,7 +91,8 @@ export function onReport(
   if (!restored || restored.floor !== null) return;
   const { lastIndex, lastTerm, members, membersIndex } = answer;
   if (answer.restored === undefined) {
-    if (++restored.answersWithoutReport > answersWithoutReportMax) confirm(s);
+    const counts = s.members.isVoter(from) || from === s.leader;
+    if (counts && ++restored.answersWithoutReport > answersWithoutReportMax) confirm(s);
     return;
   }
   if (answer.restored !== restored.at) return;
@@ -109,10 +115,28 @@ export function tryToConfirmRestored(s: ReplicationState): void {
     const { reports } = restored;
     const members = latestMembers(s, reports);
     const verdict = restoreVerdictOf({ id: s.id, members, reports });
-    if (verdict.kind === "compareLogs") enterTermAndSetFloor(s, restored, members, verdict);
+    if (verdict.kind === "compareLogs" && (restored.isForced || hasAsked(s, restored, members)))
+      enterTermAndSetFloor(s, restored, members, verdict);
   }
   if (restored.floor !== null && goesAsFar(s.log.last, restored.floor)) confirm(s);
   else if (s.now >= restored.warnAt) warnOperator(s, restored);
+}
+
+/** Whether the nodes that could know later members have reported, or have had enough time. */
+function hasAsked(s: ReplicationState, restored: Restored, members: Members): boolean {
+  const { now, leader, quiescence, options, identity } = s;
+  const { reports, asksUntil = now } = restored;
+  if (leader !== null && !reports.has(leader)) return false;
+  // A node that knows a later folder of this member sends no report.
+  for (const { answer, refusedAt = 0 } of identity!.asked.values())
+    if (answer === "stranger" && refusedAt > members.index) return false;
+  if (now < (options.afterRestore?.listensUntil ?? now)) return haveAllReported(s, restored);
+  return now >= asksUntil || nodesToAsk(s).every((id) => reports.has(id) || quiescence.lost.has(id));
+}
+
+function haveAllReported(s: ReplicationState, { reports }: Restored): boolean {
+  const isEnough = (): boolean => reports.size >= (s.options.afterRestore?.peerCount() ?? 0);
+  return nodesToAsk(s).every((id) => reports.has(id)) && isEnough();
 }
 
 /** Carries out the verdict "compareLogs". The floor is the position that the next leader's log must at least reach. */
@@ -131,10 +155,14 @@ function enterTermAndSetFloor(
   // Enters a new term, because this member may have forgotten a vote in an earlier term.
   const term = Math.max(s.term, ...reports.map((report) => report.term));
   // All take the highest proposal, so that different terms do not delay the election.
-  const proposals = [skipTo(s, restored), ...reports.map((report) => report.skipTo ?? 0)];
-  const next = Math.max(term + 1, ...(mustSkipTerms ? proposals : []));
+  const proposals = [skipTo(s, restored), ...reports.flatMap((report) => report.skipTo ?? [])];
+  // The intact voters may have missed later members too.
+  const continues = !restored.isForced && (areAllRestored || !haveAllReported(s, restored));
+  const next = Math.max(term + 1, ...(mustSkipTerms || continues ? proposals : []));
+  if (continues) beginContinuation(s, members, Math.min(...proposals));
   if (!isSoleVoter || s.leader !== null) becomeFollower(s, next, null);
   else s.setTerm(next, null);
+  if (isSoleVoter && continues) s.electionDeadline = Math.max(s.now, promiseEnd(s));
   restored.floor = reports.reduce<LogEnd>(
     (furthest, { end }) => (goesAsFar(furthest, end) ? furthest : end),
     s.log.last,
@@ -147,9 +175,13 @@ function skipTo(s: ReplicationState, restored: Restored): number {
   return restored.skipTo;
 }
 
+/** A learner's configuration is abandoned once all of its voters have restored or emptied folders. */
 function latestMembers(s: ReplicationState, reports: Restored["reports"]): Members {
+  const isAbandoned = (members: Members, reporter: NodeId): boolean =>
+    !members.isVoter(reporter) && votersExcept(members, s.id).every((id) => reports.get(id)?.isUnsure);
   let latest = s.members;
-  for (const { members } of reports.values()) if (members.index > latest.index) latest = members;
+  for (const [id, { members }] of reports)
+    if (members.index > latest.index && !isAbandoned(members, id)) latest = members;
   return latest;
 }
 
@@ -186,7 +218,11 @@ function warnOperator(s: ReplicationState, restored: Restored): void {
     silent.length === 0 &&
     others.every((other) => other === id || !goesAsFar(endOf(other), endOf(id)));
   const ahead = isAhead && { witness: { id, isAheadOfAll: !goesAsFar(s.log.last, endOf(id)) } };
-  s.ask({ type: "stranger", reason: "unconfirmed", to: s.id, waits: { silent, unsure, ...ahead } });
+  const knowLater = [...restored.reports]
+    .filter(([from, report]) => !s.members.isVoter(from) && report.members.index > s.members.index)
+    .map(([from]) => from);
+  const waits = { silent, unsure, ...ahead, ...(knowLater.length > 0 && { knowLater }) };
+  s.ask({ type: "stranger", reason: "unconfirmed", to: s.id, waits });
 }
 
 /** Records that a voter takes part in quorums. Once all voters do, there is no need to compare their logs any more. */
@@ -232,7 +268,8 @@ export function reportFor(s: ReplicationState, from: NodeId, greeting: Greeting)
     lastTerm: s.log.term(lastIndex) ?? 0,
     members: s.members.configuration,
     membersIndex: s.members.index,
-    ...(s.identity?.copies?.isCompared && { unsure: true }),
+    // A member that compares later takes the same continuation.
+    ...(s.identity?.copies?.isCompared && { unsure: true, skipTo: s.continuation?.term }),
     ...(own && { skipTo: skipTo(s, own) }),
     ...(hasCaughtUp(s, from, restored) && { caughtUp: true }),
   };

@@ -6,8 +6,8 @@ const silentTimeoutsMax = 6;
 const reconnectedMs = 3_000;
 const namesMax = 100_000;
 
-export const hasPeers = ({ transport }: Pick<Host, "transport">): boolean =>
-  (transport.metrics().peers ?? 0) > 0;
+export const peerCountOf = ({ transport }: Pick<Host, "transport">): number => transport.metrics().peers ?? 0;
+export const hasPeers = (host: Pick<Host, "transport">): boolean => peerCountOf(host) > 0;
 
 /** Peers may pause for longer than a founder listens before they reconnect, unless the founder dials them. */
 export const contactPeers = (host: Pick<Host, "id"> & { contactPeers?(): void }): void =>

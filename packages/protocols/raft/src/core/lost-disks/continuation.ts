@@ -1,0 +1,105 @@
+import type { NodeId } from "@coterie/host";
+import type { Members } from "@coterie/log-engine";
+import type { Continuation, GreetingAnswer } from "../../gen/leader.ts";
+import { hasOtherFirstMembers, hasOtherGroupId, isOnlyVoter } from "../membership/first-members.ts";
+import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
+import { isUnconfirmed } from "./disk-identity.ts";
+
+// Restored voters that reach no other node continue from their copies. But their group may have grown since the backup, and
+// their skipped terms would outrank its history. So they store a *continuation*, which names the configuration in their copies.
+// All their messages carry it, and so do those of each member that follows them.
+//
+// A voter that was promoted after that configuration ignores these messages, unless its own log has the continuation. If it
+// leads, it sends a notice, which stops the restored voters. INTERNALS.md has a table of the scenes.
+
+type Message = LeaderMessage<{ readonly $case: string; readonly value: unknown }>;
+
+/** What a member knows about itself when it gets a message with a continuation. */
+export interface Receiver {
+  readonly id: NodeId;
+  readonly members: Pick<Members, "index" | "isVoter">;
+  readonly isRestored: boolean;
+  /** The term of its last entry. */
+  readonly lastTerm: number;
+  readonly own: Continuation | undefined;
+}
+
+/**
+ * Whether a history continues from a copy that is older than the receiver's promotion, and is not the receiver's own.
+ * `isTakenForVoter`: the sender has the receiver's promotion too, or may only lag behind it.
+ */
+export function isOlderCopy(receiver: Receiver, theirs: Continuation, isTakenForVoter: boolean): boolean {
+  const { id, members, isRestored, lastTerm, own } = receiver;
+  const wasPromoted =
+    members.isVoter(id) && members.index > theirs.membersIndex && !theirs.voters.includes(id);
+  if (!wasPromoted || isRestored || own?.term === theirs.term) return false;
+  // Earlier releases store no continuation, so the log decides. But a high term may also come from the receiver's own history.
+  return lastTerm < theirs.term || !isTakenForVoter;
+}
+
+/** Called on a restored voter that goes on from `members`. No later entry of its history has a term below `term`. */
+export function beginContinuation(s: ReplicationState, members: Members, term: number): void {
+  const voters = members.all.filter((id) => members.isVoter(id));
+  store(s, { membersIndex: members.index, voters, term });
+}
+
+function store(s: ReplicationState, continuation: Continuation): void {
+  s.continuation = continuation;
+  s.persistence.stateChanged();
+}
+
+/** Handles a message from the other side of a continuation. Returns false for any other message. */
+export function onRivalMessage(
+  s: ReplicationState,
+  from: NodeId,
+  message: Message,
+  isLeader: boolean,
+): boolean {
+  const { id, members, continuation: own } = s;
+  const { continuation: theirs, toNonVoter, groupId, term, body } = message;
+  if (own === undefined && theirs === undefined) return false;
+  const { firstMembers, ignoredTerm } = body!.value as Partial<GreetingAnswer>;
+  if (hasOtherFirstMembers(s, firstMembers) || hasOtherGroupId(s, groupId)) return false;
+  if (ignoredTerm !== undefined) {
+    // A voter that was promoted in this history may belong to its healthy majority.
+    if (ignoredTerm === own?.term && (own.voters.includes(id) || !members.isVoter(id))) stop(s, from);
+    return true;
+  }
+  const isRestored = Boolean(s.identity?.copies?.restored);
+  const receiver = { id, members, isRestored, lastTerm: s.log.last.term, own };
+  // A leader must hear the followers that lack its promotion, or they would never catch up.
+  if (theirs && isOlderCopy(receiver, theirs, !toNonVoter || (s.role === "leader" && !isLeader))) {
+    s.ask({ type: "stranger", reason: "old-copy", to: from });
+    const notice = { mark: s.identity?.mark ?? 1, stranger: false, ignoredTerm: theirs.term };
+    if (s.role === "leader") s.send(from, { $case: "greetingAnswer", value: notice });
+    return true;
+  }
+  // No other member can succeed the only voter. That leader's term may be too high for it to recognize the continuation.
+  const isSucceeded = isLeader && term >= s.term && isOnlyVoter(s) && members.index === own?.membersIndex;
+  if (!isSucceeded || !s.identity?.isConfirmed) return false;
+  stop(s, from);
+  return true;
+}
+
+function stop(s: ReplicationState, leader: NodeId): void {
+  s.ask({ type: "stranger", reason: "moved-on", to: leader, divergedAt: s.commit });
+}
+
+/**
+ * Called when a message names a later term. This member may enter that term, or campaign above it. Without the sender's
+ * continuation, it would pass the term on to the later voters.
+ */
+export function takeContinuationWithTerm(s: ReplicationState, { continuation: theirs }: Message): void {
+  const { id, members, continuation: own } = s;
+  if (theirs === undefined || theirs.term <= s.log.last.term || theirs.term === own?.term) return;
+  // The sender may be of the history that this member's own copy has left.
+  if (own?.voters.includes(id)) return;
+  const hasMovedOn = members.isVoter(id) && members.index > theirs.membersIndex && !isUnconfirmed(s);
+  if (!hasMovedOn) store(s, theirs);
+}
+
+/** Called after a leader's message. A log that ends in this leader's term belongs to the leader's history. */
+export function takeLeadersContinuation(s: ReplicationState, { continuation }: Message): void {
+  if (continuation === undefined || continuation.term === s.continuation?.term) return;
+  if (s.log.last.term === s.term) store(s, continuation);
+}
