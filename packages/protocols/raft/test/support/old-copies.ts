@@ -23,6 +23,7 @@ class Scene {
         for (const id of ids) if (id !== host.id) host.transport.connect(id, simulatedAddress(id));
         const node = await start(host, founders.includes(host.id) ? [...founders] : []);
         node.on?.("failed", ({ error }) => this.failures.push({ node: host.id, error }));
+        node.on?.("lost-disk", () => {});
         return node;
       },
     });
@@ -38,7 +39,7 @@ class Scene {
 
   async add(call, ids) {
     await this.write("a", 0);
-    const leader = this.world.ids.find((id) => this.world.node(id)?.status().role === "leader");
+    const { leader } = this;
     for (const id of ids) await this.world.call(leader, (member) => member[call](id));
     await this.world.runFor(500);
   }
@@ -68,6 +69,10 @@ class Scene {
     this.world.restore(id, this.world.backUp(id));
     await this.start(id);
     await this.write(id, 0);
+  }
+
+  get leader() {
+    return this.world.ids.find((id) => this.world.node(id)?.status().role === "leader");
   }
 
   termOf(id) {
@@ -246,6 +251,27 @@ export function testOldCopies(name, create, createGroups) {
     await scene.world.runFor(3_000);
     t.is(await scene.write("b"), 1);
     t.deepEqual(scene.stopped, []);
+  });
+
+  test(`${name}: a voter that gets past a replacement through a snapshot confirms a copy of the new folder`, async (t) => {
+    const scene = sceneOf("abcde", "abcde");
+    const { world } = scene;
+    await scene.write("a");
+    await world.runFor(1_000);
+    scene.stop("bc");
+    world.wipe("b");
+    await scene.start("b", 3_000);
+    await world.call("a", (member) => member.addVoter("b", undefined, { timeoutMs: 20_000 }));
+    for (let i = 0; i < 20; i++) await scene.write("a");
+    const before = world.node("a").status().snapshotIndex;
+    await scene.start("c", 3_000);
+    t.true(world.node("c").status().snapshotIndex >= before);
+    scene.stop("b");
+    await world.runFor(3_000);
+    await world.call(scene.leader, (member) => member.transferLeadership("c"));
+    await scene.move("b");
+    await world.runFor(2_000);
+    t.like(world.node("b").status(), { leader: "c", isRestoring: undefined });
   });
 
   test(`${name}: a moved sole voter does not wait once all its peers have answered`, async (t) => {

@@ -76,6 +76,8 @@ export class DiskIdentity {
   compared: number;
   /** When to ask voters for the marks that this member lacks. */
   askAt = 0;
+  /** Voters that may have been replaced in entries that a snapshot has skipped. Their marks count until they name their own. */
+  unverified?: Set<NodeId> | undefined = undefined;
   /** Set while only missing entries keep a new folder from being confirmed. It may vote for a candidate that has them. */
   floor?: LogEnd | undefined = undefined;
 

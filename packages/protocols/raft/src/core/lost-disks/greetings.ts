@@ -87,7 +87,7 @@ export function greetAgain(s: ReplicationState): void {
 }
 
 /**
- * Greets the voters whose marks this voter lacks, because their replies contain the marks. This is needed for voters that were
+ * Greets the voters whose marks this voter lacks or must verify, because their replies contain the marks. This is needed for voters that were
  * added later, and it is repeated only while the group is active.
  */
 export function askForMarks(s: ReplicationState): void {
@@ -97,7 +97,7 @@ export function askForMarks(s: ReplicationState): void {
   if (members.index === 0 || !members.isVoter(s.id)) return;
   const value = { mark: identity.mark, firstMembers: members.configuration.firstMembers };
   for (const id of votersExcept(members, s.id))
-    if (!identity.met.has(id)) s.send(id, { $case: "greeting", value });
+    if (!identity.met.has(id) || identity.unverified?.has(id)) s.send(id, { $case: "greeting", value });
 }
 
 /**
@@ -183,7 +183,8 @@ function onGreetingAnswer(
   const { mark, stranger, own } = answer;
   if (identity === null || identity.mark !== mark) return;
   if (!stranger) onReport(s, from, message, answer);
-  if (own !== undefined && !identity.met.has(from)) storeMark(s, from, own);
+  if (own !== undefined && (identity.unverified?.delete(from) || !identity.met.has(from)))
+    storeMark(s, from, own);
   const asked = identity.asked.get(from);
   if (asked === undefined) return;
   const { floorIndex: index, floorTerm: term } = answer;

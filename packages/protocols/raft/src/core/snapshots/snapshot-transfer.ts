@@ -59,7 +59,10 @@ export function installSnapshot(s: ReplicationState, from: NodeId, meta: Snapsho
       new Members(configurationIndex, configuration ?? { voters: [], outgoing: [], learners: [] }),
     );
     s.membersChanged();
-    if (s.identity?.dropRemoved(s.members)) s.persistence.stateChanged();
+    if (s.identity?.dropRemoved(s.members)) {
+      s.identity.unverified = new Set(s.identity.met.keys());
+      s.persistence.stateChanged();
+    }
     s.ask({ type: "restore", meta });
   }
   const index = Math.min(meta.index, s.commit);
