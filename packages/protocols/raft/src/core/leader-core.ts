@@ -224,7 +224,7 @@ export abstract class LeaderCore<
     if (onGreetingMessage(s, from, message) || onQuorumRead(s, from, body, term)) return;
     wakeOnMessage(s, from, message);
     if (this.isDisruptive(from, term, withoutLateTransfer(s, body, message.transferTerm))) return;
-    if (term > s.term) takeContinuationWithTerm(s, message);
+    if (term > s.term) takeContinuationWithTerm(s, from, message);
     // A later term makes any member a follower.
     if (term > s.term && this.hasBegun(body)) becomeFollower(s, term, isLeaders(body) ? from : null);
     if (term < s.term) return this.#answerStale(from, body);

@@ -16,12 +16,13 @@ class Scene {
   failures = [];
 
   constructor(ids, founders, start) {
+    this.founders = founders;
     this.world = new World({
       seed: 1,
       nodes: [...ids],
       start: async (host) => {
         for (const id of ids) if (id !== host.id) host.transport.connect(id, simulatedAddress(id));
-        const node = await start(host, founders.includes(host.id) ? [...founders] : []);
+        const node = await start(host, this.founders.includes(host.id) ? [...founders] : []);
         node.on?.("failed", ({ error }) => this.failures.push({ node: host.id, error }));
         node.on?.("lost-disk", () => {});
         return node;
@@ -64,11 +65,11 @@ class Scene {
     };
   }
 
-  async move(id) {
-    this.stop(id);
-    this.world.restore(id, this.world.backUp(id));
-    await this.start(id);
-    await this.write(id, 0);
+  async move(ids) {
+    this.stop(ids);
+    for (const id of ids) this.world.restore(id, this.world.backUp(id));
+    await this.start(ids);
+    await this.write(ids[0], 0);
   }
 
   get leader() {
@@ -107,7 +108,7 @@ export function testOldCopies(name, create, createGroups) {
     const later = ids.slice(founders.length);
     await scene.add("addLearner", learners);
     const restore = await scene.backUp(founders);
-    for (let i = 0; i < moves; i++) await scene.move("a");
+    for (let i = 0; i < moves; i++) await scene.move(founders);
     await scene.add("addVoter", later);
     scene.stop(founders);
     await scene.world.runFor(3_000);
@@ -121,6 +122,7 @@ export function testOldCopies(name, create, createGroups) {
     "a sole voter with learners": { learners: "bc" },
     "a sole voter that was later moved": { learners: "bc", moves: 3 },
     "two voters of five": { ids: "abcde", founders: "ab", learners: "cd" },
+    "two voters of five that were later moved": { ids: "abcde", founders: "ab", moves: 3 },
   };
   for (const [what, copy] of Object.entries(copies)) {
     const { founders = "a" } = copy;
@@ -183,6 +185,9 @@ export function testOldCopies(name, create, createGroups) {
 
   test(`${name}: an old copy and a voter that has missed the growth overwrite no later voter`, async (t) => {
     const scene = sceneOf("abcde", "ab");
+    await scene.write("a", 0);
+    // Both already have a continuation, which the later voters share.
+    await scene.move("ab");
     await scene.add("addLearner", "cde");
     const restore = await scene.backUp("a");
     await scene.write("a", 0);
@@ -204,6 +209,19 @@ export function testOldCopies(name, create, createGroups) {
     await scene.start("cde", 6_000);
     t.is(await scene.read("c"), 1);
     t.deepEqual(scene.stopped, ["a: DivergedError", "b: DivergedError"]);
+  });
+
+  test(`${name}: an old copy that starts first overwrites no later copies, which go on once it is emptied`, async (t) => {
+    const { scene } = await restored({ learners: "bc" });
+    (await scene.backUp("bc"))();
+    await scene.start("a", 10_000);
+    await scene.start("bc", 10_000);
+    t.regex(scene.world.warnings.map(({ text }) => text).join(), /b ignores a in group "sum"/);
+    scene.stop("a");
+    scene.world.wipe("a");
+    scene.founders = "";
+    await scene.start("a");
+    t.is(await scene.read("b"), 5);
   });
 
   test(`${name}: going back on purpose needs only the later voters emptied`, async (t) => {

@@ -19,22 +19,35 @@ export interface Receiver {
   readonly id: NodeId;
   readonly members: Pick<Members, "index" | "isVoter">;
   readonly isRestored: boolean;
+  readonly leads: boolean;
+  readonly term: number;
   /** The term of its last entry. */
   readonly lastTerm: number;
   readonly own: Continuation | undefined;
 }
 
-/**
- * Whether a history continues from a copy that is older than the receiver's promotion, and is not the receiver's own.
- * `isTakenForVoter`: the sender has the receiver's promotion too, or may only lag behind it.
- */
-export function isOlderCopy(receiver: Receiver, theirs: Continuation, isTakenForVoter: boolean): boolean {
-  const { id, members, isRestored, lastTerm, own } = receiver;
-  const wasPromoted =
-    members.isVoter(id) && members.index > theirs.membersIndex && !theirs.voters.includes(id);
-  if (!wasPromoted || isRestored || own?.term === theirs.term) return false;
-  // Earlier releases store no continuation, so the log decides. But a high term may also come from the receiver's own history.
-  return lastTerm < theirs.term || !isTakenForVoter;
+/** What that message says about its sender. */
+export interface Sender extends Pick<Message, "term" | "newborn" | "toNonVoter"> {
+  readonly continuation: Continuation;
+  readonly leads: boolean;
+}
+
+/** Whether the sender's history continues from a copy that is older than the receiver's promotion, and is not the receiver's own. */
+export function isOlderCopy(receiver: Receiver, sender: Sender): boolean {
+  const { id, members, own } = receiver;
+  const { membersIndex, voters, term } = sender.continuation;
+  const wasPromoted = members.isVoter(id) && members.index > membersIndex && !voters.includes(id);
+  if (!wasPromoted || own?.term === term) return false;
+  // Two restored members compare their logs, whatever their histories.
+  if (receiver.isRestored && sender.newborn) return false;
+  // Earlier releases store no continuation, so the log decides.
+  if (receiver.lastTerm < term) return true;
+  // The receiver's own history may have reached that term too. A leader of this history would know of the promotion.
+  if (!sender.toNonVoter) return false;
+  if (sender.leads) return true;
+  // Any other sender may only lag behind. It must be able to ask for a report, and to catch up with its leader.
+  const catchesUp = sender.newborn || (receiver.leads && sender.term <= receiver.term);
+  return own !== undefined && !catchesUp;
 }
 
 /** Called on a restored voter that goes on from `members`. No later entry of its history has a term below `term`. */
@@ -56,7 +69,7 @@ export function onRivalMessage(
   isLeader: boolean,
 ): boolean {
   const { id, members, continuation: own } = s;
-  const { continuation: theirs, toNonVoter, groupId, term, body } = message;
+  const { continuation: theirs, toNonVoter, newborn, groupId, term, body } = message;
   if (own === undefined && theirs === undefined) return false;
   const { firstMembers, ignoredTerm } = body!.value as Partial<GreetingAnswer>;
   if (hasOtherFirstMembers(s, firstMembers) || hasOtherGroupId(s, groupId)) return false;
@@ -66,19 +79,27 @@ export function onRivalMessage(
     return true;
   }
   const isRestored = Boolean(s.identity?.copies?.restored);
-  const receiver = { id, members, isRestored, lastTerm: s.log.last.term, own };
-  // A leader must hear the followers that lack its promotion, or they would never catch up.
-  if (theirs && isOlderCopy(receiver, theirs, !toNonVoter || (s.role === "leader" && !isLeader))) {
+  const leads = s.role === "leader";
+  const receiver = { id, members, isRestored, leads, term: s.term, lastTerm: s.log.last.term, own };
+  if (theirs && isOlderCopy(receiver, { continuation: theirs, leads: isLeader, term, newborn, toNonVoter })) {
     s.ask({ type: "stranger", reason: "old-copy", to: from });
     const notice = { mark: s.identity?.mark ?? 1, stranger: false, ignoredTerm: theirs.term };
-    if (s.role === "leader") s.send(from, { $case: "greetingAnswer", value: notice });
+    if (leads) s.send(from, { $case: "greetingAnswer", value: notice });
     return true;
   }
-  // No other member can succeed the only voter. That leader's term may be too high for it to recognize the continuation.
-  const isSucceeded = isLeader && term >= s.term && isOnlyVoter(s) && members.index === own?.membersIndex;
-  if (!isSucceeded || !s.identity?.isConfirmed) return false;
+  if (!isLeader || term < s.term || !isSucceededBy(s, from, theirs)) return false;
   stop(s, from);
   return true;
+}
+
+/** Whether a leader is of the history that this member's copy has left. Its term may be too high for it to notice that itself. */
+function isSucceededBy(s: ReplicationState, leader: NodeId, theirs: Continuation | undefined): boolean {
+  const { id, members, continuation: own } = s;
+  if (members.index !== own?.membersIndex || theirs?.term === own.term || isUnconfirmed(s)) return false;
+  if (isOnlyVoter(s)) return true;
+  // The other voters may have added that leader without this member. It would then state the same continuation, or none.
+  const hasContinued = own.voters.includes(id) && s.log.last.term >= own.term;
+  return hasContinued && theirs !== undefined && !members.isVoter(leader);
 }
 
 function stop(s: ReplicationState, leader: NodeId): void {
@@ -89,11 +110,15 @@ function stop(s: ReplicationState, leader: NodeId): void {
  * Called when a message names a later term. This member may enter that term, or campaign above it. Without the sender's
  * continuation, it would pass the term on to the later voters.
  */
-export function takeContinuationWithTerm(s: ReplicationState, { continuation: theirs }: Message): void {
+export function takeContinuationWithTerm(
+  s: ReplicationState,
+  from: NodeId,
+  { continuation: theirs }: Message,
+): void {
   const { id, members, continuation: own } = s;
   if (theirs === undefined || theirs.term <= s.log.last.term || theirs.term === own?.term) return;
-  // The sender may be of the history that this member's own copy has left.
-  if (own?.voters.includes(id)) return;
+  // A sender that is no voter here may be of the history that this member's own copy has left.
+  if (own?.voters.includes(id) && !members.isVoter(from)) return;
   const hasMovedOn = members.isVoter(id) && members.index > theirs.membersIndex && !isUnconfirmed(s);
   if (!hasMovedOn) store(s, theirs);
 }

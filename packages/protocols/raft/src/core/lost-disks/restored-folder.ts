@@ -268,8 +268,7 @@ export function reportFor(s: ReplicationState, from: NodeId, greeting: Greeting)
     lastTerm: s.log.term(lastIndex) ?? 0,
     members: s.members.configuration,
     membersIndex: s.members.index,
-    // A member that compares later takes the same continuation.
-    ...(s.identity?.copies?.isCompared && { unsure: true, skipTo: s.continuation?.term }),
+    ...(s.identity?.copies?.isCompared && { unsure: true }),
     ...(own && { skipTo: skipTo(s, own) }),
     ...(hasCaughtUp(s, from, restored) && { caughtUp: true }),
   };
