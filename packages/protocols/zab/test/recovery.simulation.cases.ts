@@ -25,3 +25,19 @@ test("the last of three hosts continues alone in a group with its own journal, a
   world.start("n1");
   t.deepEqual(await propose({ key: "x", from: 1, value: 2 }), [true, true]);
 });
+
+test("a follower that restarts from a snapshot of the whole log proposes in an idle group", async (t) => {
+  const start = (host, voters) =>
+    createZab(host, { ...small, group: "g", voters, stateMachine: new Registers() });
+  const world = new World({ seed: 1, nodes: 3, start });
+  const put = (id) => world.call(id, (member) => member.propose({ key: "x", value: 1 }));
+  await put("n1");
+  const id = world.ids.find((one) => world.node(one).status().role === "follower");
+  await put(id);
+  const { index } = await world.call(id, (member) => member.takeSnapshot());
+  world.crash(id, "process");
+  world.start(id);
+  await world.runFor(1_000);
+  t.is(world.node(id).status().lastIndex, index);
+  t.true(await put(id));
+});

@@ -25,6 +25,8 @@ export class ZabCore extends LeaderCore<Body, never> {
     const state = new State(options, random, recovered, now);
     super(state);
     this.#s = state;
+    // The stored state may include the whole log, and then nothing is delivered again.
+    state.delivered = state.lastApplied.term;
     electSoon(state);
   }
 
