@@ -29,7 +29,7 @@ export class Clients<Node, Call> {
   ambientUse: { readonly node: NodeId; readonly call: Call; readonly error: unknown } | undefined;
   readonly #world: World<Node>;
   readonly #workload: Workload<Node, Call>;
-  readonly #timeoutMs: number;
+  #timeoutMs: number;
   readonly #clients = new Map<number, Client<Call>>();
   readonly #answered = new Set<number>();
   readonly #errors = new Map<number, string>();
@@ -53,6 +53,13 @@ export class Clients<Node, Call> {
     }
     client.queue.push({ node, call });
     this.#next(client);
+  }
+
+  /** Gives later calls this much time. Returns false if they already have it. */
+  extendTimeout(timeoutMs: number): boolean {
+    if (timeoutMs <= this.#timeoutMs) return false;
+    this.#timeoutMs = timeoutMs;
+    return true;
   }
 
   /** Drops the calls that have not begun. */

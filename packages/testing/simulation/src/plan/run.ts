@@ -64,6 +64,8 @@ export interface RunOptions {
 const probeClient = 0;
 const probeEveryMs = 200;
 const callTimeoutMs = 5_000;
+/** On slow links, a call may take this many mean delays of the slowest one. */
+const delaysPerCall = 15;
 /** The first of the clients that repeat calls. The others have lower numbers. */
 const firstAgain = -1;
 /** The first of the clients that make the final calls. The others have lower numbers. */
@@ -269,7 +271,7 @@ class Run<Node, Call> {
     const probe = (index: number): Call =>
       workload.probe ?? workload.draw(draws, { client: probeClient, index });
     this.#repeat(probeClient, core, 0, probe);
-    await this.#until(() => stop() || this.#clients.succeeded(probeClient));
+    await this.#untilAnswered(() => stop() || this.#clients.succeeded(probeClient));
     if (this.#violation) return;
     const lastError = this.#clients.lastErrorOf(probeClient);
     if (!this.#clients.succeeded(probeClient))
@@ -285,6 +287,15 @@ class Run<Node, Call> {
   /** Gives the healthy nodes `livenessMs` to get somewhere. */
   #until(isOver: () => boolean): Promise<void> {
     return this.#world.run(this.#world.now + this.#plan.livenessMs, isOver);
+  }
+
+  /** A plan's `spread` outlasts its faults. If its links are too slow for the suite's timeout, the calls get a second try. */
+  async #untilAnswered(isOver: () => boolean): Promise<void> {
+    await this.#until(isOver);
+    const { network, spread = 1 } = this.#plan;
+    if (spread === 1 || isOver()) return;
+    const slowestMs = spread * (network.delay.minMs + network.delay.meanMs);
+    if (this.#clients.extendTimeout(Math.ceil(delaysPerCall * slowestMs))) await this.#until(isOver);
   }
 
   async #converge(core: readonly NodeId[], stop: () => boolean): Promise<void> {
@@ -350,7 +361,7 @@ class Run<Node, Call> {
     const silent = findSilent(clients.history, this.#suite.workload, world.random.fork("silent"));
     for (const [i, { call }] of silent.entries()) this.#repeat(firstAgain - i, core, i, () => call);
     const answered = (i: number): boolean => clients.succeeded(firstAgain - i);
-    if (silent.length > 0) await this.#until(() => stop() || silent.every((_, i) => answered(i)));
+    if (silent.length > 0) await this.#untilAnswered(() => stop() || silent.every((_, i) => answered(i)));
     const still = silent.find((_, i) => !answered(i));
     if (this.#violation || still === undefined) return;
     const said = clients.lastErrorOf(firstAgain - silent.indexOf(still));
