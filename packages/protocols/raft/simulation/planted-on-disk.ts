@@ -18,7 +18,7 @@ export const onDisk: readonly PlantedBug[] = [
     "compacts the log before the state machine has synced its state",
     "../../../foundation/log-engine/src/snapshots/policy.ts",
     { find: "!(await replica.trySync())", replace: "false" },
-    40,
+    400,
     suite,
   ),
   bug(

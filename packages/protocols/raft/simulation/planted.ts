@@ -232,6 +232,17 @@ const snapshots: readonly PlantedBug[] = [
     150,
   ),
   bug(
+    "snapshot-sorts-sessions",
+    "stores the sessions in a snapshot by id, so that members end different ones",
+    "../../../foundation/state-machine/src/sessions/sessions.ts",
+    {
+      find: "table.encode([...this.#sessions])",
+      replace: "table.encode([...this.#sessions].sort(([a], [b]) => a - b))",
+    },
+    40,
+    "raft-contract",
+  ),
+  bug(
     "apply-during-restore",
     "applies entries to a state that is being replaced",
     "core/snapshots/snapshot-transfer.ts",

@@ -1,4 +1,4 @@
-import { type Command, Registers } from "@coterie/log-engine/contract";
+import { type Command, logSuite, Registers } from "@coterie/log-engine/contract";
 import type { Invariant, Suite } from "@coterie/simulation";
 import type { Call, RegistersMember as Member } from "../src/contract/calls.ts";
 import { small } from "../src/contract/consensus-suites.ts";
@@ -28,24 +28,36 @@ function sameStates(): Invariant<Member> {
   };
 }
 
+/** Draws the limits of sessions, and adds the clients that reach them. */
+const contract = logSuite<Member>({
+  name: "raft-on-disk",
+  nodes: raft.nodes,
+  settings: { inMemory: ["none", "n1"] },
+  async node(host, voters, shared, { inMemory }) {
+    const stateMachine = host.id === inMemory ? new Registers() : new RegistersOnDisk(host.disk, "registers");
+    // The first member sends and receives snapshots, and the others send each other files.
+    if (stateMachine instanceof RegistersOnDisk && host.id !== "n1")
+      stateMachine.fileTransfer = stateMachine.transfer("1");
+    const options = { ...shared, voters, stateMachine, ...small };
+    const member = await createRaft<Command, boolean, string, number | null>(host, options);
+    machines.set(member, stateMachine);
+    return member;
+  },
+});
+
 /**
  * Raft with state machines that keep their state and sessions on the faulty disk. They write in the background, and sync
  * before the log is compacted. In some worlds one member keeps its state in memory, with the same snapshots.
  */
 export const suite: Suite<Member, Call> = {
   ...raft,
-  name: "raft-on-disk",
-  settings: { inMemory: ["none", "n1"] },
-  async node(host, voters, { inMemory }) {
-    const stateMachine = host.id === inMemory ? new Registers() : new RegistersOnDisk(host.disk, "registers");
-    // The first member sends and receives snapshots, and the others send each other files.
-    if (stateMachine instanceof RegistersOnDisk && host.id !== "n1")
-      stateMachine.fileTransfer = stateMachine.transfer("1");
-    const group = "registers";
-    const options = { group, voters, stateMachine, ...small };
-    const member = await createRaft<Command, boolean, string, number | null>(host, options);
-    machines.set(member, stateMachine);
-    return member;
+  ...contract,
+  workload: {
+    ...raft.workload,
+    perform: (member, call, wait) =>
+      call.op === "put" || call.op === "cas"
+        ? contract.workload.perform(member, call, wait)
+        : raft.workload.perform(member, call, wait),
   },
   invariants: () => [...leaderInvariants(), sameStates()],
 };
