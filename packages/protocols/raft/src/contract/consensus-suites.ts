@@ -4,6 +4,7 @@ import type { RegisterCall, Settings, Suite, Workload } from "@coterie/simulatio
 import type { ConsensusOptions } from "../node/consensus-options.ts";
 import { type Call, meddled, type RegistersMember } from "./calls.ts";
 import { lastingInvariants, leaderInvariants } from "./invariants.ts";
+import { contest, type LeaseHolder, leasesEndFirst } from "./leases.ts";
 
 /** Registers that clients write, compare and set, and read linearizably, at any member. */
 export const workload: Workload<RegistersMember, RegisterCall> = logWorkload<RegistersMember>();
@@ -105,16 +106,28 @@ export function electionsSuite(tried: Tried): Suite<RegistersMember, RegisterCal
 
 /**
  * Reads by the leader's lease, and stale reads with a bound. Both rely on clocks that never stop, and leases also rely on
- * clocks that run at nearly the same rate. So no world violates these assumptions. Some worlds have a preferred leader.
+ * clocks that run at nearly the same rate. So no world violates these assumptions. Some worlds have a preferred leader,
+ * and in some the followers keep trying to replace the leader.
  */
 export function leaseSuite(tried: Tried): Suite<RegistersMember, Call> {
+  const start = registersNode(tried, ({ prefers }) => ({
+    priorities: { n1: Number(prefers), n2: Number(prefers) / 3 },
+  }));
+  const holders = new WeakMap<RegistersMember, LeaseHolder>();
   return {
     ...everythingSuite(tried),
     name: `${tried.name}-lease`,
-    settings: { prefers: [0, 3] },
-    node: registersNode(tried, ({ prefers }) => ({
-      priorities: { n1: Number(prefers), n2: Number(prefers) / 3 },
-    })),
+    settings: { prefers: [0, 3], contested: [false, true] },
+    async node(host, voters, settings) {
+      const member = await start(host, voters, settings);
+      holders.set(member, { member, clock: host.clock, read: (options) => member.read("k1", options) });
+      if (settings.contested) contest(member, host);
+      return member;
+    },
+    invariants: () => [
+      ...leaderInvariants(),
+      leasesEndFirst((member: RegistersMember) => holders.get(member)),
+    ],
     faults: [
       "loss",
       "duplicate",
