@@ -50,7 +50,7 @@ export const roles: readonly PlantedBug[] = [
 ];
 
 /**
- * Bugs that tests of the core find, but simulations do not. A deposed leader steps down at about the time when the next one
+ * Bugs that tests of the core and the walks find, but simulations do not. A deposed leader steps down at about the time when the next one
  * can be elected, and a follower that forgets a live leader hears of it again with the next heartbeat. Random
  * false hints seldom meet a leader that is cut off and holds a lease.
  */

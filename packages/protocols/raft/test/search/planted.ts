@@ -3,6 +3,17 @@ import { notFoundYet, planted } from "../../simulation/planted.ts";
 import { planted as inTests } from "../planted.ts";
 import { walkedBugs } from "../support/search/walked-bugs.ts";
 
+/** The walks reveal these bugs. */
+const walked = [
+  {
+    name: "transfer-elects-any-log",
+    file: new URL("../../src/core/election/election.ts", import.meta.url),
+    find: "s.log.isUpToDate(request.lastLogIndex, request.lastLogTerm)",
+    replace: "(request.transfer || s.log.isUpToDate(request.lastLogIndex, request.lastLogTerm))",
+  },
+  ...walkedBugs,
+];
+
 /** Bugs from the package's tables, each with a scope that reveals it. */
 export const bugs = {
   "vote-twice": "two-candidates",
@@ -25,13 +36,16 @@ export const bugs = {
   "offer-of-an-old-commit": "forwarded-read",
   "offer-of-an-old-leader": "read-beside-an-old-leader",
   "read-joins-a-request": "second-read",
-  ...Object.fromEntries(walkedBugs.map(({ name }) => [name, "raft-walks"])),
+  "forgetting-ends-loyalty": "raft-walks",
+  "hint-ends-promise": "raft-walks",
+  "stale-by-any-member": "raft-walks",
+  ...Object.fromEntries(walked.map(({ name }) => [name, "raft-walks"])),
 };
 
 const all = [
   ...planted,
   ...notFoundYet,
-  ...walkedBugs,
+  ...walked,
   ...inTests.map((bug) => ({ ...bug, file: new URL(`../../${bug.file}`, import.meta.url) })),
 ];
 

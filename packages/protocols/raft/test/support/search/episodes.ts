@@ -61,6 +61,23 @@ export function* episodes(walk, draws, nodes, kinds) {
     if (draws.chance(0.85)) yield* play(id, "endPatience");
   }
 
+  /** The request to take over arrives after the group has gone on without the successor. */
+  function* handOverLate() {
+    const id = draws.pick(voting(connected).replace(leader()?.id, ""));
+    if (id === undefined) return;
+    connected = connected.replace(id, "");
+    yield* lead(`handOver ${id}`);
+    // Either the leader steps down, or it gives the transfer up after an election timeout.
+    const delay = draws.pick(["pause", "timeout"]);
+    for (let count = 0; count < 3; count++) yield* lead(delay);
+    if (leader() === undefined) yield* play(voting(connected), "campaign");
+    if (draws.chance(0.7)) yield* lead("propose");
+    connected += id;
+    yield* exchange(
+      late.filter(({ to, message }) => to === id && message.body?.$case === "timeoutNow").slice(-1),
+    );
+  }
+
   function* deliverLate(id = draws.pick(connected)) {
     const share = draws.pick([0.3, 1]);
     const ends = draws.pick([["from"], ["to"], ["from", "to"]]);
@@ -88,6 +105,7 @@ export function* episodes(walk, draws, nodes, kinds) {
     { run: () => lead("propose"), weight: 2 },
     { run: () => lead("compact"), weight: kinds.includes("compact") ? 2 : 0 },
     { run: replace, weight: kinds.includes("empty") ? 2 : 0 },
+    { run: handOverLate, weight: kinds.includes("handOver") ? 2 : 0 },
     { run: deliverLate, weight: 2 },
     { run: deliverCopies, weight: 1 },
     // Each `undefined` is a single random step.

@@ -3,10 +3,11 @@ import { fingerprint } from "@coterie/test-support/search/fingerprint";
 import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";
 import { defaultLeaderOptions, HardState } from "../../../src/leader.ts";
 import { recordsOf } from "../../../src/testing/cores.ts";
+import { quorumsOf } from "./quorums.ts";
 
-const electionTimeoutMs = 1_000;
+export const electionTimeoutMs = 1_000;
 /** The messages that a member ignores or refuses while it hears from a leader. */
-const campaigning = new Set(["voteRequest", "poll", "prepare", "look", "nominate", "newEpoch"]);
+export const campaigning = new Set(["voteRequest", "poll", "prepare", "look", "nominate", "newEpoch"]);
 
 const membersOf = (ids) => [...ids].map((id) => ({ id, address: "" }));
 
@@ -19,7 +20,7 @@ const contents = {
 const knownNames = new WeakMap();
 
 /** An entry as `term/content`. A witness has `?` in place of data. */
-function nameOf(entry) {
+export function nameOf(entry) {
   if (!knownNames.has(entry)) knownNames.set(entry, `${entry.term}/${contents[entry.kind](entry.data)}`);
   return knownNames.get(entry);
 }
@@ -104,13 +105,19 @@ export class MemberNode extends SearchedNode {
       }
   }
 
-  /** The names of the entries on the disk, read without the code under test. */
-  stored() {
+  /** The names of the entries in the journal, read without the code under test. */
+  journaled() {
     let names = [];
     for (const { record } of this.journal)
       if (record.$case === "installed") names = this.snapshot.entries.slice(0, record.value.index);
       else if (record.$case === "entry")
         names.splice(record.value.index - 1, names.length, nameOf(record.value));
+    return names;
+  }
+
+  /** The names of the entries on the disk. A snapshot replaces a journal that does not contain it. */
+  stored() {
+    const names = this.journaled();
     const { entries = [] } = this.snapshot ?? {};
     return names[entries.length - 1] === entries.at(-1) ? names : entries;
   }
@@ -281,9 +288,13 @@ export class MemberNode extends SearchedNode {
     this.core.transferred(to, this.snapshot.meta.index, this.now);
   }
 
-  disk() {
+  storedVote() {
     const { term, vote } = HardState.decode(this.hardState?.record.value ?? new Uint8Array());
-    return { term, vote, log: this.stored() };
+    return { term, vote };
+  }
+
+  disk() {
+    return { ...this.storedVote(), log: this.stored() };
   }
 
   view() {
@@ -305,17 +316,4 @@ export class MemberNode extends SearchedNode {
       reads,
     };
   }
-}
-
-/** Each set of voters that must agree, how many of them commit an entry, and the index of their configuration. */
-function quorumsOf({ index, configuration: { voters, outgoing, commitQuorum, outgoingCommitQuorum } }) {
-  const quorum = (members, size) => ({
-    index,
-    voters: members,
-    size: size || Math.floor(members.length / 2) + 1,
-  });
-  return [
-    quorum(voters, commitQuorum),
-    ...(outgoing.length > 0 ? [quorum(outgoing, outgoingCommitQuorum)] : []),
-  ];
 }

@@ -1,7 +1,7 @@
 // Each walk draws a group, its quorums and its faults. It draws only what the manual promises to survive.
 import { episodes } from "./episodes.ts";
 import { memberScope } from "./member-scope.ts";
-import { ReplacedNode } from "./replaced-node.ts";
+import { ReadingNode } from "./reading-node.ts";
 
 const usual = ["timeout", "propose", "campaign", "endTransfer", "leaveJoint", "endPatience"];
 const others = [
@@ -19,11 +19,20 @@ const others = [
   "setQuorum",
 ];
 
+const leaseThreats = ["crash", "elect", "hint", "handOver"];
+
 function drawQuorum(draws, nodes, voters) {
   const weights = [{}, {}];
-  for (const id of nodes)
-    draws.pick([weights[0], weights[0], weights[1]])[id] = id === "a" ? 2 : draws.pick([0, 1, 1, 3]);
+  const sets = draws.chance(0.6) ? [weights[0]] : [weights[0], weights[0], weights[1]];
+  for (const id of nodes) draws.pick(sets)[id] = id === "a" ? 2 : draws.pick([0, 1, 1, 3, 7]);
   return draws.pick([{ weights }, { commitQuorum: Math.ceil(draws.float() * voters.length) || 1 }]);
+}
+
+function drawList(draws, nodes, witness) {
+  const voters = [...draws.nodes(nodes, 1)];
+  const learners = [...nodes].filter((id) => !voters.includes(id) && id !== witness && draws.chance(0.6));
+  if (voters.includes(witness)) return { voters, learners, witness };
+  return { voters, learners, ...(draws.chance(0.6) && drawQuorum(draws, nodes, voters)) };
 }
 
 function draw(draws, protocol) {
@@ -38,25 +47,32 @@ function draw(draws, protocol) {
     nodes,
     first: { voters, witness, priorities, ...quorums[0] },
     quorums,
+    lists: draws.chance(0.4) ? [1, 2, 3].map(() => drawList(draws, nodes, witness)) : [],
+    promising: draws.pick(nodes) + draws.pick(nodes),
     explicitLeave: draws.chance(0.1),
     hasLargeState: draws.chance(0.2),
     options: {
       termStep: protocol.termStep,
       ...draws.some({ messageBytesMax: 1 }),
       ...(draws.chance(0.2) && { logCacheBytes: 1 }),
+      ...(draws.chance(0.3) && { leaseReads: true, leasesOnDemand: draws.chance(0.5) }),
     },
   };
   const kinds = [
     ...usual,
-    ...others.filter(() => draws.chance(0.6)),
+    ...others.filter(
+      (kind) => draws.chance(0.6) || (setup.options.leaseReads && leaseThreats.includes(kind)),
+    ),
     ...(draws.chance(0.85) ? ["assign", "empty"] : []),
+    ...(setup.lists.length > 0 ? ["setMembers"] : []),
+    ...(setup.options.leasesOnDemand ? ["wantLease"] : []),
   ];
   return memberScope(protocol, {
     name: JSON.stringify({ ...setup, kinds: kinds.slice(usual.length).join() }),
-    ...{ nodes, setup, Node: ReplacedNode, isNew: true },
+    ...{ nodes, setup, Node: ReadingNode, isNew: true },
     budgets: Object.fromEntries(kinds.map((kind) => [kind, 20])),
     guide: (walk) => episodes(walk, draws, nodes, kinds),
-    allows: (action, views) => allows(action, views, voters),
+    allows: (action, views) => allows(action, views, setup),
     argumentOf({ to, name }, views) {
       if (name.startsWith("empty")) return removalOf(to, views);
       return name.startsWith("read") ? committedIn(views).length : undefined;
@@ -73,12 +89,16 @@ function removalOf(id, views) {
   return committedIn(views).findIndex(({ name }, at) => at >= last && name.includes("members")) + 1;
 }
 
-function allows({ to, name }, views, founders) {
+function allows({ to, name }, views, { first: { voters: founders }, lists }) {
   const [kind, first, second] = name.split(",")[0].split(" ");
   const viewOf = (id) => views.find((view) => view.id === id);
   switch (kind) {
     case "assign":
       return second === "none" || viewOf(first).isWitness === (second === "witness");
+    case "setMembers": {
+      const { voters, learners, witness } = lists[first];
+      return [...voters, ...learners].every((id) => viewOf(id).isWitness === (id === witness));
+    }
     case "empty": {
       // Founders that start with their list may begin a second group, unless most of them have kept their folders.
       const kept = founders.filter((id) => id !== to && viewOf(id).disks.length === 1);
@@ -116,6 +136,7 @@ export function memberWalks(name, protocol, ownSituations = []) {
       ...["snapshot replaces a log", "witness installs a snapshot"],
       ...["weights", "a commit quorum", "a witness"].map((quorum) => `leader commits with ${quorum}`),
       ...["emptied node returns as a voter", "emptied node returns as a witness", "emptied node leads"],
+      ...["whole list of members is accepted", "leader holds a lease", "candidate meets a promise"],
       ...ownSituations,
     ],
   };

@@ -1,8 +1,13 @@
 // The properties of figure 3 in the Raft paper, which also hold for Multi-Paxos and Zab. Two further checks look at the disks, so that a
 // missing write shows at once, and not only after a crash and another election.
 import { demand } from "@coterie/test-support/search/search";
+import { mayCommit, mayElect } from "./quorums.ts";
 
-const termOf = (name) => Number.parseInt(name, 10);
+export const termOf = (name) => Number.parseInt(name, 10);
+export const endOf = (log) => ({ index: log.length, term: termOf(log.at(-1) ?? "0") });
+/** Compares the ends of two logs. */
+export const isAhead = (one, other) =>
+  one.term === other.term ? one.index > other.index : one.term > other.term;
 const lacksData = (name) => name.endsWith("?");
 /** A witness knows only the term of most entries. */
 const isSame = (one, other = "") =>
@@ -15,12 +20,12 @@ export function checkMembers(views, { first, reach }) {
     for (const [at, entry] of view.committed.entries())
       if (entry.quorums || !committed[at]) committed[at] = entry;
   // A folder counts only in the configurations from the removal of its predecessor until its own removal.
-  const agreeing = ({ voters, index }, holds, mayBeFormer = false) =>
-    voters.filter(({ id }) =>
+  const onDisk =
+    (holds, mayBeFormer = false) =>
+    (id, index) =>
       views
         .find((view) => view.id === id)
-        ?.disks.some((disk) => !(index < disk.from || (index >= disk.until && !mayBeFormer)) && holds(disk)),
-    );
+        ?.disks.some((disk) => !(index < disk.from || (index >= disk.until && !mayBeFormer)) && holds(disk));
 
   demand(new Set(led.map(({ term }) => term)).size === led.length, "election safety: a term has two leaders");
   for (const view of views) {
@@ -38,13 +43,17 @@ export function checkMembers(views, { first, reach }) {
     demand(view.membersIndex === latestChange, "a member does not use the latest configuration in its log");
     const changes = view.log.slice(committed.length).filter((name) => name.includes("members"));
     demand(changes.length <= 1, "a member change begins before the previous one is committed");
+    if (view.role === "leader") checkLeader(view, views, led);
     for (const { term, log, quorums } of view.led) {
-      const isVote = (disk) => disk.term > term || (disk.term === term && disk.vote === view.id);
-      for (const quorum of quorums)
-        demand(
-          areEnough(agreeing(quorum, isVote), quorum.voters, quorum.voters.length - quorum.size + 1),
-          "a leader's votes are not on the disks of a quorum",
-        );
+      // Only the walks keep a folder's earlier votes.
+      const isVote = (disk) =>
+        disk.votes?.some((one) => one.term === term && one.vote === view.id) ??
+        (disk.term > term || (disk.term === term && disk.vote === view.id));
+      demand(mayElect(quorums, onDisk(isVote)), "a leader's votes are not on the disks of a quorum");
+      const inherited = endOf(log.slice(0, -1));
+      const isCovered = (disk) =>
+        isVote(disk) && !disk.votes?.some((one) => one.term === term && isAhead(one.end, inherited));
+      demand(mayElect(quorums, onDisk(isCovered)), "a leader's first log is behind the logs of its voters");
       if (view.role === "leader" && view.term === term)
         demand(startsWith(view.log, log), "leader append-only: a leader has changed its log");
     }
@@ -61,15 +70,12 @@ export function checkMembers(views, { first, reach }) {
         );
       // A learner may lose its folder between its acknowledgement and its promotion. That is safe for the entries before the
       // promotion, because only a candidate that has them can count its vote.
-      for (const quorum of quorums)
-        demand(
-          areEnough(
-            agreeing(quorum, ({ log }) => isSame(name, log[at]), at + 1 < quorum.index),
-            quorum.voters,
-            quorum.size,
-          ),
-          "a committed entry is not on the disks of a quorum",
-        );
+      const holding = onDisk(({ log }) => isSame(name, log[at]), at + 1 < quorums[0].index);
+      demand(mayCommit(quorums, holding), "a committed entry is not on the disks of a quorum");
+      demand(
+        termOf(name) === term || view.committed[at + 1]?.quorums === quorums,
+        "a leader commits an entry of an earlier term by counting its copies",
+      );
     }
     for (const names of [view.applied, view.log.slice(0, view.commitIndex)])
       demand(
@@ -120,13 +126,23 @@ export function checkMembers(views, { first, reach }) {
   );
 }
 
-/** With weights, a quorum has more than half of the weight in more than half of the sets that have any. */
-function areEnough(agreeing, voters, size) {
-  if (voters[0].set === undefined) return agreeing.length >= size;
-  const weightIn = (set, some) =>
-    some.reduce((sum, one) => sum + (one.set === set ? (one.weight ?? 0) : 0), 0);
-  const sets = [...new Set(voters.filter(({ weight }) => weight > 0).map(({ set }) => set))];
-  return 2 * sets.filter((set) => 2 * weightIn(set, agreeing) > weightIn(set, voters)).length > sets.length;
+/** The steps of the proof that concern the current leader. */
+function checkLeader({ term, log, commitIndex, membersIndex, matches = [] }, views, led) {
+  if (termOf(log[membersIndex - 1]) === term) {
+    const isFree = termOf(log[commitIndex - 1]) === term;
+    demand(isFree, "a leader changes the members before it has committed an entry of its term");
+    const changes = log.slice(commitIndex).filter((name) => name.includes("members"));
+    demand(changes.length <= 1, "a leader begins a member change before it has committed the previous one");
+  }
+  // A later leader's snapshot may replace acknowledged entries, and brings no term with it.
+  if (led.some((later) => later.term > term)) return;
+  for (const [id, index] of matches) {
+    const holds = (disk) => disk.term > term || isSame(log[index - 1], disk.log[index - 1]);
+    demand(
+      index === 0 || views.find((view) => view.id === id).disks.some(holds),
+      "a leader counts on an entry that its follower has not stored",
+    );
+  }
 }
 
 function hasNewLeader(views, first) {

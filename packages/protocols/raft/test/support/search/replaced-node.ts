@@ -112,6 +112,7 @@ export class ReplacedNode extends CalledNode {
       for (const id of members.learners)
         own.push(...members.voters.map((old) => `assign ${id} voter ${old}`));
       own.push(...this.setup.quorums.map((_, at) => `setQuorum ${at}`));
+      own.push(...this.setup.lists.map((_, at) => `setMembers ${at}`));
     }
     return [...actions, ...own.map((name) => ({ name, kind: name.split(" ")[0] }))];
   }
@@ -140,6 +141,16 @@ export class ReplacedNode extends CalledNode {
       ...weightOf(voter.id, weights),
     }));
     this.core.changeMembers({ voters: weighted, learners, commitQuorum }, this.now);
+  }
+
+  /** Replaces the voters, the learners and the quorum at once. */
+  setMembers(at) {
+    const { voters, learners, witness, weights, commitQuorum = 0 } = this.setup.lists[at];
+    const { explicitLeave, first } = this.setup;
+    const member = (id) => ({ id, address: "", priority: first.priorities[id], witness: id === witness });
+    const weighted = voters.map((id) => ({ ...member(id), ...weightOf(id, weights) }));
+    const wanted = { voters: weighted, learners: learners.map(member), commitQuorum, explicitLeave };
+    this.reach("whole list of members is accepted", this.core.changeMembers(wanted, this.now) > 0);
   }
 
   read(committed) {

@@ -18,4 +18,16 @@ export const walkedBugs = [
     find: 'if (s.role !== "follower" || term > s.term) becomeFollower(',
     replace: "if (false) becomeFollower(",
   },
+  {
+    name: "joint-without-the-old-quorum",
+    file: "membership/membership-changes.ts",
+    find: "    ...(outgoingCommitQuorum ? { outgoingCommitQuorum } : {}),\n",
+    replace: "",
+  },
+  {
+    name: "lease-outlasts-a-transfer",
+    file: "election/leadership-transfer.ts",
+    find: "  s.reads.lease.revoke();\n",
+    replace: "",
+  },
 ].map((bug) => ({ ...bug, file: new URL(`../../../src/core/${bug.file}`, import.meta.url) }));
