@@ -172,9 +172,11 @@ export class ReplacedNode extends CalledNode {
     const isStored = term <= Math.max(storedTerm, Number.parseInt(log.at(-1) ?? "0", 10));
     demand(isStored, `${$case} names a term that its sender has not stored`);
     if (unstoredEntries[$case]?.(value)) return;
+    // While the message has waited for its write, a snapshot may have replaced a longer log.
+    const indexMax = Math.max(log.length, this.journaled().length);
     for (const [name, index] of Object.entries(value))
       demand(
-        !(/index$/i.test(name) && index > log.length),
+        !(/index$/i.test(name) && index > indexMax),
         `${$case} names an entry that its sender has not stored`,
       );
   }
