@@ -1,5 +1,6 @@
 import { type NodeId, type Random, seededRandom } from "@coterie/host";
 import { type Operation, type Plan, pick, type Settings, type Suite } from "@coterie/simulation";
+import { leasesEndFirst } from "../leases.ts";
 import { CarefulOperator } from "./careful-operator.ts";
 import * as disturb from "./disturbances.ts";
 import { grow } from "./growth.ts";
@@ -17,7 +18,7 @@ export interface OperationCall {
 
 type Actions = Readonly<Record<string, (site: Site, random: Random, operator: CarefulOperator) => unknown>>;
 
-interface Parts extends Pick<Suite<OperatedNode>, "name" | "nodes"> {
+interface Parts extends Pick<Suite<OperatedNode>, "name" | "nodes" | "invariants"> {
   readonly settings: NonNullable<Suite<OperatedNode>["settings"]>;
   /** An action is left out of a world in which the setting of its name is false. */
   readonly actions: Actions;
@@ -64,6 +65,12 @@ export function handoversSuite(operated: Operated): Suite<OperatedNode, Operatio
     restsMs: [0, 0, 30, 150, 400],
     actions,
     mix: [...Object.keys(actions), "transfer", "transfer"],
+    invariants: () => [
+      leasesEndFirst(
+        ({ host, member }: OperatedNode) =>
+          member && { member, clock: host.clock, read: (options) => member.read(null, options) },
+      ),
+    ],
     settings: {
       founders: [5],
       usesLeases: [true],
