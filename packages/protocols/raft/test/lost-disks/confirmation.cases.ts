@@ -18,10 +18,22 @@ const usual = {
   isRefusedFounder: false,
   needsAllFounders: false,
   hasLeader: false,
+  mayConfirmItself: false,
 };
 
-function factsOf({ voters, outgoing, commitQuorum, outgoingCommitQuorum, sure, unsure, begun, floors }) {
-  const list = (ids: string) => [...ids].map((id) => ({ id }));
+function factsOf({
+  voters,
+  outgoing,
+  commitQuorum,
+  outgoingCommitQuorum,
+  sure,
+  unsure,
+  begun,
+  floors,
+  weights,
+}) {
+  const list = (ids: string) =>
+    [...ids].map((id) => ({ id, ...(weights && { set: 0, weight: weights[id] }) }));
   const lists = { voters: list(voters), outgoing: list(outgoing), learners: [] };
   const members = new Members(1, { ...lists, commitQuorum, outgoingCommitQuorum });
   const welcomeOf = (id: string) => ({
@@ -43,6 +55,7 @@ const early = { index: 9, term: 1 };
 const late = { index: 5, term: 2 };
 const founding = { needsAllFounders: true, sure: "bc" };
 const five = { voters: "abcde", commitQuorum: 2 };
+const heavy = { weights: { a: 3, b: 1, c: 1 } };
 const shrinking = { outgoing: "abcde", outgoingCommitQuorum: 2, commitQuorum: 2 };
 
 for (const [what, changes, counted, verdict] of [
@@ -53,7 +66,7 @@ for (const [what, changes, counted, verdict] of [
   ["a minority", { voters: "abcde", sure: "b" }, "b", wait],
   ["a majority that is no election quorum", { ...five, sure: "bc" }, "bc", wait],
   ["only the new voters of a joint configuration", { outgoing: "ade", sure: "bc" }, "bc", wait],
-  ["no voter, for a sole voter", { voters: "a", hasWaited: false }, "", confirm],
+  ["no voter, for a sole voter", { voters: "a", hasWaited: false, mayConfirmItself: true }, "", confirm],
   ["no voter, for a node without members", { voters: "" }, "", wait],
 
   ["all founders", founding, "bc", confirm],
@@ -67,6 +80,11 @@ for (const [what, changes, counted, verdict] of [
   ["voters with different floors", { sure: "bc", floors: { b: early, c: late } }, "bc", catchUp(late)],
   ["an uncounted voter with a floor", { sure: "b", unsure: "c", floors: { c: late } }, "b", catchUp(late)],
   ["a minority with a floor", { voters: "abcde", sure: "b", floors: { b: early } }, "b", wait],
+
+  // A returning voter gets an old configuration in which it outweighed all others, and would elect itself.
+  ["no voter, for a voter that is a quorum", heavy, "", wait],
+  ["no voter, for such a voter of the current leader", { ...heavy, mayConfirmItself: true }, "", confirm],
+  ["one voter, for a voter that is a quorum", { ...heavy, sure: "b" }, "b", confirm],
 
   // An emptied founder would be confirmed, and elect a voter that has missed both removals.
   ["a node that joins with a new folder", { unsure: "b" }, "", wait],

@@ -31,6 +31,8 @@ export interface ConfirmationContext {
   readonly isRefusedFounder: boolean;
   readonly needsAllFounders: boolean;
   readonly hasLeader: boolean;
+  /** The member begins the group, or the current leader has just made its configuration. */
+  readonly mayConfirmItself: boolean;
 }
 
 export type Confirmation =
@@ -67,7 +69,10 @@ export function confirmationOf(facts: WelcomeFacts, context: ConfirmationContext
   const mayStopWaiting = isWelcomedByAll(facts) || (context.hasWaited && !context.isRefused);
   if (!mayStopWaiting || waitsForFounders(facts, context) || context.isRefusedFounder)
     return { kind: "wait" };
-  const votes = new Map([facts.id, ...countedWelcomes(facts)].map((voter) => [voter, true]));
+  const counted = countedWelcomes(facts);
+  // With weights, this member alone may be a quorum of a configuration from before its removal.
+  if (counted.length === 0 && facts.members.index > 0 && !context.mayConfirmItself) return { kind: "wait" };
+  const votes = new Map([facts.id, ...counted].map((voter) => [voter, true]));
   if (tally(facts.members, votes) !== "won") return { kind: "wait" };
   // A floor applies even if its welcome does not count.
   const floors = [...facts.welcomes.values()].flatMap(({ missingFloor }) => missingFloor ?? []);
