@@ -257,6 +257,35 @@ export function testOldCopies(name, create, createGroups) {
     t.is(await scene.write("a"), 1);
   });
 
+  test(`${name}: all restored voters go on although a learner knows a later voter that is lost`, async (t) => {
+    const scene = sceneOf("abcde", "abc");
+    await scene.add("addLearner", "d");
+    const restore = await scene.backUp("abc");
+    await scene.add("addVoter", "e");
+    scene.stop("e");
+    restore();
+    await scene.start("abc");
+    t.is(await scene.write("a"), 1);
+  });
+
+  test(`${name}: an old copy waits for the later voters if one of them refuses its folder`, async (t) => {
+    const scene = sceneOf("abc");
+    await scene.add("addLearner", "bc");
+    const restore = await scene.backUp("a");
+    await scene.add("addVoter", "bc");
+    await scene.add("removeVoter", "a");
+    await scene.world.call("a", (member) => member.destroy());
+    scene.founders = "";
+    scene.stop("a");
+    await scene.start("a", 3_000);
+    await scene.world.call("b", (member) => member.addVoter("a"));
+    await scene.world.runFor(1_000);
+    scene.stop("c");
+    restore();
+    await scene.start("a", 10_000);
+    t.like(scene.world.node("a").status(), { isRestoring: true, lostDiskSeenBy: ["b"] });
+  });
+
   test(`${name}: a moved sole voter goes on, and takes back voters that it had removed before or after`, async (t) => {
     const scene = sceneOf("abc");
     await scene.add("addVoter", "b");

@@ -95,11 +95,11 @@ export function onRivalMessage(
 /** Whether a leader is of the history that this member's copy has left. Its term may be too high for it to notice that itself. */
 function isSucceededBy(s: ReplicationState, leader: NodeId, theirs: Continuation | undefined): boolean {
   const { id, members, continuation: own } = s;
-  if (members.index !== own?.membersIndex || theirs?.term === own.term || isUnconfirmed(s)) return false;
-  if (isOnlyVoter(s)) return true;
-  // The other voters may have added that leader without this member. It would then state the same continuation, or none.
+  if (own === undefined || theirs?.term === own.term || isUnconfirmed(s)) return false;
+  if (isOnlyVoter(s) && members.index === own.membersIndex) return true;
+  // Other voters may have added that leader. But no later continuation of this history has this member as a voter without it.
   const hasContinued = own.voters.includes(id) && s.log.last.term >= own.term;
-  return hasContinued && theirs !== undefined && !members.isVoter(leader);
+  return hasContinued && theirs?.voters.includes(id) === true && !members.isVoter(leader);
 }
 
 function stop(s: ReplicationState, leader: NodeId): void {

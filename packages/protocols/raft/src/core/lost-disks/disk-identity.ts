@@ -188,6 +188,8 @@ export class Restored {
   /** The number of the node's start that found the folder restored, or a random number if the log went back. */
   readonly at: number;
   readonly reports: Map<NodeId, Report> = new Map();
+  /** The members that nodes have named while they refused this folder, because they know a later one. */
+  readonly refusals?: Map<NodeId, Pick<Report, "members">> = new Map();
   /** Any log that reaches this position contains every entry that may be committed. Null while the position is unknown. */
   floor: LogEnd | null = null;
   answersWithoutReport = 0;

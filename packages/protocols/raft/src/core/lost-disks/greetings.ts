@@ -143,8 +143,9 @@ function onGreeting(s: ReplicationState, from: NodeId, greeting: Greeting): void
   if (known === undefined) storeMark(s, from, mark);
   const own = identity.isConfirmed ? { own: identity.mark } : !isFounder(s) && { joins: true };
   const stranger = known !== undefined && known !== mark;
+  const { configuration: members, index: membersIndex } = s.members;
   const report = stranger
-    ? { refusedAt: identity.compared }
+    ? { refusedAt: identity.compared, ...(greeting.restored !== undefined && { members, membersIndex }) }
     : { ...floorFor(s), ...reportFor(s, from, greeting) };
   s.send(from, { $case: "greetingAnswer", value: { mark, stranger, ...own, ...report } });
   // A voter that has just opened the group has dropped the earlier greetings, so the next one is due at once.
@@ -182,7 +183,7 @@ function onGreetingAnswer(
   const { identity } = s;
   const { mark, stranger, own } = answer;
   if (identity === null || identity.mark !== mark) return;
-  if (!stranger) onReport(s, from, message, answer);
+  onReport(s, from, message, answer);
   if (own !== undefined && (identity.unverified?.delete(from) || !identity.met.has(from)))
     storeMark(s, from, own);
   const asked = identity.asked.get(from);
@@ -192,7 +193,9 @@ function onGreetingAnswer(
   if (!stranger) asked.isUnsure = message.newborn && (answer.joins || !isFounder(s));
   if (asked.answer === "welcome") return;
   asked.refusals = stranger ? asked.refusals + 1 : 0;
-  if (asked.refusals === refusalsToReport && !identity.isConfirmed)
+  // A restored member asks learners too, whose marks may be outdated.
+  const isRelevant = !identity.copies?.restored || s.members.isVoter(from) || from === s.leader;
+  if (asked.refusals === refusalsToReport && !identity.isConfirmed && isRelevant)
     s.ask({ type: "stranger", reason: "lost-disk", to: from });
   asked.refusedAt = answer.refusedAt;
   asked.answer = stranger ? "stranger" : "welcome";

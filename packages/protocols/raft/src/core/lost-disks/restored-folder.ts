@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { EntryKind, Members, votersExcept } from "@coterie/log-engine";
+import { EntryKind, Members, tally, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
 import { promiseEnd } from "../election/election-timeout.ts";
 import { appendOwn, becomeFollower, resetProgress } from "../leadership.ts";
@@ -59,7 +59,7 @@ export function asksForReports({ identity }: ReplicationState): boolean {
 /** The members of the latest configuration in any report, and the other nodes that are known to have this group. */
 export function nodesToAsk(s: ReplicationState): readonly NodeId[] {
   if (!asksForReports(s)) return [];
-  const { all } = latestMembers(s, s.identity!.copies!.restored!.reports);
+  const { all } = latestMembers(s, s.identity!.copies!.restored!);
   return [...all, ...(s.options.afterRestore?.senders ?? [])].filter((id) => id !== s.id);
 }
 
@@ -77,7 +77,7 @@ export function noticeLostEntries(s: ReplicationState, from: NodeId, heartbeat: 
   s.ask({ type: "stranger", reason: "went-back", to: from, wentBack: true });
 }
 
-/** Handles a reply to a greeting. It contains a report, unless the other member runs an earlier version. */
+/** Handles a reply to a greeting. It contains a report, unless the other member refuses this folder or runs an earlier version. */
 export function onReport(
   s: ReplicationState,
   from: NodeId,
@@ -85,11 +85,14 @@ export function onReport(
   answer: GreetingAnswer,
 ): void {
   const restored = s.identity?.copies?.restored;
+  const members = new Members(answer.membersIndex ?? 0, answer.members ?? s.members.configuration);
+  if (answer.stranger) return void restored?.refusals?.set(from, { members });
+  restored?.refusals?.delete(from);
   // The leader has mistaken an old message for a new one, and is waiting for this member to catch up.
   if (!restored && answer.restored !== undefined && !answer.caughtUp)
     return sendConfirmed(s, from, answer.restored);
   if (!restored || restored.floor !== null) return;
-  const { lastIndex, lastTerm, members, membersIndex } = answer;
+  const { lastIndex, lastTerm } = answer;
   if (answer.restored === undefined) {
     const counts = s.members.isVoter(from) || from === s.leader;
     if (counts && ++restored.answersWithoutReport > answersWithoutReportMax) confirm(s);
@@ -101,7 +104,7 @@ export function onReport(
   restored.reports.set(from, {
     term,
     end: { index: lastIndex ?? 0, term: lastTerm ?? 0 },
-    members: new Members(membersIndex ?? 0, members ?? s.members.configuration),
+    members,
     isUnsure: newborn === true || answer.unsure === true,
     skipTo: answer.skipTo,
   });
@@ -113,9 +116,9 @@ export function tryToConfirmRestored(s: ReplicationState): void {
   if (!restored) return;
   if (restored.floor === null) {
     const { reports } = restored;
-    const members = latestMembers(s, reports);
+    const members = latestMembers(s, restored);
     const verdict = restoreVerdictOf({ id: s.id, members, reports });
-    if (verdict.kind === "compareLogs" && (restored.isForced || hasAsked(s, restored, members)))
+    if (verdict.kind === "compareLogs" && (restored.isForced || hasAsked(s, restored)))
       enterTermAndSetFloor(s, restored, members, verdict);
   }
   if (restored.floor !== null && goesAsFar(s.log.last, restored.floor)) confirm(s);
@@ -123,13 +126,10 @@ export function tryToConfirmRestored(s: ReplicationState): void {
 }
 
 /** Whether the nodes that could know later members have reported, or have had enough time. */
-function hasAsked(s: ReplicationState, restored: Restored, members: Members): boolean {
-  const { now, leader, quiescence, options, identity } = s;
+function hasAsked(s: ReplicationState, restored: Restored): boolean {
+  const { now, leader, quiescence, options } = s;
   const { reports, asksUntil = now } = restored;
   if (leader !== null && !reports.has(leader)) return false;
-  // A node that knows a later folder of this member sends no report.
-  for (const { answer, refusedAt = 0 } of identity!.asked.values())
-    if (answer === "stranger" && refusedAt > members.index) return false;
   if (now < (options.afterRestore?.listensUntil ?? now)) return haveAllReported(s, restored);
   return now >= asksUntil || nodesToAsk(s).every((id) => reports.has(id) || quiescence.lost.has(id));
 }
@@ -175,13 +175,13 @@ function skipTo(s: ReplicationState, restored: Restored): number {
   return restored.skipTo;
 }
 
-/** A learner's configuration is abandoned once all of its voters have restored or emptied folders. */
-function latestMembers(s: ReplicationState, reports: Restored["reports"]): Members {
-  const isAbandoned = (members: Members, reporter: NodeId): boolean =>
-    !members.isVoter(reporter) && votersExcept(members, s.id).every((id) => reports.get(id)?.isUnsure);
+/** A learner's configuration is abandoned if the restored and emptied folders are an election quorum of it, and so no minority. */
+function latestMembers(s: ReplicationState, { reports, refusals }: Restored): Members {
+  const votes = new Map([...reports].map(([id, { isUnsure }]) => [id, isUnsure])).set(s.id, true);
   let latest = s.members;
-  for (const [id, { members }] of reports)
-    if (members.index > latest.index && !isAbandoned(members, id)) latest = members;
+  for (const [id, { members }] of [...reports, ...(refusals ?? [])])
+    if (members.index > latest.index && (members.isVoter(id) || tally(members, votes) !== "won"))
+      latest = members;
   return latest;
 }
 
@@ -207,7 +207,7 @@ function sendConfirmed(s: ReplicationState, to: NodeId, restored: number): void 
 
 function warnOperator(s: ReplicationState, restored: Restored): void {
   restored.warnAt = Number.POSITIVE_INFINITY;
-  const members = latestMembers(s, restored.reports);
+  const members = latestMembers(s, restored);
   const others = votersExcept(members, s.id);
   const silent = others.filter((id) => !restored.reports.has(id));
   const unsure = others.filter((id) => restored.reports.get(id)?.isUnsure);
@@ -218,7 +218,7 @@ function warnOperator(s: ReplicationState, restored: Restored): void {
     silent.length === 0 &&
     others.every((other) => other === id || !goesAsFar(endOf(other), endOf(id)));
   const ahead = isAhead && { witness: { id, isAheadOfAll: !goesAsFar(s.log.last, endOf(id)) } };
-  const knowLater = [...restored.reports]
+  const knowLater = [...restored.reports, ...(restored.refusals ?? [])]
     .filter(([from, report]) => !s.members.isVoter(from) && report.members.index > s.members.index)
     .map(([from]) => from);
   const waits = { silent, unsure, ...ahead, ...(knowLater.length > 0 && { knowLater }) };
