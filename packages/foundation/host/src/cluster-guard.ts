@@ -214,7 +214,7 @@ export class ClusterGuard implements Greeting {
       // A node with its own cluster name is a client: it may connect to clusters but belongs to none of them.
       if (!this.#identity.settled || !lineage.settled) return undefined;
     } else if (verdict.same === "unknown")
-      return `${id} runs on a copy of its folder, and accepts connections from its cluster only after a node of it has admitted this one. If ${id} was moved or restored from a backup, it needs the address of a running node among its peers or seeds. Until it reaches one, a copy that was its group's only voter answers from its old data`;
+      return `${id} runs on a copy of its folder, and accepts connections from its cluster only after a node of it has admitted this one. If ${id} was moved or restored from a backup, this ends once it has dialed a running node, so check its peers or seeds. Until then, a copy that was its group's only voter answers from its old data`;
     else if (verdict.same) {
       if (how !== "found" && !(undecided && this.#isUndecided)) this.#learn(verdict.identity);
       if (how !== "found") this.#parts.namesakes?.admitted(peer);

@@ -185,6 +185,8 @@ async function openHost(options: HostOptions, log: Log): Promise<HostHandle> {
     await host.listen(options);
     for (const [peer, address] of Object.entries(peers))
       if (peer !== id) host.transport.connect(peer, address);
+    // A copy accepts no connection until a peer has admitted it, and its protocols may have no reason to dial one.
+    if (folder.lineage.copied) host.contactPeers();
     return host;
   } catch (error) {
     await (host ?? lock)[Symbol.asyncDispose]();

@@ -117,6 +117,23 @@ test("a node that has moved is heard once the original process is silent, and th
     await stop([n1, n2, moved]);
   }));
 
+test("a copy that has run alone dials the peers of a later start, which can then reach it", (t) =>
+  folder(async (directory) => {
+    const [n1, n2, n3] = await startCluster(directory);
+    await n3.stop();
+    cpSync(join(directory, "n3"), join(directory, "moved/n3"), { recursive: true });
+    await (await start(join(directory, "moved"), "n3")).stop();
+    const peers = { n1: n1.host.transport.address };
+    const options = { id: "n3", listen: "tcp://127.0.0.1:*", transport: { onRefused() {} } };
+    const moved = new Node(
+      await createHost({ ...options, directory: join(directory, "moved/n3"), peers }),
+      [],
+    );
+    await until(() => moved.host.founderMarks().join() === n1.host.founderMarks().join());
+    t.true(await n1.reaches(moved));
+    await stop([n1, n2, moved]);
+  }));
+
 test("a copy of all nodes becomes a cluster of its own, and so does an adopted backup [slow]", (t) =>
   folder(async (directory) => {
     const [original, copy, backup] = ["original", "copy", "backup"].map((name) => join(directory, name));

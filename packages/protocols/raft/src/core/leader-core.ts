@@ -29,11 +29,12 @@ import { campaignEarly, earlyCampaignAt, notePromise, onSuspected, suspect } fro
 import { recoveredIn } from "./fingerprint.ts";
 import { becomeFollower, checkQuorum, followLeader, forgetLeader, isUnresponsive } from "./leadership.ts";
 import {
+  finishStop,
   onRivalMessage,
   takeContinuationWithTerm,
   takeLeadersContinuation,
 } from "./lost-disks/continuation.ts";
-import { lostDiskSeenBy } from "./lost-disks/disk-identity.ts";
+import { lostDiskSeenBy, waitsForAllTimeouts } from "./lost-disks/disk-identity.ts";
 import {
   askForMarks,
   greet,
@@ -103,6 +104,8 @@ export abstract class LeaderCore<
     const { identity, members } = state;
     if (members.all.length === 1 && members.all[0] === state.id)
       state.electionDeadline = Math.max(state.group?.listensUntil ?? state.now, promiseEnd(state));
+    if (state.wasStopped)
+      state.electionDeadline = state.now + waitsForAllTimeouts * state.options.electionTimeoutMs;
     if (identity !== null && (!identity.isIntroduced || identity.copies?.restored)) greet(state);
     state.membersChanged();
   }
@@ -449,6 +452,7 @@ export abstract class LeaderCore<
     const { s } = this;
     s.now = now;
     s.persistence.completed(ticket, last, s.log);
+    if (s.persistence.stateIsDurable) finishStop(s);
     this.hardStateStored();
     advanceCommit(s);
   }

@@ -67,6 +67,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
       birth: this.identity?.written,
       ...this.group?.written,
       continuation: this.continuation,
+      wasStopped: this.wasStopped,
     }).finish();
 
   setTerm(term: number, vote: NodeId | null): void {
@@ -79,6 +80,7 @@ export class MemberState<Body extends { $case: string; value: unknown }, Own> ex
     if (term > this.term) noteEndOfTerm(this);
     this.term = term;
     this.vote = vote;
+    if (vote === this.id) this.wasStopped = undefined;
     this.persistence.stateChanged();
   }
 

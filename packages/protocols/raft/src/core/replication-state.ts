@@ -302,6 +302,10 @@ export abstract class ReplicationState {
   readonly group?: GroupIdentity | undefined;
   /** The last time that this member's history has continued from restored copies. See continuation.ts. */
   continuation?: Continuation | undefined;
+  /** Whether the later voters' leader has stopped this member. After a restart, it first listens for that leader. */
+  wasStopped?: boolean | undefined;
+  /** That leader, while this member stores its stop. */
+  stoppedBy?: NodeId | undefined = undefined;
 
   constructor(options: LeaderOptions, random: Random, recovered: RecoveredLog, now: number) {
     const { term, vote, born } = storedVoteIn(recovered);
@@ -340,7 +344,9 @@ export abstract class ReplicationState {
       copies.continuesFromCopy = true;
       if (copies.restored) copies.restored.isForced = true;
     }
-    this.continuation = HardState.decode(recovered.state ?? new Uint8Array()).continuation;
+    const { continuation, wasStopped } = HardState.decode(recovered.state ?? new Uint8Array());
+    this.continuation = continuation;
+    this.wasStopped = wasStopped;
     this.loyalUntil =
       term > 0 || this.identity?.copies?.restored
         ? now + options.electionTimeoutMs

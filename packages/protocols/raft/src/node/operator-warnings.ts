@@ -129,12 +129,12 @@ export function restoredFolderWarning(
 
 /** The warning of a voter that ignores a history from a copy that is older than its promotion. */
 export function oldCopyWarning(group: string, id: NodeId, old: NodeId): string {
-  return `${id} ignores ${old} in group "${group}", because ${old} continues from a copy of a folder that was made before ${id} became a voter. Stop ${old}, and keep its folder, which may have acknowledged writes. Then start it with an empty folder and voters: [], and call addVoter for it. To go back to the copy on purpose, empty the folders of ${id} and the other later voters instead.`;
+  return `${id} ignores ${old} in group "${group}", because ${old} continues from a copy of a folder that was made before ${id} became a voter. Stop ${old}, and keep its folder, which may have acknowledged writes. Then start it with an empty folder. If your program opens the group itself, pass voters: [], and call addVoter. To go back to the copy on purpose, empty the folders of ${id} and the other later voters instead.`;
 }
 
 /** The error of a member that has continued from a copy, and then hears the leader of the later voters. */
 export function movedOnText(group: string, id: NodeId, leader: NodeId): string {
-  return `${id} has continued group ${group} from a copy of a folder, but the group has added voters since that copy, and ${leader} leads them. This member of the group has stopped. Keep its folder, which may have the only copy of acknowledged writes. To join the others, move the folder aside, start the node with voters: [], and add it again. To go back to the copy on purpose, the folders of the later voters must be emptied first.`;
+  return `${id} has continued group ${group} from a copy of a folder, but the group has added voters since that copy, and ${leader} leads them. This member of the group has stopped. Keep its folder, which may have the only copy of acknowledged writes. To join the others, move the folder aside, and start the node again. If your program opens the group itself, pass voters: [], and call addVoter. To go back to the copy on purpose, the folders of the later voters must be emptied first.`;
 }
 
 /** The warning when a node returns that a recovery has removed from the group. */

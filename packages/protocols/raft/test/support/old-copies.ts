@@ -158,6 +158,9 @@ export function testOldCopies(name, create, createGroups) {
         [...founders].map((id) => `${id}: DivergedError`),
       );
       t.regex(scene.failures[0].error.message, /later voters must be emptied/);
+      scene.stop(founders);
+      await scene.start(founders);
+      await t.throwsAsync(scene.write("a"), { name: "StoppedError" }, "a restart acknowledges nothing");
       scene.stop(founders + later);
       await scene.start(founders);
       t.is(await scene.read("a"), 100, "it has kept its folder");

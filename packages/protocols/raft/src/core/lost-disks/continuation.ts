@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { Members } from "@coterie/log-engine";
 import type { Continuation, GreetingAnswer } from "../../gen/leader.ts";
+import { becomeFollower } from "../leadership.ts";
 import { hasOtherFirstMembers, hasOtherGroupId, isOnlyVoter } from "../membership/first-members.ts";
 import type { LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { isUnconfirmed } from "./disk-identity.ts";
@@ -102,8 +103,19 @@ function isSucceededBy(s: ReplicationState, leader: NodeId, theirs: Continuation
   return hasContinued && theirs?.voters.includes(id) === true && !members.isVoter(leader);
 }
 
+/** Stores the stop first. Otherwise each restart would acknowledge more writes until the next notice arrives. */
 function stop(s: ReplicationState, leader: NodeId): void {
-  s.ask({ type: "stranger", reason: "moved-on", to: leader, divergedAt: s.commit });
+  if (s.stoppedBy !== undefined) return;
+  s.stoppedBy = leader;
+  s.wasStopped = true;
+  s.persistence.stateChanged();
+  becomeFollower(s, s.term, null);
+}
+
+/** Called when the hard state is durable. */
+export function finishStop(s: ReplicationState): void {
+  if (s.stoppedBy !== undefined)
+    s.ask({ type: "stranger", reason: "moved-on", to: s.stoppedBy, divergedAt: s.commit });
 }
 
 /**
