@@ -18,7 +18,7 @@ const usual = {
   isRefusedFounder: false,
   needsAllFounders: false,
   hasLeader: false,
-  mayConfirmItself: false,
+  hasLog: true,
 };
 
 function factsOf({
@@ -66,7 +66,7 @@ for (const [what, changes, counted, verdict] of [
   ["a minority", { voters: "abcde", sure: "b" }, "b", wait],
   ["a majority that is no election quorum", { ...five, sure: "bc" }, "bc", wait],
   ["only the new voters of a joint configuration", { outgoing: "ade", sure: "bc" }, "bc", wait],
-  ["no voter, for a sole voter", { voters: "a", hasWaited: false, mayConfirmItself: true }, "", confirm],
+  ["no voter, for a sole voter", { voters: "a", hasWaited: false }, "", confirm],
   ["no voter, for a node without members", { voters: "" }, "", wait],
 
   ["all founders", founding, "bc", confirm],
@@ -83,7 +83,7 @@ for (const [what, changes, counted, verdict] of [
 
   // A returning voter gets an old configuration in which it outweighed all others, and would elect itself.
   ["no voter, for a voter that is a quorum", heavy, "", wait],
-  ["no voter, for such a voter of the current leader", { ...heavy, mayConfirmItself: true }, "", confirm],
+  ["no voter, for a founder that is a quorum", { ...heavy, hasLog: false }, "", confirm],
   ["one voter, for a voter that is a quorum", { ...heavy, sure: "b" }, "b", confirm],
 
   // An emptied founder would be confirmed, and elect a voter that has missed both removals.

@@ -289,6 +289,27 @@ export function testOldCopies(name, create, createGroups) {
     t.like(scene.world.node("a").status(), { isRestoring: true, lostDiskSeenBy: ["b"] });
   });
 
+  test(`${name}: an intact voter that has reported for a move, and then missed a growth, follows the new leader`, async (t) => {
+    const scene = sceneOf("abcdef", "abc");
+    await scene.write("a", 0);
+    await scene.move("abc");
+    await scene.add("addVoter", "d");
+    (await scene.backUp("ab"))();
+    // a and b wait for the silent peers after c has reported.
+    await scene.start("ab", 2_500);
+    const isRestoring = () => [..."ab"].some((id) => scene.world.node(id).status().isRestoring);
+    // Otherwise, the first to go on would tell the other that the rest can elect a leader.
+    const repair = scene.world.partition(["a"], ["b"], ["c"]);
+    scene.stop("c");
+    await scene.world.runFor(1_500);
+    repair();
+    t.true(await scene.world.until(() => !isRestoring(), 10_000));
+    await scene.add("addVoter", "e");
+    await scene.world.call(scene.leader, (member) => member.transferLeadership("e"));
+    await scene.start("c", 3_000);
+    t.is(await scene.write("c"), 1);
+  });
+
   test(`${name}: a moved sole voter goes on, and takes back voters that it had removed before or after`, async (t) => {
     const scene = sceneOf("abc");
     await scene.add("addVoter", "b");

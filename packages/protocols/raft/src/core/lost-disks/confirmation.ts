@@ -31,8 +31,8 @@ export interface ConfirmationContext {
   readonly isRefusedFounder: boolean;
   readonly needsAllFounders: boolean;
   readonly hasLeader: boolean;
-  /** The member begins the group, or the current leader has just made its configuration. */
-  readonly mayConfirmItself: boolean;
+  /** The member has received entries or a snapshot, so it does not begin the group. */
+  readonly hasLog: boolean;
 }
 
 export type Confirmation =
@@ -71,7 +71,8 @@ export function confirmationOf(facts: WelcomeFacts, context: ConfirmationContext
     return { kind: "wait" };
   const counted = countedWelcomes(facts);
   // With weights, this member alone may be a quorum of a configuration from before its removal.
-  if (counted.length === 0 && facts.members.index > 0 && !context.mayConfirmItself) return { kind: "wait" };
+  const isSoleVoter = votersExcept(facts.members, facts.id).length === 0;
+  if (counted.length === 0 && context.hasLog && !isSoleVoter) return { kind: "wait" };
   const votes = new Map([facts.id, ...counted].map((voter) => [voter, true]));
   if (tally(facts.members, votes) !== "won") return { kind: "wait" };
   // A floor applies even if its welcome does not count.

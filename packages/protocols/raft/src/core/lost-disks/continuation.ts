@@ -52,9 +52,14 @@ export function isOlderCopy(receiver: Receiver, sender: Sender): boolean {
 }
 
 /** Called on a restored voter that goes on from `members`. No later entry of its history has a term below `term`. */
-export function beginContinuation(s: ReplicationState, members: Members, term: number): void {
+export function beginContinuation(
+  s: ReplicationState,
+  members: Members,
+  restored: NodeId[],
+  term: number,
+): void {
   const voters = members.all.filter((id) => members.isVoter(id));
-  store(s, { membersIndex: members.index, voters, term });
+  store(s, { membersIndex: members.index, voters, restored, term });
 }
 
 function store(s: ReplicationState, continuation: Continuation): void {
@@ -98,9 +103,9 @@ function isSucceededBy(s: ReplicationState, leader: NodeId, theirs: Continuation
   const { id, members, continuation: own } = s;
   if (own === undefined || theirs?.term === own.term || isUnconfirmed(s)) return false;
   if (isOnlyVoter(s) && members.index === own.membersIndex) return true;
-  // Other voters may have added that leader. But no later continuation of this history has this member as a voter without it.
+  // Other voters may have added that leader. But this member cannot have missed a later restore of its own folder.
   const hasContinued = own.voters.includes(id) && s.log.last.term >= own.term;
-  return hasContinued && theirs?.voters.includes(id) === true && !members.isVoter(leader);
+  return hasContinued && theirs?.restored.includes(id) === true && !members.isVoter(leader);
 }
 
 /** Stores the stop first. Otherwise each restart would acknowledge more writes until the next notice arrives. */

@@ -240,7 +240,7 @@ function confirmationContext(s: ReplicationState, facts: WelcomeFacts): Confirma
     ...founding,
     hasWaited: s.now >= patientUntil,
     isRefused: isRefused(s),
-    mayConfirmItself: mayConfirmItself(s),
+    hasLog: s.log.lastIndex > 0,
     // This question may make the host contact a voter and warn, so a founder that waits anyway does not ask it.
     isRefusedFounder: !waitsForFounders(facts, founding) && isRefusedFounder(s),
   };

@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { EntryKind, Members, tally, votersExcept } from "@coterie/log-engine";
+import { EntryKind, Members, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
 import { promiseEnd } from "../election/election-timeout.ts";
 import { appendOwn, becomeFollower, resetProgress } from "../leadership.ts";
@@ -159,7 +159,10 @@ function enterTermAndSetFloor(
   // The intact voters may have missed later members too.
   const continues = !restored.isForced && (areAllRestored || !haveAllReported(s, restored));
   const next = Math.max(term + 1, ...(mustSkipTerms || continues ? proposals : []));
-  if (continues) beginContinuation(s, members, Math.min(...proposals));
+  const unconfirmed = votersExcept(members, s.id).filter(
+    (id) => restored.reports.get(id)!.skipTo !== undefined,
+  );
+  if (continues) beginContinuation(s, members, [s.id, ...unconfirmed], Math.min(...proposals));
   if (!isSoleVoter || s.leader !== null) becomeFollower(s, next, null);
   else s.setTerm(next, null);
   if (isSoleVoter && continues) s.electionDeadline = Math.max(s.now, promiseEnd(s));
@@ -175,13 +178,13 @@ function skipTo(s: ReplicationState, restored: Restored): number {
   return restored.skipTo;
 }
 
-/** A learner's configuration is abandoned if the restored and emptied folders are an election quorum of it, and so no minority. */
+/** A learner's configuration is abandoned if most of its voters have restored or emptied folders. */
 function latestMembers(s: ReplicationState, { reports, refusals }: Restored): Members {
-  const votes = new Map([...reports].map(([id, { isUnsure }]) => [id, isUnsure])).set(s.id, true);
+  const isAbandoned = ({ voters }: Members): boolean =>
+    2 * voters.filter((id) => id === s.id || reports.get(id)?.isUnsure).length > voters.length;
   let latest = s.members;
   for (const [id, { members }] of [...reports, ...(refusals ?? [])])
-    if (members.index > latest.index && (members.isVoter(id) || tally(members, votes) !== "won"))
-      latest = members;
+    if (members.index > latest.index && (members.isVoter(id) || !isAbandoned(members))) latest = members;
   return latest;
 }
 
