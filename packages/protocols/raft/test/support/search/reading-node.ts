@@ -19,6 +19,8 @@ class Leadership {
   hasHandedOver = false;
   /** For each read and each stamp: the round and the commit index at its arrival. */
   arrivals = {};
+  /** The reads whose sender formed a quorum with this leader when they arrived. */
+  pairReads = [];
 
   constructor({ term, log }) {
     this.term = term;
@@ -132,6 +134,10 @@ export class ReadingNode extends CheckedNode {
   noteAsLeader(from, { newborn, body: { $case, value } }) {
     const { leadership, core } = this;
     if ($case === "readRequest") leadership.arrives(`read ${from} ${value.ticket}`, core.s);
+    // The leader makes its offer now, but the members may change while the offer waits for a write.
+    const isPair = (voter) => voter === this.id || voter === from;
+    if ($case === "readRequest" && mayCommit(quorumsOf(core.s.members), isPair))
+      leadership.pairReads.push(`read ${from} ${value.ticket}`);
     if (value.stamp) leadership.arrives(`stamp ${from} ${value.stamp}`, core.s);
     if (!newborn && ($case === "heartbeatResponse" || $case === "appendResponse"))
       leadership.answered[from] = Math.max(value.round, leadership.answered[from] ?? 0);
@@ -184,8 +190,8 @@ export class ReadingNode extends CheckedNode {
     if (value.freshStamp) leadership.checkAnswer(`stamp ${to} ${value.freshStamp}`, value.freshIndex);
     if ($case !== "readResponse" || value.surveyed) return;
     const isOffer = value.surveyed === false;
-    const isPair = mayCommit(quorumsOf(this.core.s.members), (voter) => voter === this.id || voter === to);
-    leadership.checkAnswer(`read ${to} ${value.ticket}`, value.index, isOffer ? isPair : undefined);
+    const read = `read ${to} ${value.ticket}`;
+    leadership.checkAnswer(read, value.index, isOffer ? leadership.pairReads.includes(read) : undefined);
   }
 
   observe() {
