@@ -364,7 +364,7 @@ export abstract class LeaderCore<
   campaign(now: number): void {
     this.#wake(now);
     const { s } = this;
-    if (s.role === "leader") return;
+    if (s.role === "leader" || (s.wasStopped && s.leader === null)) return;
     s.wantsToCampaign = now < promiseEnd(s);
     if (!s.wantsToCampaign) this.elect();
   }

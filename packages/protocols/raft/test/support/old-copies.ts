@@ -159,7 +159,10 @@ export function testOldCopies(name, create, createGroups) {
       );
       t.regex(scene.failures[0].error.message, /later voters must be emptied/);
       scene.stop(founders);
+      const repair = scene.world.partition([...founders], [...later]);
       await scene.start(founders);
+      await scene.world.call("a", (member) => member.campaign());
+      scene.world.at(scene.world.now + 2_500, repair);
       await t.throwsAsync(scene.write("a"), { name: "StoppedError" }, "a restart acknowledges nothing");
       scene.stop(founders + later);
       await scene.start(founders);

@@ -36,7 +36,7 @@ export function look(s: State): void {
  * not disturb elections. With many groups, a member waits first, so that not all groups ask at once.
  */
 export function electSoon(s: State): void {
-  if (s.leaderContact !== Number.NEGATIVE_INFINITY || s.options.quiescence !== null) return;
+  if (s.leaderContact !== Number.NEGATIVE_INFINITY || s.options.quiescence !== null || s.wasStopped) return;
   const waitMs = s.options.heartbeatIntervalMs * (2 ** s.looks++ - 1 + s.random.float());
   // After a restart, the member may have forgotten a leader whose lease relies on it.
   s.electionDeadline = Math.min(s.electionDeadline, Math.max(s.now, s.loyalUntil) + waitMs);

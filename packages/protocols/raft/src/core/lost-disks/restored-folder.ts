@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { EntryKind, Members, votersExcept } from "@coterie/log-engine";
+import { EntryKind, Members, tally, votersExcept } from "@coterie/log-engine";
 import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
 import { promiseEnd } from "../election/election-timeout.ts";
 import { appendOwn, becomeFollower, resetProgress } from "../leadership.ts";
@@ -178,10 +178,13 @@ function skipTo(s: ReplicationState, restored: Restored): number {
   return restored.skipTo;
 }
 
-/** A learner's configuration is abandoned if most of its voters have restored or emptied folders. */
+/** A learner's configuration is abandoned if its restored and emptied voters are both a majority and an election quorum. */
 function latestMembers(s: ReplicationState, { reports, refusals }: Restored): Members {
-  const isAbandoned = ({ voters }: Members): boolean =>
-    2 * voters.filter((id) => id === s.id || reports.get(id)?.isUnsure).length > voters.length;
+  const isAbandoned = (members: Members): boolean => {
+    const votes = new Map([...reports].map(([id, { isUnsure }]) => [id, isUnsure])).set(s.id, true);
+    const count = members.voters.filter((id) => votes.get(id)).length;
+    return 2 * count > members.voters.length && tally(members, votes) === "won";
+  };
   let latest = s.members;
   for (const [id, { members }] of [...reports, ...(refusals ?? [])])
     if (members.index > latest.index && (members.isVoter(id) || !isAbandoned(members))) latest = members;
