@@ -84,10 +84,6 @@ export type StrangerReason =
   | "went-back"
   /** `to` does not belong: it is no member, and its log is from before the group's recovery. */
   | "before-recovery"
-  /** `to` is ignored: its history continues from a copy that is older than this member's promotion. */
-  | "old-copy"
-  /** This member must stop: its history continues from a copy, but the group has moved on under the leader `to`. */
-  | "moved-on"
   /** This member does not begin a group, because the group of `to` counts it as a member. */
   | "joins";
 
@@ -109,8 +105,13 @@ export type LeaderEffect =
   | {
       readonly type: "stranger";
       readonly to: NodeId;
-      /** A `LeaderCore` always sets this. Without it, the field below that is set gives the reason. */
+      /** Without this, the field below that is set gives the reason. */
       readonly reason?: StrangerReason;
+      /**
+       * `ignored`: the history of `to` continues from a copy that is older than this member's promotion. `stopped`: this member
+       * has continued from such a copy, and `to` leads the later voters.
+       */
+      readonly oldCopy?: "ignored" | "stopped";
       /** With `unconfirmed`: the voters that have not confirmed the folder. */
       readonly waits?: {
         readonly silent: readonly NodeId[];
@@ -120,7 +121,7 @@ export type LeaderEffect =
         /** Set if the witness's log is ahead of the other voters' logs. `isAheadOfAll`: also of this member's. */
         readonly witness?: { readonly id: NodeId; readonly isAheadOfAll: boolean };
       };
-      /** With `diverged` and `moved-on`: the index up to which this member has committed. */
+      /** With `diverged` and `stopped`: the index up to which this member has committed. */
       readonly divergedAt?: number;
       /** Set with `went-back`. */
       readonly wentBack?: true;

@@ -472,11 +472,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         return host.warn?.(restoredFolderWarning(group, host.id, effect.waits!));
       case "diverged":
         return this.#log.fail(new this.#protocol.errors.DivergedError(group, effect.divergedAt!, [to]));
-      case "moved-on": {
+      case "stopped": {
         const text = movedOnText(group, host.id, to);
         return this.#log.fail(new this.#protocol.errors.DivergedError(group, effect.divergedAt!, [to], text));
       }
-      case "old-copy":
+      case "ignored":
         return this.#warnOf(to, oldCopyWarning);
       case "went-back":
         return this.#health.wentBack(to);

@@ -88,7 +88,7 @@ export function onRivalMessage(
   const leads = s.role === "leader";
   const receiver = { id, members, isRestored, leads, term: s.term, lastTerm: s.log.last.term, own };
   if (theirs && isOlderCopy(receiver, { continuation: theirs, leads: isLeader, term, newborn, toNonVoter })) {
-    s.ask({ type: "stranger", reason: "old-copy", to: from });
+    s.ask({ type: "stranger", oldCopy: "ignored", to: from });
     const notice = { mark: s.identity?.mark ?? 1, stranger: false, ignoredTerm: theirs.term };
     if (leads) s.send(from, { $case: "greetingAnswer", value: notice });
     return true;
@@ -120,7 +120,7 @@ function stop(s: ReplicationState, leader: NodeId): void {
 /** Called when the hard state is durable. */
 export function finishStop(s: ReplicationState): void {
   if (s.stoppedBy !== undefined)
-    s.ask({ type: "stranger", reason: "moved-on", to: s.stoppedBy, divergedAt: s.commit });
+    s.ask({ type: "stranger", oldCopy: "stopped", to: s.stoppedBy, divergedAt: s.commit });
 }
 
 /**
