@@ -171,7 +171,7 @@ export interface BroadcastOptions<Message> {
    * payload, but takes about 600. Default: 16 MiB.
    */
   readonly keepBytesMax?: number;
-  /** Maximum number of messages to track that have been announced but have not arrived yet. Default: 4,096. */
+  /** Maximum number of announced messages to await or request at once. Further ones wait for their turn. Default: 4,096. */
   readonly missingMax?: number;
   /**
    * Number of recent ids to keep for duplicate detection. Duplicates of older messages are delivered again. Default: 65,536.

@@ -1,6 +1,7 @@
 // Runs these tests in one process, because the start of a process takes longer than most of them.
 import "./codecs.cases.ts";
 import "./dissemination/flooding-core.cases.ts";
+import "./dissemination/broadcast.simulation.cases.ts";
 import "./dissemination/gossip-channel.simulation.cases.ts";
 import "./dissemination/overlay.cases.ts";
 import "./dissemination/plumtree-core.cases.ts";

@@ -75,17 +75,21 @@ export function treeCodec<Message>(
 ): Codec<TreeMessage<Item<Message>>> {
   return {
     encode(message, writer) {
-      if (message.$case !== "gossip") return TreeWire.encode({ kind: message }, writer);
-      const value = writeItem(message.value.item, message.value.hops);
-      return TreeWire.encode({ kind: { $case: "gossip", value } }, writer);
+      const { sharedOnlyMs } = message;
+      if (message.$case !== "gossip") return TreeWire.encode({ kind: message, sharedOnlyMs }, writer);
+      const { item, hops, onOwnTree, keepsLinks } = message.value;
+      const value = { id: item.id, payload: item.payload, hops, onOwnTree, keepsLinks };
+      return TreeWire.encode({ kind: { $case: "gossip", value }, sharedOnlyMs }, writer);
     },
     decode(input, length) {
-      const { kind } = TreeWire.decode(input, length);
+      const { kind, sharedOnlyMs } = TreeWire.decode(input, length);
       if (kind === undefined) throw new MalformedMessageError("the message is empty");
       if (kind.$case === "iHave") for (const { id } of kind.value.announcements) checkId(id);
-      if (kind.$case !== "gossip") return kind;
+      else if (kind.$case !== "gossip" && kind.value.tree) checkId(kind.value.tree);
+      if (kind.$case !== "gossip") return { ...kind, sharedOnlyMs };
+      const { hops, onOwnTree, keepsLinks } = kind.value;
       const item = readItem(kind.value, codec, bytesMax);
-      return { $case: "gossip", value: { item, hops: kind.value.hops } };
+      return { $case: "gossip", value: { item, hops, onOwnTree, keepsLinks }, sharedOnlyMs };
     },
   };
 }

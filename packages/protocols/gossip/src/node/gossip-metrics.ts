@@ -6,8 +6,8 @@ export const channelDescription: MetricsDescription = {
   gauges: {
     hot: "Rumors that this node still spreads.",
     remembered: "Ids of messages that this node remembers, to detect duplicates.",
-    eager: "Peers that get each message in full.",
-    lazy: "Peers that only get the ids of messages.",
+    eager: "Peers that get each message of the shared tree in full.",
+    lazy: "Peers that only get the ids of the shared tree's messages.",
     missing: "Messages that were announced, but have not arrived.",
     kept_bytes: "Size of the messages that this node keeps for peers that ask.",
   },

@@ -14,6 +14,8 @@ const core = (more: Partial<PlumtreeCoreOptions<string>> = {}) =>
     neighbours: ["b", "c", "d"],
     idOf: (item) => item,
     bytesOf: (item) => item.length,
+    senderOf: (id) => (id.includes("#") ? id.split("#")[0]! : "one"),
+    waitingMax: 100,
     lazyIntervalMs: 10,
     graftTimeoutMs: 100,
     optimiseHops: 3,
@@ -28,8 +30,8 @@ const iHave = (id: string, hops = 0): TreeMessage<string> => ({
   $case: "iHave",
   value: { announcements: [{ id, hops }] },
 });
-const graft = (id: string): TreeMessage<string> => ({ $case: "graft", value: { id } });
-const prune: TreeMessage<string> = { $case: "prune", value: {} };
+const graft = (id: string): TreeMessage<string> => ({ $case: "graft", value: { id, tree: "" } });
+const prune: TreeMessage<string> = { $case: "prune", value: { tree: "" } };
 
 /** The messages sent, as `to kind item`. */
 const sent = (node: PlumtreeCore<string>) =>
@@ -223,4 +225,43 @@ test("a node that closes sends its recent items, which its neighbours can no lon
   t.deepEqual(sent(node).slice(-2), ["b has x", "c has x"]);
   node.flush(1_000);
   t.deepEqual(sent(node), ["b gossip x/0", "c gossip x/0"]);
+});
+
+/** A node that tells an item after each item of another sender. Returns whether its last item took its own tree. */
+function competes(node, sharedOnlyMs, from) {
+  for (let at = from; at < from + 1_000; at += 100) {
+    node.receive("b", { ...gossip(`b#${at}`), sharedOnlyMs }, at);
+    node.tell(`a#${at}`, at);
+  }
+  return node.drain().findLast(({ message }) => message?.$case === "gossip").message.value.onOwnTree === true;
+}
+
+test("a competing sender takes its own tree, but not within a minute of an earlier release's message", (t) => {
+  t.true(competes(core(), 0, 0));
+  t.false(competes(core(), 30_000, 0));
+  const node = core();
+  t.false(competes(node, undefined, 0));
+  node.tell("a#news", 1_900);
+  t.is(node.drain()[0].message.sharedOnlyMs, 58_000);
+  t.true(competes(node, 0, 61_000));
+});
+
+test("a node keeps the trees of the latest 2,048 senders", (t) => {
+  const node = core({ neighbours: ["b", "c"] });
+  for (let i = 0; i <= 2_048; i++) node.receive("c", { $case: "prune", value: { tree: `s${i}` } }, 0);
+  for (const item of ["s1#x", "s0#x"])
+    node.receive("b", { $case: "gossip", value: { item, hops: 0, onOwnTree: true } }, 0);
+  t.deepEqual(sent(node), ["c gossip s0#x/1"]);
+});
+
+test("an item prunes no link if it closely follows another, or was requested", (t) => {
+  const sender = core({ neighbours: ["b"] });
+  for (const at of [0, 9, 10]) sender.tell(`${at}`, at);
+  sender.receive("b", graft("0"), 11);
+  const prunes = sender.drain().map(({ message }) => {
+    const node = core();
+    for (const from of ["b", "c"]) node.receive(from, message, 0);
+    return sent(node).includes("c prune");
+  });
+  t.deepEqual(prunes, [true, false, true, false]);
 });

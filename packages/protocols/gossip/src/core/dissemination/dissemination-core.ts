@@ -7,8 +7,13 @@ export interface Heard<Item> {
   readonly from: NodeId;
 }
 
+/** The core has given up an item, and has counted that in its metrics. */
+export interface Lost {
+  readonly type: "lost";
+}
+
 /** A core that delivers items to every node, by rumors, flooding or a tree. */
-export interface DisseminationCore<Item, Message> extends Core<Message, never, Heard<Item>> {
+export interface DisseminationCore<Item, Message> extends Core<Message, never, Heard<Item> | Lost> {
   /** Whether so many items wait that `tell` should not be called. */
   readonly isBusy?: boolean;
   /** Sends a new item from this node. Its id must never have been used before. */

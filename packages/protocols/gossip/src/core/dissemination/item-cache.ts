@@ -4,6 +4,10 @@ export interface ForwardedItem<Item> {
   readonly item: Item;
   /** Number of nodes that forwarded the item before this node. */
   readonly hops: number;
+  /** Whether the item travels on its sender's own tree. */
+  readonly onOwnTree?: boolean | undefined;
+  /** Whether this copy leaves the tree as it is, even as a duplicate. */
+  readonly keepsLinks?: boolean | undefined;
 }
 
 /** Recent items, kept for neighbours that request them. The total size is limited. */

@@ -1,9 +1,12 @@
 import type { NodeId } from "@coterie/host";
+import { oldestKey } from "@coterie/node-kit";
 import { type Links, noLinks, watchProgress } from "../links.ts";
 
 export interface Announcer {
   readonly peer: NodeId;
   readonly hops: number;
+  /** The tree on which the peer got the item. */
+  readonly tree?: string;
 }
 
 interface Awaited {
@@ -22,14 +25,17 @@ const timeoutsMax = 64;
 export class MissingItems {
   readonly #timeoutMs: number;
   readonly #max: number;
-  /** Ordered by deadline, because items that are requested again move to the end. */
+  /** Items that are requested again move to the end. So only an item that has waited for room can be due before those ahead. */
   readonly #awaited: Map<string, Awaited> = new Map();
-
+  /** Items that were announced while `#awaited` was full, with their first announcers. */
+  readonly #waiting: Map<string, { readonly announcer: Announcer; readonly at: number }> = new Map();
+  readonly #waitingMax: number;
   readonly #links: Links;
   /** How long after their announcement items have lately arrived by themselves. Large items on slow links lag far behind. */
   #lagMs = 0;
 
-  constructor(timeoutMs: number, max: number, links: Links = noLinks) {
+  constructor(timeoutMs: number, max: number, links: Links = noLinks, waitingMax = 0) {
+    this.#waitingMax = waitingMax;
     this.#links = links;
     this.#timeoutMs = timeoutMs;
     this.#max = max;
@@ -44,14 +50,30 @@ export class MissingItems {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** Returns false if the announcement was ignored because the limit is reached. */
+  /** Returns false if the announcement was ignored because both limits are reached. */
   announced(id: string, announcer: Announcer, now: number): boolean {
     const awaited = this.#awaited.get(id);
-    if (awaited === undefined) {
-      if (this.#awaited.size >= this.#max) return false;
-      this.#awaited.set(id, { announcers: [announcer], announcedAt: now, requestAt: now + this.#timeoutMs });
-    } else if (awaited.announcers.length < announcersMax) awaited.announcers.push(announcer);
+    if (awaited !== undefined) {
+      if (awaited.announcers.length < announcersMax) awaited.announcers.push(announcer);
+    } else if (this.#awaited.size < this.#max) this.#await(id, announcer, now);
+    else if (!this.#waiting.has(id)) {
+      if (this.#waiting.size >= this.#waitingMax) return false;
+      this.#waiting.set(id, { announcer, at: now });
+    }
     return true;
+  }
+
+  #await(id: string, announcer: Announcer, announcedAt: number): void {
+    this.#awaited.set(id, { announcers: [announcer], announcedAt, requestAt: announcedAt + this.#timeoutMs });
+  }
+
+  /** Called when an awaited item has made room. */
+  #awaitNext(): void {
+    const id = oldestKey(this.#waiting);
+    if (id === undefined) return;
+    const { announcer, at } = this.#waiting.get(id)!;
+    this.#waiting.delete(id);
+    this.#await(id, announcer, at);
   }
 
   /** Learns how long to wait from an item that is arriving. Call it before `arrived`. */
@@ -64,12 +86,17 @@ export class MissingItems {
   /** The item was received. Returns its announcers. */
   arrived(id: string): readonly Announcer[] {
     const announcers = this.#awaited.get(id)?.announcers ?? [];
-    this.#awaited.delete(id);
+    if (this.#awaited.delete(id)) this.#awaitNext();
+    else this.#waiting.delete(id);
     return announcers;
   }
 
   /** Overdue items with the peer to request each from. If no announcer is left, `peer` is undefined and the item is dropped. */
-  *overdue(now: number): Iterable<{ readonly id: string; readonly peer: NodeId | undefined }> {
+  *overdue(now: number): Iterable<{
+    readonly id: string;
+    readonly peer: NodeId | undefined;
+    readonly tree?: string | undefined;
+  }> {
     for (const [id, awaited] of [...this.#awaited]) {
       if (awaited.requestAt > now) return;
       this.#awaited.delete(id);
@@ -82,13 +109,14 @@ export class MissingItems {
         this.#awaited.set(id, awaited);
         continue;
       }
-      const peer = awaited.announcers.shift()?.peer;
-      if (peer !== undefined) {
+      const { peer, tree } = awaited.announcers.shift() ?? {};
+      if (peer === undefined) this.#awaitNext();
+      else {
         const dueAt = now + 2 * (this.#links(peer)?.roundTripMs ?? 0);
         awaited.request = { peer, dueAt, hasProgressed: watchProgress(this.#links, peer, timeoutsMax) };
         this.#awaited.set(id, awaited);
       }
-      yield { id, peer };
+      yield { id, peer, tree };
     }
   }
 }

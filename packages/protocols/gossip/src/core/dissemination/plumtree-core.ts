@@ -1,50 +1,62 @@
 import type { Effect, NodeId } from "@coterie/host";
 import type { BroadcastOptions, ProtocolSettings } from "../../options.ts";
-import type { Links } from "../links.ts";
-import type { DisseminationCore, Heard } from "./dissemination-core.ts";
+import { type Links, replyMsOf } from "../links.ts";
+import type { DisseminationCore, Heard, Lost } from "./dissemination-core.ts";
 import { type ForwardedItem, ItemCache } from "./item-cache.ts";
 import { type Announcer, MissingItems } from "./missing-items.ts";
 import { RecentIds } from "./recent-ids.ts";
-import { TreeLinks } from "./tree-links.ts";
+import { TreeChoice } from "./tree-choice.ts";
+import { sharedTree, TreeLinks } from "./tree-links.ts";
 
 export interface Announcement {
   readonly id: string;
   readonly hops: number;
+  readonly onOwnTree?: boolean | undefined;
 }
 
-export type TreeMessage<Item> =
+type TreeBody<Item> =
   | { readonly $case: "gossip"; readonly value: ForwardedItem<Item> }
   | { readonly $case: "iHave"; readonly value: { readonly announcements: Announcement[] } }
   /** Makes the link eager. A non-empty id requests a missing item. */
-  | { readonly $case: "graft"; readonly value: { readonly id: string } }
-  | { readonly $case: "prune"; readonly value: object };
+  | { readonly $case: "graft"; readonly value: { readonly id: string; readonly tree: string } }
+  | { readonly $case: "prune"; readonly value: { readonly tree: string } };
+
+export type TreeMessage<Item> = TreeBody<Item> & { readonly sharedOnlyMs?: number | undefined };
 
 export interface PlumtreeCoreOptions<Item> extends ProtocolSettings<BroadcastOptions<never>> {
   readonly id: NodeId;
   readonly links?: Links;
   readonly idOf: (item: Item) => string;
   readonly bytesOf: (item: Item) => number;
+  /** The node that has told the item with this id. */
+  readonly senderOf: (id: string) => NodeId;
+  /** How many announced items may wait beyond `missingMax`. */
+  readonly waitingMax: number;
 }
 
 const announcementsMax = 256;
 /** Neighbours usually request an announced item within this many times `graftTimeoutMs`. */
 const requestTimeouts = 4;
 
-type OutEffect<Item> = Effect<TreeMessage<Item>, never, Heard<Item>>;
+type OutEffect<Item> = Effect<TreeMessage<Item>, never, Heard<Item> | Lost>;
 
 /**
  * Epidemic broadcast trees, or Plumtree (Leitão, Pereira and Rodrigues, 2007). Items are sent along the eager links, which form a
  * tree; a link that delivers a duplicate becomes lazy. Lazy links only announce items, and repair the tree when an item is
- * missing. In steady state every node receives each item once.
+ * missing. In steady state every node receives each item once. Senders share one tree, and frequent ones get their own:
+ * see tree-choice.ts.
  */
 export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<Item>> {
   readonly #options: PlumtreeCoreOptions<Item>;
   readonly #links: TreeLinks;
+  readonly #choice: TreeChoice;
   readonly #seen: RecentIds;
   readonly #kept: ItemCache<Item>;
   readonly #missing: MissingItems;
   readonly #announce: Map<NodeId, Announcement[]> = new Map();
   #announceAt = Number.POSITIVE_INFINITY;
+  /** The time of the latest input. */
+  #now = 0;
   readonly #effects: OutEffect<Item>[] = [];
   readonly #counts = {
     heard_total: 0,
@@ -58,54 +70,70 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
   constructor(options: PlumtreeCoreOptions<Item>) {
     this.#options = options;
     this.#links = new TreeLinks(options.id, options.neighbours);
+    this.#choice = new TreeChoice(options.id, options.graftTimeoutMs);
     this.#seen = new RecentIds(options.rememberMax);
     this.#kept = new ItemCache(options.keepBytesMax, options.bytesOf);
-    this.#missing = new MissingItems(options.graftTimeoutMs, options.missingMax, options.links);
+    this.#missing = new MissingItems(
+      options.graftTimeoutMs,
+      options.missingMax,
+      options.links,
+      options.waitingMax,
+    );
   }
 
   get deadline(): number {
     return Math.min(this.#announceAt, this.#missing.deadline);
   }
 
-  /** Whether this node received or sent the item and still remembers its id. */
+  /** Whether this node received or sent the item and still remembers it. The cache may hold more small items than `rememberMax`. */
   has(id: string): boolean {
-    return this.#seen.has(id);
+    return this.#seen.has(id) || this.#kept.get(id) !== undefined;
   }
 
   tell(item: Item, now: number): void {
+    this.#now = now;
     this.#links.refresh();
-    this.#spread({ item, hops: 0 }, undefined, now);
+    const { neighbours } = this.#links;
+    const { lazyIntervalMs, links } = this.#options;
+    const crossingMs = (): number =>
+      Math.max(lazyIntervalMs, ...[...neighbours].map((id) => replyMsOf(links?.(id))));
+    this.#spread({ item, hops: 0, ...this.#choice.next(neighbours.size, crossingMs, now) }, undefined, now);
   }
 
   advance(now: number): void {
+    this.#now = now;
     if (now >= this.#announceAt) this.#sendAnnouncements();
-    for (const { id, peer } of this.#missing.overdue(now))
-      if (peer === undefined) this.#counts.given_up_total++;
-      else this.#graft(peer, id);
+    for (const { id, peer, tree = sharedTree } of this.#missing.overdue(now))
+      if (peer === undefined) this.#giveUp();
+      else this.#graft(peer, id, tree);
   }
 
-  /** Sends this node's recent items again. Concurrent senders can make all its links lazy, so it may have the only copies. */
+  /** Sends this node's recent items again. A split tree can leave it without eager links, so it may have the only copies. */
   flush(now: number): void {
     const { lazyIntervalMs, graftTimeoutMs, idOf } = this.#options;
-    const neighbours = [...this.#links.eager, ...this.#links.lazy];
     for (const value of this.#kept.since(now - lazyIntervalMs - requestTimeouts * graftTimeoutMs))
       if (value.hops === 0 && this.#seen.has(idOf(value.item)))
-        for (const to of neighbours) this.#send(to, { $case: "gossip", value });
+        for (const to of this.#links.neighbours) this.#send(to, { $case: "gossip", value });
   }
 
   receive(from: NodeId, message: TreeMessage<Item>, now: number): void {
+    this.#now = now;
     this.#links.refresh();
+    this.#choice.heard(message.sharedOnlyMs, now);
     switch (message.$case) {
       case "gossip":
         return this.#gossip(from, message.value, now);
       case "iHave":
-        for (const { id, hops } of message.value.announcements)
-          if (!this.#seen.has(id)) this.#missing.announced(id, { peer: from, hops }, now);
+        for (const { id, hops, onOwnTree } of message.value.announcements) {
+          if (this.has(id)) continue;
+          if (!this.#missing.announced(id, { peer: from, hops, tree: this.#treeOf(id, onOwnTree) }, now))
+            this.#giveUp();
+        }
         return;
       case "graft":
-        return this.#grafted(from, message.value.id);
+        return this.#grafted(from, message.value.id, message.value.tree);
       case "prune":
-        return this.#links.makeLazy(from);
+        return this.#links.makeLazy(from, message.value.tree);
     }
   }
 
@@ -114,69 +142,96 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
   }
 
   metrics(): Readonly<Record<string, number>> {
+    const lazy = this.#links.lazyIn(sharedTree).size;
     return {
       ...this.#counts,
-      eager: this.#links.eager.size,
-      lazy: this.#links.lazy.size,
+      eager: this.#links.neighbours.size - lazy,
+      lazy,
       missing: this.#missing.size,
       kept_bytes: this.#kept.bytes,
     };
   }
 
+  #treeOf(id: string, onOwnTree: boolean | undefined): string {
+    return onOwnTree ? this.#options.senderOf(id) : sharedTree;
+  }
+
+  #mayPrune(id: string, { onOwnTree, keepsLinks }: ForwardedItem<Item>): boolean {
+    return !keepsLinks && (onOwnTree || this.#choice.prunesShared(this.#options.senderOf(id)));
+  }
+
   #gossip(from: NodeId, carried: ForwardedItem<Item>, now: number): void {
-    const id = this.#options.idOf(carried.item);
-    if (this.#seen.has(id)) {
+    const { item, hops, onOwnTree } = carried;
+    const id = this.#options.idOf(item);
+    const tree = this.#treeOf(id, onOwnTree);
+    if (this.has(id)) {
       // Another link delivered the item first, so this link is not part of the tree.
       this.#counts.repeated_total++;
-      this.#links.makeLazy(from);
-      return this.#send(from, { $case: "prune", value: {} });
+      if (this.#mayPrune(id, carried)) this.#prune(from, tree);
+      return;
     }
     this.#counts.heard_total++;
-    this.#effects.push({ type: "heard", item: carried.item, from });
+    this.#effects.push({ type: "heard", item, from });
     this.#missing.measure(id, from, now);
     const announcers = this.#missing.arrived(id);
-    this.#links.makeEager(from);
-    this.#spread({ item: carried.item, hops: carried.hops + 1 }, from, now);
-    this.#optimise(from, carried.hops, announcers);
+    this.#spread({ ...carried, hops: hops + 1 }, from, now);
+    if (!this.#mayPrune(id, carried)) return;
+    this.#links.makeEager(from, tree);
+    this.#optimise({ peer: from, hops, tree }, announcers);
   }
 
   #spread(carried: ForwardedItem<Item>, from: NodeId | undefined, now: number): void {
+    const { hops, onOwnTree } = carried;
     const id = this.#options.idOf(carried.item);
     this.#seen.add(id);
     this.#kept.add(id, carried, now);
-    for (const to of this.#links.eager) if (to !== from) this.#send(to, { $case: "gossip", value: carried });
-    for (const to of this.#links.lazy) {
+    this.#choice.saw(this.#options.senderOf(id), !onOwnTree, now);
+    const lazy = this.#links.lazyIn(this.#treeOf(id, onOwnTree));
+    for (const to of this.#links.neighbours)
+      if (to !== from && !lazy.has(to)) this.#send(to, { $case: "gossip", value: carried });
+    for (const to of lazy) {
       if (to === from) continue;
       const waiting = this.#announce.get(to);
-      if (waiting) waiting.push({ id, hops: carried.hops });
-      else this.#announce.set(to, [{ id, hops: carried.hops }]);
+      if (waiting) waiting.push({ id, hops, onOwnTree });
+      else this.#announce.set(to, [{ id, hops, onOwnTree }]);
       this.#announceAt = Math.min(this.#announceAt, now + this.#options.lazyIntervalMs);
       if (waiting && waiting.length >= announcementsMax) this.#sendAnnouncements();
     }
   }
 
   /** Replaces the link that delivered an item with a link that has fewer hops (section 3.8 of the paper). */
-  #optimise(from: NodeId, hops: number, announcers: readonly Announcer[]): void {
+  #optimise({ peer: from, hops, tree }: Required<Announcer>, announcers: readonly Announcer[]): void {
     const better = announcers.find(
       ({ peer, hops: theirs }) => peer !== from && hops - theirs >= this.#options.optimiseHops,
     );
     if (better === undefined) return;
     this.#counts.optimised_total++;
-    this.#graft(better.peer, "");
-    this.#links.makeLazy(from);
-    this.#send(from, { $case: "prune", value: {} });
+    this.#graft(better.peer, "", tree);
+    this.#prune(from, tree);
   }
 
-  #graft(peer: NodeId, id: string): void {
+  #prune(peer: NodeId, tree: string): void {
+    this.#counts.prunes_total++;
+    this.#links.makeLazy(peer, tree);
+    this.#send(peer, { $case: "prune", value: { tree } });
+  }
+
+  #graft(peer: NodeId, id: string, tree: string): void {
     this.#counts.grafts_total++;
-    this.#links.makeEager(peer);
-    this.#send(peer, { $case: "graft", value: { id } });
+    this.#links.makeEager(peer, tree);
+    this.#send(peer, { $case: "graft", value: { id, tree } });
   }
 
-  #grafted(from: NodeId, id: string): void {
-    this.#links.makeEager(from);
+  #grafted(from: NodeId, id: string, tree: string): void {
+    this.#links.makeEager(from, tree);
     const carried = this.#kept.get(id);
-    if (carried) this.#send(from, { $case: "gossip", value: carried });
+    // A late copy takes other paths than the current items, so its duplicates say nothing about the tree.
+    if (carried) this.#send(from, { $case: "gossip", value: { ...carried, keepsLinks: true } });
+  }
+
+  #giveUp(): void {
+    this.#counts.given_up_total++;
+    if (this.#effects.at(-1)?.type !== "lost") this.#effects.push({ type: "lost" });
   }
 
   #sendAnnouncements(): void {
@@ -186,8 +241,8 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
     this.#announceAt = Number.POSITIVE_INFINITY;
   }
 
-  #send(to: NodeId, message: TreeMessage<Item>): void {
-    if (message.$case === "prune") this.#counts.prunes_total++;
+  #send(to: NodeId, body: TreeBody<Item>): void {
+    const message = { ...body, sharedOnlyMs: this.#choice.sharedOnlyMs(this.#now) };
     this.#effects.push({ type: "send", to, message });
   }
 }

@@ -1,32 +1,49 @@
 import type { NodeId } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import { listOf, type Peers } from "../peers.ts";
 
-/** A node's links in the broadcast tree: eager links carry items, lazy ones announce them. */
+/** The name of the tree that all senders may use. Any other tree has the id of its only sender. */
+export const sharedTree = "";
+/** Beyond this many trees, the least recently used one is dropped. Its next item then goes to all neighbours. */
+const treesMax = 2_048;
+
+/** A node's links in the broadcast trees: eager links carry items, lazy ones announce them. All links begin as eager. */
 export class TreeLinks {
   readonly #self: NodeId;
-  readonly #neighbours: Peers;
-  readonly eager: Set<NodeId> = new Set();
-  readonly lazy: Set<NodeId> = new Set();
+  readonly #peers: Peers;
+  neighbours: ReadonlySet<NodeId> = new Set();
+  readonly #shared: Set<NodeId> = new Set();
+  /** The lazy links in the senders' own trees. */
+  readonly #own: Map<NodeId, Set<NodeId>> = new Map();
 
   constructor(self: NodeId, neighbours: Peers) {
     this.#self = self;
-    this.#neighbours = neighbours;
+    this.#peers = neighbours;
   }
 
-  /** Applies overlay changes. Links to new neighbours start as eager. */
+  /** Applies overlay changes. A neighbour that leaves and returns is eager again. */
   refresh(): void {
-    const now = new Set(listOf(this.#neighbours));
+    const now = new Set(listOf(this.#peers));
     now.delete(this.#self);
-    for (const links of [this.eager, this.lazy]) for (const id of links) if (!now.has(id)) links.delete(id);
-    for (const id of now) if (!this.lazy.has(id)) this.eager.add(id);
+    for (const id of this.neighbours)
+      if (!now.has(id)) for (const lazy of [this.#shared, ...this.#own.values()]) lazy.delete(id);
+    this.neighbours = now;
   }
 
-  /** Adds the link to the tree. Nodes that are not neighbours are ignored. */
-  makeEager(id: NodeId): void {
-    if (this.lazy.delete(id)) this.eager.add(id);
+  lazyIn(tree: string): Set<NodeId> {
+    if (tree === sharedTree) return this.#shared;
+    const lazy = this.#own.get(tree) ?? new Set();
+    if (!this.#own.delete(tree) && this.#own.size >= treesMax) deleteOldest(this.#own);
+    this.#own.set(tree, lazy);
+    return lazy;
   }
 
-  makeLazy(id: NodeId): void {
-    if (this.eager.delete(id)) this.lazy.add(id);
+  makeEager(id: NodeId, tree: string): void {
+    this.lazyIn(tree).delete(id);
+  }
+
+  /** Nodes that are not neighbours are ignored. */
+  makeLazy(id: NodeId, tree: string): void {
+    if (this.neighbours.has(id)) this.lazyIn(tree).add(id);
   }
 }

@@ -15,7 +15,7 @@ import {
   requireHost,
 } from "@coterie/host";
 import { HoldingChannel } from "@coterie/node-kit";
-import type { DisseminationCore, Heard, Item } from "../../core/dissemination/dissemination-core.ts";
+import type { DisseminationCore, Heard, Item, Lost } from "../../core/dissemination/dissemination-core.ts";
 import { FloodingCore } from "../../core/dissemination/flooding-core.ts";
 import { PlumtreeCore } from "../../core/dissemination/plumtree-core.ts";
 import { RumorCore } from "../../core/dissemination/rumor-core.ts";
@@ -66,6 +66,9 @@ export type NewsAbout = MessageOrigin;
 /** `tell` refuses messages while this much waits in front of a full outbox. */
 const backlogBytesMax = 16 * 2 ** 20;
 
+const warningIntervalMs = 60_000;
+
+const senderOf = (id: string): NodeId => id.slice(0, id.indexOf("#"));
 const idOf = ({ id }: Item<unknown>): string => id;
 const bytesOf = ({ payload }: Item<unknown>): number => payload.length + idBytesMax;
 
@@ -131,7 +134,10 @@ export function createBroadcast<Message>(
     neighbours: checkedPeers("neighbours", settings.neighbours, { acceptsSets: true }),
     id: host.id,
     idOf,
+    senderOf,
     bytesOf,
+    // As many as a neighbour can keep, or tell at once.
+    waitingMax: Math.max(settings.keepBytesMax, backlogBytesMax) / idBytesMax,
     links: linksOf(host),
   });
   return closable(new GossipChannelNode(host, settings, core, treeCodec, { lane: "bulk" }));
@@ -149,6 +155,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
   #receiver: (message: Message, origin: MessageOrigin) => void = () => {};
   readonly #process: string;
   #told = 0;
+  #warnedAt = Number.NEGATIVE_INFINITY;
   #closed = false;
 
   constructor(
@@ -168,17 +175,29 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     const channel = host.transport.open(name, wire, { droppable: true, ...options });
     const wireBytesOf = (message: Wire): number => wire.encode(message).finish().length;
     this.#channel = new HoldingChannel(host, channel, wireBytesOf, { expectsAbsentPeers: true });
-    this.#driver = drive<Wire, never, Heard<Item<Message>>>(host, {
+    this.#driver = drive<Wire, never, Heard<Item<Message>> | Lost>(host, {
       name,
       core,
       channel: this.#channel,
       persist: async () => {},
-      perform: ({ item, from }) =>
-        guarded(`The receiver of "${name}"`, () => this.#receiver(item.message, { id: item.id, from })),
+      perform: (effect) => {
+        if (effect.type === "lost") return this.#warnOfLoss();
+        const { item, from } = effect;
+        guarded(`The receiver of "${name}"`, () => this.#receiver(item.message, { id: item.id, from }));
+      },
       mergesData: true,
       metrics: () => this.metrics(),
       description: { ...channelDescription, label: ["topic", settings.name] },
     });
+  }
+
+  #warnOfLoss(): void {
+    const { id, clock } = this.#host;
+    if (clock.now() < this.#warnedAt + warningIntervalMs) return;
+    this.#warnedAt = clock.now();
+    this.#host.warn?.(
+      `${id} has given up messages of the broadcast "${this.#settings.name}", because the neighbours that announced them have failed or no longer have them. The metric given_up_total counts them. If no node has failed, send more slowly, or raise keepBytesMax on all nodes.`,
+    );
   }
 
   tell(message: Message): string {
