@@ -1,5 +1,6 @@
 import type { Bench } from "@coterie/bench";
 import { alone } from "./alone.ts";
+import { broadcast } from "./broadcast/compare.ts";
 import { detection } from "./detection.ts";
 import { dissemination } from "./dissemination.ts";
 import { idle } from "./idle.ts";
@@ -13,6 +14,7 @@ export const peers: Readonly<Record<string, string>> = {};
 /** The parts of the suite. Without arguments all of them run. */
 const parts: Readonly<Record<string, (bench: Bench) => Promise<void> | void>> = {
   alone,
+  broadcast,
   detection,
   dissemination,
   idle,
