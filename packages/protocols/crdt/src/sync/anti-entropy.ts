@@ -21,7 +21,10 @@ export interface AntiEntropyOptions {
   readonly partBytes?: number;
   /** Messages above this size are neither sent nor received. Default 67,108,864 bytes. */
   readonly messageBytesMax?: number;
-  /** Called when a peer has discarded history that this replica lacks. Load the whole document from this peer instead. */
+  /**
+   * Called when a peer has discarded history that this replica lacks. Load the whole document from this peer instead. By
+   * default, the host warns once for each peer.
+   */
   readonly onForgotten?: (peer: string) => void;
 }
 
@@ -65,6 +68,8 @@ interface Peer {
   unanswered: number;
   /** Whether a reused replica id in its updates has been reported. The peer sends them again and again. */
   isReported?: boolean;
+  /** Whether the host has warned that the peer has discarded history that this replica lacks. */
+  isForgottenReported?: boolean;
   /** The digest in the reply to the last request. Without a reply, the peer may have returned to an earlier release. */
   digest?: Uint8Array | undefined;
   wasAskedBriefly?: boolean;
@@ -269,7 +274,7 @@ class Exchange implements AntiEntropy {
       else if (kind === ASK_BRIEFLY && body.length === DIGEST_BYTES) this.#answerBriefly(from, body);
       else if (kind === HERE && body.length === DIGEST_BYTES) this.#compare(from, peer, body);
       else if (kind === UPDATE) this.#apply(from, body);
-      else if (kind === FORGOTTEN) this.#onForgotten?.(from);
+      else if (kind === FORGOTTEN) this.#reportForgotten(from, peer);
       else if (kind !== HERE) this.#counts.refused++;
     } catch (error) {
       // Invalid bytes are the fault of the peer or the network, so count and drop them. Other errors are bugs.
@@ -286,6 +291,17 @@ class Exchange implements AntiEntropy {
       this.#counts.answered++;
     }
     this.#schedule();
+  }
+
+  #reportForgotten(from: string, peer: Peer): void {
+    if (this.#onForgotten) this.#onForgotten(from);
+    else if (!peer.isForgottenReported) {
+      peer.isForgottenReported = true;
+      this.#host.warn?.(
+        `Peer ${from} has discarded history that this replica asked for. If this replica started empty or from an older ` +
+          "copy, it cannot catch up: load the whole document from that peer. Use onForgotten to handle this.",
+      );
+    }
   }
 
   /** Sends a peer the changes that it lacks and, if it asked or has changes that are missing here, the local version. */

@@ -54,6 +54,22 @@ test("a reused replica id gets one warning, and other rejected updates get none"
   }
 });
 
+test("without onForgotten, each peer that has discarded needed history causes one warning", (t) => {
+  for (const [onForgotten, wanted] of [
+    [undefined, ["a", "b"]],
+    [() => {}, []],
+  ]) {
+    const { host, say } = exchanging({}, { peers: ["a", "b"], onForgotten });
+    const warnings: string[] = [];
+    host.warn = (text: string) => warnings.push(text);
+    for (const from of ["a", "a", "b", "a"]) say("forgotten", from);
+    t.deepEqual(
+      warnings.map((text) => /^Peer (\w+) has discarded history/.exec(text)?.[1]),
+      wanted,
+    );
+  }
+});
+
 test("a request always gets a reply, and a reply never gets a version", (t) => {
   for (const [kind, hasNews, lacks, wanted] of [
     ["ask", false, false, ["tell"]],
