@@ -131,18 +131,28 @@ test("a peer that restarts without its state receives all of it, including its o
   t.is(pnCounter.value(again.state), 3);
 });
 
-test("a delta for an earlier incarnation is not acknowledged", (t) => {
+test("a restarted replica that only receives reports its restart, and gets the whole state", (t) => {
   const [a, b] = [1, 1].map((incarnation) => createDeltaSync(pnCounter, { incarnation }));
   a!.change((state) => pnCounter.increment(state, "a"));
   a!.receive("b", b!.receive("a", a!.messageFor("b")!)!);
   a!.change((state) => pnCounter.increment(state, "a", 2));
   const again = createDeltaSync(pnCounter, { incarnation: 2 });
   const acknowledgement = again.receive("a", a!.messageFor("b")!);
-  t.is(acknowledgement, undefined, "it lacks what the delta goes on from");
-  // Its first message shows that it has restarted.
-  a!.receive("b", again.messageFor("a")!);
-  again.receive("a", a!.messageFor("b")!);
+  t.is(pnCounter.value(again.state), 0, "it lacks the state that the delta builds on");
+  a!.receive("b", acknowledgement!);
+  a!.receive("b", again.receive("a", a!.messageFor("b")!)!);
   t.is(pnCounter.value(again.state), 3);
+  a!.receive("b", acknowledgement!);
+  t.is(a!.messageFor("b"), undefined, "a repeated report has no effect");
+});
+
+test("a replica whose incarnation has fallen still merges deltas", (t) => {
+  const [a, b] = [1, 5].map((incarnation) => createDeltaSync(pnCounter, { incarnation }));
+  a!.receive("b", b!.receive("a", a!.messageFor("b")!)!);
+  a!.change((state) => pnCounter.increment(state, "a", 2));
+  const again = createDeltaSync(pnCounter, { incarnation: 4 }, b!.state);
+  t.is(again.receive("a", a!.messageFor("b")!), undefined);
+  t.is(pnCounter.value(again.state), 2);
 });
 
 test("invalid messages are rejected and change nothing", (t) => {
