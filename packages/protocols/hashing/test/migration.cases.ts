@@ -1,5 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
+import { scale } from "../src/hash/mix.ts";
 import {
   type CellPlacement,
   HashRing,
@@ -335,4 +336,43 @@ test("a migration that was idle does not catch up in a burst", (t) => {
 test("if a placement had fewer nodes than replicas, every new owner still gets every range", (t) => {
   const { moves, share } = planMigration(ring(["a"]), ring(["a", "b", "c"]), { replicas: 3 });
   t.deepEqual([moves.map(({ from, to, share }) => from + to + share), share], [["ab1", "ac1"], 2]);
+});
+
+function stepsOf(before: CellPlacement, after: CellPlacement, stepShareMax: number): Step[] {
+  const options: MigrationOptions = { stepShareMax, stepsMax: 1e6, stepsPerNodeMax: 1e6 };
+  return new Migration(planMigration(before, after), after, options).next(0);
+}
+
+test("steps keep partitions whole, and only a single partition exceeds stepShareMax", (t) => {
+  const partitioned = (nodes: number, partitions: number): Partitions =>
+    new Partitions(new Rendezvous(nodeIds(nodes)), { partitions });
+  for (const [before, after, stepShareMax] of [
+    [partitioned(3, 256), partitioned(4, 256), 2 ** -10],
+    [partitioned(3, 271), partitioned(4, 271), 1 / 50],
+    [partitioned(3, 100), partitioned(4, 37), 1 / 50],
+    [new Maglev(nodeIds(3), { table: 1009 }), partitioned(4, 37), 1 / 100],
+  ] as const) {
+    const steps = stepsOf(before, after, stepShareMax);
+    const moved: string[] = [];
+    for (const { from, to, share, ranges } of steps) {
+      const partitions = new Set<number>();
+      for (const { start, end } of ranges)
+        for (let at = scale(start, after.cells); at <= scale(end - 1, after.cells); at++) partitions.add(at);
+      t.true(share <= stepShareMax || partitions.size === 1);
+      for (const partition of partitions) moved.push(`${partition} ${from} ${to}`);
+    }
+    t.is(new Set(moved).size, moved.length);
+    t.is(
+      steps.reduce((sum, { share }) => sum + share, 0),
+      planMigration(before, after).share,
+    );
+  }
+});
+
+test("the steps of a ring or a Maglev table stay within stepShareMax, even if a cell is larger", (t) => {
+  for (const [before, after] of [
+    [3, 4].map((count) => new Maglev(nodeIds(count), { table: 61 })),
+    [3, 4].map((count) => new HashRing(nodeIds(count), { arcs: 256, virtualNodes: 8 })),
+  ])
+    t.is(Math.max(...stepsOf(before, after, 2 ** -10).map(({ share }) => share)), 2 ** -10);
 });

@@ -1,12 +1,15 @@
 import { InvalidOptionError, MismatchedHashError, StalePlanError, UnknownStepError } from "../errors.ts";
 import type { Key } from "../hash/key.ts";
-import { HASHES } from "../hash/mix.ts";
+import { cellStart, HASHES, scale } from "../hash/mix.ts";
 import { checkedInteger, checkedNumber, checkedPlacement } from "../options.ts";
-import type { Placement } from "../placement.ts";
+import type { CellPlacement, Placement } from "../placement.ts";
 import type { HashRange, MigrationPlan, Move } from "./plan.ts";
 
 export interface MigrationOptions {
-  /** The largest step, as a share of all hashes: 2^-20 to 1, default 2^-10. */
+  /**
+   * The largest step, as a share of all hashes: 2^-20 to 1, default 2^-10. If the new placement is `Partitions`, steps keep its
+   * partitions whole, even if a step then exceeds this share.
+   */
   readonly stepShareMax?: number | undefined;
   /** The maximum number of concurrent steps, default 8. */
   readonly stepsMax?: number | undefined;
@@ -85,8 +88,15 @@ export class Migration {
     this.#stepsPerNodeMax = checkedInteger("stepsPerNodeMax", options.stepsPerNodeMax ?? 2, 1, 1_000_000);
     this.#rate = checkedNumber("sharePerSecond", options.sharePerSecond ?? Infinity, 1e-9, Infinity);
     const stepShareMax = checkedNumber("stepShareMax", options.stepShareMax ?? 2 ** -10, 2 ** -20, 1);
-    for (const { from, to, ranges } of plan.moves)
-      for (const part of split(ranges, Math.floor(stepShareMax * HASHES))) this.#addStep(from, to, part);
+    const hashesMax = Math.floor(stepShareMax * HASHES);
+    // The cells of a ring or a Maglev table are not units of storage, so steps may cut them.
+    const partitions = after.strategy === "partitions" ? (after as CellPlacement).cells : undefined;
+    for (const { from, to, ranges } of plan.moves) {
+      const parts = partitions
+        ? splitBetweenPartitions(ranges, hashesMax, partitions)
+        : split(ranges, hashesMax);
+      for (const part of parts) this.#addStep(from, to, part);
+    }
     for (const incoming of this.#incoming.values()) incoming.sort((a, b) => a.range.start - b.range.start);
   }
 
@@ -226,6 +236,46 @@ function* split(ranges: readonly HashRange[], hashesMax: number): Generator<Hash
     }
   }
   if (part.length > 0) yield part;
+}
+
+/** Like `split`, but cuts only between partitions. A part exceeds `hashesMax` only if it lies in one partition. */
+function* splitBetweenPartitions(
+  ranges: readonly HashRange[],
+  hashesMax: number,
+  partitions: number,
+): Generator<HashRange[]> {
+  let part: HashRange[] = [];
+  let size = 0;
+  for (const pieces of byPartition(ranges, partitions)) {
+    const added = pieces.reduce((sum, { start, end }) => sum + end - start, 0);
+    if (size > 0 && size + added > hashesMax) {
+      yield part;
+      part = [];
+      size = 0;
+    }
+    size += added;
+    for (const { start, end } of pieces)
+      part.push({ start: part.at(-1)?.end === start ? part.pop()!.start : start, end });
+  }
+  if (part.length > 0) yield part;
+}
+
+/** The pieces of the ranges in each partition. A partition can have several if the old placement had other cells. */
+function* byPartition(ranges: readonly HashRange[], partitions: number): Generator<HashRange[]> {
+  let pieces: HashRange[] = [];
+  let border = 0;
+  for (const { start, end } of ranges) {
+    for (let at = start; at < end; at = border) {
+      const next = cellStart(scale(at, partitions) + 1, partitions);
+      if (next !== border && pieces.length > 0) {
+        yield pieces;
+        pieces = [];
+      }
+      border = next;
+      pieces.push({ start: at, end: Math.min(end, border) });
+    }
+  }
+  if (pieces.length > 0) yield pieces;
 }
 
 /** The plan may have been read from disk. @throws InvalidOptionError */
