@@ -214,3 +214,21 @@ test("messages are not confused if the id and number of one read like those of a
     delivery.receive({ from, stamp: versionVector({ [from]: counter, cause: 1 }), payload: "" });
   t.is(delivery.held, 4);
 });
+
+test("a member does not reuse a number that a received stamp has counted", (t) => {
+  const [before, b] = [createCausalDelivery<string>("a"), createCausalDelivery<string>("b")];
+  b.receive(before.broadcast("saved"));
+  const saved = before.delivered;
+  b.receive(before.broadcast("unsaved"));
+  const hello = b.broadcast("hello");
+  const [a, full] = [1, 0].map((heldMax) => createCausalDelivery<string>("a", { delivered: saved, heldMax }));
+  t.deepEqual(a.receive(hello), []);
+  t.throws(() => full.receive(hello), { code: "CLOCKS_TOO_LARGE" });
+  for (const member of [a, full]) {
+    t.throws(() => member.broadcast("lost"), { code: "CLOCKS_IDENTITY_CONFLICT" });
+    t.is(member.delivered.compare(saved), "equal");
+  }
+  // A snapshot with the unsaved message makes the id usable again.
+  t.deepEqual(a.skipTo(versionVector({ a: 2 })), [hello]);
+  t.is(b.receive(a.broadcast("next")).length, 1);
+});

@@ -41,7 +41,10 @@ export interface CausalDelivery<Payload> {
   readonly delivered: VersionVector;
   /** Number of messages that wait for others. */
   readonly held: number;
-  /** Stamps a new message, which counts as delivered here. Send it to all other members. */
+  /**
+   * Stamps a new message, which counts as delivered here. Save `delivered`, then send the message to all other members. Throws
+   * `IdentityConflictError` if a received stamp shows that the message's number was already used.
+   */
   broadcast(payload: Payload): CausalMessage<Payload>;
   /**
    * Receives a message, and returns the messages that can be delivered now, in order: none if the message is a duplicate or
@@ -72,6 +75,8 @@ class Delivery<Payload> implements CausalDelivery<Payload> {
   readonly #heldMax: number;
   readonly #delivered: MutableVersionVector;
   readonly #pending = new PendingMessages<Payload>();
+  /** The highest number of this member's messages in the stamps of other members. */
+  #ownCounted = 0;
 
   constructor(id: ReplicaId, { heldMax = 10_000, delivered = versionVector() }: CausalDeliveryOptions) {
     assertReplicaId(id);
@@ -93,6 +98,11 @@ class Delivery<Payload> implements CausalDelivery<Payload> {
   }
 
   broadcast(payload: Payload): CausalMessage<Payload> {
+    if (this.#ownCounted > this.#delivered.get(this.id))
+      throw new IdentityConflictError(
+        `A peer has delivered ${this.#ownCounted} messages from ${show(this.id)}, but this member has sent fewer. Another member uses ` +
+          "the same id, or this one has lost its state. Give it a new id, or load a peer's snapshot and call skipTo.",
+      );
     this.#delivered.increment(this.id);
     return { from: this.id, stamp: this.#delivered.snapshot(), payload };
   }
@@ -110,6 +120,7 @@ class Delivery<Payload> implements CausalDelivery<Payload> {
       assertIdentical(twin, message);
       return [];
     }
+    this.#ownCounted = Math.max(this.#ownCounted, message.stamp.get(this.id));
     const entry: PendingMessage<Payload> = { message, counter, scanned: 0 };
     if (this.#pending.size >= this.#heldMax && firstMissing(entry, this.#delivered) !== undefined)
       throw new TooLargeError(
