@@ -5,11 +5,13 @@ import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";
 import {
+  boundedCounter,
   createDocument,
   createList,
   createMovableList,
   createRichText,
   createText,
+  encode,
   json,
   schema,
 } from "../src/index.ts";
@@ -302,4 +304,24 @@ test("if one part of an update is invalid, nothing of its other parts stays behi
     t.deepEqual(reader.value(), one.value());
   }
   t.deepEqual(reader.encode(), one.encode());
+});
+
+test("a refused increment leaves a bounded counter unchanged, also in a document", (t) => {
+  const state = boundedCounter.bottom();
+  boundedCounter.increment(state, "ann", 10);
+  const before = encode(boundedCounter, state);
+  for (const [replica, amount] of [
+    ["bob", 0],
+    [undefined, 5],
+  ]) {
+    t.throws(() => boundedCounter.increment(state, replica, amount), { code: "CRDT_INVALID_ARGUMENT" });
+    t.deepEqual(encode(boundedCounter, state), before);
+  }
+  const shop = map({ stock: schema.boundedCounter() });
+  const [ann, bob] = ["ann", "bob"].map((replica) => createDocument(shop, { replica }));
+  ann.root.stock.increment(10);
+  bob.apply(ann.takeUpdate());
+  const stored = bob.encode();
+  t.throws(() => bob.root.stock.increment(0), { code: "CRDT_INVALID_ARGUMENT" });
+  t.deepEqual(bob.encode(), stored);
 });

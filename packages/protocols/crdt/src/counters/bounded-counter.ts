@@ -92,6 +92,9 @@ export function checkRights(replica: string, amount: number, rights: number): vo
 }
 
 function give(state: BoundedCounter, from: string, to: string, amount: number): BoundedCounter {
-  const row = getOrCreate(state.given, from, tally.bottom);
-  return reported(state, { given: new Map([[from, count(row, to, amount)]]), spent: new Map() });
+  const row = state.given.get(from) ?? tally.bottom();
+  // `count` checks the arguments, so store a new row only afterwards.
+  const delta = count(row, to, amount);
+  state.given.set(from, row);
+  return reported(state, { given: new Map([[from, delta]]), spent: new Map() });
 }
