@@ -300,3 +300,61 @@ test("a peer that has synced before a crash is not trusted after a later garbage
   after.forget({ wallMs: 1, logical: 0 });
   t.false(after.trusts(peer.describeTo("x")));
 });
+
+/** Two nodes that have the tombstone of `k`. It is `youngerMs` younger at `y`. */
+function withTombstone(options = {}, youngerMs = 0): [Node, Node] {
+  const x = node("x", { peers: ["y"], ...options });
+  const y = node("y", { peers: ["x"], ...options });
+  y.replica.merge(write(x, "k", null, 0), true, youngerMs);
+  return [x, y];
+}
+
+const active = (...nodes: Node[]): number[] => nodes.map(({ replica }) => replica.tombstones.active.size);
+
+for (const mode of ["push-pull", "push", "pull"])
+  test(`${mode}: one sync retires a tombstone that the other node has made dormant or dropped`, (t) => {
+    for (const dormantMs of [2_000, 0])
+      for (const sweeperStarts of [true, false]) {
+        const [x, y] = withTombstone({ mode, dormantMs });
+        sweep(x.replica, 1_000);
+        if (sweeperStarts) exchange(x, y, 1_000);
+        else exchange(y, x, 1_000);
+        t.deepEqual([...active(x, y), x.replica.stored], [0, 0, dormantMs > 0 ? 1 : 0]);
+      }
+  });
+
+test("a node that has retired a tombstone before it is due at its peer waits for the peer", (t) => {
+  for (const mode of ["push", "pull"]) {
+    const [x, y] = withTombstone({ mode }, 300);
+    sweep(x.replica, 1_000);
+    if (mode === "pull") exchange(x, y, 1_000);
+    else exchange(y, x, 1_000);
+    t.deepEqual(active(x, y), [1, 1]);
+    sweep(x.replica, 1_300);
+    t.deepEqual(active(x), [0]);
+  }
+});
+
+test("a tombstone that is due to retire still deletes the value of a node that was away", (t) => {
+  const x = node("x", { peers: ["y"] });
+  const y = node("y", { peers: ["x"], mode: "pull" });
+  y.replica.merge(write(x, "k", "old"), true, 0);
+  write(x, "k", null, 0);
+  exchange(y, x, 1_500);
+  t.deepEqual(shown(y), {});
+});
+
+test("syncs retire no tombstones while a peer of release 1.1.0 takes part", (t) => {
+  const [x, y] = withTombstone();
+  sweep(x.replica, 1_000);
+  const request = { session: 1, step: 1, push: true, pull: true, give: [], want: [], done: 0, doneTo: 0 };
+  y.core.receive(
+    "old",
+    { $case: "request", value: { ...request, compare: [{ node: 1, high: 0, low: 0 }] } },
+    1_000,
+  );
+  exchange(y, x, 1_000);
+  t.deepEqual(active(y), [1]);
+  exchange(y, x, 1_250);
+  t.deepEqual(active(y), [0]);
+});

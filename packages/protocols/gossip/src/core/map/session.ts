@@ -21,8 +21,10 @@ const wantsMax = 256;
 interface Asked {
   readonly nodes: readonly number[];
   readonly wants: readonly string[];
-  /** Number of entries in the request. */
+  /** Number of entries and retired keys in the request. */
   readonly gave: number;
+  /** Whether the answer shows if the peer retires tombstones in syncs. */
+  readonly asksRelease: boolean;
   readonly at: number;
 }
 
@@ -58,6 +60,8 @@ export class Session {
   readonly #frontier: number[] = [0];
   readonly #wants: string[] = [];
   readonly #gives: string[] = [];
+  /** Keys whose tombstones are active at the peer and retired here. */
+  readonly #retired: string[] = [];
   /** Unanswered requests by step. */
   readonly #asked: Map<number, Asked> = new Map();
   /** How many keys to ask for in one request: about as many as fit into an answer. */
@@ -113,7 +117,7 @@ export class Session {
 
   /** Whether there is anything for a further request. */
   get hasWork(): boolean {
-    return this.#frontier.length + this.#wants.length + this.#gives.length > 0;
+    return this.#frontier.length + this.#wants.length + this.#gives.length + this.#retired.length > 0;
   }
 
   /** Whether this node is fetching more entries than fit into one message. */
@@ -127,13 +131,29 @@ export class Session {
   }
 
   request(now: number): SyncRequest {
-    const { tree } = this.#replica;
+    const { tree, tombstones, releases } = this.#replica;
     const nodes = this.#frontier.splice(-digestsMax);
     const compare = nodes.map((node): Digest => ({ node, high: tree.high(node), low: tree.low(node) }));
     const give = this.#takeGives(now);
     const want = this.#wants.splice(-this.#wantsAtOnce);
-    const request = { ...this.#emptyRequest(), compare, give, want };
-    this.#asked.set(this.#step++, { nodes, wants: want, gave: give.length, at: now });
+    const keys = this.#retired.splice(-wantsMax);
+    // The peer first retires what it can. It then sends the tombstones that are still too young.
+    if (this.#pull) for (const key of keys) this.#wants.push(key);
+    const asksRelease = this.#step > 0 || (tombstones.active.size > 0 && !releases.knows(this.peer));
+    const request = {
+      ...this.#emptyRequest(),
+      compare,
+      give,
+      want,
+      ...(asksRelease && { retired: { keys } }),
+    };
+    this.#asked.set(this.#step++, {
+      nodes,
+      wants: want,
+      gave: give.length + keys.length,
+      asksRelease,
+      at: now,
+    });
     return request;
   }
 
@@ -166,6 +186,7 @@ export class Session {
     if (!this.#isUnchanged(answer.syncState, answer.partial === undefined)) return "off";
     this.#peerTrusted = this.#replica.syncState.trusts(answer.syncState);
     this.#asked.delete(answer.step);
+    if (asked.asksRelease) this.#replica.releases.learn(this.peer, answer.retires === true, now);
     // A misconfigured or malicious peer must not cause endless requests.
     if (!this.#apply(answer, asked, now)) return "off";
     if (this.hasWork || this.inFlight > 0) return answer.catchingUp && !this.isCatchingUp ? "off" : "again";
@@ -189,7 +210,7 @@ export class Session {
     const asked = new Set(nodes);
     const settled = new Set<number>();
     for (const entry of answer.entries)
-      if (this.#replica.merge(entry, this.#peerTrusted, now, false) === "unable") {
+      if (this.#replica.mergeSynced(entry, this.#peerTrusted, now, false) === "unable") {
         this.#unable = true;
         this.#miss(entry);
       }
@@ -232,13 +253,16 @@ export class Session {
       there.add(version.key);
       if (version.deleted && this.#wouldBeRefused(version.key)) this.#yield(version.key, version);
       const verdict = replica.judge(version, this.#peerTrusted, now);
-      if (verdict === "wanted") this.#want(version);
+      if (replica.hasRetired(version, now)) {
+        this.#retired.push(version.key);
+        if (verdict === "wanted" && !this.#pull) this.#miss(version);
+      } else if (verdict === "wanted") this.#want(version);
       if (verdict === "older") this.#give(version.key);
     }
     for (const key of [...replica.keysOf(node)]) {
       if (there.has(key)) continue;
       if (this.#wouldBeRefused(key)) this.#yield(key);
-      else this.#give(key);
+      else if (!replica.retire(key, now)) this.#give(key);
     }
   }
 
@@ -323,10 +347,13 @@ export function answerRequest(
 ): SyncAnswer {
   const { replica, messageBytesMax } = parts;
   const trusted = request.syncState !== undefined && replica.syncState.trusts(request.syncState);
+  if (request.retired || request.compare.some(({ node }) => node > 0))
+    replica.releases.learn(from, request.retired !== undefined, now);
+  for (const key of request.retired?.keys.slice(0, wantsMax) ?? []) replica.retire(key, now);
   const entries: Entry[] = [];
   let unable = false;
   for (const given of request.push ? request.give : []) {
-    const merged = replica.merge(given, trusted, now);
+    const merged = replica.mergeSynced(given, trusted, now);
     if (merged === "unable") unable = true;
     // Return the newer entry at once, for example a tombstone that was just activated.
     if (merged !== "older" || !request.pull) continue;
@@ -350,6 +377,7 @@ export function answerRequest(
     wantsServed,
     unable,
     ...(!request.pull && !trusted && { partial: false }),
+    ...(request.retired && { retires: true }),
     // Read last, because merging may have changed the sync state.
     syncState: replica.syncState.describeTo(from),
   };

@@ -78,14 +78,26 @@ export class Tombstones {
     if (ageMs < certificateMs && this.dormant.delete(key)) this.#owner.put({ ...slot.entry, ageMs }, now);
   }
 
+  /** Activates a dormant tombstone again if a peer's copy is too young to retire, so that both retire it at the same time. */
+  waitForPeer(entry: Entry, now: number): void {
+    const slot = this.dormantOf(entry.key);
+    if (slot === undefined || compareEntries(entry, slot.entry) !== 0) return;
+    if (entry.ageMs >= this.#options.certificateMs) return;
+    this.dormant.delete(entry.key);
+    this.#owner.put({ ...slot.entry, ageMs: entry.ageMs }, now);
+  }
+
+  /** Makes an active tombstone dormant if it is old enough. Returns whether it did. */
+  retire(slot: Slot, now: number): boolean {
+    if (!slot.entry.deleted || now - slot.activatedAt < this.#options.certificateMs) return false;
+    this.#owner.remove(slot);
+    this.#makeDormant(slot, now);
+    return true;
+  }
+
   /** Makes old active tombstones dormant, and returns the dormant ones that have expired. O(tombstones). */
   expire(now: number): Slot[] {
-    const { certificateMs } = this.#options;
-    for (const slot of this.active) {
-      if (now - slot.activatedAt < certificateMs) continue;
-      this.#owner.remove(slot);
-      this.#makeDormant(slot, now);
-    }
+    for (const slot of this.active) this.retire(slot, now);
     return [...this.dormant.values()].filter((slot) => this.#hasExpired(slot, now));
   }
 
