@@ -305,7 +305,10 @@ export interface ReplicatedMapOptions<Value> {
   readonly driftMaxMs?: number;
   /** Depth of the Merkle tree, which has `16^treeDepth` leaves. Must be the same on every node. Default: 3. */
   readonly treeDepth?: number;
-  /** Maximum number of keys, including tombstones. Default: 1,000,000. */
+  /**
+   * Maximum number of keys, including tombstones during `certificateMs`. Dormant tombstones do not count, but a node warns
+   * once if they take it beyond this limit. Default: 1,000,000.
+   */
   readonly entriesMax?: number;
   /** Maximum length of a key in UTF-16 code units. Must be the same on every node. Default: 256. */
   readonly keyLengthMax?: number;

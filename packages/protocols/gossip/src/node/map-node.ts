@@ -158,6 +158,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   readonly #writes: Waiting<void>;
   /** How often a value was skipped because it could not be decoded. */
   #undecodable = 0;
+  #hasWarnedOfDormant = false;
   #closed = false;
 
   constructor(
@@ -257,9 +258,21 @@ class MapNode<Value> implements ReplicatedMap<Value> {
 
   async #persist(records: readonly ReplicaRecord[]): Promise<void> {
     const { replica } = this.#core;
+    this.#watchStored();
     // The state is written in one part. A later part could contain changes whose records have not been appended yet.
     const parts = (): ReplicaRecord[][] => [[...replica.records(this.#host.clock.now())]];
     await this.#journal?.append(records, { size: replica.stored, parts });
+  }
+
+  /** Warns once, because `entriesMax` does not count dormant tombstones. */
+  #watchStored(): void {
+    const { stored, tombstones } = this.#core.replica;
+    const { name, entriesMax } = this.#settings;
+    if (this.#hasWarnedOfDormant || stored <= entriesMax || tombstones.dormant.size === 0) return;
+    this.#hasWarnedOfDormant = true;
+    this.#host.warn?.(
+      `Map "${name}" holds ${stored} entries, more than its entriesMax of ${entriesMax}. That limit does not count its ${tombstones.dormant.size} dormant tombstones, which also take memory and disk space. Lower dormantMs or dormantCopies, or raise entriesMax if the node has room.`,
+    );
   }
 
   #perform(effect: MapOwn): void {

@@ -212,3 +212,14 @@ test("worlds in which nodes join on thin links: no live value is lost [slow]", a
     t.true(report.ok, report.story);
   }
 });
+
+test("a node warns once when dormant tombstones take it beyond entriesMax", async (t) => {
+  const { world, warnings, set } = maps({ a: [] }, { a: { entriesMax: 2, dormantMs: 60_000 } });
+  for (const key of "xy") await world.call("a", (map) => map.delete(key));
+  await world.runFor(1_200);
+  t.deepEqual(warnings, []);
+  await set("a", "v");
+  await set("a", "w");
+  t.is(warnings.length, 1);
+  t.regex(warnings[0], /holds 3 entries, more than its entriesMax of 2/);
+});
