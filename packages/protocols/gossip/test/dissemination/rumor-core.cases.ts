@@ -174,3 +174,26 @@ test("a stream of new rumors does not postpone their sending, and exactly rememb
   for (const [i, item] of [..."xyz"].entries()) node.receive("b", push(item), i * 40);
   t.deepEqual([node.deadline, ...[..."xyz"].map((id) => node.remembers(id))], [100, false, true, true]);
 });
+
+const twenty = (bytes: number): string[] => [..."abcdefghijklmnopqrst"].map((letter) => letter.repeat(bytes));
+
+test("a relay forwards all rumors within a period, even if they need many packets or wait for their turn", (t) => {
+  for (const rumorsMax of [100, 5]) {
+    const node = core({ queues: true, feedback: false, k: 1, rumorsMax });
+    node.receive("b", push(...twenty(400)), 0);
+    while (node.deadline <= 250) node.advance(node.deadline);
+    t.deepEqual(told(node).flat().sort(), twenty(400));
+  }
+});
+
+test("further packets keep to the send window, and a reply makes room before the transport does", (t) => {
+  const link = { silentMs: 0, queuedBytes: 2 ** 20, deliveredBytes: 0, receivedBytes: 0 };
+  const node = core({ queues: true, peers: ["b"], rumorsMax: 100, links: () => link as never });
+  const items = twenty(16_384);
+  node.receive("b", push(...items), 0);
+  while (node.deadline <= 1_000) node.advance(node.deadline);
+  t.is(told(node).length, 4);
+  node.receive("b", known(items[1]!), 1_000);
+  node.advance(1_000);
+  t.is(told(node).length, 2);
+});

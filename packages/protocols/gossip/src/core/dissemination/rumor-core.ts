@@ -37,6 +37,10 @@ const waitingBytesMax = 64 * 2 ** 20;
 const contactsUnderLoad = 4;
 /** A node that closes tells this many peers, because some may be down or closing too. */
 const lastContacts = 3;
+/** The shortest wait for room in the send window. It doubles while there is none. */
+const retryMsMin = 5;
+/** An attempt to catch up ends after drawing this many peers that have no room. */
+const fullPeersMax = 4;
 
 /** A rumor that this node is still spreading. */
 interface Hot<Item> {
@@ -44,6 +48,8 @@ interface Hot<Item> {
   contacts: number;
   /** Number of contacts that counted towards losing interest. */
   unnecessary: number;
+  /** When the rumor was last sent, or else when its turn began. */
+  at: number;
 }
 
 /**
@@ -54,11 +60,16 @@ interface Hot<Item> {
 export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<Item>> {
   readonly #options: RumorCoreOptions<Item>;
   readonly #hot: Map<string, Hot<Item>> = new Map();
+  #hotBytes = 0;
   readonly #seen: RecentIds;
   readonly #waiting: Fifo<Item> = new Fifo();
   #waitingBytes = 0;
   readonly #window: SendWindow;
-  deadline: number = Number.POSITIVE_INFINITY;
+  #roundAt: number = Number.POSITIVE_INFINITY;
+  #catchUpAt: number = Number.POSITIVE_INFINITY;
+  #retryMs: number = retryMsMin;
+  /** The time of the latest call. */
+  #now = 0;
   readonly #effects: Effect<RumorMessage<Item>, never, Heard<Item>>[] = [];
   readonly #counts = {
     heard_total: 0,
@@ -74,6 +85,10 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     this.#window = new SendWindow(options.links ?? noLinks);
   }
 
+  get deadline(): number {
+    return Math.min(this.#roundAt, this.#catchUpAt);
+  }
+
   /** Every node relays every rumor, so each may fill only its share of the queue. */
   get isBusy(): boolean {
     if (this.#waiting.length === 0) return false;
@@ -86,6 +101,19 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     return Math.max(this.#waiting.length / waitingMax, this.#waitingBytes / waitingBytesMax);
   }
 
+  /** Whether one packet has no room for all rumors. Without a queue, syncs make up for that. */
+  get #isBehind(): boolean {
+    const { queues = false, messageBytesMax } = this.#options;
+    return queues && (this.#waiting.length > 0 || (this.#hot.size > 1 && this.#hotBytes > messageBytesMax));
+  }
+
+  /** When the next rumor needs a contact. The more rumors wait, the faster the others take their turns. */
+  get #dueAt(): number {
+    const { periodMs, fanout } = this.#options;
+    const share = this.#hot.size / (this.#hot.size + this.#waiting.length);
+    return this.#hot.values().next().value!.at + (share * periodMs) / fanout;
+  }
+
   /** Whether the item was sent or received here recently. */
   remembers(id: string): boolean {
     return this.#seen.has(id);
@@ -93,19 +121,42 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
 
   /** Starts a rumor. Its first contacts are due immediately. */
   tell(item: Item, now: number): void {
+    this.#now = now;
     this.#addHot(item);
-    this.deadline = now;
+    this.#roundAt = now;
   }
 
   advance(now: number): void {
     if (now < this.deadline) return;
-    const { peers, fanout, id, random } = this.#options;
+    this.#now = now;
     this.#window.refresh(now);
+    if (now >= this.#roundAt) this.#round(now);
+    this.#catchUp(now);
+  }
+
+  #round(now: number): void {
+    const { peers, fanout, id, random } = this.#options;
     for (const to of samplePeers(peers, fanout, id, random)) {
       if (this.#hot.size === 0) break;
       if (this.#window.hasRoom(to)) this.#contact(to, now);
     }
-    this.deadline = this.#hot.size > 0 ? now + this.#options.periodMs : Number.POSITIVE_INFINITY;
+    this.#roundAt = this.#hot.size > 0 ? now + this.#options.periodMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** Sends further packets, each to a random peer, so that a rumor spreads as fast among many others as it does alone. */
+  #catchUp(now: number): void {
+    const { peers, id, random, periodMs } = this.#options;
+    this.#retryMs = Math.min(2 * this.#retryMs, periodMs);
+    let fullPeers = 0;
+    while (this.#isBehind && this.#dueAt <= now && this.#window.hasSpareRoom && fullPeers < fullPeersMax) {
+      const [to] = samplePeers(peers, 1, id, random);
+      if (to !== undefined && this.#window.hasRoom(to)) {
+        this.#contact(to, now, true);
+        this.#retryMs = retryMsMin;
+      } else fullPeers++;
+    }
+    if (!this.#isBehind || this.#dueAt > now) this.#retryMs = retryMsMin;
+    this.#catchUpAt = this.#isBehind ? Math.max(this.#dueAt, now + this.#retryMs) : Number.POSITIVE_INFINITY;
   }
 
   /** Ends all rumors. */
@@ -133,6 +184,8 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   }
 
   receive(from: NodeId, { rumors, known }: RumorMessage<Item>, now: number): void {
+    this.#now = now;
+    if (known[0] !== undefined) this.#window.replied(from, known[0]);
     if (this.#options.feedback) for (const id of known) this.#countUnnecessary(id);
     const repeated: string[] = [];
     for (const item of rumors)
@@ -140,6 +193,8 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     this.#counts.known_total += repeated.length;
     if (this.#options.feedback && repeated.length > 0)
       this.#effects.push({ type: "send", to: from, message: { rumors: [], known: repeated } });
+    // More rumors may be due now, and a reply shows that the window has room again.
+    if (this.#isBehind) this.#catchUpAt = Math.min(this.#catchUpAt, Math.max(now, this.#dueAt));
   }
 
   drain(): readonly Effect<RumorMessage<Item>, never, Heard<Item>>[] {
@@ -158,7 +213,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     if (verdict !== "new") return verdict;
     this.#counts.heard_total++;
     this.#addHot(item);
-    this.deadline = Math.min(this.deadline, now + this.#options.periodMs);
+    this.#roundAt = Math.min(this.#roundAt, now + this.#options.periodMs);
     this.#effects.push({ type: "heard", item, from });
     return "new";
   }
@@ -178,10 +233,16 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     if (this.#hot.size >= rumorsMax || this.#waiting.length === 0) return;
     const item = this.#waiting.shift()!;
     this.#waitingBytes -= bytesOf(item);
-    this.#hot.set(idOf(item), { item, contacts: 0, unnecessary: 0 });
+    const id = idOf(item);
+    // An id that is no longer remembered can return while its rumor is still hot.
+    if (this.#hot.delete(id)) this.#hotBytes -= bytesOf(item);
+    this.#hotBytes += bytesOf(item);
+    this.#hot.set(id, { item, contacts: 0, unnecessary: 0, at: this.#now });
   }
 
   #end(id: string): void {
+    const rumor = this.#hot.get(id);
+    if (rumor !== undefined) this.#hotBytes -= this.#options.bytesOf(rumor.item);
     this.#hot.delete(id);
     this.#startNext();
   }
@@ -197,14 +258,15 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     this.#counts.crowded_out_total++;
   }
 
-  #contact(to: NodeId, now: number): void {
+  #contact(to: NodeId, now: number, isExtra = false): void {
     const { k, bytesOf } = this.#options;
     const contactsMax = this.#waiting.length > 0 ? contactsUnderLoad * k : this.#options.contactsMax;
     const told = this.#batch();
     const bytes = told.reduce((sum, [, { item }]) => sum + bytesOf(item), 0);
-    this.#window.sent(to, bytes, now);
+    this.#window.sent(to, bytes, now, this.#options.queues ? told.map(([id]) => id) : undefined, isExtra);
     for (const [id, rumor] of told) {
       rumor.contacts++;
+      rumor.at = now;
       // Move the rumor to the end: rumors that do not fit into this message come first in the next one.
       this.#hot.delete(id);
       this.#hot.set(id, rumor);
