@@ -197,3 +197,15 @@ test("further packets keep to the send window, and a reply makes room before the
   node.advance(1_000);
   t.is(told(node).length, 2);
 });
+
+test("a node is busy at one share of the queue with its own rumors, and at three with those of others", (t) => {
+  const countUntilBusy = (add: (node: RumorCore<string>, item: string) => void): number => {
+    const node = core({ queues: true, peers: [..."abcdefgh"], rumorsMax: 1, bytesOf: () => 2 ** 20 });
+    let count = 0;
+    while (!node.isBusy) add(node, `${count++}`);
+    return count - 1;
+  };
+  const own = countUntilBusy((node, item) => node.tell(item, 0));
+  const relayed = countUntilBusy((node, item) => node.receive("b", push(item), 0));
+  t.deepEqual([own, relayed], [8, 24]);
+});

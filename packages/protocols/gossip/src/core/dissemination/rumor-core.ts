@@ -33,6 +33,8 @@ export interface RumorCoreOptions<Item> extends ProtocolSettings<RumorsOptions<n
 /** The limits of the rumors that wait for their turn. */
 const waitingMax = 32_768;
 const waitingBytesMax = 64 * 2 ** 20;
+/** `tell` is refused once a node holds this many shares of the queue, counting the rumors of others. */
+const sharesMax = 3;
 /** While others wait, a rumor ends after this many times `k` contacts. */
 const contactsUnderLoad = 4;
 /** A node that closes tells this many peers, because some may be down or closing too. */
@@ -64,6 +66,9 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   readonly #seen: RecentIds;
   readonly #waiting: Fifo<Item> = new Fifo();
   #waitingBytes = 0;
+  /** The waiting rumors that this node has started. */
+  readonly #own: Set<Item> = new Set();
+  #ownBytes = 0;
   readonly #window: SendWindow;
   #roundAt: number = Number.POSITIVE_INFINITY;
   #catchUpAt: number = Number.POSITIVE_INFINITY;
@@ -89,12 +94,19 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     return Math.min(this.#roundAt, this.#catchUpAt);
   }
 
-  /** Every node relays every rumor, so each may fill only its share of the queue. */
+  /**
+   * Every node relays every rumor, so each may fill only its share of the queue. Together with the rumors of others, it may hold a
+   * few shares, but at most half of the queue, which leaves room for those that are still to arrive.
+   */
   get isBusy(): boolean {
     if (this.#waiting.length === 0) return false;
     const { peers, id, rumorsMax } = this.#options;
     const others = listOf(peers).filter((peer) => peer !== id).length;
-    return others > 0 && (this.#fullness + rumorsMax / waitingMax) * (others + 1) >= 1;
+    if (others === 0) return false;
+    const share = 1 / (others + 1);
+    const hot = rumorsMax / waitingMax;
+    const own = Math.max(this.#own.size / waitingMax, this.#ownBytes / waitingBytesMax);
+    return own + hot >= share || this.#fullness + hot >= Math.min(sharesMax * share, 1 / 2);
   }
 
   get #fullness(): number {
@@ -122,6 +134,8 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   /** Starts a rumor. Its first contacts are due immediately. */
   tell(item: Item, now: number): void {
     this.#now = now;
+    this.#own.add(item);
+    this.#ownBytes += this.#options.bytesOf(item);
     this.#addHot(item);
     this.#roundAt = now;
   }
@@ -233,6 +247,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     if (this.#hot.size >= rumorsMax || this.#waiting.length === 0) return;
     const item = this.#waiting.shift()!;
     this.#waitingBytes -= bytesOf(item);
+    if (this.#own.delete(item)) this.#ownBytes -= bytesOf(item);
     const id = idOf(item);
     // An id that is no longer remembered can return while its rumor is still hot.
     if (this.#hot.delete(id)) this.#hotBytes -= bytesOf(item);
