@@ -209,3 +209,13 @@ test("a node is busy at one share of the queue with its own rumors, and at three
   const relayed = countUntilBusy((node, item) => node.receive("b", push(item), 0));
   t.deepEqual([own, relayed], [8, 24]);
 });
+
+test("a relay whose queue overflows reports the rumors that end early", (t) => {
+  const relay = core({ queues: true, rumorsMax: 1, bytesOf: () => 32 * 2 ** 20 });
+  relay.receive("b", { rumors: ["w", "x", "y", "z"], known: [] }, 0);
+  const lost = relay.drain().filter(({ type }) => type === "lost");
+  t.deepEqual(
+    [lost, relay.metrics().crowded_out_total],
+    [[{ type: "lost", metric: "crowded_out_total" }], 1],
+  );
+});

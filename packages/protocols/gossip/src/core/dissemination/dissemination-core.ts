@@ -7,9 +7,10 @@ export interface Heard<Item> {
   readonly from: NodeId;
 }
 
-/** The core has given up an item, and has counted that in its metrics. */
+/** The core has given up an item, and has counted that in this metric. */
 export interface Lost {
   readonly type: "lost";
+  readonly metric: "given_up_total" | "crowded_out_total";
 }
 
 /** A core that delivers items to every node, by rumors, flooding or a tree. */

@@ -231,7 +231,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
 
   #giveUp(): void {
     this.#counts.given_up_total++;
-    if (this.#effects.at(-1)?.type !== "lost") this.#effects.push({ type: "lost" });
+    if (this.#effects.at(-1)?.type !== "lost") this.#effects.push({ type: "lost", metric: "given_up_total" });
   }
 
   #sendAnnouncements(): void {

@@ -4,7 +4,7 @@ import type { ProtocolSettings, RumorsOptions } from "../../options.ts";
 import { type Links, noLinks } from "../links.ts";
 import { listOf, samplePeers } from "../peers.ts";
 import { SendWindow } from "../send-window.ts";
-import type { Heard } from "./dissemination-core.ts";
+import type { Heard, Lost } from "./dissemination-core.ts";
 import { RecentIds } from "./recent-ids.ts";
 
 /** Rumors, and the ids of received rumors that the sender already knew. */
@@ -59,7 +59,7 @@ interface Hot<Item> {
  * interest sooner if many of them already knew the rumor. Some nodes are never reached (the residue). If all nodes must get the
  * item, combine rumors with anti-entropy.
  */
-export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<Item>> {
+export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<Item> | Lost> {
   readonly #options: RumorCoreOptions<Item>;
   readonly #hot: Map<string, Hot<Item>> = new Map();
   #hotBytes = 0;
@@ -75,7 +75,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   #retryMs: number = retryMsMin;
   /** The time of the latest call. */
   #now = 0;
-  readonly #effects: Effect<RumorMessage<Item>, never, Heard<Item>>[] = [];
+  readonly #effects: Effect<RumorMessage<Item>, never, Heard<Item> | Lost>[] = [];
   readonly #counts = {
     heard_total: 0,
     told_total: 0,
@@ -211,7 +211,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     if (this.#isBehind) this.#catchUpAt = Math.min(this.#catchUpAt, Math.max(now, this.#dueAt));
   }
 
-  drain(): readonly Effect<RumorMessage<Item>, never, Heard<Item>>[] {
+  drain(): readonly Effect<RumorMessage<Item>, never, Heard<Item> | Lost>[] {
     return this.#effects.splice(0);
   }
 
@@ -271,6 +271,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     if (most === undefined) return;
     this.#end(most);
     this.#counts.crowded_out_total++;
+    if (this.#options.queues) this.#effects.push({ type: "lost", metric: "crowded_out_total" });
   }
 
   #contact(to: NodeId, now: number, isExtra = false): void {

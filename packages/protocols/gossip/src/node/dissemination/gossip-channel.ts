@@ -67,6 +67,11 @@ export type NewsAbout = MessageOrigin;
 const backlogBytesMax = 16 * 2 ** 20;
 
 const warningIntervalMs = 60_000;
+const lossReasons: Readonly<Record<Lost["metric"], string>> = {
+  given_up_total:
+    "The neighbours that announced them have failed, or no longer have them. If no node has failed, send more slowly, or raise keepBytesMax on all nodes.",
+  crowded_out_total: "Its queue of rumors is full, so some nodes may miss them. Send more slowly.",
+};
 
 const senderOf = (id: string): NodeId => id.slice(0, id.indexOf("#"));
 const idOf = ({ id }: Item<unknown>): string => id;
@@ -181,7 +186,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
       channel: this.#channel,
       persist: async () => {},
       perform: (effect) => {
-        if (effect.type === "lost") return this.#warnOfLoss();
+        if (effect.type === "lost") return this.#warnOfLoss(effect);
         const { item, from } = effect;
         guarded(`The receiver of "${name}"`, () => this.#receiver(item.message, { id: item.id, from }));
       },
@@ -191,12 +196,12 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     });
   }
 
-  #warnOfLoss(): void {
+  #warnOfLoss({ metric }: Lost): void {
     const { id, clock } = this.#host;
     if (clock.now() < this.#warnedAt + warningIntervalMs) return;
     this.#warnedAt = clock.now();
     this.#host.warn?.(
-      `${id} has given up messages of the broadcast "${this.#settings.name}", because the neighbours that announced them have failed or no longer have them. The metric given_up_total counts them. If no node has failed, send more slowly, or raise keepBytesMax on all nodes.`,
+      `${id} has given up messages of "${this.#settings.name}", which the metric ${metric} counts. ${lossReasons[metric]}`,
     );
   }
 
