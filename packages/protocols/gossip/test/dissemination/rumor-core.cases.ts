@@ -219,3 +219,10 @@ test("a relay whose queue overflows reports the rumors that end early", (t) => {
     [[{ type: "lost", metric: "crowded_out_total" }], 1],
   );
 });
+
+test("a node that hears no peer sends one packet in each period, however many rumors wait", (t) => {
+  const node = core({ queues: true, messageBytesMax: 1, periodMs: 200, fanout: 1 });
+  for (let i = 0; i < 50; i++) node.tell(`${i}`, 0);
+  while (node.deadline < 1_000) node.advance(node.deadline);
+  t.is(node.drain().length, 5);
+});

@@ -75,6 +75,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
   #retryMs: number = retryMsMin;
   /** The time of the latest call. */
   #now = 0;
+  #heardAt: number = Number.NEGATIVE_INFINITY;
   readonly #effects: Effect<RumorMessage<Item>, never, Heard<Item> | Lost>[] = [];
   readonly #counts = {
     heard_total: 0,
@@ -113,9 +114,11 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     return Math.max(this.#waiting.length / waitingMax, this.#waitingBytes / waitingBytesMax);
   }
 
-  /** Whether one packet has no room for all rumors. Without a queue, syncs make up for that. */
+  /** Whether the rumors need further packets. Without a queue, syncs make up for those that do not fit. */
   get #isBehind(): boolean {
-    const { queues = false, messageBytesMax } = this.#options;
+    const { queues = false, messageBytesMax, periodMs } = this.#options;
+    // A node that is cut off would use up its rumors' contacts before any peer has heard them.
+    if (this.#now - this.#heardAt > 2 * periodMs) return false;
     return queues && (this.#waiting.length > 0 || (this.#hot.size > 1 && this.#hotBytes > messageBytesMax));
   }
 
@@ -199,6 +202,7 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
 
   receive(from: NodeId, { rumors, known }: RumorMessage<Item>, now: number): void {
     this.#now = now;
+    this.#heardAt = now;
     if (known[0] !== undefined) this.#window.replied(from, known[0]);
     if (this.#options.feedback) for (const id of known) this.#countUnnecessary(id);
     const repeated: string[] = [];

@@ -23,7 +23,7 @@ export class TreeChoice {
   /** When this node's own tree is ready. Undefined until it has sent the item that builds it. */
   #readyAt: number | undefined;
 
-  /** The duplicates of an item arrive within `settleMs`. */
+  /** The duplicates of an item usually arrive within `settleMs`. */
   constructor(self: NodeId, settleMs: number) {
     this.#self = self;
     this.#settleMs = settleMs;
