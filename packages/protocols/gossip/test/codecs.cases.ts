@@ -20,7 +20,7 @@ test("an item keeps its id, content and hops up to the limits, in each protocol"
   const json = jsonCodec();
   const itemOf = (id, message) => ({ id, payload: json.encode(message).finish(), message });
   const messages = [
-    [rumorsCodec, (item) => ({ rumors: [itemOf("first", 1), item], known: ["k"] })],
+    [rumorsCodec, (item) => ({ rumors: [item], known: ["k"] })],
     [floodCodec, (item) => ({ item, hops: 3, degree: 7 })],
     [treeCodec, (item) => ({ $case: "gossip", value: { item, hops: 3 } })],
   ];
@@ -31,6 +31,11 @@ test("an item keeps its id, content and hops up to the limits, in each protocol"
     for (const item of [itemOf("", 1), itemOf("i".repeat(97), 1), itemOf("i", "1234567")])
       t.throws(() => carried(codec, around(item)), malformed);
   }
+  const mixed = { rumors: [itemOf("large", "1234567"), itemOf("good", 1)], known: [] };
+  t.is(
+    carried(rumorsCodec(json, 10), mixed),
+    textOf({ rumors: mixed.rumors.slice(1), known: [], unreadable: 1 }),
+  );
   const announcement = { $case: "iHave", value: { announcements: [{ id: "i".repeat(97), hops: 1 }] } };
   t.throws(() => carried(treeCodec(json, 10), announcement), malformed);
 });

@@ -52,7 +52,18 @@ export function rumorsCodec<Message>(
       RumorsMessage.encode({ rumors: rumors.map((item) => writeItem(item, 0)), known: [...known] }, writer),
     decode(input, length) {
       const { rumors, known } = RumorsMessage.decode(input, length);
-      return { rumors: rumors.map((item) => readItem(item, codec, bytesMax)), known };
+      // A rumor that this node cannot read stays in its sender's packets for long, so it must not take the others along.
+      const items: Item<Message>[] = [];
+      let failure: unknown;
+      for (const item of rumors)
+        try {
+          items.push(readItem(item, codec, bytesMax));
+        } catch (error) {
+          failure = error;
+        }
+      const unreadable = rumors.length - items.length;
+      if (unreadable > 0 && items.length === 0) throw failure;
+      return { rumors: items, known, ...(unreadable > 0 && { unreadable }) };
     },
   };
 }

@@ -11,6 +11,8 @@ import { RecentIds } from "./recent-ids.ts";
 export interface RumorMessage<Item> {
   readonly rumors: readonly Item[];
   readonly known: readonly string[];
+  /** How many further rumors of the packet the receiver could not decode. */
+  readonly unreadable?: number;
 }
 
 export interface RumorCoreOptions<Item> extends ProtocolSettings<RumorsOptions<never>> {
@@ -200,7 +202,9 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
       for (const rumors of batches) this.#effects.push({ type: "send", to, message: { rumors, known: [] } });
   }
 
-  receive(from: NodeId, { rumors, known }: RumorMessage<Item>, now: number): void {
+  receive(from: NodeId, { rumors, known, unreadable = 0 }: RumorMessage<Item>, now: number): void {
+    this.#counts.refused_total += unreadable;
+    if (unreadable > 0) this.#effects.push({ type: "lost", metric: "refused_total" });
     this.#now = now;
     this.#heardAt = now;
     if (known[0] !== undefined) this.#window.replied(from, known[0]);
