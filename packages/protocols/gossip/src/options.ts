@@ -140,7 +140,7 @@ export interface FloodingOptions<Message> {
   /** Maximum size of an application message. Default: 16,384. */
   readonly payloadBytesMax?: number;
   /**
-   * Number of recent ids to keep for duplicate detection. Duplicates of older messages are delivered again. Default: 65,536.
+   * Number of recent ids to keep for duplicate detection. Older messages are not forwarded, and may be delivered again. Default: 65,536.
    */
   readonly rememberMax?: number;
 }

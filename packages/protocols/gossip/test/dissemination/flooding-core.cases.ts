@@ -134,3 +134,16 @@ test("a node tells its degree, and the neighbours of the moment get an item", (t
     { to: "d", message: { degree: 1 } },
   ]);
 });
+
+test("a duplicate from beyond rememberMax is not flooded again, and is delivered only if it may be new", (t) => {
+  const core = new FloodingCore(options({ rememberMax: 1, neighbours: ["b", "c"] }));
+  const effects = (item) => {
+    core.receive("b", { item, hops: 0 });
+    return core
+      .drain()
+      .map(({ type }) => type)
+      .join();
+  };
+  for (const item of ["p/1", "p/3", "p/4", "p/5"]) t.is(effects(item), "heard,send");
+  t.deepEqual(["p/3", "p/4", "p/2", "q/1"].map(effects), ["", "", "heard", "heard,send"]);
+});

@@ -2,6 +2,7 @@ import type { Effect, NodeId, Random } from "@coterie/host";
 import type { FloodingOptions, ProtocolSettings } from "../../options.ts";
 import { listOf } from "../peers.ts";
 import type { DisseminationCore, Heard } from "./dissemination-core.ts";
+import { ForgottenIds } from "./forgotten-ids.ts";
 import { RecentIds } from "./recent-ids.ts";
 
 /** An item in transit, with the number of nodes that have forwarded it. */
@@ -29,6 +30,7 @@ const degreesMax = 10_000;
 export class FloodingCore<Item> implements DisseminationCore<Item, Flooded<Item>> {
   readonly #options: FloodingCoreOptions<Item>;
   readonly #seen: RecentIds;
+  readonly #forgotten: ForgottenIds = new ForgottenIds();
   /** The degree of each neighbour, as reported in its messages. */
   readonly #degrees: Map<NodeId, number> = new Map();
   readonly #effects: Effect<Flooded<Item>, never, Heard<Item>>[] = [];
@@ -47,7 +49,7 @@ export class FloodingCore<Item> implements DisseminationCore<Item, Flooded<Item>
   advance(): void {}
 
   tell(item: Item): void {
-    this.#seen.add(this.#options.idOf(item));
+    this.#remember(this.#options.idOf(item));
     this.#forward({ item, hops: 0 }, undefined);
   }
 
@@ -55,14 +57,21 @@ export class FloodingCore<Item> implements DisseminationCore<Item, Flooded<Item>
     if (this.#degrees.size >= degreesMax) this.#degrees.clear();
     this.#degrees.set(from, degree);
     const id = this.#options.idOf(item);
-    if (this.#seen.has(id)) {
+    const age = this.#seen.has(id) ? "seen" : this.#forgotten.judge(id);
+    if (age === "seen") {
       this.#counts.known_total++;
       return;
     }
-    this.#seen.add(id);
+    this.#remember(id);
     this.#counts.heard_total++;
     this.#effects.push({ type: "heard", item, from });
-    if (hops + 1 < this.#options.hopsMax) this.#forward({ item, hops: hops + 1 }, from);
+    // If it is a duplicate, each node would flood it again, and so make others forget further ids.
+    if (age === "new" && hops + 1 < this.#options.hopsMax) this.#forward({ item, hops: hops + 1 }, from);
+  }
+
+  #remember(id: string): void {
+    const forgotten = this.#seen.add(id);
+    if (forgotten !== undefined) this.#forgotten.add(forgotten);
   }
 
   drain(): readonly Effect<Flooded<Item>, never, Heard<Item>>[] {

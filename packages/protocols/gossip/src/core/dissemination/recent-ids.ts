@@ -17,9 +17,11 @@ export class RecentIds {
     return this.#ids.has(id);
   }
 
-  add(id: string): void {
-    if (this.#ids.has(id)) return;
-    if (this.#ids.size >= this.#max) deleteOldest(this.#ids);
+  /** Returns the id that was forgotten to make room. */
+  add(id: string): string | undefined {
+    if (this.#ids.has(id)) return undefined;
+    const forgotten = this.#ids.size >= this.#max ? deleteOldest(this.#ids) : undefined;
     this.#ids.add(id);
+    return forgotten;
   }
 }
