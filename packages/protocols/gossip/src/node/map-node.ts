@@ -201,12 +201,12 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   }
 
   get(key: string): Value | undefined {
-    const entry = this.#core.replica.get(key);
+    const entry = this.#core.replica.get(storedKey(key));
     return entry === undefined || entry.deleted ? undefined : this.#decode(entry);
   }
 
   has(key: string): boolean {
-    return this.#core.replica.get(key)?.deleted === false;
+    return this.#core.replica.get(storedKey(key))?.deleted === false;
   }
 
   *entries(): IterableIterator<[string, Value]> {
@@ -232,7 +232,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
   }
 
   version(key: string): MapVersion | undefined {
-    const entry = this.#core.replica.get(key);
+    const entry = this.#core.replica.get(storedKey(key));
     if (entry === undefined) return undefined;
     const { wallMs, logical, writer, deleted } = entry;
     return { wallMs, logical, writer, deleted };
@@ -250,8 +250,9 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     wait.signal?.throwIfAborted();
     if (this.#closed) throw new StoppedError({ cause: this.#host.failed.reason });
     const { replica } = this.#core;
-    if (replica.full && replica.get(key) === undefined) throw new MapFullError(this.#settings.entriesMax);
-    const ticket = this.#core.write(key, value, this.#host.clock.now());
+    if (replica.full && replica.get(storedKey(key)) === undefined)
+      throw new MapFullError(this.#settings.entriesMax);
+    const ticket = this.#core.write(storedKey(key), value, this.#host.clock.now());
     this.#driver.touch();
     await this.#writes.wait(ticket, wait, wait.timeoutMs ?? 10_000, failures);
   }
@@ -406,4 +407,9 @@ function latestOf(found: readonly ReplicaRecord[]): Time {
     if (time && compareTimes(time, latest) > 0) latest = time;
   }
   return latest;
+}
+
+/** Messages and files hold keys as UTF-8, which has no half of a surrogate pair. */
+function storedKey(key: string): string {
+  return typeof key === "string" ? key.toWellFormed() : key;
 }

@@ -1,0 +1,18 @@
+import { jsonCodec, World } from "@coterie/simulation";
+import test from "ava";
+import { createReplicatedMap } from "../../src/index.ts";
+
+const worldOf = () =>
+  new World({
+    seed: 1,
+    nodes: 3,
+    start: (host, peers) => createReplicatedMap(host, { peers, codec: jsonCodec() }),
+  });
+
+test("a key with half a surrogate pair is one key on all nodes", async (t) => {
+  const world = worldOf();
+  const key = "ab😀".slice(0, 3);
+  await world.call("n1", (map) => map.set(key, 1));
+  await world.runFor(3_000);
+  for (const id of world.ids) t.deepEqual([world.node(id).get(key), world.node(id).size], [1, 1]);
+});
