@@ -16,3 +16,10 @@ test("a key with half a surrogate pair is one key on all nodes", async (t) => {
   await world.runFor(3_000);
   for (const id of world.ids) t.deepEqual([world.node(id).get(key), world.node(id).size], [1, 1]);
 });
+
+test("no node keeps spreading a value that was overwritten", async (t) => {
+  const world = worldOf();
+  for (let i = 0; i < 30; i++) await world.call("n1", (map) => map.set("k", `${i}`.repeat(20_000)));
+  // Besides the latest, a node keeps at most one packet of values that it has not sent yet.
+  for (const id of world.ids) t.true(world.node(id).metrics().rumors_hot <= 4, id);
+});

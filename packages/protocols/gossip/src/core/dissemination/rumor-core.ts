@@ -178,6 +178,12 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     this.#catchUpAt = this.#isBehind ? Math.max(this.#dueAt, now + this.#retryMs) : Number.POSITIVE_INFINITY;
   }
 
+  /** Ends a rumor that a later one replaces. If it has never been sent, it stays as long as it delays no other. */
+  supersede(id: string): void {
+    const rumor = this.#hot.get(id);
+    if (rumor && (rumor.contacts > 0 || this.#hotBytes > this.#options.messageBytesMax)) this.#end(id);
+  }
+
   /** Ends all rumors. */
   clear(): void {
     for (const id of this.#hot.keys()) this.#end(id);

@@ -143,7 +143,9 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
 
   /** Sets a key, or deletes it if `value` is `null`. Returns the write's ticket: see the `durable` effect. */
   write(key: string, value: Uint8Array | null, now: number): number {
+    const before = this.replica.get(key);
     this.#rumors.tell(this.replica.write(key, value, this.#options.writer, now), now);
+    if (before) this.#rumors.supersede(writeId(before));
     return ++this.#tickets;
   }
 
@@ -237,8 +239,10 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
   }
 
   #learn(entry: Entry, now: number): "new" | "known" | "refused" {
+    const before = this.replica.get(entry.key);
     // Untrusted, because the sender may still have a value whose tombstone was garbage-collected here.
     const merged = this.replica.merge(entry, false, now);
+    if (merged === "new" && before) this.#rumors.supersede(writeId(before));
     if (merged === "new") return "new";
     return merged === "known" || merged === "older" ? "known" : "refused";
   }
