@@ -80,7 +80,7 @@ test("a burst beyond missingMax and rememberMax arrives once over a lazy link", 
 test("a burst beyond keepBytesMax is counted, with one warning", async (t) => {
   const scene = await split({ missingMax: 50, keepBytesMax: 10_000 });
   await scene.tell("n1", 300);
-  await scene.world.runFor(10_000);
+  await scene.world.runFor(20_000);
   t.true(scene.delays.length < 600);
   t.is(scene.delays.length + scene.sum("given_up_total"), 600);
   t.like(scene.world.warnings, [{ nodes: ["n3"], times: 1 }]);

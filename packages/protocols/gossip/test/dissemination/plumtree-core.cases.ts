@@ -72,8 +72,15 @@ test("an announced item that does not arrive is requested from one announcer aft
   node.advance(200);
   t.deepEqual(sent(node), ["c graft x"]);
   node.advance(300);
-  t.deepEqual([sent(node), node.metrics().given_up_total, node.deadline], [[], 1, Number.POSITIVE_INFINITY]);
+  t.deepEqual([sent(node), node.metrics().given_up_total, node.deadline], [[], 1, 1_900]);
   t.is(node.metrics().eager, 3);
+  // It is reported only if it is still missing then.
+  node.receive("c", gossip("x"), 400);
+  node.advance(1_900);
+  t.deepEqual(
+    [node.drain().filter(({ type }) => type === "lost"), node.deadline],
+    [[], Number.POSITIVE_INFINITY],
+  );
 });
 
 test("an announced item that arrives in time is not requested", (t) => {

@@ -37,6 +37,8 @@ export interface PlumtreeCoreOptions<Item> extends ProtocolSettings<BroadcastOpt
 const announcementsMax = 256;
 /** Neighbours usually request an announced item within this many times `graftTimeoutMs`. */
 const requestTimeouts = 4;
+/** On a slow link, an item may arrive after it was given up. So the loss is reported after this many more timeouts. */
+const reportTimeouts = 16;
 
 type OutEffect<Item> = Effect<TreeMessage<Item>, never, Heard<Item> | Lost>;
 
@@ -55,6 +57,9 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
   readonly #missing: MissingItems;
   readonly #announce: Map<NodeId, Announcement[]> = new Map();
   #announceAt = Number.POSITIVE_INFINITY;
+  /** Items that were given up and are still missing, and when to report them. */
+  readonly #givenUp: Set<string> = new Set();
+  #reportAt = Number.POSITIVE_INFINITY;
   /** The time of the latest input. */
   #now = 0;
   readonly #effects: OutEffect<Item>[] = [];
@@ -82,7 +87,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
   }
 
   get deadline(): number {
-    return Math.min(this.#announceAt, this.#missing.deadline);
+    return Math.min(this.#announceAt, this.#missing.deadline, this.#reportAt);
   }
 
   /** Whether this node received or sent the item and still remembers it. The cache may hold more small items than `rememberMax`. */
@@ -103,8 +108,9 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
   advance(now: number): void {
     this.#now = now;
     if (now >= this.#announceAt) this.#sendAnnouncements();
+    if (now >= this.#reportAt) this.#reportLoss();
     for (const { id, peer, tree = sharedTree } of this.#missing.overdue(now))
-      if (peer === undefined) this.#giveUp();
+      if (peer === undefined) this.#giveUp(id);
       else this.#graft(peer, id, tree);
   }
 
@@ -127,7 +133,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
         for (const { id, hops, onOwnTree } of message.value.announcements) {
           if (this.has(id)) continue;
           if (!this.#missing.announced(id, { peer: from, hops, tree: this.#treeOf(id, onOwnTree) }, now))
-            this.#giveUp();
+            this.#giveUp(id);
         }
         return;
       case "graft":
@@ -171,6 +177,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
       return;
     }
     this.#counts.heard_total++;
+    this.#givenUp.delete(id);
     this.#effects.push({ type: "heard", item, from });
     this.#missing.measure(id, from, now);
     const announcers = this.#missing.arrived(id);
@@ -229,9 +236,17 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
     if (carried) this.#send(from, { $case: "gossip", value: { ...carried, keepsLinks: true } });
   }
 
-  #giveUp(): void {
+  #giveUp(id: string): void {
+    const { missingMax, graftTimeoutMs } = this.#options;
     this.#counts.given_up_total++;
-    if (this.#effects.at(-1)?.type !== "lost") this.#effects.push({ type: "lost", metric: "given_up_total" });
+    if (this.#givenUp.size === 0) this.#reportAt = this.#now + reportTimeouts * graftTimeoutMs;
+    if (this.#givenUp.size < missingMax) this.#givenUp.add(id);
+  }
+
+  #reportLoss(): void {
+    if (this.#givenUp.size > 0) this.#effects.push({ type: "lost", metric: "given_up_total" });
+    this.#givenUp.clear();
+    this.#reportAt = Number.POSITIVE_INFINITY;
   }
 
   #sendAnnouncements(): void {

@@ -69,7 +69,7 @@ const backlogBytesMax = 16 * 2 ** 20;
 const warningIntervalMs = 60_000;
 const lossReasons: Readonly<Record<Lost["metric"], string>> = {
   given_up_total:
-    "The neighbours that announced them have failed, or no longer have them. If no node has failed, send more slowly, or raise keepBytesMax on all nodes.",
+    "The neighbours that announced them have failed, no longer have them, or are behind a very slow link. If no node has failed, send more slowly, or raise keepBytesMax on all nodes.",
   refused_total: "It cannot decode them. Use the same codec and payloadBytesMax on all nodes.",
   crowded_out_total: "Its queue of rumors is full, so some nodes may miss them. Send more slowly.",
 };
