@@ -1,5 +1,7 @@
 // What a protocol supplies for its calm worlds. The simulator's tests depend on this project, so the parts of the simulator's
 // types that calm worlds use are repeated here.
+import type { Ending } from "./costs.ts";
+import type { Dimensions, Use } from "./use.ts";
 
 export interface Random {
   between(min: number, max: number): number;
@@ -18,6 +20,7 @@ export interface World<Node> {
   readonly ids: readonly string[];
   readonly now: number;
   readonly random: { fork(name: string): Random };
+  readonly warnings: readonly { readonly text: string; readonly nodes: readonly string[] }[];
   node(id: string): Node | undefined;
   start(id: string): void;
   crash(id: string, kind: "process"): void;
@@ -54,8 +57,19 @@ export function changesNear(changes: readonly Change[], call: Operation<unknown>
   );
 }
 
+/** What the world asks of a call. Only a suite with `dimensions` gets more than `client` and `index`. */
+export interface About {
+  readonly client: number;
+  /** The call's place in the history. */
+  readonly index: number;
+  readonly key?: string;
+  /** Whether the call should delete `key`, which the world will not use again. */
+  readonly deletes?: boolean;
+  readonly bytes?: number;
+}
+
 export interface Workload<Node, Call> {
-  draw(random: Random, about: { readonly client: number; readonly index: number }): Call;
+  draw(random: Random, about: About): Call;
   perform(node: Node, call: Call, wait: object): unknown;
   hadNoEffect?(error: unknown): boolean;
   judge?(
@@ -70,8 +84,10 @@ export interface Program<Host, Node, Call> {
   readonly name: string;
   /** How many nodes are members from the start to the end. Default: 0. */
   readonly permanent?: number;
+  /** The ways in which worlds may be wider. Each world draws a few of them. Default: none. */
+  readonly dimensions?: Dimensions;
   /** Starts a node as the README does. `change` is the reason, and `members` returns the operator's current list. */
-  open(host: Host, change: Change, members: () => readonly string[]): Node | Promise<Node>;
+  open(host: Host, change: Change, members: () => readonly string[], use: Use): Node | Promise<Node>;
   close(node: Node): unknown;
   /** Runs on an earlier member, once the new nodes have started. */
   add?(member: Node, ids: readonly string[]): unknown;
@@ -87,5 +103,11 @@ export interface Program<Host, Node, Call> {
     changes: readonly Change[],
     except: (name: string) => void,
   ): string | undefined;
+  /** What the manual tells a caller to do after a timeout, for the habit `retries`. Default: the same call again. */
+  retry?(node: Node, call: Call, error: Error): unknown;
+  /** A node's counters and gauges, for `judgeEnding`. */
+  measure?(node: Node): Readonly<Record<string, number>>;
+  /** A check of what the nodes have seen, dropped and spent. Returns what is wrong. */
+  judgeEnding?(ending: Ending<Node, Call>): string | undefined;
   readonly exceptions?: Readonly<Record<string, string>>;
 }

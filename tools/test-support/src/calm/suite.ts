@@ -3,12 +3,12 @@ import type { Program, Stage } from "./program.ts";
 
 /**
  * A suite without faults: a start, and then growth, shrinking and clean restarts in seeded order. Clients call all the time, with
- * the default timeouts. Each call that fails needs a named cause.
+ * the default timeouts. Each call that fails needs a named cause. With `dimensions`, each world also draws how it is used.
  */
 export function calmSuite<Host, Node, Call>(program: Program<Host, Node, Call>) {
   return {
     name: program.name,
-    nodes: 9,
+    nodes: Math.max(5, ...(program.dimensions?.members ?? [])) + 4,
     faults: "nothing" as const,
     // The script starts the nodes and draws the calls.
     calls: 0,
@@ -18,6 +18,9 @@ export function calmSuite<Host, Node, Call>(program: Program<Host, Node, Call>) 
     workload: program.workload,
     exceptions: {
       "own-node-closes": "A call was under way on a node that closed, and its error says so.",
+      ...(program.dimensions?.habits && {
+        "caller-gave-up": "The caller's own short timeout or abort ended a call.",
+      }),
       ...program.exceptions,
     },
     script() {
