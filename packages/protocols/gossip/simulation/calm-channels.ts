@@ -38,7 +38,7 @@ export interface Protocol {
     options: Options & { codec: Codec<string> },
   ): GossipChannel<string>;
   /** The most copies of a message that a node may get on average, during a stream. */
-  readonly copiesMax: number;
+  copiesMax(options: Options): number;
   /** The longest time for half of the deliveries of a stream. */
   readonly medianMsMax: number;
   /** The longest time for 99 of 100 deliveries. */
@@ -165,7 +165,7 @@ function toldInCalm({ history, changes, processes }: Ending<Node, Call>): Told[]
 function judgeCosts(
   protocol: Protocol,
   told: readonly Told[],
-  { loads, processes, idle }: Ending<Node, Call>,
+  { use, loads, processes, idle }: Ending<Node, Call>,
 ): string | undefined {
   for (const load of loads.filter(({ kind }) => kind === "stream")) {
     const during = told.filter(({ call }) => load.fromMs <= call.invokedAt && call.invokedAt <= load.untilMs);
@@ -180,7 +180,7 @@ function judgeCosts(
       return `the median delivery of ${stream} took ${Math.round(medianMs)} ms`;
     const duplicates = growthOf(processes, "known_total", load) + growthOf(processes, "repeated_total", load);
     const copies = 1 + duplicates / Math.max(1, growthOf(processes, "heard_total", load));
-    if (copies > protocol.copiesMax)
+    if (copies > protocol.copiesMax(use.options))
       return `a node got ${copies.toFixed(1)} copies of each message of ${stream}`;
   }
   const slowMs = quantileOf(

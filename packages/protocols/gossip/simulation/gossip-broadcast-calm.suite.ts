@@ -37,7 +37,7 @@ export const suite: Suite<Node, Call> = channelSuite({
   },
   create: (host, members, options) =>
     createBroadcast(host, { ...options, neighbours: () => ringNeighbours(members(), host.id) }),
-  copiesMax: 1.5,
+  copiesMax: () => 1.5,
   medianMsMax: 10,
   // A broken tree takes a few times `graftTimeoutMs` to repair.
   slowMsMax: 5_000,

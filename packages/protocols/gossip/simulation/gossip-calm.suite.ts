@@ -22,6 +22,8 @@ interface Call {
 const spreadMs = 5_000;
 /** From this many leavers at once, all who hear a farewell may be leaving too. */
 const manyLeavers = 5;
+/** The time in which a few members notice that many others have stopped. */
+const detectionMs = 120_000;
 /** A probe and its answer in each period, and a comparison of the lists now and then. */
 const idleBytesPerSecond = 200;
 
@@ -39,7 +41,7 @@ export const suite: Suite<Node, Call> = calmSuite<Host, Node, Call>({
       { calls: 200, bytes: 480 },
     ],
     sizes: [100, 480],
-    members: [2, 8, 12],
+    members: [2, 8, 12, 24],
     starts: [300, 3_000],
     age: [600_000],
     habits: ["listeners"],
@@ -84,10 +86,11 @@ export const suite: Suite<Node, Call> = calmSuite<Host, Node, Call>({
   exceptions: { "many-leavers": "Very many members left at once, and some were reported as failed instead." },
 });
 
-/** Whether the member was one of very many leavers. */
+/** Whether the member has left together with most others. */
 function leftInCrowd(changes: readonly Change[], id: string): boolean {
   return changes.some(
-    ({ kind, nodes }) => kind === "shrink" && nodes.length >= manyLeavers && nodes.includes(id),
+    ({ kind, nodes, members }) =>
+      kind === "shrink" && nodes.length >= manyLeavers && nodes.length > members.length && nodes.includes(id),
   );
 }
 
@@ -100,10 +103,10 @@ function judgeMembers({ history, changes, processes, except }: Ending<Node, Call
   for (const call of history) {
     if (call.input.op !== "alive" || call.outcome !== "ok" || changesNear(changes, call, spreadMs).length > 0)
       continue;
-    const before = changes.filter(({ fromMs }) => fromMs <= call.invokedAt);
+    const recent = changesNear(changes, call, detectionMs);
     const listed = call.output as string[];
-    const counted = listed.filter((id) => !leftInCrowd(before, id));
-    const { members } = before.at(-1)!;
+    const counted = listed.filter((id) => !leftInCrowd(recent, id));
+    const { members } = changes.findLast(({ fromMs }) => fromMs <= call.invokedAt)!;
     if (counted.toSorted().join() !== members.toSorted().join())
       return `the call ${call.process} at ${call.invokedAt} ms lists ${listed}, not ${members}`;
     if (counted.length < listed.length) except("many-leavers");

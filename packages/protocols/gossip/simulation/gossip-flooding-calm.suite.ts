@@ -29,7 +29,7 @@ export const suite: Suite<Node, Call> = channelSuite({
   create: (host, members, options) =>
     createFlooding(host, { ...options, neighbours: () => ringNeighbours(members(), host.id) }),
   // A node has at most six neighbours.
-  copiesMax: 6,
+  copiesMax: () => 6,
   medianMsMax: 10,
   slowMsMax: 100,
   mayBeBusy: (waiting) => sum(waiting.map((call) => payloadBytesOf(call) + 96)) >= 16 * 2 ** 20,

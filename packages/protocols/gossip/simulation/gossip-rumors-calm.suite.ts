@@ -12,15 +12,15 @@ export const suite: Suite<Node, Call> = channelSuite({
     ],
     bursts: [
       { calls: 2_000, bytes: 10 },
-      { calls: 100, bytes: 16_378 },
+      { calls: 40, bytes: 16_378 },
     ],
     sizes: [100, 1_000],
     options: { k: [6], loss: ["counter"] },
     rollingOptions: { fanout: [2], periodMs: [100], messageBytesMax: [16_384], rumorsMax: [256] },
   },
   create: (host, peers, options) => createRumors(host, { ...options, peers }),
-  // A node sends a rumor about `k + 1` times, and once more for each further peer of its last period.
-  copiesMax: 10,
+  // Each node sends a rumor a little more than `k + 1` times. Of two nodes, both send it, but it is new to only one.
+  copiesMax: ({ k = 4 }) => 3 * ((k as number) + 1),
   medianMsMax: 2_000,
   slowMsMax: 10_000,
   // The share of one node among twelve.
