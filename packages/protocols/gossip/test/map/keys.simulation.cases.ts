@@ -20,6 +20,12 @@ test("a key with half a surrogate pair is one key on all nodes", async (t) => {
 test("no node keeps spreading a value that was overwritten", async (t) => {
   const world = worldOf();
   for (let i = 0; i < 30; i++) await world.call("n1", (map) => map.set("k", `${i}`.repeat(20_000)));
-  // Besides the latest, a node keeps at most one packet of values that it has not sent yet.
+  // Besides the latest, a node keeps at most one packet of values.
   for (const id of world.ids) t.true(world.node(id).metrics().rumors_hot <= 4, id);
+});
+
+test("a small value is still spread after it was overwritten", async (t) => {
+  const world = worldOf();
+  for (let i = 0; i < 3; i++) await world.call("n1", (map) => map.set("k", i));
+  t.is(world.node("n1").metrics().rumors_hot, 3);
 });

@@ -59,6 +59,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
   #announceAt = Number.POSITIVE_INFINITY;
   /** Items that were given up and are still missing, and when to report them. */
   readonly #givenUp: Set<string> = new Set();
+  #hasGivenUpMore = false;
   #reportAt = Number.POSITIVE_INFINITY;
   /** The time of the latest input. */
   #now = 0;
@@ -241,11 +242,14 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
     this.#counts.given_up_total++;
     if (this.#givenUp.size === 0) this.#reportAt = this.#now + reportTimeouts * graftTimeoutMs;
     if (this.#givenUp.size < missingMax) this.#givenUp.add(id);
+    else this.#hasGivenUpMore = true;
   }
 
   #reportLoss(): void {
-    if (this.#givenUp.size > 0) this.#effects.push({ type: "lost", metric: "given_up_total" });
+    if (this.#givenUp.size > 0 || this.#hasGivenUpMore)
+      this.#effects.push({ type: "lost", metric: "given_up_total" });
     this.#givenUp.clear();
+    this.#hasGivenUpMore = false;
     this.#reportAt = Number.POSITIVE_INFINITY;
   }
 

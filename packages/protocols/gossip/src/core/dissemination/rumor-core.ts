@@ -41,6 +41,7 @@ const sharesMax = 3;
 const contactsUnderLoad = 4;
 /** A node that closes tells this many peers, because some may be down or closing too. */
 const lastContacts = 3;
+const largeBytesMin = 1_024;
 /** The shortest wait for room in the send window. It doubles while there is none. */
 const retryMsMin = 5;
 /** An attempt to catch up ends after drawing this many peers that have no room. */
@@ -178,10 +179,11 @@ export class RumorCore<Item> implements Core<RumorMessage<Item>, never, Heard<It
     this.#catchUpAt = this.#isBehind ? Math.max(this.#dueAt, now + this.#retryMs) : Number.POSITIVE_INFINITY;
   }
 
-  /** Ends a rumor that a later one replaces. If it has never been sent, it stays as long as it delays no other. */
+  /** Ends a rumor that a later one replaces, if it is large and delays others. A small one lets watchers see each step. */
   supersede(id: string): void {
+    const { messageBytesMax, bytesOf } = this.#options;
     const rumor = this.#hot.get(id);
-    if (rumor && (rumor.contacts > 0 || this.#hotBytes > this.#options.messageBytesMax)) this.#end(id);
+    if (rumor && this.#hotBytes > messageBytesMax && bytesOf(rumor.item) >= largeBytesMin) this.#end(id);
   }
 
   /** Ends all rumors. */
