@@ -1,8 +1,8 @@
 // What the calm worlds of broadcast, rumors and flooding share.
 import type { Codec, Host } from "@coterie/host";
 import { jsonCodec, type Suite } from "@coterie/simulation";
-import { type Ending, growthOf, quantileOf } from "@coterie/test-support/calm/costs";
-import type { Operation } from "@coterie/test-support/calm/program";
+import { growthOf, quantileOf } from "@coterie/test-support/calm/costs";
+import type { Ending, Operation } from "@coterie/test-support/calm/program";
 import { calmSuite } from "@coterie/test-support/calm/suite";
 import type { Dimensions, Options } from "@coterie/test-support/calm/use";
 import type { GossipChannel } from "../src/index.ts";

@@ -1,6 +1,7 @@
 import type { Host } from "@coterie/host";
 import { type Suite, simulatedAddress } from "@coterie/simulation";
-import { type Ending, growthOf } from "@coterie/test-support/calm/costs";
+import { growthOf } from "@coterie/test-support/calm/costs";
+import type { Ending } from "@coterie/test-support/calm/program";
 import { type Change, changesNear } from "@coterie/test-support/calm/program";
 import { calmSuite } from "@coterie/test-support/calm/suite";
 import { createMembership, type Membership } from "../src/index.ts";

@@ -1,7 +1,7 @@
 import type { Host, Wait } from "@coterie/host";
 import { jsonCodec, type Suite } from "@coterie/simulation";
-import { type Ending, growthOf, type Sample } from "@coterie/test-support/calm/costs";
-import type { Operation } from "@coterie/test-support/calm/program";
+import { growthOf } from "@coterie/test-support/calm/costs";
+import type { Ending, Operation, Sample } from "@coterie/test-support/calm/program";
 import { calmSuite } from "@coterie/test-support/calm/suite";
 import type { Use } from "@coterie/test-support/calm/use";
 import { createReplicatedMap, type ReplicatedMap } from "../src/index.ts";

@@ -1,14 +1,14 @@
-import type { Load, Process } from "./costs.ts";
+import type { Load, Process } from "./program.ts";
 import {
   type About,
   type Change,
   changesNear,
   type Operation,
   type Program,
-  type Random,
   type Stage,
   type World,
 } from "./program.ts";
+import type { Random } from "./use.ts";
 import { type Burst, type Dimensions, drawUse, redrawOptions, type Stream, type Use } from "./use.ts";
 
 const clients = 3;

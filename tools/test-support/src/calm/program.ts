@@ -1,11 +1,6 @@
 // What a protocol supplies for its calm worlds. The simulator's tests depend on this project, so the parts of the simulator's
 // types that calm worlds use are repeated here.
-import type { Ending } from "./costs.ts";
-import type { Dimensions, Use } from "./use.ts";
-
-export interface Random {
-  between(min: number, max: number): number;
-}
+import type { Dimensions, Random, Use } from "./use.ts";
 
 export interface Operation<Call> {
   readonly process: string;
@@ -66,6 +61,42 @@ export interface About {
   /** Whether the call should delete `key`, which the world will not use again. */
   readonly deletes?: boolean;
   readonly bytes?: number;
+}
+
+/** The result of the program's `measure` at one time. */
+export interface Sample {
+  readonly atMs: number;
+  readonly values: Readonly<Record<string, number>>;
+}
+
+/** A node from one start to the next stop. */
+export interface Process<Node> {
+  readonly id: string;
+  readonly node: Node;
+  /** Taken every five seconds, before and after each load, and before the node closes. */
+  readonly samples: Sample[];
+}
+
+/** A stream or a burst, with the quiet time after it. */
+export interface Load {
+  readonly kind: "stream" | "burst";
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** A world that has ended. */
+export interface Ending<Node, Call> {
+  readonly use: Use;
+  readonly history: readonly Operation<Call>[];
+  readonly changes: readonly Change[];
+  readonly loads: readonly Load[];
+  readonly processes: readonly Process<Node>[];
+  /** The processes that still run. */
+  readonly running: readonly Process<Node>[];
+  readonly warnings: World<Node>["warnings"];
+  /** From when the world should have been idle, and when the final calls began. */
+  readonly idle: { readonly fromMs: number; readonly untilMs: number };
+  except(name: string): void;
 }
 
 export interface Workload<Node, Call> {

@@ -1,5 +1,8 @@
 // The dimensions in which a calm world can be wider than three clients that await each call.
-import type { Random } from "./program.ts";
+
+export interface Random {
+  between(min: number, max: number): number;
+}
 
 export type Options = Readonly<Record<string, unknown>>;
 

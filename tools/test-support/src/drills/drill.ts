@@ -1,5 +1,6 @@
 // The course of a drill: steady calls, one fault, and its end.
 import type * as calm from "../calm/program.ts";
+import type { Random } from "../calm/use.ts";
 import type { Fault } from "./costs.ts";
 
 export interface World<Node> extends calm.World<Node> {
@@ -40,7 +41,7 @@ const handoverMs = 250;
 export const journalFor = (fault: Fault): { journalSegmentBytes: number } | undefined =>
   fault === "full disk" ? { journalSegmentBytes: 1 } : undefined;
 
-export const pick = <Value>(random: calm.Random, values: readonly Value[]): Value =>
+export const pick = <Value>(random: Random, values: readonly Value[]): Value =>
   values[random.between(0, values.length - 1)]!;
 
 export const sleep = (world: World<unknown>, ms: number): Promise<void> =>
@@ -128,7 +129,7 @@ async function demandHandover(world: World<unknown>, drill: Drill<unknown>): Pro
 async function inject<Node>(
   world: World<Node>,
   drill: Drill<Node>,
-  random: calm.Random,
+  random: Random,
   wait: (ms: number) => Promise<void>,
 ): Promise<void> {
   const { fault, victim } = drill;
