@@ -4,6 +4,8 @@ import { identifierBits } from "../../src/core/identifiers.ts";
 import { RangeSet } from "../../src/core/placement/range-set.ts";
 import { Rebalancer } from "../../src/core/rebalancing/rebalancer.ts";
 import { SyncedArcs } from "../../src/core/rebalancing/synced-arcs.ts";
+import { verdictOn } from "../../src/core/rebalancing/verdict.ts";
+import { Table } from "../support/cores.ts";
 import { entryOf, keysIn, replicaOf } from "../support/replicas.ts";
 
 const whole = new RangeSet().with(0, 0);
@@ -16,7 +18,7 @@ function member(entries = [], foundedAt = 5, state = {}, options = {}) {
     { foundedAt, members: 3, seenWallMs: 10_000, ...state },
     foundedAt > 0 ? whole : new RangeSet(),
   );
-  return replica;
+  return Object.assign(replica, { merge: options.merge });
 }
 
 /** The node s. All keys have the same owners. */
@@ -29,14 +31,15 @@ class Node {
   meanwhile = () => {};
   #answers = [];
 
-  constructor(replica, peers, owners = "sab") {
+  constructor(replica, peers, owners = "sab", repairIntervalMs = 10_000) {
     Object.assign(this, { replica, peers });
     const options = {
-      repairIntervalMs: 10_000,
+      repairIntervalMs,
       retryIntervalMs: 100,
       keepDeletedMs: 1_000,
       batchBytesMax: 1_000,
       handoffBytesPerSecond: 100_000,
+      merge: replica.merge,
     };
     const ask = (peer, question, _, settle) => {
       this.asked.push(`${question.$case} ${peer}`);
@@ -69,7 +72,8 @@ class Node {
   }
 
   #answer(peer, { $case, value }) {
-    if ($case === "compare") return { $case: "compared", value: peer.compare(value) };
+    if ($case === "compare")
+      return { $case: "compared", value: { ...peer.compare(value), table: peer.table } };
     if ($case === "read") return { $case: "held", value: peer.read(value.keys) };
     return { $case: "written", value: { full: peer.write(value.entries) === undefined } };
   }
@@ -340,4 +344,141 @@ test("an arc is in sync only within a synced arc, and with no new owner", (t) =>
   const has = (after, upTo, owners = "ab") => Number(synced.has({ after, upTo, owners: [...owners] }));
   t.deepEqual([has(end - 10, 10), has(2, 5, "b"), has(end - 5, end - 1)], [1, 1, 1]);
   t.deepEqual([has(end - 11, 10), has(2, 11), has(5, 2), has(5, 5), has(2, 5, "ac")], [0, 0, 0, 0, 0]);
+});
+
+const tombstone = (key, wallMs = 2) => entryOf(key, wallMs, { deleted: true, value: new Uint8Array(0) });
+const letters = (key, wallMs, text) => entryOf(key, wallMs, { value: new TextEncoder().encode(text) });
+const lettersIn = (replica, key) => new TextDecoder().decode(replica.store.get(key)?.value);
+const merge = (later, earlier) =>
+  later.deleted || earlier.deleted
+    ? later
+    : { value: Uint8Array.from(new Set([...later.value, ...earlier.value])).sort(), deleted: false };
+
+test("the verdict on an entry follows from the peer's version, and from what the peer can know", (t) => {
+  const witness = { isStale: true, isWitness: true };
+  const outdated = { ...witness, theirs: "later", isOutdated: true };
+  for (const [facts, verdict] of [
+    [{ theirs: "same" }, "keep"],
+    [{ theirs: "none" }, "give"],
+    [{ theirs: "none", isDroppable: true }, "keep"],
+    [{ theirs: "none", isStale: true }, "give"],
+    [{ theirs: "none", ...witness }, "deleted"],
+    [{ theirs: "earlier", isDroppable: true }, "give"],
+    [{ theirs: "earlier", ...witness, merges: true }, "give"],
+    [{ theirs: "later", merges: true }, "keep"],
+    [{ theirs: "later", isOwned: false }, "keep"],
+    [{ theirs: "later", isOwned: false, merges: true }, "give"],
+    [{ theirs: "later", isOwned: false, merges: true, isStale: true }, "keep"],
+    [outdated, "keep"],
+    [{ ...outdated, merges: true }, "outdated"],
+    [{ ...outdated, merges: true, isWitness: false }, "keep"],
+  ])
+    t.is(verdictOn({ isOwned: true, ...facts }), verdict, JSON.stringify(facts));
+});
+
+test("a table that has shrunk drops old tombstones, unless too few nodes remain to take calls", (t) => {
+  const left = (copies, remaining, isPlanned) => {
+    const table = new Table(copies, { copies, keepDeletedMs: 20_000 });
+    table.delete("n1", "k");
+    for (const id of table.members.slice(remaining)) {
+      if (isPlanned) table.leave(id);
+      table.fail(id);
+      table.run(1_000);
+    }
+    table.run(25_000);
+    return table.metrics("n1").entries;
+  };
+  t.deepEqual([left(3, 2, true), left(3, 1, true), left(5, 3, false), left(3, 1, false)], [0, 0, 0, 1]);
+});
+
+test("a spare copy that cannot be handed over learns that its key was deleted", (t) => {
+  for (const [owners, down] of [
+    ["abc", "c"],
+    ["ab", ""],
+  ]) {
+    const peers = { a: member([tombstone("k")]), b: member([tombstone("k")]), c: member() };
+    const node = new Node(member([entryOf("k"), entryOf("kept")]), peers, owners);
+    node.down = down;
+    node.round();
+    for (const peer of [peers.a, peers.b]) peer.drop("k");
+    node.round();
+    t.deepEqual([keysIn(peers.a), node.replica.store.get("kept").deleted], [["kept"], false]);
+  }
+});
+
+test("a full owner still exchanges deletions, so its peers do not become stale and drop old tombstones", (t) => {
+  const full = () => member([entryOf("k")], 5, {}, { bytesMax: 100 });
+  const peers = { a: full(), b: full() };
+  const node = new Node(member([tombstone("k"), ...many("refused", 30)]), peers);
+  node.replica.clock.wallMs += 500;
+  node.round();
+  t.deepEqual(
+    [node.replica.state.seenWallMs, node.replica.store.size, peers.a.store.get("k").deleted, node.events],
+    [10_500, 30, true, []],
+  );
+});
+
+test("a new owner becomes complete although the other owners refuse each other's values", (t) => {
+  const full = (key) => member([entryOf(key)], 5, {}, { bytesMax: 100 });
+  const node = new Node(member([entryOf("a"), entryOf("b")], 0), { a: full("a"), b: full("b") });
+  node.round();
+  t.true(node.replica.complete.covers(0, 0));
+});
+
+test("a long-absent node keeps a value that one owner still has, or whose tombstone would still exist", (t) => {
+  const peers = { a: member([entryOf("k")]), b: member([], 5, {}, { bytesMax: 0 }) };
+  const own = [entryOf("k"), entryOf("deleted"), entryOf("young", 9_500)];
+  const node = new Node(member(own, 5, { seenWallMs: 1 }), peers);
+  node.round();
+  t.deepEqual([keysIn(node.replica), node.replica.isStale], [["k", "young"], false]);
+});
+
+test("a long-absent node does not merge its old entry into a key that was written again much later", (t) => {
+  const after = ({ writtenMs = 1_000, laterMs = 9_000, table, down = "", early } = {}) => {
+    const peer = () => Object.assign(member([letters("k", laterMs, "e")], 5, {}, { merge }), { table });
+    const own = member([letters("k", writtenMs, "m")], 5, { seenWallMs: 2_000 }, { merge });
+    if (early) own.write([letters("k", 9_500, early)]);
+    const node = Object.assign(new Node(own, { a: peer(), b: peer() }, "sab", 500), { down });
+    for (let i = 0; i < 4; i++) node.round();
+    return lettersIn(own, "k");
+  };
+  t.deepEqual([after(), after({ down: "b" }), after({ writtenMs: 2_000 })], ["e", "e", "e"]);
+  t.is(after({ early: "x" }), "ex", "a write that arrives before the check");
+  t.is(after({ laterMs: 1_500 }), "em", "a deletion in between would have had its tombstone");
+  t.is(after({ table: { lossAcceptedMs: 3_000 } }), "em", "the owners went on without the entry");
+  t.is(after({ writtenMs: 2_000, down: "b" }), "em", "only the absent nodes may have had the entry");
+});
+
+test("Kademlia: a long-absent node does not merge its old entry into a key that was written again", (t) => {
+  const table = new Table(3, { kind: "kademlia", merge, keepDeletedMs: 10_000, bytesMax: 1_000 });
+  table.put("n1", "k", "m");
+  table.run(5_000);
+  table.stop("n3");
+  table.delete("n1", "k");
+  table.run(15_000);
+  table.put("n1", "other", "x");
+  table.run(20_000);
+  t.is(table.core("n1").replica.store.get("k"), undefined);
+  table.put("n1", "k", "e");
+  table.start("n3");
+  table.run(15_000);
+  t.deepEqual([table.get("n1", "k"), lettersIn(table.core("n3").replica, "k")], ["e", "e"]);
+});
+
+test("a last contact that a wrong clock has dated in the future hides no absence", (t) => {
+  const replica = member();
+  const at = (wallMs) => {
+    replica.clock.wallMs = wallMs;
+    replica.expire();
+    return replica.isStale;
+  };
+  replica.updateState({ seenWallMs: 1_000_000 });
+  const records = [...replica.journalParts()].flat();
+  t.deepEqual([at(1_000_600), at(10_000), at(10_300), at(10_500)], [false, false, false, true]);
+  t.true(replicaOf([], {}, records).isStale, "it has stopped before its clock was corrected");
+});
+
+test("an entry that cannot be merged does not keep the rest of its batch from being stored", (t) => {
+  const replica = replicaOf([entryOf("k")], { merge: () => undefined });
+  t.deepEqual([replica.write([entryOf("k", 2), entryOf("l")]), keysIn(replica)], [undefined, ["k", "l"]]);
 });

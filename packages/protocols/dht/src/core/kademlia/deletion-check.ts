@@ -45,9 +45,9 @@ export class DeletionCheck {
     return this.#unverified.has(key);
   }
 
-  /** Another node has sent the current entry of this key. */
+  /** Another node has sent the current entry of this key. If it was merged, the old part still needs its check. */
   verified(key: string): void {
-    this.#unverified.delete(key);
+    if (this.#replica.ownPart(key) === this.#replica.store.get(key)) this.#unverified.delete(key);
   }
 
   /** Checks all keys, unless that is already running. */
@@ -80,8 +80,14 @@ export class DeletionCheck {
     // Too few replies: the next round asks again.
     if (1 + near.length < majority(Math.max(1, members))) return;
     const found = [...answers.values()].flatMap(({ said }) => said.entry ?? []);
-    if (found.length > 0) this.#replica.write(found);
-    else if (members > 1 && near.some(({ unverified }) => !unverified)) this.#replica.drop(key);
-    this.verified(key);
+    const own = this.#replica.ownPart(key);
+    const witnesses = near.filter(({ unverified }) => !unverified).length;
+    const isStored = this.#replica.write(found) !== undefined;
+    const isDeleted = found.length === 0 && witnesses > 0;
+    // The key may have been deleted and written again. But a node that was away too may share a write that the others lack.
+    const isOutdated = own && isStored && found.some(({ stamp }) => this.#replica.mayBeDeleted(own, stamp));
+    if (own && members > 1 && (isDeleted || (isOutdated && witnesses === near.length)))
+      this.#replica.discard(own);
+    this.#unverified.delete(key);
   }
 }

@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import type { Entry, TableStatus } from "../../gen/dht.ts";
+import { majority } from "../placement/member-placement.ts";
 import type { Replica } from "../storage/replica.ts";
 import type { Roster } from "./roster.ts";
 
@@ -32,7 +33,7 @@ export class CutOff {
     if (beganMs !== undefined) for (const peer of peers) this.#syncedMs.set(peer, beganMs);
     for (const peer of this.#syncedMs.keys()) if (!listed.has(peer)) this.#syncedMs.delete(peer);
     if (cutOff) {
-      const isDue = wall() - cutOff.seenWallMs > this.#replica.contactIntervalMs;
+      const isDue = Math.abs(wall() - cutOff.seenWallMs) > this.#replica.contactIntervalMs;
       if (isDue && !this.#replica.mayHaveDroppedSince(cutOff.seenWallMs))
         this.#replica.updateState({ cutOff: { ...cutOff, seenWallMs: wall() } });
     } else if (isCutOff && !this.#replica.wasAway) {
@@ -50,15 +51,29 @@ export class CutOff {
         this.#replica.updateState({ lossAcceptedMs });
   }
 
+  /** Whether the peer's table went on without the values of lost nodes while this node was away. */
+  hasMissedLoss(peer: TableStatus | undefined): boolean {
+    const { lossAcceptedMs = 0, seenWallMs } = this.#replica.state;
+    const knownMs = Math.min(lossAcceptedMs, Math.max(0, seenWallMs - this.#options.repairIntervalMs));
+    return (peer?.lossAcceptedMs ?? 0) > knownMs;
+  }
+
+  /** Whether the entry was written so late that only this node, the absent ones and `away` others may have acknowledged it. */
+  mayBeOnlyOnAbsent({ stamp }: Entry, away: number): boolean {
+    const { members, seenWallMs } = this.#replica.state;
+    const isLate = stamp!.wallMs >= seenWallMs - this.#options.repairIntervalMs;
+    return isLate && 1 + away + this.#roster.absent.length >= majority(members);
+  }
+
   /** Whether the other side may lack the entry without having deleted it. */
-  mayBeOnlyHere({ stamp }: Entry, peer: TableStatus | undefined): boolean {
-    const { cutOff, discardedMs = Number.POSITIVE_INFINITY } = this.#replica.state;
+  mayBeOnlyHere(entry: Entry, peer: TableStatus | undefined): boolean {
+    const { cutOff } = this.#replica.state;
     // A later deletion would still have its tombstone.
-    if (stamp!.wallMs > discardedMs) return true;
+    if (!this.#replica.mayBeDeleted(entry)) return true;
     if (!cutOff || this.#replica.mayHaveDroppedSince(cutOff.seenWallMs)) return false;
     if ((peer?.lossAcceptedMs ?? 0) > cutOff.syncedMs) return true;
     // A writer on the other side has also sent the entry to the owners there.
-    const { wallMs, writer } = stamp!;
+    const { wallMs, writer } = entry.stamp!;
     return wallMs >= cutOff.syncedMs && !cutOff.absent.some((node) => writer.startsWith(`${node}#`));
   }
 }

@@ -9,6 +9,7 @@ import type {
   Range,
   ReplicaState,
   ReplicaStatus,
+  Stamp,
   Written,
 } from "../../gen/dht.ts";
 import { distance, type Identifier, identifierBits } from "../identifiers.ts";
@@ -60,6 +61,10 @@ export class Replica {
   complete: RangeSet = new RangeSet();
   #records: DhtRecord[] = [];
   #expiredAtMs = Number.NEGATIVE_INFINITY;
+  /** The last reading of the wall clock. */
+  #wallMs: number;
+  /** The two parts of each entry that this node has merged while it is stale. Its own part may have been deleted. */
+  readonly #unverified: Map<string, { readonly own: Entry; readonly received: Entry }> = new Map();
 
   constructor(options: ReplicaOptions, found: readonly DhtRecord[]) {
     this.#options = options;
@@ -68,6 +73,9 @@ export class Replica {
       else if (kind?.$case === "dropped") this.store.drop(kind.value);
       else if (kind?.$case === "state") this.state = kind.value;
     this.complete = new RangeSet(this.state.complete);
+    // If the last contact is dated far in the future, this node cannot tell how long it was away.
+    if (this.state.seenWallMs - options.wall() > this.#keptMs) this.updateState({ seenWallMs: 1 });
+    this.#wallMs = this.state.seenWallMs;
   }
 
   /** Whether this node was away so long that it may have missed deletions whose tombstones were dropped. */
@@ -135,6 +143,7 @@ export class Replica {
     this.complete = complete;
     this.state = { ...this.state, ...change, complete: [...complete.spans] };
     this.#records.push({ kind: { $case: "state", value: this.state } });
+    if (this.#unverified.size > 0 && !this.isStale) this.#unverified.clear();
   }
 
   /** The ranges for which this node has the values of a complete copy, but does not answer. */
@@ -180,10 +189,19 @@ export class Replica {
     return entry;
   }
 
+  /** If the clock was set back, the last contact moves with it. A date in the future would hide a long absence. */
+  #followClock(wallMs: number): void {
+    const { seenWallMs } = this.state;
+    if (seenWallMs - wallMs > this.contactIntervalMs)
+      this.updateState({ seenWallMs: Math.max(1, wallMs - Math.max(0, this.#wallMs - seenWallMs)) });
+    this.#wallMs = wallMs;
+  }
+
   /** Replaces expired values by tombstones, which makes room and tells the other holders. */
   expire(): void {
-    if (this.store.expiries.size === 0) return;
     const wallMs = this.#options.wall();
+    this.#followClock(wallMs);
+    if (this.store.expiries.size === 0) return;
     // The wall clock may have been set back.
     if (Math.abs(wallMs - this.#expiredAtMs) < expiryIntervalMs) return;
     this.#expiredAtMs = wallMs;
@@ -196,6 +214,12 @@ export class Replica {
 
   get hasDroppable(): boolean {
     return this.#isDroppableDate(this.store.oldestTombstoneMs);
+  }
+
+  /** Whether a deletion that followed the entry may have lost its tombstone, by now or before a version was written. */
+  mayBeDeleted({ stamp }: Entry, before?: Stamp): boolean {
+    const { wallMs } = stamp!;
+    return this.#isDroppableDate(wallMs) && (before === undefined || before.wallMs - wallMs > this.#keptMs);
   }
 
   #isDroppableDate(wallMs: number): boolean {
@@ -266,21 +290,46 @@ export class Replica {
 
   #write(entries: readonly Entry[], keepsAll: boolean): Omit<Written, "status" | "full"> | undefined {
     const newer = [];
+    let isRefused = false;
     const { merge, siblings } = this.#options;
     for (const entry of entries) {
       const before = this.store.get(entry.key);
       if (before === undefined && !keepsAll && this.isDroppable(entry)) continue;
       const kept = before ? combine(before, entry, merge) : entry;
-      if (kept === undefined) return undefined;
+      isRefused ||= kept === undefined;
+      if (kept === undefined) continue;
+      if (before && merge && this.isStale) this.#keepApart(before, entry);
       const isMerged = merge !== undefined && (siblings || (!before?.deleted && !entry.deleted));
       if (this.store.put(kept)) this.#records.push({ kind: { $case: "entry", value: kept } });
       if (before && !isMerged && compareStamps(stampOf(before), stampOf(entry)) > 0)
         newer.push(stampOf(before));
     }
-    return { newer };
+    return isRefused ? undefined : { newer };
+  }
+
+  #keepApart(before: Entry, entry: Entry): void {
+    if (compareStamps(stampOf(before), stampOf(entry)) === 0) return;
+    const parts = this.#unverified.get(entry.key);
+    const received = parts ? combine(parts.received, entry, this.#options.merge) : entry;
+    if (received) this.#unverified.set(entry.key, { own: parts?.own ?? before, received });
+    else this.#unverified.delete(entry.key);
+  }
+
+  /** The stored entry, without the versions that this node has merged into it while it is stale. */
+  ownPart(key: string): Entry | undefined {
+    return this.#unverified.get(key)?.own ?? this.store.get(key);
+  }
+
+  /** Drops a stale node's own part of an entry, and keeps the versions that it has received since. */
+  discard(own: Entry): void {
+    if (this.ownPart(own.key) !== own) return;
+    const received = this.#unverified.get(own.key)?.received;
+    this.drop(own.key);
+    if (received) this.#write([received], false);
   }
 
   drop(key: string): void {
+    this.#unverified.delete(key);
     if (this.store.get(key) === undefined) return;
     this.store.drop(key);
     this.#records.push({ kind: { $case: "dropped", value: key } });
