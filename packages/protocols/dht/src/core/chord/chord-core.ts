@@ -1,6 +1,6 @@
 import type { Core, Effect, LateAnswers, NodeId } from "@coterie/host";
 import type { ChordMessage, Contact, Neighbour, Pointers as RemotePointers } from "../../gen/dht.ts";
-import type { Identifier } from "../identifiers.ts";
+import { distance, type Identifier } from "../identifiers.ts";
 import { Requests } from "../requests.ts";
 import { ChordLookups } from "./lookups.ts";
 import {
@@ -48,6 +48,7 @@ export type ChordOwn =
 /** How many periods pass between two searches for a ring that this member was separated from. */
 const mergeEvery = 5;
 const consideredDeadMax = 16;
+const lastFoundMax = 32;
 
 export type ChordEffect = Effect<ChordMessage, never, ChordOwn>;
 
@@ -66,6 +67,8 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
   readonly #founding: RingFounding;
   /** Nodes that were considered dead, the latest last. */
   #consideredDead: readonly Contact[] = [];
+  /** The results of the latest lookups. A table that is leaving has found the nodes that stay. */
+  #lastFound: readonly Contact[] = [];
   /** A possible successor reported by another node. It is checked like the successor's predecessor. */
   #candidate: Contact | undefined;
   #periods = 0;
@@ -145,9 +148,10 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
   /** Looks up the owner of an identifier. Returns the number that the `found` effect will have. */
   find(id: Identifier, now: number): number {
     const number = ++this.#lookupCount;
-    this.#lookUp(id, now, ({ owners = [], path }) =>
-      this.#effects.push({ type: "found", lookup: number, owners, path }),
-    );
+    this.#lookUp(id, now, ({ owners = [], path }) => {
+      this.#lastFound = [...this.#lastFound, ...owners].slice(-lastFoundMax);
+      this.#effects.push({ type: "found", lookup: number, owners, path });
+    });
     return number;
   }
 
@@ -245,12 +249,40 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
   #dropSuccessor(now: number): void {
     this.#markDead(this.pointers!.successors[0]!);
     this.pointers = withoutSuccessor(this.pointers!, this.#options.bits);
-    if (this.pointers.successors.some(({ node }) => node !== "")) this.#endStabilization(now);
-    else this.#loseRing(this.pointers, now);
+    if (!this.pointers.successors.some(({ node }) => node !== "")) return this.#bridgeGap(now);
+    this.#endStabilization(now);
     this.#stabilizeAt = now;
   }
 
-  /** All successors are dead, so this node has to join again. A single node does not form a ring. */
+  /**
+   * All successors are dead. If this node left the ring, its predecessor would have no successor either, and so on around the
+   * ring. So it follows the nearest member that it knows, and stabilization leads it back to the end of the gap.
+   */
+  #bridgeGap(since: number): void {
+    const { self, seeds, bits } = this.#options;
+    const all = [...seeds, ...this.#lastFound, ...this.#lookups.fingers, ...this.predecessors];
+    const known = [...new Map(all.map((contact) => [contact.id, contact])).values()]
+      .filter(({ id }) => id !== self.id)
+      .sort((one, other) => distance(self.id, one.id, bits) - distance(self.id, other.id, bits));
+    const replies = new Map<Contact, RemotePointers | undefined>();
+    const decide = (now: number): void => {
+      if (replies.size < known.length) return;
+      const nearest = known.find((contact) => replies.get(contact));
+      if (nearest) {
+        this.pointers = following(this.pointers!, nearest, replies.get(nearest)!.successors);
+        this.#endStabilization(now);
+      } else this.#loseRing(this.pointers!, now);
+      this.#stabilizeAt = now;
+    };
+    if (known.length === 0) decide(since);
+    for (const contact of known)
+      this.#ask(contact, since, (remote, now) => {
+        replies.set(contact, remote);
+        decide(now);
+      });
+  }
+
+  /** No known node is a member, so this node has to join again. A single node does not form a ring. */
   #loseRing({ predecessor }: Pointers, now: number): void {
     this.#entryPoints = [...this.#options.seeds, predecessor, ...this.#lookups.fingers];
     this.pointers = undefined;
