@@ -44,7 +44,7 @@ export interface DhtOptions<Value> {
   readonly copies?: number;
   /**
    * A function that returns a node's zone, such as its rack or machine. Replicas are spread across as many zones as possible.
-   * The function is called whenever the membership changes and must return the same result on all nodes, as in
+   * The function is polled together with `members`, and must return the same result on all nodes, as in
    * `(id) => membership.member(id)?.metadata.zone ?? ""`. By default, each node is its own zone.
    */
   readonly zoneOf?: (id: NodeId) => string;

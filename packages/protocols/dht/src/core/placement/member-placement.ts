@@ -31,6 +31,10 @@ export interface Placement {
   readonly self: NodeId;
   /** The members that this node sees. If there are none, it stores nothing. */
   readonly members: readonly NodeId[];
+  /** Whether this node knows of no node to which it could send values, and cannot look one up. */
+  readonly isEmpty: boolean;
+  /** On a ring: whether there may be further nodes than `members`. */
+  readonly isPartial?: boolean;
   /** Number of replicas of each key. */
   readonly holders: number;
   /** The arcs that this node owns. */
@@ -106,6 +110,20 @@ export class MemberPlacement implements Placement {
     return new MemberPlacement(this.#options, members, ring);
   }
 
+  /** Whether all members are still in the same zones. If `zoneOf` throws, as for a node that it has forgotten, they stay. */
+  get hasSameZones(): boolean {
+    const { zoneOf } = this.#options;
+    try {
+      return this.members.every((node) => String(zoneOf(node)) === String(this.#zones.get(node)));
+    } catch {
+      return true;
+    }
+  }
+
+  get isEmpty(): boolean {
+    return this.members.length === 0;
+  }
+
   get holders(): number {
     return Math.min(this.copies, this.members.length);
   }
@@ -162,7 +180,7 @@ export class MemberPlacement implements Placement {
   }
 }
 
-/** Returns a function that computes the placement. It returns the same object until the members change. */
+/** Returns a function that computes the placement. It returns the same object until the members or their zones change. */
 export function placementByMembers(
   options: PlacementOptions,
   members: () => readonly NodeId[],
@@ -173,7 +191,7 @@ export function placementByMembers(
     const present = [...new Set(members())].filter(stays);
     const before = last.members;
     const isSame = present.length === before.length && present.every((node, i) => node === before[i]);
-    if (!isSame) last = last.with(present);
+    if (!isSame || !last.hasSameZones) last = last.with(present);
     return last;
   };
 }

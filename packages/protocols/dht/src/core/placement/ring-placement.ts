@@ -25,31 +25,44 @@ export class RingPlacement implements Placement {
   readonly self: NodeId;
   readonly copies: number;
   readonly members: readonly NodeId[];
+  readonly isEmpty: boolean;
   readonly arcs: readonly Arc[];
   readonly ownedRanges: RangeSet;
   /** The known part of the ring in order. On a small ring nodes may appear twice. */
   readonly #line: readonly NodeId[];
   readonly #places: readonly Identifier[];
 
-  constructor({ self, copies }: RingOptions, { before, after }: Neighbours, isLeaving: boolean) {
+  constructor(
+    { self, copies }: RingOptions,
+    { before, after }: Neighbours,
+    isLeaving: boolean,
+    leavers?: ReadonlySet<NodeId>,
+  ) {
     this.self = self;
     this.copies = copies;
     const id = identifierOf(self);
     // On a small ring this node appears again after all others.
     const round = 2 ** identifierBits;
-    const isThere = (node: NodeId): boolean => !(isLeaving && node === self);
+    const isThere = (node: NodeId): boolean => !(isLeaving && node === self) && !leavers?.has(node);
     const behind = inOrder(before.filter(isThere), (node) => distance(identifierOf(node), id) || round);
     const ahead = inOrder(after.filter(isThere), (node) => distance(id, identifierOf(node)) || round);
     this.#line = [...behind.toReversed(), ...(isLeaving ? [] : [self]), ...ahead];
     this.#places = this.#line.map((node) => identifierOf(node));
-    this.members = ahead.length === 0 ? [] : [...new Set(this.#line)];
-    this.arcs = isLeaving || ahead.length === 0 ? [] : this.#ownArcs(behind.length);
+    // Even if all neighbours are leaving, they still answer lookups.
+    this.isEmpty = before.length + after.length === 0;
+    this.members = this.isEmpty ? [] : [...new Set(this.#line)];
+    this.arcs = isLeaving || this.isEmpty ? [] : this.#ownArcs(behind.length);
     this.ownedRanges = this.arcs.reduce((all, { after, upTo }) => all.with(after, upTo), new RangeSet());
   }
 
   /** A ring always has more members than copies. */
   get holders(): number {
     return this.copies;
+  }
+
+  /** The known part is the whole ring only if its ends overlap. */
+  get isPartial(): boolean {
+    return this.isEmpty || this.members.length >= this.#line.length;
   }
 
   arcOf(id: Identifier): Arc | undefined {
@@ -103,11 +116,10 @@ export function placementByNeighbours(options: RingOptions, neighbours: () => Ne
   let last = new RingPlacement(options, { before: [], after: [] }, false);
   let lastState = "";
   return (isLeaving, leavers) => {
-    const { before, after } = neighbours();
-    const stays = (node: NodeId): boolean => !leavers?.has(node);
-    const now = { before: before.filter(stays), after: after.filter(stays) };
-    const state = JSON.stringify([now.before, now.after, isLeaving]);
-    if (state !== lastState) last = new RingPlacement(options, now, isLeaving);
+    const now = neighbours();
+    // A more distant node that is leaving changes the owners too.
+    const state = JSON.stringify([now.before, now.after, isLeaving, leavers?.size]);
+    if (state !== lastState) last = new RingPlacement(options, now, isLeaving, leavers);
     lastState = state;
     return last;
   };

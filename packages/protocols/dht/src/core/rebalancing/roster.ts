@@ -1,7 +1,10 @@
 import type { NodeId } from "@coterie/host";
 import type { TableStatus } from "../../gen/dht.ts";
-import type { Placement } from "../placement/member-placement.ts";
+import { majority, type Placement } from "../placement/member-placement.ts";
 import type { Replica } from "../storage/replica.ts";
+
+/** Number of nodes on a ring of which a node remembers that they have left. */
+const leftMax = 64;
 
 /**
  * The nodes that may hold values. A list of live members omits the nodes behind a partition and those that have not restarted
@@ -10,9 +13,11 @@ import type { Replica } from "../storage/replica.ts";
 export class Roster {
   readonly #replica: Replica;
   #placement: Placement;
-  /** Nodes that have handed over their values, but are still listed as members. */
+  /** Nodes that have handed over their values, but are still listed as members. A ring may list them only later. */
   #left: Set<NodeId> = new Set();
-  /** The nodes that this one forgot when it became the only member. They may still hand over their values. */
+  /** Number of members that have not left. */
+  #staying = 0;
+  /** The nodes that this one forgot when fewer than a quorum remained. They may still hand over their values. */
   #forgotten: Set<NodeId> = new Set();
   /** The nodes of the roster that are not members. */
   absent: readonly NodeId[] = [];
@@ -25,6 +30,10 @@ export class Roster {
 
   get nodes(): readonly NodeId[] {
     return this.#replica.state.roster?.nodes ?? [];
+  }
+
+  get left(): readonly NodeId[] {
+    return [...this.#left].slice(-leftMax);
   }
 
   /** Whether the absent nodes are enough to have all copies of a key. */
@@ -40,7 +49,7 @@ export class Roster {
   /** Whether all other nodes have left, although some are still listed as members. */
   get isLast(): boolean {
     const { members, self } = this.#placement;
-    const isOnly = this.#left.size > 0 && members.length === this.#left.size + 1 && members.includes(self);
+    const isOnly = members.length > 1 && this.#staying === 1 && members.includes(self);
     return isOnly && this.#replica.state.members === 1 && this.absent.length === 0;
   }
 
@@ -57,27 +66,35 @@ export class Roster {
 
   change(placement: Placement): void {
     this.#placement = placement;
-    this.#left = new Set(placement.members.filter((node) => this.#left.has(node)));
-    if (placement.members.length > 1) this.#forgotten.clear();
+    const listed = placement.members.filter((node) => this.#left.has(node));
+    this.#left = new Set(placement.isDistant ? this.left : listed);
+    this.#staying = placement.members.length - listed.length;
+    if (this.#seesQuorum) this.#forgotten.clear();
     // The count does not fall with the members, so that an isolated node does not count itself as a majority.
-    const members = this.isLast ? 1 : placement.holders;
+    const members = Math.min(
+      placement.holders,
+      placement.isPartial ? Number.POSITIVE_INFINITY : this.#staying,
+    );
     if (members > this.#replica.state.members) this.#replica.updateState({ members });
     this.#store(this.nodes);
     // New nodes must not make up for the absent ones.
     if (!this.isInDoubt) this.#store([...this.absent, ...placement.members]);
   }
 
+  get #seesQuorum(): boolean {
+    return this.#placement.members.length >= majority(this.#replica.state.members);
+  }
+
   /** Forgets the absent nodes. */
   reset(): void {
-    if (this.#placement.members.length === 1 && this.absent.length > 0)
-      this.#forgotten = new Set(this.absent);
+    if (!this.#seesQuorum) for (const node of this.absent) this.#forgotten.add(node);
     this.#store(this.#placement.members);
   }
 
   /** Forgets the absent nodes, which will not return. */
   acceptLoss(): void {
     this.reset();
-    this.#continueIfLast();
+    this.#lowerQuorum();
   }
 
   /** Forgets a node that has handed over its values. */
@@ -86,13 +103,20 @@ export class Roster {
     this.#left.add(node);
     this.#store(this.nodes);
     this.change(this.#placement);
-    if (wasListed && this.#forgotten.size === 0) this.#continueIfLast();
+    if (wasListed && this.#forgotten.size === 0) this.#lowerQuorum();
   }
 
-  /** The last node is a majority by itself. Failures alone never show that a node is the last. */
-  #continueIfLast(): void {
-    if (this.nodes.length === 1 && this.nodes[0] === this.#placement.self)
-      this.#replica.updateState({ members: 1 });
+  /** A table with fewer nodes than copies needs a majority of these nodes. Failures alone never show that a table has shrunk. */
+  #lowerQuorum(): void {
+    const { nodes } = this;
+    if (this.#placement.isPartial) return;
+    if (nodes.length < this.#replica.state.members && nodes.includes(this.#placement.self))
+      this.#replica.updateState({ members: nodes.length });
+  }
+
+  /** A node on a ring tells only its neighbours that it has left. As the gap closes, other nodes list it for a moment. */
+  learnLeft(peer: TableStatus): void {
+    for (const node of peer.left?.nodes ?? []) if (this.absent.includes(node)) this.remove(node);
   }
 
   /** A node that had left owns values again. */
