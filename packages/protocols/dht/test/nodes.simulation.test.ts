@@ -13,3 +13,5 @@ import "./rebalancing/stand-in.simulation.cases.ts";
 import "./node/reopened.simulation.cases.ts";
 import "./calls/slow-links.simulation.cases.ts";
 import "./node/mistakes.simulation.cases.ts";
+import "./node/settings.simulation.cases.ts";
+import "./rebalancing/leaving.simulation.cases.ts";

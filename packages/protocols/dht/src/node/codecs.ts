@@ -17,6 +17,8 @@ import {
 export interface WireLimits {
   readonly keyLengthMax: number;
   readonly valueBytesMax: number;
+  /** Called before a message is dropped because an entry exceeds these limits. */
+  readonly exceeded?: (entry: Entry) => void;
 }
 
 /** The transport counts and drops the message. */
@@ -120,9 +122,10 @@ function checkContact(contact: Contact): void {
   contact.id = identifierOf(contact.node);
 }
 
-function checkEntry(entry: Entry, { keyLengthMax, valueBytesMax }: WireLimits): void {
+function checkEntry(entry: Entry, { keyLengthMax, valueBytesMax, exceeded }: WireLimits): void {
   checkStamp(entry.stamp);
   if (entry.after) checkStamp(entry.after);
+  if (entry.key.length > keyLengthMax || entry.value.length > valueBytesMax) exceeded?.(entry);
   demand(entry.key !== "" && entry.key.length <= keyLengthMax, "a key is empty or too long");
   demand(entry.value.length <= valueBytesMax, `a value has ${entry.value.length} bytes`);
   // Copied, because a view would keep the whole received frame in memory.

@@ -43,7 +43,7 @@ export async function createDht<Value = unknown>(
   const currentPlacement: DhtCoreOptions["currentPlacement"] = isRing(members)
     ? placementByNeighbours(about, () => members.neighbours)
     : placementByMembers(about, membersOf(members));
-  const { channel, journal, forCore } = await openTable(host, settings, {
+  const { channel, journal, forCore, warnings } = await openTable(host, settings, {
     channel: `dht:${settings.name}`,
     codec: dhtCodec,
     folder: settings.name,
@@ -51,6 +51,8 @@ export async function createDht<Value = unknown>(
   });
   const canBeReplaced = !Array.isArray(members);
   const core = new DhtCore({ ...settings, ...forCore, currentPlacement, retryIntervalMs, canBeReplaced });
+  warnings.checkStored(core.replica, settings.copies);
+  warnings.checkKeepDeleted(settings.keepDeletedMs, settings.repairIntervalMs);
   const node: TableNode<Value, DhtMessage> = new TableNode(host, {
     settings,
     journal,

@@ -22,6 +22,7 @@ import { DhtRecord } from "../gen/dht.ts";
 import { type DhtOptions, laterWins } from "../options.ts";
 import type { WireLimits } from "./codecs.ts";
 import { type TableMessage, withLocalExpiries } from "./local-expiries.ts";
+import { SettingWarnings } from "./setting-warnings.ts";
 
 /** The settings that all tables share. */
 export type TableSettings<Value> = Pick<
@@ -65,12 +66,17 @@ export async function openTable<Value, Message extends TableMessage>(
   readonly channel: Channel<Message>;
   readonly journal: CompactingJournal<DhtRecord>;
   readonly forCore: ForCore;
+  readonly warnings: SettingWarnings;
 }> {
   const limits = { keyLengthMax: settings.keyLengthMax, valueBytesMax: storedBytesMax(settings) };
+  const warnings = new SettingWarnings(host, settings.name, limits);
   // Tables with and without siblings have different formats, so they use separate channels and folders.
   const kind = settings.siblings ? ".siblings" : "";
   const wall = (): number => host.clock.wall();
-  const codec = withLocalExpiries(place.codec(limits), wall);
+  const codec = withLocalExpiries(
+    place.codec({ ...limits, exceeded: (entry) => warnings.checkEntry(entry) }),
+    wall,
+  );
   // Open the channel first: it rejects a second table with this name, which would write to the same journal.
   const channel = host.transport.open(`${place.channel}${kind}`, codec, {
     lane: "bulk",
@@ -109,7 +115,7 @@ export async function openTable<Value, Message extends TableMessage>(
     merge: mergeOf(settings, limits.valueBytesMax),
     mergeAnySize: mergeOf(settings, Number.POSITIVE_INFINITY),
   };
-  return { channel, journal, forCore };
+  return { channel, journal, forCore, warnings };
 }
 
 /** Merges encoded values. Fails if the function throws or the result is too long. */
