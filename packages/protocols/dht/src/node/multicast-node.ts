@@ -118,10 +118,14 @@ class MulticastNode<Message> implements Multicast<Message> {
 
   join(group: string, listener: (message: Message, origin: Origin) => void): () => void {
     this.#check(group);
-    const own = ({ payload, from, missed }: Delivery): void => {
-      const read = this.#read(payload);
+    // A message that cannot be decoded passes its count on to the next one.
+    let unreported = 0;
+    const own = (delivery: Delivery): void => {
+      const read = this.#read(delivery.payload);
+      const missed = unreported + delivery.missed;
+      unreported = read ? 0 : missed;
       // `guarded` needs the promise of an async listener.
-      return read && listener(read.message, { from, missed });
+      return read && listener(read.message, { from: delivery.from, missed });
     };
     const listeners = this.#listeners.get(group) ?? new Set();
     this.#listeners.set(group, listeners.add(own));
@@ -164,8 +168,10 @@ class MulticastNode<Message> implements Multicast<Message> {
   }
 
   #deliver(delivery: Delivery): void {
-    for (const listener of this.#listeners.get(delivery.group) ?? [])
-      guarded(`A listener of "${delivery.group}"`, () => listener(delivery));
+    const listeners = this.#listeners.get(delivery.group) ?? new Set();
+    // A listener may leave and join again. In the live set, it would then be called without end.
+    for (const listener of [...listeners])
+      if (listeners.has(listener)) guarded(`A listener of "${delivery.group}"`, () => listener(delivery));
   }
 
   /** Decodes a message. Messages from other nodes that cannot be decoded are counted and skipped. */

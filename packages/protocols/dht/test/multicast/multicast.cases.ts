@@ -7,6 +7,7 @@ class Nodes {
   down = new Set();
   delivered = [];
   sent = [];
+  delay = () => 0;
 
   constructor(count) {
     this.members = Array.from({ length: count }, (_, i) => `n${i}`);
@@ -14,7 +15,13 @@ class Nodes {
   }
 
   start(self, processId = self) {
-    return new MulticastCore({ self, processId, members: () => this.members, refreshIntervalMs: 100 });
+    return new MulticastCore({
+      self,
+      processId,
+      members: () => this.members,
+      refreshIntervalMs: 100,
+      delay: (node) => this.delay(node),
+    });
   }
 
   /** Delivers all messages. Returns `node:missed` for each delivery. */
@@ -130,4 +137,61 @@ test("a message is passed on at most eight times, and a member remembers eight r
   t.deepEqual(hear("post", { hops: 8 }), []);
   const isNew = (root) => hear("parcel", { root, number: 1 }).length;
   t.is([..."abcdefghaia"].map(isNew).join(""), "11111111011");
+});
+
+test("a node changes its parent only for one that is at most half as far, or if the members change", (t) => {
+  const nodes = new Nodes(40).run(0);
+  nodes.join(...nodes.members);
+  const parents = new Set(nodes.sent.map(({ to }) => to));
+  /** Whether a node leaves its parent once the first parents have this delay, and all other nodes 10. */
+  const leavesAt = (far) => {
+    nodes.delay = (node) => (parents.has(node) ? far : 10);
+    nodes.sent = [];
+    return nodes.run(200).sent.some(({ message }) => message.kind.$case === "leave");
+  };
+  nodes.members = nodes.members.toReversed();
+  t.deepEqual([leavesAt(19), leavesAt(20), leavesAt(6), leavesAt(6)], [false, true, false, false]);
+  nodes.members = [...nodes.members, "new"];
+  nodes.down.add("new");
+  t.true(leavesAt(6));
+});
+
+test("a group's only member counts what it has missed in a silence, unless the group was unused for ten minutes", (t) => {
+  for (const member of ["n0", "n1", "n2", "n3"]) {
+    const nodes = new Nodes(4).run(0).join(member);
+    if (nodes.sent.length === 0) continue;
+    nodes.send(member);
+    const { root } = nodes;
+    /** Sends a message before each pause of a silence, and one after the silence. */
+    const afterSilence = (...pausesMs) => {
+      nodes.down.add(member);
+      nodes.run(400);
+      for (const ms of pausesMs) {
+        nodes.send(root);
+        nodes.now += ms;
+        nodes.run(0);
+      }
+      t.is(nodes.sum("forwarding"), 0);
+      nodes.down.clear();
+      return nodes.run(100).send(root);
+    };
+    t.deepEqual(afterSilence(599_000, 599_000), [`${member}:2`]);
+    t.deepEqual(afterSilence(601_000), [`${member}:0`]);
+    nodes.cores.get(member).leave("g");
+    nodes.settle();
+    nodes.send(root);
+    t.deepEqual(nodes.join(member).send(root), [`${member}:0`], "a node that had left has missed nothing");
+  }
+});
+
+test("a node that leaves and joins again in one turn keeps its place in the tree", (t) => {
+  const nodes = new Nodes(2).run(0).join("n0", "n1");
+  nodes.send("n0");
+  const other = nodes.root === "n0" ? "n1" : "n0";
+  nodes.cores.get(other).leave("g");
+  nodes.join(other).down.add(other);
+  nodes.send(nodes.root);
+  nodes.down.clear();
+  t.true(nodes.send(other).includes(`${other}:1`));
+  t.false(nodes.sent.some(({ message }) => message.kind.$case === "leave"));
 });

@@ -1,5 +1,5 @@
 import { divertWarnings, type NodeId } from "@coterie/host";
-import { collectionSizes, World, type WorldOptions } from "@coterie/simulation";
+import { collectionSizes, jsonCodec, World, type WorldOptions } from "@coterie/simulation";
 import test from "ava";
 import { identifierOf } from "../../src/core/identifiers.ts";
 import { KnownRing, placed } from "../../src/core/known-ring.ts";
@@ -303,4 +303,48 @@ test("a child that changes its parent still gets the backlog of the former one",
   t.true(groups.sum("forwarding") > 1 && groups.heard.get(child)!.length < 100);
   await world.runFor(8_000);
   t.deepEqual(groups.heard.get(child), numbers);
+});
+
+test("a message reaches neither a listener that joins meanwhile, nor one that has left", async (t) => {
+  const groups = new Groups(9, 1);
+  await groups.world.run(10);
+  const heard: number[] = [];
+  await groups.world.call("n1", (node) => {
+    const join = (): void => {
+      const leave = node.join("news", (number) => {
+        leave();
+        if (heard.push(number) < 5) join();
+        leaveOther();
+      });
+    };
+    join();
+    const leaveOther = node.join("news", () => t.fail());
+  });
+  for (const number of [1, 2]) await groups.send("n1", number);
+  t.deepEqual(heard, [1, 2]);
+});
+
+test("a message that cannot be decoded does not hide the losses before it", async (t) => {
+  const codec = jsonCodec<number>();
+  const decode = (bytes: Uint8Array): number => codec.decode(bytes) || JSON.parse("invalid");
+  const world = new World<Node>({
+    seed: 1,
+    nodes: 2,
+    start: (host) => createMulticast(host, { members: ["n1"], codec: { ...codec, decode } }),
+  });
+  const counts: number[] = [];
+  await world.call("n2", (node) => void node.join("news", (_, { missed }) => counts.push(missed)));
+  const send = (number: number): Promise<unknown> => {
+    world.on("n1", (node) => node.send("news", number));
+    return world.runFor(100);
+  };
+  await world.runFor(100);
+  await send(1);
+  world.pause("n2");
+  await world.runFor(5_000);
+  await send(2);
+  world.resume("n2");
+  await world.runFor(1_500);
+  for (const number of [0, 3, 4]) await send(number);
+  t.deepEqual(counts, [0, 1, 0]);
 });

@@ -1,8 +1,8 @@
-import type { Core, Effect, NodeId } from "@coterie/host";
+import { type Core, deleteOldest, type Effect, type NodeId } from "@coterie/host";
 import type { MulticastMessage, Parcel, Post } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
 import { KnownRing, placed } from "../known-ring.ts";
-import { type Delay, parentOf } from "./tree.ts";
+import { type Delay, isMuchNearer, parentOf } from "./tree.ts";
 
 export interface MulticastCoreOptions {
   readonly self: NodeId;
@@ -31,8 +31,16 @@ const patience = 3;
 const hopsMax = 8;
 /** How many recent roots of a group are remembered, each with the number of its last message. */
 const rootsMax = 8;
-/** Maximum number of groups that a node forwards messages for. */
+/** Maximum number of groups that a node forwards messages for, and of unused numberings. */
 const groupsMax = 100_000;
+/** How long a root keeps the numbering of a group that has neither members nor messages. */
+const unusedMsMax = 600_000;
+
+/** A root's name in a group's messages, and the number of the last message. */
+interface Numbering {
+  readonly name: string;
+  number: number;
+}
 
 /** The state of a group that this node is a member of or forwards for. */
 interface Branch {
@@ -40,9 +48,8 @@ interface Branch {
   parent: NodeId | undefined;
   /** The children, each with the time until which it counts as present. */
   readonly children: Map<NodeId, number>;
-  /** If this node is the root: its name in messages, and the number of the last message. */
-  readonly name: string;
-  number: number;
+  /** Used while this node is the root. */
+  readonly numbering: Numbering;
   /** The last message number of each recent root. */
   readonly heard: Map<string, number>;
 }
@@ -54,6 +61,10 @@ interface Branch {
 export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
   readonly #options: MulticastCoreOptions;
   readonly #branches = new Map<string, Branch>();
+  /** The numberings of removed branches, oldest first. A member that was only silent needs them to count its losses. */
+  readonly #unused = new Map<string, { readonly numbering: Numbering; readonly until: number }>();
+  /** The groups that were left since the last `drain`. A group that is joined again by then keeps its branch. */
+  readonly #left = new Set<string>();
   #members: readonly NodeId[] = [];
   #ring = new KnownRing([]);
   deadline: number = Number.NEGATIVE_INFINITY;
@@ -68,10 +79,14 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
   advance(now: number): void {
     if (now < this.deadline) return;
     this.deadline = now + this.#options.refreshIntervalMs;
-    this.#refreshMembers();
+    const isNewRing = this.#refreshMembers();
+    for (const [group, { until }] of this.#unused) {
+      if (until > now) break;
+      this.#unused.delete(group);
+    }
     for (const [group, branch] of this.#branches) {
       for (const [child, until] of branch.children) if (until <= now) branch.children.delete(child);
-      this.#updateParent(group, branch);
+      this.#updateParent(group, branch, isNewRing);
     }
   }
 
@@ -99,6 +114,11 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
   }
 
   drain(): readonly MulticastEffect[] {
+    for (const group of this.#left) {
+      const branch = this.#branches.get(group);
+      if (branch?.isMember === false) this.#updateParent(group, branch);
+    }
+    this.#left.clear();
     return this.#effects.splice(0);
   }
 
@@ -113,7 +133,7 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
     const branch = this.#branches.get(group);
     if (branch === undefined) return;
     branch.isMember = false;
-    this.#updateParent(group, branch);
+    this.#left.add(group);
   }
 
   send(group: string, payload: Uint8Array, now: number): void {
@@ -125,7 +145,7 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
     const branches = [...this.#branches.values()];
     return {
       groups: branches.filter(({ isMember }) => isMember).length,
-      forwarding: branches.filter(({ isMember }) => !isMember).length,
+      forwarding: branches.filter(({ isMember, children }) => !isMember && children.size > 0).length,
       children: branches.reduce((sum, { children }) => sum + children.size, 0),
       forwarded_total: this.#forwarded,
     };
@@ -133,40 +153,48 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
 
   // --- The tree ------------------------------------------------------------------------------------------------------
 
-  #refreshMembers(): void {
-    const members = this.#options.members();
-    if (members.length === this.#members.length && members.every((node, i) => node === this.#members[i]))
-      return;
+  /** Returns whether the members have changed. Their order does not matter. */
+  #refreshMembers(): boolean {
+    const members = new Set(this.#options.members());
+    if (members.size === this.#members.length && this.#members.every((node) => members.has(node)))
+      return false;
     this.#members = [...members];
-    this.#ring = KnownRing.of(members, 1);
+    this.#ring = KnownRing.of(this.#members, 1);
+    return true;
   }
 
   #branch(group: string): Branch {
     const known = this.#branches.get(group);
     if (known) return known;
     const name = `${this.#options.processId}.${++this.#begun}`;
-    const branch = {
-      isMember: false,
-      parent: undefined,
-      children: new Map(),
-      name,
-      number: 0,
-      heard: new Map(),
-    };
+    const numbering = this.#unused.get(group)?.numbering ?? { name, number: 0 };
+    this.#unused.delete(group);
+    const branch = { isMember: false, parent: undefined, children: new Map(), numbering, heard: new Map() };
     this.#branches.set(group, branch);
     return branch;
   }
 
   /** Tells the parent whether this node still needs messages. */
-  #updateParent(group: string, branch: Branch): void {
+  #updateParent(group: string, branch: Branch, isNewRing = false): void {
     const isNeeded = branch.isMember || branch.children.size > 0;
     const { self, delay } = this.#options;
-    const parent = isNeeded ? parentOf(placed(self), identifierOf(group), this.#ring, delay) : undefined;
-    if (branch.parent !== undefined && branch.parent !== parent)
-      this.#tell(branch.parent, group, { $case: "leave", value: {} });
-    branch.parent = parent;
-    if (parent !== undefined) this.#tell(parent, group, { $case: "join", value: {} });
-    if (!isNeeded) this.#branches.delete(group);
+    const former = branch.parent;
+    const best = isNeeded ? parentOf(placed(self), identifierOf(group), this.#ring, delay) : undefined;
+    // A change of the parent can lose messages, so the noise of a measured delay must not cause one.
+    if (isNewRing || former === undefined || best === undefined || isMuchNearer(best, former, delay))
+      branch.parent = best;
+    if (former !== undefined && former !== branch.parent)
+      this.#tell(former, group, { $case: "leave", value: {} });
+    if (branch.parent !== undefined) this.#tell(branch.parent, group, { $case: "join", value: {} });
+    if (isNeeded) return;
+    this.#branches.delete(group);
+    if (branch.numbering.number > 0) this.#keepUnused(group, branch.numbering);
+  }
+
+  #keepUnused(group: string, numbering: Numbering): void {
+    this.#unused.delete(group);
+    this.#unused.set(group, { numbering, until: this.deadline + unusedMsMax });
+    if (this.#unused.size > groupsMax) deleteOldest(this.#unused);
   }
 
   // --- Messages ------------------------------------------------------------------------------------------------------
@@ -180,9 +208,11 @@ export class MulticastCore implements Core<MulticastMessage, never, Delivery> {
       return;
     }
     const branch = this.#branches.get(group);
-    if (branch === undefined) return;
+    const numbering = (branch ?? this.#unused.get(group))?.numbering;
+    if (numbering === undefined) return;
+    if (branch === undefined) this.#keepUnused(group, numbering);
     const { from, payload } = post;
-    this.#forward(group, { from, payload, root: branch.name, number: ++branch.number });
+    this.#forward(group, { from, payload, root: numbering.name, number: ++numbering.number });
   }
 
   /** Forwards a message down the tree, and delivers it if this node is a member. Duplicates are dropped. */

@@ -30,6 +30,13 @@ export function parentOf(
   return root.node;
 }
 
+/** Whether a node is at most half as far as another. Equal delays, such as two zeros, do not count. */
+export function isMuchNearer(node: NodeId, other: NodeId, delay?: Delay): boolean {
+  if (delay === undefined || node === other) return false;
+  const [near, far] = [delay(node), delay(other)];
+  return near < far && near <= far / 2;
+}
+
 /** The first node at or after self + 2^i, or the one with the lowest delay among the first ones before self + 2^(i + 1). */
 function fingerOf(self: Identifier, i: number, ring: KnownRing, delay: Delay | undefined): Contact {
   const start = after(self, 2 ** i);
