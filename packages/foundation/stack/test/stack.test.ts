@@ -89,6 +89,15 @@ test("a node that was removed while it was down learns it, and cannot join", asy
   t.deepEqual([...removed], ["n3"]);
 });
 
+test("a listener of the roster that is added during a change is not called for that change", async (t) => {
+  const { world } = await cluster();
+  const { roster } = world.node("n1");
+  let [changes, later] = [0, 0];
+  roster.onChange(() => changes++ === 0 && roster.onChange(() => later++));
+  await world.call("n1", (stack) => stack.remove("n3"));
+  t.is(later, changes - 1);
+});
+
 test("a removal changes nothing without most members, or for an unknown node", async (t) => {
   const { world } = await cluster();
   const remove = (id) => world.call("n1", (stack) => stack.remove(id));

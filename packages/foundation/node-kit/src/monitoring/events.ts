@@ -68,7 +68,9 @@ export class Events<Map extends object> {
   }
 
   emit<Name extends keyof Map>(name: Name, event: Map[Name]): void {
-    for (const listener of this.#listeners[name] ?? [])
-      guarded(`A listener of "${String(name)}"`, () => listener(event));
+    // In the live set, a listener that removes and adds itself would be called without end.
+    for (const listener of [...(this.#listeners[name] ?? [])])
+      if (this.#listeners[name]!.has(listener))
+        guarded(`A listener of "${String(name)}"`, () => listener(event));
   }
 }

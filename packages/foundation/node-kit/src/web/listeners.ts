@@ -11,9 +11,9 @@ export function reportListenerError(error: unknown): void {
 }
 
 export function notify<Listener>(listeners: Set<Listener>, call: (listener: Listener) => void): void {
-  for (const listener of listeners)
+  for (const listener of [...listeners])
     try {
-      call(listener);
+      if (listeners.has(listener)) call(listener);
     } catch (error) {
       reportListenerError(error);
     }

@@ -53,3 +53,19 @@ test("an event without listeners has a count of 0, and can be emitted", (t) => {
   t.is(events.count("joined"), 0);
   t.notThrows(() => events.emit("joined", "b"));
 });
+
+test("an event reaches neither a listener that is added meanwhile, nor one that is removed", (t) => {
+  const events = new Events<{ joined: string }>();
+  let calls = 0;
+  const listen = (): void => {
+    const stop = events.on("joined", () => {
+      stop();
+      stopOther();
+      if (++calls < 5) listen();
+    });
+  };
+  listen();
+  const stopOther = events.on("joined", () => t.fail());
+  events.emit("joined", "b");
+  t.is(calls, 1);
+});

@@ -216,3 +216,14 @@ test.serial("a listener that throws is reported, and the other listeners are sti
   t.deepEqual(called, ["first", "last"]);
   t.throws(reported[0], { name: "SyntaxError" });
 });
+
+test("notify calls neither a listener that is added meanwhile, nor one that is removed", (t) => {
+  const listeners = new Set(["first", "removed"]);
+  const called = [];
+  notify(listeners, (listener) => {
+    called.push(listener);
+    listeners.delete("removed");
+    listeners.add("added");
+  });
+  t.deepEqual(called, ["first"]);
+});

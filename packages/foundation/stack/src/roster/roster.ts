@@ -199,7 +199,7 @@ export class StoredRoster implements Roster {
     this.#announced = JSON.stringify(this.#own);
     // A configured address wins over a suggested one.
     for (const id of this.peers()) host.transport.suggest?.(id, this.#entryOf(id)!.address);
-    for (const listener of this.#listeners) listener();
+    for (const listener of [...this.#listeners]) if (this.#listeners.has(listener)) listener();
     await written;
     if (this.stateOf(host.id) !== "removed" || this.#hasToldRemoval) return;
     this.#hasToldRemoval = true;

@@ -342,8 +342,8 @@ export class ZmqLink implements ConnectionUser {
   #reportUnreachable(): void {
     const { peer, lane } = this.#target;
     if (lane !== "control" || this.#direction.expectsFailure) return;
-    for (const listener of this.#parts.unreachable)
-      guarded("A listener of onUnreachable", () => listener(peer));
+    for (const listener of [...this.#parts.unreachable])
+      if (this.#parts.unreachable.has(listener)) guarded("A listener of onUnreachable", () => listener(peer));
   }
 
   #break(reason?: string, lingerMs = 0): void {

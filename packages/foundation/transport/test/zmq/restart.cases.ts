@@ -97,3 +97,17 @@ test("a restarted publisher finds its subscriber before the next renewal [slow]"
   using after = topicsOf(await listenOnLoopback(t, "b", { listen: old.address }));
   await until(t, () => after.metrics().subscribers === 1, "the second process has it");
 });
+
+test("a listener of onUnreachable that subscribes again is not called again for the same hint", async (t) => {
+  const [a, b] = [await listenOnLoopback(t, "a"), await listenOnLoopback(t, "b")];
+  a.connect("b", b.address);
+  a.open("text", text).send("b", "hello");
+  await until(t, () => b.metrics().unclaimed >= 1, "the link is open");
+  let isCalledAgain = false;
+  const hinted = new Promise((resolve) =>
+    a.onUnreachable(() => resolve(a.onUnreachable(() => (isCalledAgain = true)))),
+  );
+  await b[Symbol.asyncDispose]();
+  await hinted;
+  t.false(isCalledAgain);
+});

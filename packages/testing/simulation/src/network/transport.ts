@@ -89,7 +89,7 @@ export class SimulatedTransport implements Transport {
   /** Tells this process that a peer seems to refuse connections. */
   hint(peer: NodeId): void {
     if (this.isClosed || this.#forgotten.has(peer)) return;
-    for (const listener of this.#unreachable) listener(peer);
+    for (const listener of [...this.#unreachable]) if (this.#unreachable.has(listener)) listener(peer);
   }
 
   get #alive(): boolean {

@@ -193,3 +193,17 @@ test("onArrival drops one message, and delays another one behind the later ones"
   );
   t.like(world.network.counts, { sent: 3, delivered: 2, lost: 1 });
 });
+
+test("a listener of onUnreachable that is added during a hint is not called for that hint", async (t) => {
+  const world = new World({ seed: 1, nodes: 2, hints: {}, start: ({ transport }) => transport });
+  const calls = [];
+  await world.call("n1", (transport) =>
+    transport.onUnreachable(() => {
+      calls.push("first");
+      transport.onUnreachable(() => calls.push("added"));
+    }),
+  );
+  world.hint("n1", "n2");
+  await world.runFor(10);
+  t.deepEqual(calls, ["first"]);
+});
