@@ -1,5 +1,9 @@
 // What one core answers about keys that it may not vouch for, and which answers it counts.
+import { createHybridClock } from "@coterie/clocks";
+import { seededRandom } from "@coterie/host";
 import test from "ava";
+import { ClientCalls } from "../../src/core/calls/client-calls.ts";
+import { combine, isNewer } from "../../src/core/storage/entry.ts";
 import { Table } from "../support/cores.ts";
 import { entryOf } from "../support/replicas.ts";
 
@@ -91,3 +95,78 @@ for (const kind of ["members", "kademlia"]) {
     t.deepEqual([table.put("n1", "k", "1"), table.get("n1", "k", 500)], ["timeout", "timeout"]);
   });
 }
+
+const yearMs = 365 * 86_400_000;
+const contentOf = (text) => ({ value: new TextEncoder().encode(text), deleted: false });
+const aheadBy = (table, ms) => ({ follows: { wallMs: 1_000_000 + table.now + ms, logical: 0, writer: "" } });
+
+for (const kind of ["members", "kademlia"])
+  test(`${kind}: a timestamp from the future dates only its own key, also after a restart`, (t) => {
+    const table = new Table(3, { kind });
+    table.put("n1", "k", "ahead", aheadBy(table, yearMs));
+    table.put("n2", "k", "later");
+    table.run(100);
+    table.start("n3");
+    for (const id of table.members) {
+      t.is(table.get(id, "k"), "later");
+      t.true(table.begin(id, id, contentOf("1")).call.entry.stamp.wallMs < yearMs);
+    }
+  });
+
+test("a node's last acknowledged write wins, however its calls overlap, fail and meet other clocks", (t) => {
+  for (let seed = 0; seed < 500; seed++) {
+    const random = seededRandom(seed);
+    const pick = (values) => values[random.between(0, values.length - 1)];
+    let wallMs = 1_000;
+    const wall = () => wallMs;
+    const clock = createHybridClock({ wall });
+    const calls = new ClientCalls({ clock, wall, writer: "b#1", pauseMs: 1, tell: () => {} });
+    /** Each replica's entry. A value is the number of its call, and 0 if another node wrote it. */
+    const replicas = [undefined, undefined, undefined];
+    const store = (i, entry) => (replicas[i] = replicas[i] ? combine(replicas[i], entry) : entry);
+    const foreign = { wallMs: pick([0, 1_002, 5_000, yearMs]), logical: pick([0, 65_535]), writer: "c#1" };
+    for (const i of [0, 1]) store(i, { value: 0, stamp: foreign });
+    const [begun, sent] = [[], new Set()];
+    let acknowledged = 0;
+    for (let step = 0; step < 60; step++) {
+      wallMs = pick([...Array(20).fill(wallMs), wallMs + 1, wallMs + 1, 1_000, 2 * yearMs]);
+      const call = pick([undefined, ...begun.filter((one) => calls.isOpen(one))]);
+      const i = random.between(0, 2);
+      if (call === undefined) {
+        const entry = calls.entry("k", { value: begun.length + 1, expiresAtMs: pick([undefined, 9]) });
+        begun.push(calls.begin("k", entry, 2, 3, 0));
+      } else if (random.float() < 0.1) calls.abandon(call.number);
+      else {
+        sent.add(call.entry);
+        const { stamp } = store(i, call.entry);
+        call.answered(
+          `${i}`,
+          { foundedAt: 1 },
+          { newer: isNewer(stamp, call.entry.stamp) ? stamp : undefined },
+        );
+        if (!call.isEnough || calls.isRedated(call)) continue;
+        calls.finish(call, "done");
+        acknowledged = Math.max(acknowledged, call.number);
+      }
+      // Any message may arrive late.
+      if (sent.size > 0 && random.float() < 0.1) store(i, pick([...sent]));
+      const [one, other] = replicas.filter((_, j) => j !== i);
+      const { value } = one && other ? combine(one, other) : (one ?? other);
+      if (value < acknowledged) return t.fail(`seed ${seed}: read ${value} after ${acknowledged}`);
+    }
+  }
+  t.pass();
+});
+
+for (const isAborted of [false, true])
+  test(`an earlier put that arrives late leaves a later one that is ${isAborted ? "aborted" : "done"}`, (t) => {
+    const table = new Table(2);
+    table.cut.add("n1>n2");
+    const { ending } = table.begin("n1", "k", contentOf("running"));
+    table.run(10);
+    table.cut.clear();
+    const { call } = table.begin("n1", "k", contentOf("done"));
+    if (isAborted) table.core("n1").abandon(call.number);
+    table.run(500);
+    t.deepEqual([ending().type, table.get("n2", "k")], ["done", "done"]);
+  });

@@ -1,18 +1,15 @@
-import { type HybridClock, hybridStamp } from "@coterie/clocks";
 import type { NodeId } from "@coterie/host";
-import { Fifo } from "@coterie/node-kit";
-import type { Entry } from "../../gen/dht.ts";
+import { deleteOldest, Fifo } from "@coterie/node-kit";
+import type { Entry, Stamp } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
-import type { Content, Merge } from "../storage/entry.ts";
+import { type Content, compareStamps, isNewer, laterOf, type Merge, stampOf } from "../storage/entry.ts";
 import { writerWithExpiry } from "../storage/expiry.ts";
-import type { TableEffect } from "../table-core.ts";
+import type { TableCoreOptions, TableEffect } from "../table-core.ts";
 import { QuorumCall } from "./quorum-call.ts";
 import { type LinkRate, WriteBacklog } from "./write-backlog.ts";
+import { WriteStamps } from "./write-stamps.ts";
 
-export interface ClientCallsOptions {
-  readonly clock: HybridClock;
-  /** Writer id in timestamps: unique for each process of this node. */
-  readonly writer: string;
+export interface ClientCallsOptions extends Pick<TableCoreOptions, "clock" | "writer" | "wall"> {
   /** Pause before replicas are asked again. */
   readonly pauseMs: number;
   readonly tell: (effect: TableEffect) => void;
@@ -21,17 +18,35 @@ export interface ClientCallsOptions {
   readonly linkRate?: LinkRate | undefined;
 }
 
+/** This node's overlapping writes of one key. Calls are numbered in the order in which they began. */
+interface KeyWrites {
+  readonly open: Set<QuorumCall>;
+  /** The latest timestamp that any of them has had. */
+  latest: Stamp;
+  /** The number of the last one that was acknowledged. */
+  acknowledged: number;
+  /** The last one that has failed. It may still have been stored. */
+  failed?: QuorumCall;
+}
+
+const rememberedMax = 8_192;
+
 /** The reads and writes of a node's callers, independent of how replicas are found. */
 export class ClientCalls {
   readonly backlog: WriteBacklog;
   readonly #options: ClientCallsOptions;
   readonly #calls: Map<number, QuorumCall> = new Map();
+  readonly #stamps: WriteStamps;
+  readonly #writes: Map<string, KeyWrites> = new Map();
+  /** The latest timestamps of keys whose write has failed or is dated ahead. Neither the clock nor a quorum may show them. */
+  readonly #remembered: Map<string, Stamp> = new Map();
   /** Paused calls, in the order in which they continue. */
   readonly #paused: Fifo<{ readonly at: number; readonly go: (now: number) => void }> = new Fifo();
   #numbered = 0;
 
   constructor(options: ClientCallsOptions) {
     this.#options = options;
+    this.#stamps = new WriteStamps(options);
     this.backlog = new WriteBacklog(options.linkRate);
   }
 
@@ -70,16 +85,18 @@ export class ClientCalls {
     call.timeoutMs = timeoutMs;
     call.deadline = now + timeoutMs;
     this.#calls.set(call.number, call);
+    if (entry === undefined) return call;
+    const writes = this.#writes.get(key) ?? { open: new Set(), latest: stampOf(entry), acknowledged: 0 };
+    writes.open.add(call);
+    writes.latest = stampOf(entry);
+    this.#writes.set(key, writes);
     return call;
   }
 
-  /** Creates the entry to be written, with a new timestamp. */
-  entry(key: string, { value, deleted, after, expiresAtMs, follows = after }: Content): Entry {
-    const { clock, writer } = this.#options;
-    if (follows) clock.receive(hybridStamp(follows.wallMs, follows.logical));
-    const { wallMs, logical } = clock.now();
-    const stamp = { wallMs, logical, writer: writerWithExpiry(writer, expiresAtMs) };
-    return { key, value, deleted, stamp, after, expiresAtMs };
+  /** Creates the entry to be written. Its timestamp follows this node's earlier writes of the key. */
+  entry(key: string, content: Content): Entry {
+    const latest = this.#writes.get(key)?.latest ?? this.#remembered.get(key);
+    return entryOf(key, content, this.#stamps.now(laterOf(latest, content.follows ?? content.after)));
   }
 
   /** Whether a caller is still waiting for this call. */
@@ -87,14 +104,32 @@ export class ClientCalls {
     return this.#calls.has(number);
   }
 
-  /** If an older entry has a later timestamp than this write, gives the write a new timestamp and returns true. */
+  /** Call when a quorum has replied. If a write must be repeated with a later timestamp, prepares that and returns true. */
   isRedated(call: QuorumCall): boolean {
-    const { entry, overtakenBy } = call;
-    if (entry === undefined || overtakenBy === undefined) return false;
+    const { entry, key, number } = call;
+    if (entry === undefined) return false;
+    const writes = this.#writes.get(key)!;
+    const follows = laterOf(call.overtakenBy, call.follows);
+    // A later call that was acknowledged has superseded all that this one must supersede.
+    const isSuperseded = !this.#options.merge && writes.acknowledged > number;
+    if (follows === undefined || isSuperseded || isNewer(stampOf(entry), follows)) return false;
     // Only a deletion overtakes a value that is merged.
-    const after = this.#options.merge && !entry.deleted ? overtakenBy : entry.after;
-    call.again(this.entry(entry.key, { ...entry, after, follows: overtakenBy }));
+    if (this.#options.merge)
+      call.again(this.entry(key, { ...entry, after: entry.deleted ? entry.after : follows, follows }));
+    else call.again(this.#inOrder(call, follows, writes));
+    writes.latest = laterOf(writes.latest, stampOf(call.entry!))!;
     return true;
+  }
+
+  /** The entry that supersedes `follows`, but none of this node's later calls. */
+  #inOrder({ key, entry, number }: QuorumCall, follows: Stamp, { open, failed }: KeyWrites): Entry {
+    const later = [...open, ...(failed ? [failed] : [])].filter((other) => other.number > number);
+    // A later call's entry may hide an acknowledged one, and may never reach a quorum by itself.
+    const stored = later.find((other) => compareStamps(stampOf(other.entry!), follows) === 0);
+    if (stored) return stored.entry!;
+    const redated = entryOf(key, entry!, this.#stamps.after(follows));
+    for (const other of later) other.follows = laterOf(other.follows, redated.stamp);
+    return redated;
   }
 
   /**
@@ -108,11 +143,32 @@ export class ClientCalls {
   }
 
   finish(call: QuorumCall, type: "done" | "full" | "overloaded"): void {
-    this.#calls.delete(call.number);
+    this.#end(call.number, type === "done");
     this.#options.tell({ type, call });
   }
 
   abandon(number: number): void {
-    this.#calls.delete(number);
+    this.#end(number, false);
   }
+
+  #end(number: number, isDone: boolean): void {
+    const call = this.#calls.get(number);
+    this.#calls.delete(number);
+    if (call?.entry === undefined) return;
+    const writes = this.#writes.get(call.key)!;
+    writes.open.delete(call);
+    if (isDone) writes.acknowledged = Math.max(writes.acknowledged, number);
+    else if (number > (writes.failed?.number ?? 0)) writes.failed = call;
+    if (writes.open.size > 0) return;
+    this.#writes.delete(call.key);
+    this.#remembered.delete(call.key);
+    if (writes.failed || writes.latest.wallMs > this.#options.wall())
+      this.#remembered.set(call.key, writes.latest);
+    if (this.#remembered.size > rememberedMax) deleteOldest(this.#remembered);
+  }
+}
+
+function entryOf(key: string, { value, deleted, after, expiresAtMs }: Content, stamp: Stamp): Entry {
+  const writer = writerWithExpiry(stamp.writer, expiresAtMs);
+  return { key, value, deleted, stamp: { ...stamp, writer }, after, expiresAtMs };
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { Entry, ReplicaStatus, Stamp } from "../../gen/dht.ts";
 import type { Identifier } from "../identifiers.ts";
-import { combine, compareStamps, isNewer, type Merge, stampOf } from "../storage/entry.ts";
+import { combine, compareStamps, laterOf, type Merge, stampOf } from "../storage/entry.ts";
 
 interface Answer {
   readonly foundedAt: number;
@@ -16,6 +16,8 @@ export class QuorumCall {
   readonly key: string;
   /** The entry to be written; undefined for a read. */
   entry: Entry | undefined;
+  /** The latest new timestamp of this node's earlier writes of the key. This write must get a later one. */
+  follows: Stamp | undefined;
   /** Whether this read is part of a write. */
   isForWrite = false;
   /** Whether a node has replied that only stands in for the key's lost holder. */
@@ -148,7 +150,7 @@ export class QuorumCall {
   get overtakenBy(): Stamp | undefined {
     if (this.#isSecondRound) return undefined;
     let newest: Stamp | undefined;
-    for (const { newer } of this.#answers.values()) if (newer && isNewer(newer, newest)) newest = newer;
+    for (const { newer } of this.#answers.values()) newest = laterOf(newest, newer);
     return newest;
   }
 

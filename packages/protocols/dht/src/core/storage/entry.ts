@@ -15,6 +15,10 @@ export function isNewer(one: Stamp, other: Stamp | undefined): boolean {
   return other === undefined || compareStamps(one, other) > 0;
 }
 
+export function laterOf(one: Stamp | undefined, other: Stamp | undefined): Stamp | undefined {
+  return other && isNewer(other, one) ? other : one;
+}
+
 export function stampOf(entry: Entry): Stamp {
   return entry.stamp!;
 }
@@ -45,9 +49,7 @@ export function combine(before: Entry, entry: Entry, merge: Merge | undefined): 
   const { value, deleted } = merged;
   // The merged value may equal one of the two although its bytes differ, because parts may be in another order.
   const itself = areEqual(value, last.value) ? merged : merge(last, last);
-  const after = [before.after, entry.after, merged.after].reduce((one, other) =>
-    other && isNewer(other, one) ? other : one,
-  );
+  const after = [before.after, entry.after, merged.after].reduce(laterOf);
   const isNews = after !== undefined && isNewer(after, last.after);
   if (itself && !isNews && deleted === last.deleted && areEqual(value, itself.value)) return last;
   const digest = digestOf(value) + (after ? `.${after.wallMs}.${after.logical}` : "");
