@@ -129,6 +129,20 @@ test("siblings: a write does not replace a failed one that it has not seen", asy
   t.deepEqual(await settled(), ["replaces old", "other"]);
 });
 
+test("siblings: after a restart, a write does not replace a failed one together with an unseen value", async (t) => {
+  const { world, put, get, route, settled } = await tableOf({ siblings: true });
+  await put("x", "first");
+  const { seen } = await get("x");
+  await put("y", "unseen");
+  route({ x: "c" });
+  await t.throwsAsync(put("x", "replaces unseen"), tooFew);
+  world.crash("x");
+  world.start("x");
+  route({});
+  await put("x", "other", { seen });
+  t.deepEqual(await settled(), ["replaces unseen", "other"]);
+});
+
 for (const isReadAgain of [false, true])
   test(`siblings: retries with ${isReadAgain ? "a newer" : "the same"} context do not lengthen it`, async (t) => {
     const { put, get, route } = await tableOf({ siblings: true, timeoutMs: 300 });

@@ -4,7 +4,15 @@ import { seededRandom } from "@coterie/host";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
 import { Table } from "../../simulation/table.ts";
-import { contextOf, Dots, join, replacing, seenIn, siblingsIn } from "../../src/core/storage/siblings.ts";
+import {
+  contextOf,
+  Dots,
+  join,
+  mayUse,
+  replacing,
+  seenIn,
+  siblingsIn,
+} from "../../src/core/storage/siblings.ts";
 
 const ascending = (values) => values.toSorted((a, b) => a - b);
 
@@ -69,6 +77,42 @@ test("siblings: overlapping writes leave exactly the values that no writer has s
     }
   }
   t.deepEqual(situations.missed, []);
+});
+
+test("siblings: when a write may use a writer id", (t) => {
+  const free = { latest: 5, seen: 5, isTracked: true, isBlocked: false };
+  for (const [what, uses, hasConflict, expected] of [
+    ["a new id", { latest: 0, seen: 0 }, true, true],
+    ["it has seen the last use", {}, true, true],
+    ["it has seen more than the read", { seen: 6 }, true, true],
+    ["it has not seen the last use", { seen: 4 }, false, false],
+    ["the last use is ahead of the clock", { latest: 9, seen: 9 }, false, false],
+    ["a failed write has replaced an unseen value", { isBlocked: true }, false, false],
+    ["after a restart, it replaces all values", { isTracked: false }, false, true],
+    ["after a restart, it leaves a value", { isTracked: false }, true, false],
+  ])
+    t.is(mayUse({ ...free, ...uses }, 9, hasConflict), expected, what);
+});
+
+test("siblings: a conflict takes a new writer id only if the node may have forgotten a write", (t) => {
+  let [dots, wallMs] = [new Dots("a", 1), 0];
+  const write = (after, hasConflict = true, there = after) => {
+    dots.begin("key");
+    const about = { keepsUnseen: true, hasConflict };
+    const dot = dots.next("key", seenIn({ seen: there }), seenIn({ seen: after }), ++wallMs, about);
+    dots.end("key");
+    dots.remember("key", dot);
+    return dot;
+  };
+  const first = write([]);
+  t.is(write([first]).writer, first.writer);
+  t.not(write([first]).writer, first.writer, "the read has missed an acknowledged write");
+  dots = new Dots("a", 1);
+  t.not(write([first]).writer, first.writer, "the node was emptied");
+  const reused = write([write([first], false)]);
+  t.is(reused.writer, first.writer);
+  dots.failed.add("key", { ...reused, number: ++wallMs }, [{ writer: "b".repeat(2 ** 22), number: 1 }]);
+  t.not(write([reused]).writer, first.writer, "the failed write is forgotten");
 });
 
 test("siblings: a node's simultaneous puts all stay, round after round [slow]", async (t) => {

@@ -14,6 +14,8 @@ const bytesMax = 2 ** 22;
 export class FailedWrites {
   readonly #writes: Map<string, FailedWrite> = new Map();
   #bytes = 0;
+  /** The highest number of a write that was forgotten for lack of room. */
+  forgotten = 0;
 
   add(key: string, { writer, number }: Dot, seen: readonly Dot[]): void {
     const id = `${writer} ${key}`;
@@ -22,7 +24,11 @@ export class FailedWrites {
     const bytes = seen.reduce((sum, dot) => sum + dot.writer.length + 80, id.length + 200);
     this.#writes.set(id, { number, seen, bytes });
     this.#bytes += bytes;
-    while (this.#bytes > bytesMax) this.#forget(this.#writes.keys().next().value!);
+    for (const [oldest, write] of this.#writes) {
+      if (this.#bytes <= bytesMax) break;
+      this.forgotten = Math.max(this.forgotten, write.number);
+      this.#forget(oldest);
+    }
   }
 
   /**

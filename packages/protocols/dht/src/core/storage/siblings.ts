@@ -84,6 +84,27 @@ interface Circumstances {
   readonly hasOneHolder?: boolean;
   /** The read is known to lack the key's history. */
   readonly isPartial?: boolean;
+  /** The read has returned a value that the caller has not seen. */
+  readonly hasConflict?: boolean;
+}
+
+/** What a node knows of one of its writer ids, for one write. */
+interface Uses {
+  /** The id's last known number, and the last one that the write has seen. 0 if there is none. */
+  readonly latest: number;
+  readonly seen: number;
+  /** Whether the node would remember a later write with the id that has failed. A restart erases that memory. */
+  readonly isTracked: boolean;
+  /** Whether such a write has replaced values that this write must keep. */
+  readonly isBlocked: boolean;
+}
+
+/** Whether the write with this number may use a writer id. It then replaces all earlier writes with the id. */
+export function mayUse(uses: Uses, number: number, hasConflict = false): boolean {
+  // An id with a higher number was used before the clock was set back. A failed write may have used a still higher one.
+  if (uses.latest > uses.seen || uses.seen >= number || uses.isBlocked) return false;
+  // A forgotten write may have replaced the unseen value. Replacing that write would lose both.
+  return uses.isTracked || !hasConflict;
 }
 
 /**
@@ -100,6 +121,8 @@ export class Dots {
   #recent: Map<string, number> = new Map();
   #older: Map<string, number> = new Map();
   #last = 0;
+  /** All failed writes from this number on are remembered. New ids contain it, because an emptied node repeats its epochs. */
+  #since = 0;
 
   /** `epoch` counts the restarts of the node, and `opening` the earlier openings of the table in this epoch. */
   constructor(node: string, epoch: number, opening = 0) {
@@ -118,21 +141,24 @@ export class Dots {
   next(key: string, there: Seen, seen: Seen, wallMs: number, about: Circumstances = {}): Dot {
     const { last } = this.#writes.get(key)!;
     if (about.isPartial && about.keepsUnseen) return this.#nextFromMemory(key, there, seen, wallMs);
-    const latest = (name: string): number =>
-      Math.max(there.get(name) ?? 0, last.get(name) ?? 0, about.keepsUnseen ? this.#recall(key, name) : 0);
-    const isFree = (name: string): boolean =>
-      latest(name) <= (seen.get(name) ?? 0) && !(about.keepsUnseen && this.failed.blocks(key, name, seen));
     // Numbers follow the wall clock, so that values sort by date.
     this.#last = Math.max(this.#last + 1, Math.floor(wallMs));
-    // An id with a higher number was used before the clock was set back. A failed write may have used a still higher one.
-    const isUsable = (name: string): boolean => isFree(name) && (seen.get(name) ?? 0) < this.#last;
+    if (this.#since <= this.failed.forgotten) this.#since = this.#last;
+    const prefix = `${this.#node}#${this.#start}.${this.#since.toString(36)}.`;
+    const isUsable = (name: string): boolean => {
+      const recalled = about.keepsUnseen ? this.#recall(key, name) : 0;
+      const uses = {
+        latest: Math.max(there.get(name) ?? 0, last.get(name) ?? 0, recalled),
+        seen: seen.get(name) ?? 0,
+        isTracked: name.startsWith(prefix) || recalled >= this.#since,
+        isBlocked: about.keepsUnseen === true && this.failed.blocks(key, name, seen),
+      };
+      return mayUse(uses, this.#last, about.hasConflict);
+    };
     let writer = [...there.keys()].find((name) => name.startsWith(`${this.#node}#`) && isUsable(name));
-    for (let i = 0; writer === undefined; i++) {
-      const name = `${this.#node}#${this.#start}.${i}`;
-      if (isUsable(name)) writer = name;
-    }
+    for (let i = 0; writer === undefined; i++) if (isUsable(prefix + i)) writer = prefix + i;
     last.set(writer, this.#last);
-    if (about.hasOneHolder) this.#remember(key, writer);
+    if (about.hasOneHolder) this.remember(key, { writer, number: this.#last });
     return { writer, number: this.#last };
   }
 
@@ -144,7 +170,7 @@ export class Dots {
     );
     this.#last = Math.max(this.#last + 1, Math.floor(wallMs));
     const writer = free?.[0] ?? prefix + this.#last.toString(36);
-    this.#remember(key, writer);
+    this.remember(key, { writer, number: this.#last });
     return { writer, number: this.#last };
   }
 
@@ -153,9 +179,10 @@ export class Dots {
     return this.#recent.get(id) ?? this.#older.get(id) ?? 0;
   }
 
-  #remember(key: string, writer: string): void {
+  /** Call when a write is acknowledged. After a change of members, a read may still miss it. */
+  remember(key: string, { writer, number }: Dot): void {
     if (this.#recent.size >= recentMax) [this.#older, this.#recent] = [this.#recent, new Map()];
-    this.#recent.set(`${writer} ${key}`, this.#last);
+    this.#recent.set(`${writer} ${key}`, Math.max(number, this.#recall(key, writer)));
   }
 
   end(key: string): void {
