@@ -32,7 +32,7 @@ test("a node that was away too long returns no value and vouches for none, also 
   table.start("n2");
   t.deepEqual(ask(table, "n2", "read", { keys: ["k"] }), {
     entries: [],
-    status: { foundedAt: 0, stale: true },
+    status: { foundedAt: 0, stale: true, quorum: 2 },
   });
 });
 
@@ -120,7 +120,14 @@ test("a node's last acknowledged write wins, however its calls overlap, fail and
     let wallMs = 1_000;
     const wall = () => wallMs;
     const clock = createHybridClock({ wall });
-    const calls = new ClientCalls({ clock, wall, writer: "b#1", pauseMs: 1, tell: () => {} });
+    const calls = new ClientCalls({
+      clock,
+      wall,
+      keepDeletedMs: 1e6,
+      writer: "b#1",
+      pauseMs: 1,
+      tell: () => {},
+    });
     /** Each replica's entry. A value is the number of its call, and 0 if another node wrote it. */
     const replicas = [undefined, undefined, undefined];
     const store = (i, entry) => (replicas[i] = replicas[i] ? combine(replicas[i], entry) : entry);
@@ -170,3 +177,35 @@ for (const isAborted of [false, true])
     table.run(500);
     t.deepEqual([ending().type, table.get("n2", "k")], ["done", "done"]);
   });
+
+test("a call that began before the members were known needs their quorum", (t) => {
+  const table = new Table(3);
+  table.views.set("client", []);
+  table.start("client");
+  const calls = [table.begin("client", "k", contentOf("1")), table.begin("client", "k")];
+  table.views.clear();
+  table.run(500);
+  for (const { ending } of calls) t.true(ending().call.sure.length >= 2);
+});
+
+test("a new client trusts a lone node only after the others are given up", (t) => {
+  const table = new Table(3);
+  for (const id of ["n2", "n3"]) table.fail(id);
+  table.run(1_000);
+  table.start("client");
+  t.deepEqual([table.put("client", "k", "1"), table.get("client", "k", 500)], ["timeout", "timeout"]);
+  table.core("n1").acceptLoss(table.now);
+  t.deepEqual([table.put("client", "k", "2"), table.get("client", "k")], ["done", "2"]);
+});
+
+test("kademlia: a new node's calls need the table's quorum, also before it has joined", (t) => {
+  const table = new Table(5, { kind: "kademlia", copies: 5 });
+  for (const id of table.members) if (id !== "n1") table.fail(id);
+  table.run(5_000);
+  table.members = [];
+  table.start("new");
+  const calls = [table.begin("new", "k", contentOf("1")), table.begin("new", "k")];
+  table.core("new").addContact("n1", "n1", table.now);
+  table.run(2_000);
+  for (const { call, ending } of calls) t.deepEqual([call.needed, ending()], [3, undefined]);
+});

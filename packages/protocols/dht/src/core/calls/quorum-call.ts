@@ -23,8 +23,12 @@ export class QuorumCall {
   /** Whether a node has replied that only stands in for the key's lost holder. */
   isPartial = false;
   needed: number;
+  /** The largest quorum that another node has reported. */
+  reported = 1;
+  /** Whether the last reply came from the table's only node. */
+  isAlone = false;
   /** Number of replicas to ask at a time. */
-  readonly width: number;
+  width: number;
   /** How long the caller waits, and until when. */
   timeoutMs: number = Number.POSITIVE_INFINITY;
   deadline: number = Number.POSITIVE_INFINITY;

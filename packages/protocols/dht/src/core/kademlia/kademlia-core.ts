@@ -247,14 +247,18 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     const entry = content && this.#calls.entry(key, content);
     const { copies } = this.#options;
     this.#router.now = now;
-    const known = Math.min(copies, 1 + this.#router.table.size);
-    const needed = majority(Math.max(known, this.replica.state.members));
-    const call = this.#calls.begin(key, entry, needed, entry ? copies : 2 * copies, now, timeoutMs);
+    const call = this.#calls.begin(key, entry, this.#needed, entry ? copies : 2 * copies, now, timeoutMs);
     this.#whenJoined(
       () => this.#calls.isOpen(call),
       () => this.#continue(call),
     );
     return call;
+  }
+
+  /** The size of a quorum, as far as this node knows the table. */
+  get #needed(): number {
+    const known = Math.min(this.#options.copies, 1 + this.#router.table.size);
+    return majority(Math.max(known, this.replica.state.members));
   }
 
   /** Waits until this node has found others, unless the caller has given up by then. */
@@ -269,6 +273,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     if (!this.#calls.isOpen(call)) return;
     if (call.entry && this.#sheds(call, this.#router.nearest(call.id, call.width))) return;
     this.#router.search(call.id, 2 * this.#options.copies, call.entry ? "" : call.key, (search) => {
+      const reported = Math.max(...[...search.answers.values()].map(({ said }) => said.quorum ?? 1));
+      call.needed = Math.max(call.needed, this.#needed, Math.min(reported, majority(this.#options.copies)));
       if (call.entry) this.#store(call, search.nearest);
       else if (!this.#mayHaveMissed(call, search)) this.#readOut(call, search);
       else
@@ -402,7 +408,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
         .nearest(id, this.#options.contacts)
         .filter(({ node }) => node !== to);
       const { forgottenMs } = this.replica.state;
-      const value = { contacts, forgottenMs, ...this.#entryOf(key) };
+      const value = { contacts, forgottenMs, quorum: this.#needed, ...this.#entryOf(key) };
       return this.#send(to, number, { $case: "nearby", value });
     }
     if (this.replica.isDiskFull)
