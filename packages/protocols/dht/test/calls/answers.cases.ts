@@ -153,7 +153,7 @@ test("a node's last acknowledged write wins, however its calls overlap, fail and
         );
         if (!call.isEnough || calls.isRedated(call)) continue;
         calls.finish(call, "done");
-        acknowledged = Math.max(acknowledged, call.number);
+        acknowledged = Math.max(acknowledged, begun.indexOf(call) + 1);
       }
       // Any message may arrive late.
       if (sent.size > 0 && random.float() < 0.1) store(i, pick([...sent]));

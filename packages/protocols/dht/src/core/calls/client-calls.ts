@@ -1,3 +1,4 @@
+import { createHybridClock, type HybridClock } from "@coterie/clocks";
 import type { NodeId } from "@coterie/host";
 import { deleteOldest, Fifo } from "@coterie/node-kit";
 import type { Entry, Stamp } from "../../gen/dht.ts";
@@ -7,9 +8,9 @@ import { writerWithExpiry } from "../storage/expiry.ts";
 import type { TableCoreOptions, TableEffect } from "../table-core.ts";
 import { QuorumCall } from "./quorum-call.ts";
 import { type LinkRate, WriteBacklog } from "./write-backlog.ts";
-import { WriteStamps } from "./write-stamps.ts";
 
-export interface ClientCallsOptions extends Pick<TableCoreOptions, "clock" | "writer" | "wall"> {
+export interface ClientCallsOptions
+  extends Pick<TableCoreOptions, "clock" | "writer" | "wall" | "keepDeletedMs"> {
   /** Pause before replicas are asked again. */
   readonly pauseMs: number;
   readonly tell: (effect: TableEffect) => void;
@@ -36,17 +37,18 @@ export class ClientCalls {
   readonly backlog: WriteBacklog;
   readonly #options: ClientCallsOptions;
   readonly #calls: Map<number, QuorumCall> = new Map();
-  readonly #stamps: WriteStamps;
   readonly #writes: Map<string, KeyWrites> = new Map();
   /** The latest timestamps of keys whose write has failed or is dated ahead. Neither the clock nor a quorum may show them. */
   readonly #remembered: Map<string, Stamp> = new Map();
   /** Paused calls, in the order in which they continue. */
   readonly #paused: Fifo<{ readonly at: number; readonly go: (now: number) => void }> = new Fifo();
   #numbered = 0;
+  #clock: HybridClock;
+  #writer: string;
 
   constructor(options: ClientCallsOptions) {
     this.#options = options;
-    this.#stamps = new WriteStamps(options);
+    [this.#clock, this.#writer] = [options.clock, options.writer];
     this.backlog = new WriteBacklog(options.linkRate);
   }
 
@@ -96,7 +98,25 @@ export class ClientCalls {
   /** Creates the entry to be written. Its timestamp follows this node's earlier writes of the key. */
   entry(key: string, content: Content): Entry {
     const latest = this.#writes.get(key)?.latest ?? this.#remembered.get(key);
-    return entryOf(key, content, this.#stamps.now(laterOf(latest, content.follows ?? content.after)));
+    const follows = laterOf(latest, content.follows ?? content.after);
+    const { keepDeletedMs } = this.#options;
+    // A clock that stayed far ahead after a correction or a restart would keep all tombstones until that date.
+    if (this.#clock.aheadMs > (Number.isFinite(keepDeletedMs) ? keepDeletedMs / 100 : 60_000))
+      [this.#clock, this.#writer] = [createHybridClock(this.#options), this.#newWriter()];
+    const { wallMs, logical } = this.#clock.now();
+    const stamp = { wallMs, logical, writer: this.#writer };
+    return entryOf(key, content, isNewer(stamp, follows) ? stamp : this.#after(follows!));
+  }
+
+  /** The timestamp that directly follows another. It leaves the clock alone, so a wrong date stays with its key. */
+  #after({ wallMs, logical }: Stamp): Stamp {
+    const next = logical + 1;
+    return { wallMs: wallMs + (next >> 16), logical: next % 2 ** 16, writer: this.#newWriter() };
+  }
+
+  /** A writer id for times that may have been used before. An expiry needs "#" and digits, and no opening begins with 0. */
+  #newWriter(): string {
+    return `${this.#options.writer}#0${this.number()}`;
   }
 
   /** Whether a caller is still waiting for this call. */
@@ -127,7 +147,7 @@ export class ClientCalls {
     // A later call's entry may hide an acknowledged one, and may never reach a quorum by itself.
     const stored = later.find((other) => compareStamps(stampOf(other.entry!), follows) === 0);
     if (stored) return stored.entry!;
-    const redated = entryOf(key, entry!, this.#stamps.after(follows));
+    const redated = entryOf(key, entry!, this.#after(follows));
     for (const other of later) other.follows = laterOf(other.follows, redated.stamp);
     return redated;
   }
@@ -162,7 +182,7 @@ export class ClientCalls {
     if (writes.open.size > 0) return;
     this.#writes.delete(call.key);
     this.#remembered.delete(call.key);
-    if (writes.failed || writes.latest.wallMs > this.#options.wall())
+    if (writes.failed || writes.latest.wallMs >= Math.floor(this.#options.wall()))
       this.#remembered.set(call.key, writes.latest);
     if (this.#remembered.size > rememberedMax) deleteOldest(this.#remembered);
   }
