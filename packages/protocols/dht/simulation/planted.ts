@@ -76,7 +76,7 @@ export const planted: readonly PlantedBug[] = [
     "one-writer-id",
     "uses the same writer id even if it has not seen its last write",
     "storage/siblings.ts",
-    { find: "latest(name) <= (seen.get(name) ?? 0);", replace: "latest(name) >= 0;" },
+    { find: "uses.latest > uses.seen || ", replace: "" },
     10,
     "dht-siblings",
   ),

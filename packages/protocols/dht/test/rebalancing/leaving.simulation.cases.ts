@@ -58,13 +58,14 @@ test("if all nodes of a ring leave, each call resolves before the ring misses a 
 
 for (const order of ["before", "after"])
   test(`a table with five copies goes on with two nodes, if the others leave ${order} they are removed`, async (t) => {
-    const { table, world } = await filled({ nodes: 5, copies: 5 });
+    const { table, world } = await filled({ nodes: 6, first: 5, copies: 5 });
     const leavers = ["n3", "n4", "n5"];
     if (order === "after") for (const id of leavers) table.remove(id, 0);
     t.true(await leave(world, leavers));
     for (const id of leavers) table.fail(id);
     await world.runFor(2_000);
-    t.deepEqual(await read(table, "n1"), [1]);
+    // n6 is a client.
+    for (const id of ["n1", "n6"]) t.deepEqual(await read(table, id), [1]);
     t.is((await table.ask("n2", (node) => node.put("k", 2))).holders.length, 2);
   });
 

@@ -23,10 +23,8 @@ export class QuorumCall {
   /** Whether a node has replied that only stands in for the key's lost holder. */
   isPartial = false;
   needed: number;
-  /** The largest quorum that another node has reported. */
-  reported = 1;
-  /** Whether the last reply came from the table's only node. */
-  isAlone = false;
+  /** The quorum of each node that has replied. */
+  readonly quorums: Map<NodeId, number> = new Map();
   /** Number of replicas to ask at a time. */
   width: number;
   /** How long the caller waits, and until when. */
