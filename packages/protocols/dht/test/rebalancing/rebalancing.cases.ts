@@ -388,7 +388,8 @@ test("a table that has shrunk drops old tombstones, unless too few nodes remain 
     table.run(25_000);
     return table.metrics("n1").entries;
   };
-  t.deepEqual([left(3, 2, true), left(3, 1, true), left(5, 3, false), left(3, 1, false)], [0, 0, 0, 1]);
+  t.deepEqual([left(3, 2, true), left(3, 1, true), left(5, 2, true)], [0, 0, 0]);
+  t.deepEqual([left(5, 3, false), left(3, 1, false)], [0, 1]);
 });
 
 test("a spare copy that cannot be handed over learns that its key was deleted", (t) => {
