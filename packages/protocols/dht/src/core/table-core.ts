@@ -43,6 +43,8 @@ export type TableEffect =
   | { readonly type: "settled" }
   /** With `keepDeletedMs: Infinity`, this node lacks room for its tombstones, so the table drops the oldest. */
   | { readonly type: "discarding" }
+  /** Two versions of this key cannot be merged, so its replicas differ. */
+  | { readonly type: "unmerged"; readonly key: string }
   /** All members have accepted a loss. */
   | { readonly type: "accepted" }
   | ({ readonly type: "found"; readonly number: number } & Route)

@@ -93,7 +93,10 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       changed: () => this.#router.table.changed(),
       isUnverified: (key) => this.#deletionCheck.has(key),
       give: (to, entries, done) =>
-        this.#give(to, entries, (answer) => done(answer?.$case === "stored" && !answer.value.full)),
+        this.#give(to, entries, (answer) => {
+          const written = answer?.$case === "stored" ? answer.value : undefined;
+          done(written !== undefined && (!written.full || !!written.unmerged), written?.unmerged?.keys);
+        }),
     });
   }
 
@@ -118,6 +121,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   drain(): readonly KademliaEffect[] {
+    for (const key of this.replica.unmerged.splice(0)) this.#effects.push({ type: "unmerged", key });
     return [...this.#effects.splice(0), ...this.replica.persist<KademliaMessage, TableEffect>([])];
   }
 
@@ -413,9 +417,9 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     }
     if (this.replica.isDiskFull)
       return this.#send(to, number, { $case: "stored", value: { newer: [], full: true, status } });
-    const written = this.replica.write(question.value.entries);
-    if (written) for (const { key } of question.value.entries) this.#deletionCheck.verified(key);
-    const value = { newer: [], ...written, full: written === undefined, status };
+    const written = this.replica.accept(question.value.entries);
+    if (!written.full) for (const { key } of question.value.entries) this.#deletionCheck.verified(key);
+    const value = { ...written, status };
     // A write is acknowledged once it is on disk.
     const reply = this.#message(to, number, { $case: "stored", value });
     this.#effects.push(...this.replica.persist([reply]));

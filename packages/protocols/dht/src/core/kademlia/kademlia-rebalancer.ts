@@ -16,8 +16,12 @@ export interface KademliaRebalancerParts {
   readonly changed: () => readonly Identifier[];
   /** Whether the value may have been deleted while this node was away. */
   readonly isUnverified: (key: string) => boolean;
-  /** Sends entries to a node. `done` receives whether the node stored them. */
-  readonly give: (to: Contact, entries: readonly Entry[], done: (areKept: boolean) => void) => void;
+  /** Sends entries to a node. `done` receives whether the node stored them, apart from the keys that it cannot merge. */
+  readonly give: (
+    to: Contact,
+    entries: readonly Entry[],
+    done: (areKept: boolean, unmerged?: readonly string[]) => void,
+  ) => void;
   readonly now: () => number;
 }
 
@@ -26,6 +30,8 @@ interface Known {
   readonly order: number;
   /** Nodes that have this version. */
   readonly nodes: Set<NodeId>;
+  /** Nodes that cannot merge this version into theirs. They do not delay `leave()`. */
+  unmerged?: readonly NodeId[];
   /** Nothing needs to be done until a node within this distance is added or removed. */
   reach?: number | undefined;
 }
@@ -98,7 +104,10 @@ export class KademliaRebalancer {
         entries.entries.push(entry);
         lacking.set(owner.node, entries);
       }
-      if (missing.length > 0) isSettled &&= order > (leftWith ?? Number.POSITIVE_INFINITY);
+      if (missing.length > 0)
+        isSettled &&=
+          leftWith !== undefined &&
+          (order > leftWith || missing.every(({ node }) => known.unmerged?.includes(node)));
       else if (isDroppable) foreign.push(entry.key);
       // A few nodes beyond the owners keep the entry, in case a nearer node leaves.
       else if (owners.length === copies && !near.some(({ node }) => node === self)) foreign.push(entry.key);
@@ -127,12 +136,15 @@ export class KademliaRebalancer {
     const { give, now } = this.#parts;
     while (left.length > 0 && window.hasRoom) {
       const entries = left.pop()!;
-      const sets = entries.map(({ key }) => this.#known.get(key)?.nodes);
+      const all = entries.map(({ key }) => [key, this.#known.get(key)] as const);
       const end = window.begin(now());
       this.#underWay++;
       let isUnderWay = true;
-      give(to, entries, (areKept) => {
-        if (areKept) for (const nodes of sets) nodes?.add(to.node);
+      give(to, entries, (areKept, unmerged = []) => {
+        this.#parts.replica.unmerged.push(...unmerged);
+        for (const [key, known] of areKept ? all : [])
+          if (known && unmerged.includes(key)) known.unmerged = [...new Set(known.unmerged).add(to.node)];
+          else known?.nodes.add(to.node);
         if (!isUnderWay) return;
         isUnderWay = false;
         this.#underWay--;

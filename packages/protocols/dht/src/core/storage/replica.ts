@@ -59,6 +59,8 @@ export class Replica {
   state: ReplicaState = { foundedAt: 0, complete: [], members: 0, seenWallMs: 0 };
   /** The ranges for which this node has all values. */
   complete: RangeSet = new RangeSet();
+  /** The keys that this node or a peer has just failed to merge. The core takes them out and reports them. */
+  readonly unmerged: string[] = [];
   #records: DhtRecord[] = [];
   #expiredAtMs = Number.NEGATIVE_INFINITY;
   /** The last reading of the wall clock. */
@@ -267,7 +269,13 @@ export class Replica {
    * Stores entries that are newer than the stored ones, or merges both. Returns undefined if there is no room. Deletions are
    * stored nevertheless, because they make room. A tombstone that may be dropped is skipped, unless `keepsAll` is set.
    */
-  write(received: readonly Entry[], keepsAll = false): Omit<Written, "status" | "full"> | undefined {
+  write(received: readonly Entry[], keepsAll = false): Pick<Written, "newer"> | undefined {
+    const { newer, full } = this.accept(received, keepsAll);
+    return full ? undefined : { newer };
+  }
+
+  /** Like `write`, with the reply for the sender. */
+  accept(received: readonly Entry[], keepsAll = false): Omit<Written, "status"> {
     this.expire();
     const wallMs = this.#options.wall();
     const entries = received.map((entry) => entryAt(entry, wallMs));
@@ -276,7 +284,7 @@ export class Replica {
       entries.filter(({ deleted }) => deleted),
       keepsAll,
     );
-    return undefined;
+    return { newer: [], full: true };
   }
 
   #fits(entries: readonly Entry[]): boolean {
@@ -288,15 +296,15 @@ export class Replica {
     return bytes <= 0 || used + bytes <= this.#options.bytesMax || entries.every(({ deleted }) => deleted);
   }
 
-  #write(entries: readonly Entry[], keepsAll: boolean): Omit<Written, "status" | "full"> | undefined {
+  #write(entries: readonly Entry[], keepsAll: boolean): Omit<Written, "status"> {
     const newer = [];
-    let isRefused = false;
+    const keys = [];
     const { merge, siblings } = this.#options;
     for (const entry of entries) {
       const before = this.store.get(entry.key);
       if (before === undefined && !keepsAll && this.isDroppable(entry)) continue;
       const kept = before ? combine(before, entry, merge) : entry;
-      isRefused ||= kept === undefined;
+      if (kept === undefined) keys.push(entry.key);
       if (kept === undefined) continue;
       if (before && merge && this.isStale) this.#keepApart(before, entry);
       const isMerged = merge !== undefined && (siblings || (!before?.deleted && !entry.deleted));
@@ -304,7 +312,8 @@ export class Replica {
       if (before && !isMerged && compareStamps(stampOf(before), stampOf(entry)) > 0)
         newer.push(stampOf(before));
     }
-    return isRefused ? undefined : { newer };
+    this.unmerged.push(...keys);
+    return keys.length > 0 ? { newer: [], full: true, unmerged: { keys } } : { newer, full: false };
   }
 
   #keepApart(before: Entry, entry: Entry): void {
