@@ -23,7 +23,8 @@ export class QuorumCall {
   /** Whether a node has replied that only stands in for the key's lost holder. */
   isPartial = false;
   needed: number;
-  /** The quorum of each node that has replied. */
+  /** The caller's own quorum, and that of each node that has replied. */
+  ownQuorum = 1;
   readonly quorums: Map<NodeId, number> = new Map();
   /** Number of replicas to ask at a time. */
   width: number;
