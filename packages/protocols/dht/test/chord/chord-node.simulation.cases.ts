@@ -1,6 +1,7 @@
 import type { Host } from "@coterie/host";
-import { World } from "@coterie/simulation";
+import { simulatedAddress, World } from "@coterie/simulation";
 import test from "ava";
+import { Addresses } from "../../simulation/addresses.ts";
 import { Table } from "../../simulation/table.ts";
 import { identifierOf } from "../../src/core/identifiers.ts";
 import { type Chord, createChord, createDht } from "../../src/index.ts";
@@ -42,6 +43,29 @@ test("nodes join a ring of five through two seeds, and lookups find the owner, a
   await world.runFor(20_000);
   await check();
   t.deepEqual(world.failures, []);
+});
+
+test("a ring forgets the old addresses of nodes that have restarted, and of founders that it has never met there", async (t) => {
+  const addresses = new Addresses();
+  const founders = Object.fromEntries(["n1", "n2", "n3"].map((id) => [id, simulatedAddress(id)]));
+  const start = (host: Host): Chord =>
+    createChord(addresses.hostOf(host, !["n1", "n2"].includes(host.id)), { founders, successors: 2 });
+  const world = new World<Chord>({ seed: 1, nodes: 7, start });
+  const lookUpAll = (ring: Chord) => Promise.all(world.ids.map((id) => ring.lookup(id)));
+  for (const moved of [[], ["n4", "n5", "n6"]]) {
+    for (const id of moved) {
+      world.crash(id);
+      world.start(id);
+      await world.runFor(4_000);
+    }
+    await world.runFor(12_000);
+    // A new process knows only the addresses that the ring tells it.
+    world.crash("n7");
+    world.start("n7");
+    await world.runFor(12_000);
+    for (const id of world.ids) await world.call(id, lookUpAll);
+    t.deepEqual(addresses.suggestedOutdated("n7"), []);
+  }
 });
 
 test("too few founders are rejected", async (t) => {

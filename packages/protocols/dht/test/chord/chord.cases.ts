@@ -2,6 +2,7 @@ import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { churn, contactAt, RingWorld, stabilizeIntervalMs } from "../../simulation/ring-world.ts";
 import type { ChordCore } from "../../src/core/chord/chord-core.ts";
+import { Fingers } from "../../src/core/chord/fingers.ts";
 import { hopTowards, Lookup } from "../../src/core/chord/routing.ts";
 import type { Contact } from "../../src/gen/dht.ts";
 
@@ -125,4 +126,41 @@ test("unused entries are never returned as contacts", (t) => {
   const unnamed = { id: 9, node: "", address: "" };
   const own = { self: contactAt(1), predecessor: contactAt(60), successors: [contactAt(4), unnamed] };
   t.deepEqual(hopTowards(20, own, [contactAt(12), contactAt(30)], 6).contacts, [contactAt(12), contactAt(4)]);
+});
+
+test("a node takes the addresses that its predecessor and its successor report for themselves", (t) => {
+  const core = new RingWorld({ seed: 1, bits: 5, successors: 2, places: [0, 8, 16, 24] }).cores.get(16)!;
+  const before = { ...contactAt(8), address: "new 8", behind: [] };
+  core.receive("8", { number: 0, kind: { $case: "before", value: before } }, 0);
+  t.is(core.pointers?.predecessor.address, "new 8");
+  // A successor of an earlier release reports no address.
+  for (const [i, address] of ["new 24", undefined].entries()) {
+    core.advance(i * stabilizeIntervalMs);
+    const [number] = core
+      .drain()
+      .flatMap((one) => (one.type === "send" && one.message.kind?.$case === "ask" ? one.message.number : []));
+    const value = {
+      member: true,
+      ready: false,
+      predecessor: contactAt(16),
+      successors: [0, 8].map(contactAt),
+      address,
+    };
+    core.receive("24", { number: number!, kind: { $case: "pointers", value } }, i * stabilizeIntervalMs);
+    t.is(core.pointers?.successors[0]?.address, "new 24");
+  }
+});
+
+test("a finger keeps no old address: it is refreshed or dropped, and a successor's address wins", (t) => {
+  const fingers = new Fingers(0, 6);
+  for (const index of [2, 3, 4, 5]) fingers.set(index, contactAt(2 ** index));
+  t.deepEqual(
+    [1, 2, 3].map(() => fingers.next(contactAt(9))),
+    [5, 4, 5],
+  );
+  fingers.set(5, contactAt(0));
+  t.deepEqual([...fingers], [contactAt(16)]);
+  const moved = { ...contactAt(16), address: "new" };
+  const own = { self: contactAt(0), predecessor: contactAt(60), successors: [moved] };
+  t.deepEqual(hopTowards(20, own, fingers, 6).contacts, [moved]);
 });

@@ -203,8 +203,8 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
   #stabilize(successor: Contact, now: number): void {
     this.#ask(successor, now, (remote, then) => {
       if (remote === undefined) return this.#dropSuccessor(then);
-      this.pointers = following(this.pointers!, successor, remote.successors);
-      const [own, candidate] = [this.pointers, this.#candidate];
+      this.#follow(successor, remote);
+      const [own, candidate] = [this.pointers!, this.#candidate];
       this.#candidate = undefined;
       if (isNearer(own, remote.predecessor!)) this.#approach(remote.predecessor!, then);
       else if (candidate && isNearer(own, candidate)) this.#approach(candidate, then);
@@ -237,9 +237,14 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
   /** Step 2: the successor's predecessor is nearer. That node becomes the successor once it has replied. */
   #approach(nearer: Contact, now: number): void {
     this.#ask(nearer, now, (remote, then) => {
-      if (remote !== undefined) this.pointers = following(this.pointers!, nearer, remote.successors);
+      if (remote !== undefined) this.#follow(nearer, remote);
       this.#endStabilization(then);
     });
+  }
+
+  /** Only the successor knows its current address. Other nodes copy that address from this node's list. */
+  #follow(successor: Contact, { address = successor.address, successors }: RemotePointers): void {
+    this.pointers = following(this.pointers!, { ...successor, address }, successors);
   }
 
   #dropSuccessor(now: number): void {
@@ -278,8 +283,8 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
       this.pointers = pointers;
       this.#behind = behind.slice(0, this.#options.successors - 1);
     };
-    if (candidate.id === predecessor.id) return follow(own);
-    if (isCloser(own, candidate)) return follow(rectified(own, candidate));
+    // The same predecessor may have a new address.
+    if (candidate.id === predecessor.id || isCloser(own, candidate)) return follow(rectified(own, candidate));
     if (this.#isChecking) return;
     this.#isChecking = true;
     this.#ask(predecessor, now, (remote) => {
@@ -309,8 +314,8 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
   #describe(now: number): RemotePointers {
     const ready = this.#founding.isReady(now);
     if (this.pointers === undefined) return { member: false, predecessor: undefined, successors: [], ready };
-    const { predecessor, successors } = this.pointers;
-    return { member: true, predecessor, successors: [...successors], ready };
+    const { self, predecessor, successors } = this.pointers;
+    return { member: true, predecessor, successors: [...successors], ready, address: self.address };
   }
 
   #isContact(contact: Contact | undefined): contact is Contact {

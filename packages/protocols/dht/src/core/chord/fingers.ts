@@ -22,16 +22,19 @@ export class Fingers {
     return after(this.#self, 2 ** index, this.#bits);
   }
 
-  /** The finger to refresh next. Fingers are refreshed in turn, except those that the successor list covers. */
+  /** The finger to refresh next. Fingers that the successor list covers are dropped instead, or their addresses would age. */
   next(lastSuccessor: Contact): number {
     const index = this.#next;
     const covered = distance(this.#self, lastSuccessor.id, this.#bits);
     this.#next = 2 ** (index - 1) > covered && index > 0 ? index - 1 : this.#bits - 1;
+    if (this.#next >= index)
+      for (const other of this.#fingers.keys()) if (other < index) this.#fingers.delete(other);
     return index;
   }
 
   set(index: number, contact: Contact): void {
-    this.#fingers.set(index, contact);
+    if (contact.id === this.#self) this.#fingers.delete(index);
+    else this.#fingers.set(index, contact);
   }
 
   forget(contact: Contact): void {

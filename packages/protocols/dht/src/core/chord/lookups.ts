@@ -50,7 +50,7 @@ export class ChordLookups {
   fix(pointers: Pointers, now: number): void {
     const index = this.fingers.next(pointers.successors.at(-1)!);
     this.find(this.fingers.start(index), pointers, now, ({ owners }) => {
-      if (owners?.[0] && owners[0].id !== this.#parts.self.id) this.fingers.set(index, owners[0]);
+      if (owners?.[0]) this.fingers.set(index, owners[0]);
     });
   }
 

@@ -13,7 +13,8 @@ export function hopTowards(id: Identifier, own: Pointers, fingers: Iterable<Cont
   const { self, successors } = own;
   if (isUpTo(id, self.id, successors[0]!.id)) return { member: true, found: true, contacts: [...successors] };
   const known = new Map<Identifier, Contact>();
-  for (const contact of [...successors, ...fingers])
+  // Successors are refreshed more often than fingers, so their addresses win.
+  for (const contact of [...fingers, ...successors])
     if (contact.node !== "" && isBetween(contact.id, self.id, id)) known.set(contact.id, contact);
   const contacts = [...known.values()].sort((one, other) => left(one, id, bits) - left(other, id, bits));
   return { member: true, found: false, contacts: contacts.slice(0, contactsMax) };
