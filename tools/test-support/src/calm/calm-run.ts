@@ -5,6 +5,7 @@ import {
   changesNear,
   type Operation,
   type Program,
+  type Scene,
   type Stage,
   type World,
 } from "./program.ts";
@@ -47,6 +48,8 @@ export class CalmRun<Host, Node, Call> {
   #world!: World<Node>;
   #random!: Random;
   #unused: string[] = [];
+  /** The nodes that an episode has stopped. */
+  readonly #stopped: string[] = [];
   /** When the operator acts next. The clients do not sleep beyond it. */
   #wakesAtMs = 0;
   #use: Use = { options: {} };
@@ -70,12 +73,12 @@ export class CalmRun<Host, Node, Call> {
     this.#stage = stage;
     this.#world = stage.world;
     this.#random = stage.world.random.fork("operator");
-    this.#unused = [...stage.world.ids];
+    this.#unused = stage.world.ids.filter((id) => !this.#program.outsiders?.includes(id));
     const { dimensions, measure } = this.#program;
     if (dimensions) this.#use = drawUse(dimensions, stage.world.random.fork("use"));
     if (measure) this.#keepSampling();
     // No node has run yet.
-    for (const id of this.#unused) stage.world.crash(id, "process");
+    for (const id of stage.world.ids) stage.world.crash(id, "process");
     for (let client = 1; client <= clients; client++) this.#keepCalling(client);
     try {
       await this.#operate();
@@ -94,7 +97,11 @@ export class CalmRun<Host, Node, Call> {
       age && (() => this.#wait(age / 4)),
       dimensions?.rollingOptions && this.#pick([false, true]) && (() => this.#restartAll(dimensions)),
     ].flatMap((act) => (act ? { act, after: this.#random.between(0, changesPerWorld - 1) } : []));
-    const first = permanent || this.#pick(most ? [1, Math.min(3, most), most] : [1, 1, 3]);
+    const episodes = this.#program.episodes?.(this.#use) ?? [];
+    const turns = episodes.map(() => this.#random.between(0, changesPerWorld - 1)).sort((a, b) => a - b);
+    extras.push(...episodes.map((episode, i) => ({ act: () => episode(this.#scene()), after: turns[i]! })));
+    const fixed = this.#program.hasFixedMembers?.(this.#use) && (most ?? 5);
+    const first = permanent || fixed || this.#pick(most ? [1, Math.min(3, most), most] : [1, 1, 3]);
     await this.#change("start", this.#unused.splice(0, first));
     for (let i = 0; i < changesPerWorld; i++) {
       await this.#wait(this.#pick(i === 0 ? [500, 70_000] : [500, 2_000, 5_000, 20_000]));
@@ -105,7 +112,35 @@ export class CalmRun<Host, Node, Call> {
     await this.#wait(5_000);
   }
 
+  #scene(): Scene<Node, Call> {
+    return {
+      world: this.#world,
+      random: this.#random,
+      use: this.#use,
+      serving: this.#serving,
+      members: () => this.#members,
+      wait: (ms) => this.#wait(ms),
+      call: async (id, draw) => {
+        const first = this.history.length;
+        const calls = draw(first);
+        const made = (): Operation<Call>[] => this.history.slice(first, first + calls.length);
+        this.#call(id, calls);
+        await this.#world.until(() => made().every(({ completedAt }) => completedAt !== undefined), settleMs);
+        return made();
+      },
+      stop: async (ids) => {
+        for (const id of ids) this.#serving.delete(id);
+        this.#stopped.push(...ids);
+        await this.#close(ids);
+      },
+      change: (kind, ids) => this.#change(kind, ids),
+      drawChange: () => this.#drawChange(false),
+    };
+  }
+
   #drawChange(prefersGrowth: boolean): Promise<void> {
+    if (this.#program.hasFixedMembers?.(this.#use))
+      return this.#change("restart", [this.#pick(this.#members)]);
     const { permanent = 0 } = this.#program;
     const [members, most] = [this.#members, this.#use.members];
     const room = Math.min((most ?? 5) - members.length, this.#unused.length);
@@ -179,8 +214,10 @@ export class CalmRun<Host, Node, Call> {
     await this.#wait(30);
     if (closes) {
       for (const one of nodes) this.#serving.delete(one);
-      if (kind === "shrink") for (const one of nodes) await program.remove?.(world, one);
-      await this.#close(nodes);
+      const running = nodes.filter((one) => world.node(one) !== undefined);
+      if (kind === "shrink") for (const one of running) await program.remove?.(world, one);
+      if (kind === "shrink") await program.removeAll?.(world, nodes);
+      await this.#close(running);
     }
     if (kind === "restart") await this.#wait(this.#pick([10, 300, 2_000]));
     if (kind !== "shrink") {
@@ -341,7 +378,9 @@ export class CalmRun<Host, Node, Call> {
 
   #explain(id: string, call: Operation<Call>, error: Error): void {
     const during = changesNear(this.#changes, call);
-    const closes = !this.#serving.has(id) && during.some(({ nodes }) => nodes.includes(id));
+    const closes =
+      !this.#serving.has(id) &&
+      (this.#stopped.includes(id) || during.some(({ nodes }) => nodes.includes(id)));
     const others = this.history
       .filter((one) => one !== call && (one.completedAt ?? call.invokedAt) >= call.invokedAt)
       .map(({ input }) => input);
@@ -386,6 +425,8 @@ export class CalmRun<Host, Node, Call> {
   }
 
   #violate(kind: string, message: string): void {
+    const excuse = this.#program.excuse?.(this.#world.warnings);
+    if (excuse) return this.#stage.except(excuse);
     const steps = this.#changes.map(
       (one) => `${one.kind} ${one.nodes}${one.ofLeader ? " (leader)" : ""} at ${Math.round(one.fromMs)} ms`,
     );

@@ -19,6 +19,7 @@ export interface World<Node> {
   node(id: string): Node | undefined;
   start(id: string): void;
   crash(id: string, kind: "process"): void;
+  jump(id: string, byMs: number): void;
   at(atMs: number, act: () => void): void;
   on(id: string, act: (node: Node) => void): void;
   call(id: string, act: (node: Node) => unknown): Promise<unknown>;
@@ -99,6 +100,26 @@ export interface Ending<Node, Call> {
   except(name: string): void;
 }
 
+/** What an episode can do between two changes. The clients keep calling. */
+export interface Scene<Node, Call> {
+  readonly world: World<Node>;
+  readonly random: Random;
+  readonly use: Use;
+  /** The nodes that get new calls. */
+  readonly serving: Set<string>;
+  members(): readonly string[];
+  wait(ms: number): Promise<unknown>;
+  /** Makes calls in one turn of a node, and waits until they have ended. */
+  call(id: string, calls: (firstIndex: number) => readonly Call[]): Promise<readonly Operation<Call>[]>;
+  /** Closes nodes. They stay members, until a `restart` or a `shrink` names them. */
+  stop(ids: readonly string[]): Promise<void>;
+  change(kind: "shrink" | "restart", ids: readonly string[]): Promise<void>;
+  drawChange(): Promise<void>;
+}
+
+/** A longer step of the operator that a suite defines. */
+export type Episode<Node, Call> = (scene: Scene<Node, Call>) => Promise<void>;
+
 export interface Workload<Node, Call> {
   draw(random: Random, about: About): Call;
   perform(node: Node, call: Call, wait: object): unknown;
@@ -117,6 +138,12 @@ export interface Program<Host, Node, Call> {
   readonly permanent?: number;
   /** The ways in which worlds may be wider. Each world draws a few of them. Default: none. */
   readonly dimensions?: Dimensions;
+  /** Machines that never become members. Only an episode starts them. */
+  readonly outsiders?: readonly string[];
+  /** Whether all members start together, and the operator's own changes are only restarts. */
+  hasFixedMembers?(use: Use): boolean;
+  /** The episodes of a world, in their order. Each follows a drawn change. */
+  episodes?(use: Use): readonly Episode<Node, Call>[];
   /** Starts a node as the README does. `change` is the reason, and `members` returns the operator's current list. */
   open(host: Host, change: Change, members: () => readonly string[], use: Use): Node | Promise<Node>;
   close(node: Node): unknown;
@@ -124,6 +151,8 @@ export interface Program<Host, Node, Call> {
   add?(member: Node, ids: readonly string[]): unknown;
   /** Runs before a node closes for good. */
   remove?(world: World<Node>, id: string): Promise<unknown>;
+  /** Like `remove`, for all nodes of a change at once. */
+  removeAll?(world: World<Node>, ids: readonly string[]): Promise<unknown>;
   isLeader?(node: Node): boolean;
   readonly workload: Workload<Node, Call>;
   /** Names the exception that explains a failed call. `during` and `others` are the changes and calls that overlap it. */
@@ -140,5 +169,7 @@ export interface Program<Host, Node, Call> {
   measure?(node: Node): Readonly<Record<string, number>>;
   /** A check of what the nodes have seen, dropped and spent. Returns what is wrong. */
   judgeEnding?(ending: Ending<Node, Call>): string | undefined;
+  /** Names the exception under which the manual promises nothing for this world, such as a warning about its options. */
+  excuse?(warnings: World<Node>["warnings"]): string | undefined;
   readonly exceptions?: Readonly<Record<string, string>>;
 }

@@ -26,7 +26,7 @@ export function calmSuite<Host, Node, Call>(program: Program<Host, Node, Call>) 
     script() {
       const run = new CalmRun(program);
       return {
-        machines: [],
+        machines: program.outsiders ?? [],
         world: { start: (host: Host) => run.open(host) },
         history: run.history,
         run: (stage: Stage<Node>) => run.run(stage),

@@ -45,9 +45,13 @@ export interface Use {
   readonly habits?: "timeouts" | "aborts" | "retries" | "listeners";
   /** The options for a node that starts now. An option that is missing has its default. */
   readonly options: Options;
+  /** The suite's own dimensions. */
+  readonly traits?: Options;
 }
 
-type Choices = { readonly [Name in Exclude<keyof Use, "options">]?: readonly NonNullable<Use[Name]>[] };
+type Choices = {
+  readonly [Name in Exclude<keyof Use, "options" | "traits">]?: readonly NonNullable<Use[Name]>[];
+};
 type OptionChoices = Readonly<Record<string, readonly unknown[]>>;
 
 /** The dimensions that a suite opts into, each with the values to draw from. List only what the manual allows. */
@@ -56,11 +60,17 @@ export interface Dimensions extends Choices {
   readonly options?: OptionChoices;
   /** Options that a rolling restart changes. */
   readonly rollingOptions?: OptionChoices;
+  /** Dimensions that only the suite understands. */
+  readonly traits?: OptionChoices;
 }
 
 /** Switches about half of the dimensions and options on, because one kind of use can hide the faults of another. */
-export function drawUse({ options, rollingOptions, ...choices }: Dimensions, random: Random): Use {
-  return { ...drawSome(choices, random), options: drawSome({ ...options, ...rollingOptions }, random) };
+export function drawUse({ options, rollingOptions, traits, ...choices }: Dimensions, random: Random): Use {
+  return {
+    ...drawSome(choices, random),
+    options: drawSome({ ...options, ...rollingOptions }, random),
+    ...(traits && { traits: drawSome(traits, random) }),
+  };
 }
 
 /** The same use after a rolling restart. */
