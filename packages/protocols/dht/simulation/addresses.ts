@@ -23,12 +23,13 @@ export class Addresses {
     );
   }
 
-  /** The host of a process that starts now. If it `moves`, it has an address that no process had before. */
+  /** The host of a process that starts now. If its node `moves` and has run before, it has an address that no process had before. */
   hostOf(host: Host, moves: boolean): Host {
     const { transport } = host;
-    const address = moves
-      ? `${transport.address}:${++this.#moves}`
-      : (this.#current.get(host.id) ?? transport.address);
+    const address =
+      moves && this.#current.has(host.id)
+        ? `${transport.address}:${++this.#moves}`
+        : (this.#current.get(host.id) ?? transport.address);
     this.#current.set(host.id, address);
     const locations = new Map<NodeId, Location>();
     this.#locations.set(host.id, locations);

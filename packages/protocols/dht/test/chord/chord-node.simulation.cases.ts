@@ -45,14 +45,15 @@ test("nodes join a ring of five through two seeds, and lookups find the owner, a
   t.deepEqual(world.failures, []);
 });
 
-test("a ring forgets the old addresses of nodes that have restarted, and of founders that it has never met there", async (t) => {
+test("a ring forgets the old addresses of nodes that have restarted, also of a founder", async (t) => {
   const addresses = new Addresses();
   const founders = Object.fromEntries(["n1", "n2", "n3"].map((id) => [id, simulatedAddress(id)]));
   const start = (host: Host): Chord =>
     createChord(addresses.hostOf(host, !["n1", "n2"].includes(host.id)), { founders, successors: 2 });
   const world = new World<Chord>({ seed: 1, nodes: 7, start });
   const lookUpAll = (ring: Chord) => Promise.all(world.ids.map((id) => ring.lookup(id)));
-  for (const moved of [[], ["n4", "n5", "n6"]]) {
+  await world.runFor(10_000);
+  for (const moved of [["n3"], ["n4", "n5", "n6"]]) {
     for (const id of moved) {
       world.crash(id);
       world.start(id);

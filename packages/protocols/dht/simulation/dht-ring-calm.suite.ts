@@ -1,0 +1,28 @@
+import { type Suite, simulatedAddress } from "@coterie/simulation";
+import { createChord, createDht } from "../src/index.ts";
+import { type Node, overlayProgram } from "./calm/overlay.ts";
+import { calmTableSuite } from "./calm/table-suite.ts";
+import type { Call, Items } from "./calm/workload.ts";
+
+const founders = Object.fromEntries(["n1", "n2", "n3", "n4", "n5"].map((id) => [id, simulatedAddress(id)]));
+
+/** A table on a Chord ring, without faults: `npm run simulate -- dht-ring-calm`. */
+export const suite: Suite<Node, Call> = calmTableSuite<Node>(() =>
+  overlayProgram({
+    name: "dht-ring-calm",
+    permanent: 5,
+    dimensions: { members: [8, 12, 16], starts: [300, 1_000] },
+    async open(host, options) {
+      const ring = createChord(host, host.id in founders ? { founders } : { seeds: founders });
+      const table = await createDht<Items>(host, { ...options, members: ring });
+      const close = async (): Promise<void> => {
+        await table.close();
+        await ring.close();
+      };
+      return { table, close };
+    },
+    holdersPerCopy: 1,
+    // The ring stabilizes and refreshes a finger each second. A round compares three arcs with the nearby nodes.
+    idleBytesMax: ({ repairIntervalMs }) => 1_000 + 3_000 / (repairIntervalMs / 1_000),
+  }),
+);
