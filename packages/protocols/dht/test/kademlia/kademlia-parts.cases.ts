@@ -72,6 +72,32 @@ test("a router remembers the addresses of its contacts, but not of all other nod
   t.deepEqual(connected, [4_097]);
 });
 
+test("a router keeps a node that returns while a request is open, and uses the address that the node has reported", (t) => {
+  const addresses = [];
+  const router = new Router(
+    { contacts: 2, requestTimeoutMs: 50, after: 0 },
+    {
+      self: contact(0),
+      send: () => {},
+      tell: (effect) => addresses.push(effect.contact.address),
+      silent: () => {},
+      isLeaving: () => false,
+    },
+  );
+  const at = (address) => ({ ...contact(1), address });
+  const sizeAfterTimeout = (meanwhile) => {
+    router.ask(at("old"), { $case: "search", value: { id: 0, key: "" } }, () => {});
+    if (meanwhile) router.add(meanwhile);
+    for (let i = 0; i < 2; i++) {
+      router.now += 50;
+      router.advance();
+    }
+    return router.table.size;
+  };
+  router.add(at("old"));
+  t.deepEqual([sizeAfterTimeout(at("new")), sizeAfterTimeout(), addresses], [1, 0, ["old", "new"]]);
+});
+
 /** A node that was away for too long, with the searches that it has begun. */
 function returned(keys, members = 3) {
   const replica = replicaOf(keys.map((key) => entryOf(key)));

@@ -130,11 +130,15 @@ export class Router {
 
   /** Sends a request. A reply to `store` may still arrive after `settle` was called without a reply: disks are slow. */
   ask(contact: Contact, question: Question, settle: (answer: Answer | undefined) => void): void {
-    this.#connect(contact);
+    // The routing table has the address that the node itself has reported. Other nodes may list an older one.
+    const known = this.table.get(contact);
+    this.#connect(known ?? contact);
     const waitsForDisk = question.$case === "store";
     const heard = (answer: Answer | undefined, now: number): void => {
       this.now = now;
-      if (answer === undefined && !waitsForDisk) this.#isSilent(contact);
+      // A node that has sent a message in the meantime may have restarted or moved, but it is not silent.
+      const isSilent = answer === undefined && !waitsForDisk && (this.table.get(contact) ?? known) === known;
+      if (isSilent) this.#isSilent(known ?? contact);
       settle(answer);
     };
     this.#requests.ask(contact.node, question, this.now, heard, waitsForDisk ? patience : undefined);

@@ -43,6 +43,11 @@ export class RoutingTable {
     return isNews ? others[0] : undefined;
   }
 
+  /** The contact that `heard` last got for a node, if the node is in the table. */
+  get({ id, node }: Contact): Contact | undefined {
+    return this.#bucketOf(id).contacts.find((contact) => contact.node === node);
+  }
+
   /** Removes a node that does not reply. */
   silent({ id, node }: Contact): void {
     const bucket = this.#bucketOf(id);
