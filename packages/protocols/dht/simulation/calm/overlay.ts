@@ -3,6 +3,7 @@ import { type Host, withHost, withTransport } from "@coterie/host";
 import { growthOf, quantileOf } from "@coterie/test-support/calm/costs";
 import { changesNear, type Ending, type Scene, type World } from "@coterie/test-support/calm/program";
 import type { Dimensions, Use } from "@coterie/test-support/calm/use";
+import { TooFewHoldersError } from "../../src/index.ts";
 import { Addresses } from "../addresses.ts";
 import type { TableOptions } from "../geometries.ts";
 import { describe, isWrite, precedes } from "./reads.ts";
@@ -34,6 +35,8 @@ export interface Overlay {
   idleBytesMax(options: Options, members: number): number;
   /** After how many rounds a table with writes sends its values again. Default: never. */
   readonly resendsAfter?: number;
+  /** For how long after nodes have stopped a read of a missing key may wait for them. Default: not at all. */
+  readonly missesLeaversMs?: number;
 }
 
 /** These nodes keep their addresses, so that the others can always join. */
@@ -73,7 +76,8 @@ class Operator {
   readonly #overlay: Overlay;
   readonly #addresses = new Addresses();
   #use: Use = { options: {} };
-  isFull = false;
+  #isFull = false;
+  #missesLeavers: () => boolean = () => false;
   /** A time in which large values were stored, and no call or change concerned them. */
   steady: { readonly fromMs: number; readonly untilMs: number } | undefined;
 
@@ -104,12 +108,23 @@ class Operator {
       await world.call(id, (node) => node.close());
       await world.until(() => false, 2_000);
     }
+    const untilMs = world.now + (this.#overlay.missesLeaversMs ?? Number.NEGATIVE_INFINITY);
+    this.#missesLeavers = () => world.now <= untilMs;
+  }
+
+  causeOf(error: Error, { op }: Call): string | undefined {
+    if (error.name === "TableFullError" && op === "put" && this.#isFull) return "full";
+    const { merge, siblings } = this.#use.options;
+    const reads = op === "get" || merge || siblings;
+    return error instanceof TooFewHoldersError && reads && this.#missesLeavers()
+      ? "missed-leavers"
+      : undefined;
   }
 
   /** Writers fill the table. It stays full for long, and then their keys are read and deleted. */
   async fill(scene: At): Promise<void> {
     await scene.wait(2 * brieflyMs);
-    this.isFull = true;
+    this.#isFull = true;
     const keys: string[] = [];
     for (let refused = 0; refused < 20 && keys.length < 1_000; ) {
       const batch = keysNamed(`filler${keys.length}.`, 5);
@@ -121,7 +136,7 @@ class Operator {
     await callAll(scene, "get", keys);
     await callAll(scene, "delete", keys);
     await scene.wait(20_000);
-    this.isFull = false;
+    this.#isFull = false;
   }
 
   /** The table holds large values, while the clients write only small ones. */
@@ -258,12 +273,14 @@ export function overlayProgram(overlay: Overlay): TableProgram<Node> {
       received: traffic.bytes,
       largeBytes: traffic.largeBytes,
     }),
-    causeOf: ({ name }, _, { op }) =>
-      name === "TableFullError" && op === "put" && operator.isFull ? "full" : undefined,
+    causeOf: (error, _, call) => operator.causeOf(error, call),
     judgeEnding: (ending) =>
       judgeOwners(ending) ?? judgeEntries(ending, overlay) ?? judgeCosts(ending, overlay, operator),
     exceptions: {
       full: "A put was refused while writers had filled `bytesMax`.",
+      ...(overlay.missesLeaversMs && {
+        "missed-leavers": "A read found no value, and waited for owners that had just stopped.",
+      }),
       ...(overlay.resendsAfter && { resent: "A table with writes sends all values again every 100 rounds." }),
     },
   };
