@@ -198,8 +198,15 @@ const judgeOwners: Judge = ({ history, running }) => {
 };
 
 /** Each node has settled, few nodes store a key, and tombstones end. */
-function judgeEntries({ use, history, running }: Ending<Node, Call>, overlay: Overlay): string | undefined {
-  const gauges = running.map(({ id, samples }) => ({ id, values: samples.at(-1)!.values }));
+function judgeEntries(
+  { use, history, running, idle }: Ending<Node, Call>,
+  overlay: Overlay,
+): string | undefined {
+  // A later sample may show the final calls.
+  const gauges = running.map(({ id, samples }) => ({
+    id,
+    values: samples.findLast(({ atMs }) => atMs <= idle.untilMs)!.values,
+  }));
   const busy = gauges.find(({ values }) => values.complete === 0 || values.calls !== 0);
   if (busy) return `${busy.id} has not settled: ${JSON.stringify(busy.values)}`;
   // Kademlia keeps its tombstones while there is room.
