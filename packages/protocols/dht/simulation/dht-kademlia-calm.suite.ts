@@ -26,6 +26,6 @@ export const suite: Suite<Node, Call> = calmTableSuite<Node>(() =>
       (3 * members * (100 + 40 * members)) / (repairIntervalMs / 1_000),
     resendsAfter: 100,
     // Other nodes list a leaver for a round. The reader then waits for 30 seconds.
-    missesLeaversMs: 45_000,
+    mayWaitFor: ({ agoMs }, reads) => reads && agoMs <= 45_000,
   }),
 );

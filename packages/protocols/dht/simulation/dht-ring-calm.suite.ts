@@ -1,10 +1,18 @@
 import { type Suite, simulatedAddress } from "@coterie/simulation";
+import { identifierOf } from "../src/core/identifiers.ts";
 import { createChord, createDht } from "../src/index.ts";
-import { type Node, overlayProgram } from "./calm/overlay.ts";
+import { type Departure, type Node, overlayProgram } from "./calm/overlay.ts";
 import { calmTableSuite } from "./calm/table-suite.ts";
 import type { Call, Items } from "./calm/workload.ts";
 
 const founders = Object.fromEntries(["n1", "n2", "n3", "n4", "n5"].map((id) => [id, simulatedAddress(id)]));
+
+/** Whether the leavers include two of three adjacent nodes, and so the majority of a key's owners. */
+function areTwoOwners({ leavers, members }: Departure): boolean {
+  const ring = members.toSorted((one, other) => identifierOf(one) - identifierOf(other));
+  const leaves = (at: number): boolean => leavers.includes(ring[at % ring.length]!);
+  return ring.some((_, at) => leaves(at) && (leaves(at + 1) || leaves(at + 2)));
+}
 
 /** A table on a Chord ring, without faults: `npm run simulate -- dht-ring-calm`. */
 export const suite: Suite<Node, Call> = calmTableSuite<Node>(() =>
@@ -22,6 +30,9 @@ export const suite: Suite<Node, Call> = calmTableSuite<Node>(() =>
       return { table, close };
     },
     holdersPerCopy: 1,
+    // A call may time out if it begins before the ring has closed the gap, which takes about a second for each leaver.
+    mayWaitFor: (departure) =>
+      areTwoOwners(departure) && departure.agoMs <= 10_000 + 1_000 * departure.leavers.length,
     // The ring stabilizes and refreshes a finger each second. A round compares three arcs with the nearby nodes.
     idleBytesMax: ({ repairIntervalMs }) => 1_000 + 3_000 / (repairIntervalMs / 1_000),
   }),

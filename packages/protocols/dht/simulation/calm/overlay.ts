@@ -23,6 +23,15 @@ type Options = Omit<TableOptions, "merge"> & {
 type At = Scene<Node, Call>;
 type Judge = (ending: Ending<Node, Call>) => string | undefined;
 
+/** Nodes that have called `leave()` together. */
+export interface Departure {
+  readonly leavers: readonly string[];
+  /** The members before that, including the leavers. */
+  readonly members: readonly string[];
+  /** The time since the last leaver has stopped, or 0 while one of them runs. */
+  readonly agoMs: number;
+}
+
 export interface Overlay {
   readonly name: string;
   /** How many nodes the table needs. They never leave. */
@@ -35,8 +44,8 @@ export interface Overlay {
   idleBytesMax(options: Options, members: number): number;
   /** After how many rounds a table with writes sends its values again. Default: never. */
   readonly resendsAfter?: number;
-  /** For how long after nodes have stopped a read of a missing key may wait for them. Default: not at all. */
-  readonly missesLeaversMs?: number;
+  /** Whether the manual lets a call time out now, because of these nodes that have left. */
+  mayWaitFor(departure: Departure, reads: boolean): boolean;
 }
 
 /** These nodes keep their addresses, so that the others can always join. */
@@ -77,7 +86,7 @@ class Operator {
   readonly #addresses = new Addresses();
   #use: Use = { options: {} };
   #isFull = false;
-  #missesLeavers: () => boolean = () => false;
+  readonly #departures: (() => Departure)[] = [];
   /** A time in which large values were stored, and no call or change concerned them. */
   steady: { readonly fromMs: number; readonly untilMs: number } | undefined;
 
@@ -95,6 +104,9 @@ class Operator {
   /** All nodes call `leave()` at once. Each stops when its call has resolved, or they stop in turn after the last call. */
   async removeAll(world: World<Node>, ids: readonly string[]): Promise<void> {
     const waits = this.#use.traits?.leaversWait;
+    const members = world.ids.filter((id) => world.node(id));
+    let untilMs = Number.POSITIVE_INFINITY;
+    this.#departures.push(() => ({ leavers: ids, members, agoMs: Math.max(0, world.now - untilMs) }));
     const errors = new Map<string, unknown>();
     for (const id of ids)
       world.on(id, async ({ table, close }) => {
@@ -108,17 +120,15 @@ class Operator {
       await world.call(id, (node) => node.close());
       await world.until(() => false, 2_000);
     }
-    const untilMs = world.now + (this.#overlay.missesLeaversMs ?? Number.NEGATIVE_INFINITY);
-    this.#missesLeavers = () => world.now <= untilMs;
+    untilMs = world.now;
   }
 
   causeOf(error: Error, { op }: Call): string | undefined {
     if (error.name === "TableFullError" && op === "put" && this.#isFull) return "full";
     const { merge, siblings } = this.#use.options;
-    const reads = op === "get" || merge || siblings;
-    return error instanceof TooFewHoldersError && reads && this.#missesLeavers()
-      ? "missed-leavers"
-      : undefined;
+    const reads = Boolean(op === "get" || merge || siblings);
+    const waits = this.#departures.some((departure) => this.#overlay.mayWaitFor(departure(), reads));
+    return error instanceof TooFewHoldersError && waits ? "owners-left" : undefined;
   }
 
   /** Writers fill the table. It stays full for long, and then their keys are read and deleted. */
@@ -285,9 +295,7 @@ export function overlayProgram(overlay: Overlay): TableProgram<Node> {
       judgeOwners(ending) ?? judgeEntries(ending, overlay) ?? judgeCosts(ending, overlay, operator),
     exceptions: {
       full: "A put was refused while writers had filled `bytesMax`.",
-      ...(overlay.missesLeaversMs && {
-        "missed-leavers": "A read found no value, and waited for owners that had just stopped.",
-      }),
+      "owners-left": "A call timed out just after several owners had left.",
       ...(overlay.resendsAfter && { resent: "A table with writes sends all values again every 100 rounds." }),
     },
   };
