@@ -30,9 +30,8 @@ export const suite: Suite<Node, Call> = calmTableSuite<Node>(() =>
       return { table, close };
     },
     holdersPerCopy: 1,
-    // A call may time out if it begins before the ring has closed the gap, which takes about a second for each leaver.
-    mayWaitFor: (departure) =>
-      areTwoOwners(departure) && departure.agoMs <= 10_000 + 1_000 * departure.leavers.length,
+    // A call may time out if it begins before the leavers have stopped.
+    mayWaitFor: (departure) => areTwoOwners(departure) && departure.agoMs <= 10_000,
     // The ring stabilizes and refreshes a finger each second. A round compares three arcs with the nearby nodes.
     idleBytesMax: ({ repairIntervalMs }) => 1_000 + 3_000 / (repairIntervalMs / 1_000),
   }),
