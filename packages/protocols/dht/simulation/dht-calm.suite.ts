@@ -1,70 +1,70 @@
-import { createMembership, type Membership } from "@coterie/gossip";
-import type { Host } from "@coterie/host";
-import { type Suite, simulatedAddress } from "@coterie/simulation";
-import { changesNear } from "@coterie/test-support/calm/program";
-import { calmSuite } from "@coterie/test-support/calm/suite";
-import { createDht, type Dht } from "../src/index.ts";
-import { suite as withFaults } from "./dht.suite.ts";
-import { type Call, judge } from "./registers.ts";
+import type { Suite } from "@coterie/simulation";
+import type { Dimensions } from "@coterie/test-support/calm/use";
+import { client, Deployment, type Node, sourceOf } from "./calm/deployment.ts";
+import { judgeEnding } from "./calm/ending.ts";
+import { episodesOf } from "./calm/episodes.ts";
+import { calmTableSuite } from "./calm/table-suite.ts";
+import type { Call } from "./calm/workload.ts";
 
-interface Node {
-  readonly membership: Membership;
-  readonly table: Dht<number>;
-}
-
-const keys = Array.from({ length: 30 }, (_, i) => `k${i}`);
-/** How long after a change of the members a read may return an older value. */
-const brieflyMs = 5_000;
-
-/** The README's table grows, shrinks and restarts, without faults. */
-export const suite: Suite<Node, Call> = calmSuite<Host, Node, Call>({
-  name: "dht-calm",
-  async open(host, { nodes, members, isStaggered }) {
-    // The early nodes know only each other, so they begin a second table. It must merge with the first when the late node starts.
-    const seeds = isStaggered && host.id !== nodes[0] ? nodes.slice(1) : members;
-    const membership = createMembership(host, { seeds: seeds.map(simulatedAddress) });
-    await membership.ready();
-    const table = await createDht<number>(host, {
-      members: () => membership.alive().map(({ id }) => id),
-      keepDeletedMs: Number.POSITIVE_INFINITY,
-    });
-    return { membership, table };
+/** Each `undefined` makes a choice rarer, so that it does not hide the others. */
+const dimensions: Dimensions = {
+  callers: [
+    { nodes: "one", perSecond: 100, forMs: 1_000 },
+    { nodes: "all", perSecond: 100, forMs: 1_000 },
+  ],
+  overlap: [2, 5],
+  keys: [10],
+  members: [3, 6, 8],
+  starts: [300, 2_000],
+  age: [240_000],
+  habits: ["timeouts", "aborts", "retries"],
+  options: { copies: [1, 5], merge: [true, undefined], siblings: [true, undefined] },
+  rollingOptions: {
+    zones: [2, 3],
+    requestTimeoutMs: [50],
+    membersIntervalMs: [50, 500],
+    handoffBytesPerSecond: [1_000_000],
   },
-  remove: (world, id) =>
-    world.call(id, async ({ table, membership }) => {
-      await table.leave();
-      await membership.leave();
-    }),
-  async close({ table, membership }) {
-    await table[Symbol.asyncDispose]();
-    await membership[Symbol.asyncDispose]();
+  traits: {
+    members: ["function", "list"],
+    client: ["knows none", "knows some", undefined],
+    outage: ["returns", "is removed"],
+    clock: ["ahead", "ahead", "behind", undefined, undefined],
+    limit: ["bytesMax", "valueBytesMax"],
+    setting: ["copies", "valueBytesMax", "keepDeletedMs", ...Array.from({ length: 7 })],
   },
-  workload: {
-    draw(random, { index }) {
-      if (random.between(0, 1) === 0) return { op: "get", key: keys[random.between(0, keys.length - 1)]! };
-      // More and more keys get no further write, which would hide a loss.
-      const key = keys[random.between(Math.min(Math.floor(index / 25), keys.length - 5), keys.length - 1)]!;
-      return random.between(1, 6) === 1 ? { op: "delete", key } : { op: "put", key, value: index };
+};
+
+/** A table with a member list grows, shrinks, restarts, fills up and grows old. */
+export const suite: Suite<Node, Call> = calmTableSuite<Node>(() => {
+  const deployment = new Deployment();
+  return {
+    name: "dht-calm",
+    dimensions,
+    outsiders: [client],
+    hasFixedMembers: (use) => sourceOf(use) === "list",
+    episodes: (use) => episodesOf(deployment, use),
+    open: (...about) => deployment.open(...about),
+    removeAll: (world, ids) => deployment.removeAll(world, ids),
+    close: (node) => deployment.close(node),
+    causeOf({ name }, during, { op }) {
+      if (name === "TableFullError" && op === "put" && deployment.full?.untilMs === Number.POSITIVE_INFINITY)
+        return "full";
+      const waitsForStarts = during.some(
+        ({ kind, fromMs, untilMs }) => (kind === "start" || kind === "grow") && untilMs - fromMs > 8_000,
+      );
+      return name === "TimeoutError" && deployment.use.starts && waitsForStarts ? "not-started" : undefined;
     },
-    perform: ({ table }, call, wait) => withFaults.workload.perform(table, call, wait),
-    final: { calls: keys.map((key) => ({ op: "get", key })) },
-  },
-  exceptions: { "old-read": "While nodes join or leave, a read may briefly return an older value." },
-  judge(history, changes, except) {
-    const writes = Map.groupBy(
-      history.filter(({ input }) => input.op !== "get"),
-      ({ input }) => input.key,
-    );
-    for (const read of history.filter(({ input }) => input.op === "get")) {
-      const wrong = judge([
-        ...(writes.get(read.input.key) ?? []).filter(({ invokedAt }) => invokedAt <= read.completedAt!),
-        read,
-      ]);
-      if (wrong === undefined) continue;
-      const isChanging = changesNear(changes, read, brieflyMs).some(({ kind }) => kind !== "restart");
-      if (!isChanging || !wrong.includes("overwritten")) return wrong;
-      except("old-read");
-    }
-    return undefined;
-  },
+    judgeEnding: (ending) => judgeEnding(ending, deployment),
+    excuse(warnings) {
+      const option = deployment.use.traits?.setting;
+      return option && warnings.some(({ text }) => text.includes(String(option))) ? "warned" : undefined;
+    },
+    exceptions: {
+      full: "A put was refused while writers had filled `bytesMax`.",
+      "not-started": "A call timed out while listed members had not started yet.",
+      "second-table": "New nodes that have met no other node begin a table of their own.",
+      warned: "The world has a setting that cannot work, and a warning names the option.",
+    },
+  };
 });
