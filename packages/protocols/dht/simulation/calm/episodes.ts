@@ -7,7 +7,7 @@ import { type Call, coldKeys, keysNamed } from "./workload.ts";
 
 type At = Scene<Node, Call>;
 
-/** The keys of values that are too large to merge, or for a lowered limit. No call reads them. */
+/** The key whose values are too large to merge. The history has no call on it. */
 export const largeKey = "large";
 
 const yearMs = 365 * 86_400_000;
@@ -133,7 +133,7 @@ async function writeLargeValues(scene: At): Promise<void> {
 
 /** All nodes stop, and start with a lower `copies` or `valueBytesMax`. */
 async function lowerOption(scene: At, { changed }: Deployment): Promise<void> {
-  await callAll(scene, "put", [largeKey], 60_000);
+  await callAll(scene, "put", ["beyond the limit"], 60_000);
   await scene.wait(1_000);
   await scene.stop(scene.members());
   Object.assign(changed, scene.use.traits!.setting === "copies" ? { copies: 1 } : { valueBytesMax: 30_000 });
