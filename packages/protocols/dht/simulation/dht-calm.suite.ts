@@ -47,6 +47,7 @@ export const suite: Suite<Node, Call> = calmTableSuite<Node>(() => {
     open: (...about) => deployment.open(...about),
     removeAll: (world, ids) => deployment.removeAll(world, ids),
     close: (node) => deployment.close(node),
+    movesKeys: (change) => change.kind !== "restart" || deployment.moves.has(change),
     causeOf({ name }, during, { op }) {
       if (name === "TableFullError" && op === "put" && deployment.full?.untilMs === Number.POSITIVE_INFINITY)
         return "full";

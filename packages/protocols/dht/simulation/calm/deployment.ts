@@ -32,6 +32,9 @@ export class Deployment {
   readonly zones: Map<string, string> = new Map();
   /** Nodes stay listed until their `leave()` has resolved. */
   readonly #listed: Set<string> = new Set();
+  /** The restarts at which a node got another zone or another fixed list. */
+  readonly moves: Set<Change> = new Set();
+  readonly #settings: Map<string, string> = new Map();
   /** How many members the client knows so far. */
   knownToClient = 0;
   full: Span | undefined;
@@ -70,6 +73,9 @@ export class Deployment {
     if (host.id === client) return open({ members: () => listed().slice(0, this.knownToClient), zoneOf });
     this.#listed.add(host.id);
     this.zones.set(host.id, plannedZone(host.id));
+    const setting = `${zoneOf(host.id)} ${sourceOf(use) === "list" && listed()}`;
+    if (setting !== this.#settings.get(host.id)) this.moves.add(change);
+    this.#settings.set(host.id, setting);
     if (sourceOf(use) !== "gossip")
       return open({ members: sourceOf(use) === "list" ? listed() : listed, zoneOf });
     // The early nodes know only each other, so they begin a second table. It must merge with the first when the late node starts.
