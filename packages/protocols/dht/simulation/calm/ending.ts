@@ -2,7 +2,6 @@
 import { growthOf, quantileOf } from "@coterie/test-support/calm/costs";
 import { changesNear, type Ending, type Operation } from "@coterie/test-support/calm/program";
 import { type Deployment, type Node, type Span, sourceOf } from "./deployment.ts";
-import { largeKey } from "./episodes.ts";
 import { describe, isWrite, nodeOf, precedes } from "./reads.ts";
 import { brieflyMs } from "./table-suite.ts";
 import type { Call } from "./workload.ts";
@@ -66,9 +65,10 @@ const judgeEntries: Judge = ({ use, history, running }, { options, wrongClock })
         !writes.findLast((one) => one.input.op === "delete" && one.outcome === "ok" && precedes(put, one)),
     );
   const byKey = Map.groupBy(history.filter(isWrite), ({ input }) => input.key);
-  const keys = new Set([largeKey, ...[...byKey.keys()].filter((key) => mayStay(byKey.get(key)!))]).size;
+  const keys = [...byKey.values()].filter(mayStay).length;
   const entries = gauges.reduce((sum, { values }) => sum + values.entries!, 0);
-  const entriesMax = keys * Math.min(options.copies, running.length);
+  // A value that is too large to merge cannot be handed over, so each node may keep one.
+  const entriesMax = keys * Math.min(options.copies, running.length) + running.length;
   return entries > entriesMax
     ? `${running.length} idle nodes store ${entries} entries, instead of at most ${entriesMax}`
     : undefined;

@@ -7,9 +7,6 @@ import { type Call, coldKeys, keysNamed } from "./workload.ts";
 
 type At = Scene<Node, Call>;
 
-/** The key whose values are too large to merge. The history has no call on it. */
-export const largeKey = "large";
-
 const yearMs = 365 * 86_400_000;
 
 export function episodesOf(deployment: Deployment, { traits = {} }: Use): Episode<Node, Call>[] {
@@ -124,11 +121,11 @@ async function fillTable(scene: At, deployment: Deployment): Promise<void> {
   deployment.full.untilMs = scene.world.now;
 }
 
-/** Concurrent values of one key each fit `valueBytesMax`, but not together. */
+/** Concurrent values of one key each fit `valueBytesMax`, but not together. The history has no call on this key. */
 async function writeLargeValues(scene: At): Promise<void> {
   const { world } = scene;
   for (const id of scene.members().slice(0, 3))
-    world.on(id, ({ table }) => void table.put(largeKey, [id.padEnd(95_000)]).catch(() => {}));
+    world.on(id, ({ table }) => void table.put("large", [id.padEnd(95_000)]).catch(() => {}));
 }
 
 /** All nodes stop, and start with a lower `copies` or `valueBytesMax`. */

@@ -1,6 +1,6 @@
 // What a read may return, with and without `merge` or `siblings`.
 import type { Ending, Operation } from "@coterie/test-support/calm/program";
-import type { Call } from "./workload.ts";
+import { beganBefore, type Call } from "./workload.ts";
 
 type Op = Operation<Call>;
 
@@ -50,8 +50,7 @@ function findOverwritten(
   const isNextOfNode = (source: Op, later: Op): boolean =>
     keepsOrder &&
     nodeOf(source) === nodeOf(later) &&
-    source.input.index < later.input.index &&
-    source.invokedAt <= later.invokedAt &&
+    beganBefore(source.input, later.input) &&
     later.invokedAt <= source.completedAt!;
   const candidates = sources.length > 0 ? sources : writes.filter(({ input }) => input.op === "delete");
   const successorOf = (source: Op): Op | undefined =>

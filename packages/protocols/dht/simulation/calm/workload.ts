@@ -27,9 +27,15 @@ export const keysNamed = (name: string, count: number): string[] =>
 /** Keys that only episodes write. */
 export const coldKeys: readonly string[] = keysNamed("cold", 24);
 
+const starts: WeakMap<Call, number> = new WeakMap();
+
+/** Whether a call began before another. The history does not tell, because simultaneous calls begin in random order. */
+export const beganBefore = (one: Call, other: Call): boolean => starts.get(one)! < starts.get(other)!;
+
 /** The workload of one world. Its final calls read the keys that the world has used. */
 export function tableWorkload(): Workload<TableNode, Call> {
   const written: string[] = [];
+  let started = 0;
   const pick: Workload<TableNode, Call>["draw"] = (random, { index, key = "", deletes, bytes = 0 }) => {
     if (deletes) return { op: "delete", key, index };
     const op = (["put", "put", "put", "get", "get", "get", "delete"] as const)[random.between(0, 6)]!;
@@ -44,7 +50,9 @@ export function tableWorkload(): Workload<TableNode, Call> {
       if (call.op === "put" && !written.includes(call.key)) written.push(call.key);
       return call;
     },
-    async perform({ table }, { op, key, index, bytes = 0 }, wait: Wait) {
+    async perform({ table }, call, wait: Wait) {
+      const { op, key, index, bytes = 0 } = call;
+      starts.set(call, started++);
       if (op === "get") return (await table.get(key, wait)).values.flat().map(Number);
       if (op === "owners") return (await table.owners(key, wait)).toSorted();
       if (op === "delete") return (await table.delete(key, wait)).holders;
