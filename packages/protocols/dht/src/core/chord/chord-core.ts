@@ -274,7 +274,7 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
       if (replies.size < known.length) return;
       const nearest = known.find((contact) => replies.get(contact));
       if (nearest) {
-        this.pointers = following(this.pointers!, nearest, replies.get(nearest)!.successors);
+        this.#follow(nearest, replies.get(nearest)!);
         this.#endStabilization(now);
       } else this.#loseRing(this.pointers!, now);
       this.#stabilizeAt = now;
