@@ -24,7 +24,15 @@ export function checkedCodec<Value>(codec: Codec<Value>): Codec<Value> {
 /** Only warns, because messages also arrive over distant nodes. */
 export function checkedDelay(delay: (id: NodeId) => number): (id: NodeId) => number {
   return (id) => {
-    const result: unknown = delay(id);
+    // An error would stop many nodes at once, as when a new member has not been measured yet.
+    let result: unknown = Number.POSITIVE_INFINITY;
+    try {
+      result = delay(id);
+    } catch {
+      warnOfSetting(
+        "delay has thrown an error, so that node counts as the most distant. Return a number for each member.",
+      );
+    }
     if (result instanceof Promise) {
       result.catch(() => {});
       warnOfSetting("delay returns a promise, so all nodes count as equally close. Remove async.");

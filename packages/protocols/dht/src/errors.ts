@@ -70,7 +70,7 @@ export class TableFullError extends Error {
 
   constructor() {
     super(
-      "The holders of this key have no room. Delete values, add nodes, or raise bytesMax. If a node reports a full disk, make room on it.",
+      "The holders of this key have no room. Delete values, add nodes, or raise bytesMax. Tombstones take room until keepDeletedMs has passed. If a warning names the key, its merged value exceeds valueBytesMax. If a node reports a full disk, make room on it.",
     );
   }
 

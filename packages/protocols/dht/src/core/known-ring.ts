@@ -36,7 +36,11 @@ export class KnownRing {
       from = Math.max(from, come.length > 0 ? at : at + 1);
     }
     pieces.push(this.members.slice(from));
-    return new KnownRing(([] as Contact[]).concat(...pieces), true);
+    // A call has room for only so many arguments.
+    let contacts: Contact[] = [];
+    for (let i = 0; i < pieces.length; i += 10_000)
+      contacts = contacts.concat(...pieces.slice(i, i + 10_000));
+    return new KnownRing(contacts, true);
   }
 
   /** The first `count` nodes at or after an identifier, nearest first. */

@@ -43,6 +43,8 @@ export type TableEffect =
   | { readonly type: "settled" }
   /** With `keepDeletedMs: Infinity`, this node lacks room for its tombstones, so the table drops the oldest. */
   | { readonly type: "discarding" }
+  /** This node could not store values that it owns and lacks. */
+  | { readonly type: "shortOfRoom" }
   /** Two versions of this key cannot be merged, so its replicas differ. */
   | { readonly type: "unmerged"; readonly key: string }
   /** All members have accepted a loss. */
@@ -61,6 +63,8 @@ export interface TableCore<Message> extends Core<Message, DhtRecord, TableEffect
   readonly isLeaving: boolean;
   /** Whether there is no other node that could take over values. */
   readonly isAlone: boolean;
+  /** Whether this node has known other nodes that it does not see now, and that have not left. */
+  readonly missesPeers: boolean;
   /** Starts a write, or a read if there is no content. */
   call(
     key: string,

@@ -43,6 +43,7 @@ const contactOf = ([node, address]: readonly [NodeId, string]): Contact => ({
 });
 
 class ChordNode implements Ring {
+  readonly departures: Ring["departures"] = new Map();
   readonly #host: Host;
   readonly #settings: Chosen<ChordOptions>;
   readonly #core: ChordCore;
@@ -72,6 +73,7 @@ class ChordNode implements Ring {
       after: host.epoch * 2 ** 31 + processIdOf(nextOpening(host, `chord:${name}`)),
       founders: this.#founders(self),
       seeds: known,
+      hasLeft: (node) => [...this.departures.values()].some((expects) => expects(node)),
       // A ring's messages are small, so only the round trips matter.
       lateAnswers: new LateAnswers(host.transport, {}),
     });

@@ -38,7 +38,17 @@ export async function createDht<Value = unknown>(
   const ring = isRing(members) ? members : undefined;
   if (ring) checkRing(ring, options, settings.copies);
   refuseAsync("zoneOf", settings.zoneOf);
-  const zoneOf = (id: NodeId): string => syncResult("zoneOf", settings.zoneOf(id));
+  let failed: ((error: unknown) => void) | undefined;
+  const zoneOf = (id: NodeId, last: string): string => {
+    try {
+      return syncResult("zoneOf", settings.zoneOf(id));
+    } catch (error) {
+      // An error fails the start. Later, it would stop all nodes at once.
+      if (failed === undefined) throw error;
+      failed(error);
+      return last;
+    }
+  };
   const about = { ...settings, zoneOf, self: host.id };
   const currentPlacement: DhtCoreOptions["currentPlacement"] = isRing(members)
     ? placementByNeighbours(about, () => members.neighbours)
@@ -51,6 +61,8 @@ export async function createDht<Value = unknown>(
   });
   const canBeReplaced = !Array.isArray(members);
   const core = new DhtCore({ ...settings, ...forCore, currentPlacement, retryIntervalMs, canBeReplaced });
+  ring?.departures.set(channel.name, (id) => core.hasLeft(id));
+  failed = (error) => warnings.zoneFailed(error);
   warnings.checkStored(core.replica, settings.copies);
   warnings.checkKeepDeleted(settings.keepDeletedMs, settings.repairIntervalMs);
   const node: TableNode<Value, DhtMessage> = new TableNode(host, {
@@ -59,6 +71,7 @@ export async function createDht<Value = unknown>(
     found: forCore.found,
     core,
     channel,
+    stopped: () => ring?.departures.delete(channel.name),
     seek: async (number: number, id: Identifier) => {
       const route = await ring?.walk(id, { timeoutMs: settings.timeoutMs }).catch(() => undefined);
       core.routeFound(number, route, host.clock.now());

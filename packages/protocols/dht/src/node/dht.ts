@@ -63,7 +63,7 @@ export interface Dht<Value> extends AsyncDisposable {
   lookup(key: string, wait?: Wait): Promise<Route>;
   /**
    * Hands over all values of this node before it is removed for good. Resolves once other nodes have them; until then the node
-   * must stay a member. Throws `TimeoutError`; the remaining values are then still on the other holders.
+   * must stay a member. Throws `TimeoutError`; keep the node's folder then.
    */
   leave(wait?: Wait): Promise<void>;
   /** Counters and gauges by name. */
@@ -95,6 +95,8 @@ export interface Ring extends Chord {
   readonly neighbours: Neighbours;
   /** Length of each member's successor list. */
   readonly successors: number;
+  /** For each table on the ring, by channel: whether it expects a node to stop. */
+  readonly departures: Map<string, (node: NodeId) => boolean>;
   /** Looks up the nodes that follow an identifier. */
   walk(id: Identifier, wait?: Wait): Promise<Route>;
 }

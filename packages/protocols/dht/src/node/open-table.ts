@@ -37,6 +37,8 @@ export function storedBytesMax<Value>({ siblings, valueBytesMax }: TableSettings
 
 /** Upper bound of a stored record's size without its key and value. */
 const recordOverheadBytes = 1_024;
+/** The longest record that the usual segments hold. A compaction rewrites values that were stored under a higher limit. */
+const recordBytesMin = 2 ** 23 - 2 ** 12;
 /** Maximum total size of the entries in one message. A single larger entry is still sent. */
 const batchBytesMax = 2 ** 18;
 
@@ -87,7 +89,10 @@ export async function openTable<Value, Message extends TableMessage>(
     folder: `dht/${place.folder}${kind}`,
     identity: `dht/${place.folder}${kind}`,
     codec: DhtRecord,
-    recordBytesMax: 3 * limits.keyLengthMax + limits.valueBytesMax + recordOverheadBytes,
+    recordBytesMax: Math.max(
+      recordBytesMin,
+      3 * limits.keyLengthMax + limits.valueBytesMax + recordOverheadBytes,
+    ),
     onFailure: (error) => host.fail(error),
     writer: new FastWriter(),
     extent: journalExtent(host),

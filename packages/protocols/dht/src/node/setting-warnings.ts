@@ -48,6 +48,10 @@ export class SettingWarnings {
       );
   }
 
+  zoneFailed(error: unknown): void {
+    this.#warn("zoneOf", `threw ${String(error)}. Such a node keeps its last zone, or is its own zone.`);
+  }
+
   #warn(option: string, text: string): void {
     if (this.#warned.has(option)) return;
     this.#warned.add(option);

@@ -1,7 +1,7 @@
 // A table follows changed zones, and warns of settings that cannot work.
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { createDht, createKademlia } from "../../src/index.ts";
+import { createDht, createKademlia, createMulticast } from "../../src/index.ts";
 
 test("the owners follow zones that change while the members stay, and stay if zoneOf throws", async (t) => {
   let zoneOf = () => "";
@@ -21,13 +21,29 @@ test("the owners follow zones that change while the members stay, and stay if zo
   t.deepEqual(world.failures, []);
 });
 
+test("a new member whose zoneOf or delay throws stops no node", async (t) => {
+  let members = ["n1", "n2", "n3"];
+  const known = (id) => ({ n1: [1], n2: [2], n3: [3] })[id][0];
+  const start = async (host) => {
+    createMulticast(host, { members: () => members, delay: known }).join("g", () => {});
+    return createDht(host, { members: () => members, zoneOf: known });
+  };
+  const world = new World({ seed: 1, nodes: 8, start });
+  await world.runFor(1_000);
+  members = world.ids;
+  await world.runFor(3_000);
+  t.deepEqual(world.failures, []);
+  t.is(world.node("n1").metrics().members, 8);
+  t.regex(world.warnings[0].text, /option zoneOf .* threw TypeError/);
+});
+
 const tables = {
   createDht: (host, members, options) => createDht(host, { members, ...options }),
   createKademlia: (host, _, options) => createKademlia(host, { seeds: ["sim://n1"], ...options }),
 };
 
-/** Restarts n3 with other options, and returns the options that warnings name. */
-async function warned(create, changed, { isEmptied = false } = {}) {
+/** Restarts n3 with other options. */
+async function restarted(create, changed, { isEmptied = false } = {}) {
   let options = {};
   const world = new World({ seed: 1, nodes: 3, start: (host, members) => create(host, members, options) });
   await world.runFor(2_000);
@@ -38,8 +54,12 @@ async function warned(create, changed, { isEmptied = false } = {}) {
   if (isEmptied) world.wipe("n3");
   world.start("n3");
   await world.runFor(5_000);
-  return world.warnings.flatMap(({ text }) => /^The option (\w+)/.exec(text)?.[1] ?? []);
+  return world;
 }
+
+/** The options that warnings name after that restart. */
+const warned = async (...about) =>
+  (await restarted(...about)).warnings.flatMap(({ text }) => /^The option (\w+)/.exec(text)?.[1] ?? []);
 
 for (const [name, create] of Object.entries(tables))
   test(`${name} warns once of each limit that is below what its folder holds`, async (t) => {
@@ -58,4 +78,34 @@ test("a new node warns if its limit is below what other nodes hold", async (t) =
 test("a node warns if it would be stale between two repairs", async (t) => {
   t.deepEqual(await warned(tables.createDht, { keepDeletedMs: 10_000 }), ["keepDeletedMs"]);
   t.deepEqual(await warned(tables.createDht, { keepDeletedMs: 10_000, repairIntervalMs: 2_000 }), []);
+});
+
+test("a table starts with 2,500 members", async (t) => {
+  const members = Array.from({ length: 2_500 }, (_, i) => `m${i}`);
+  const world = new World({ seed: 1, nodes: 1, start: (host) => createDht(host, { members }) });
+  await world.runFor(100);
+  t.is((await world.call("n1", (table) => table.owners("k"))).length, 3);
+});
+
+test("a clock that is far behind for a moment does not stop a table with a dead member", async (t) => {
+  const start = (host, members) =>
+    createDht(host, { members, keepDeletedMs: 60_000, repairIntervalMs: 5_000 });
+  const world = new World({ seed: 1, nodes: 3, start });
+  await world.runFor(2_000);
+  await world.call("n1", (table) => table.put("k", 1));
+  world.crash("n3");
+  for (const restarts of [false, true]) {
+    world.jump("n2", -3_600_000);
+    if (restarts) world.crash("n2", "process");
+    if (restarts) world.start("n2");
+    await world.runFor(20_000);
+    world.jump("n2", 3_600_000);
+    await world.runFor(10_000);
+    t.is((await world.call("n1", (table) => table.get("k"))).value, 1);
+  }
+});
+
+test("a new node warns if it has no room for the values that it owns", async (t) => {
+  const { warnings } = await restarted(tables.createDht, { bytesMax: 500 }, { isEmptied: true });
+  t.regex(warnings[0].text, /no room .* Raise bytesMax/);
 });

@@ -90,3 +90,49 @@ test("leave() does not wait for the next repair if nothing is left to hand over"
   for (let i = 0; i < 2; i++) t.true(await leave(world, ["n4"]));
   t.is(rounds(), before);
 });
+
+test("a few nodes that are cut off form no ring of their own, because none of their successors has left", async (t) => {
+  const { table, world, ring } = await filled({ geometry: "ring", nodes: 12 });
+  const few = [ring[0], ring[1], ring[6]];
+  world.partition(
+    few,
+    ring.filter((id) => !few.includes(id)),
+  );
+  await world.runFor(30_000);
+  const reads = await table.ask(few[0], (node) =>
+    Promise.allSettled(keys.map((key) => node.get(key, { timeoutMs: 1_000 }))),
+  );
+  t.deepEqual([...new Set(reads.map(({ status }) => status))], ["rejected"]);
+  t.is(world.node(few[0]).metrics().members, 0);
+});
+
+for (const geometry of ["ring", "kademlia"])
+  test(`${geometry}: leave() right after a restart waits for the other nodes`, async (t) => {
+    const { table, world } = await filled({ geometry, nodes: 7, copies: 1, repairIntervalMs: 2_000 });
+    const id = geometry === "ring" ? "n7" : "n1";
+    world.crash(id, "process");
+    world.start(id);
+    await world.until(() => world.node(id) !== undefined, 1_000);
+    t.not(world.node(id).metrics().entries, 0);
+    t.true(await leave(world, [id], () => world.at(world.now + 1, () => world.crash(id))));
+    await world.runFor(10_000);
+    t.deepEqual(await read(table, "n2"), [1]);
+  });
+
+test("leave() warns if the other nodes have failed, but not if they have left", async (t) => {
+  for (const hasLeft of [true, false]) {
+    const { table, world } = await filled({ nodes: 2 });
+    if (hasLeft) await leave(world, ["n2"]);
+    table.fail("n2", 0);
+    await world.runFor(100);
+    t.true(await leave(world, ["n1"]));
+    t.is(world.warnings.length, hasLeft ? 0 : 1);
+  }
+});
+
+test("kademlia: a call goes on soon after a short cut", async (t) => {
+  const { table, world } = await filled({ geometry: "kademlia", nodes: 4 });
+  const heal = world.partition(["n3"], ["n1", "n2", "n4"]);
+  world.at(world.now + 2_000, heal);
+  t.is((await table.ask("n3", (node) => node.get("k1", { timeoutMs: 4_000 }))).value, 1);
+});

@@ -9,6 +9,9 @@ interface Answer {
   readonly newer?: Stamp | undefined;
 }
 
+/** After this many pauses, the nodes whose replies count are asked again too, because their quorum may have fallen. */
+const askAllEvery = 5;
+
 /** A read or write in progress: which replicas were asked, which replied, and whether the replies are a quorum. */
 export class QuorumCall {
   readonly number: number;
@@ -23,8 +26,7 @@ export class QuorumCall {
   /** Whether a node has replied that only stands in for the key's lost holder. */
   isPartial = false;
   needed: number;
-  /** The caller's own quorum, and that of each node that has replied. */
-  ownQuorum = 1;
+  /** The quorum of each node that has replied. */
   readonly quorums: Map<NodeId, number> = new Map();
   /** Number of replicas to ask at a time. */
   width: number;
@@ -42,6 +44,7 @@ export class QuorumCall {
   /** Nodes that were asked since the last pause. */
   readonly #tried = new Set<NodeId>();
   #isSecondRound = false;
+  #pauses = 0;
 
   constructor(
     about: { readonly number: number; readonly id: Identifier; readonly key: string; readonly entry?: Entry },
@@ -89,7 +92,7 @@ export class QuorumCall {
   pause(): void {
     this.holders = undefined;
     this.#tried.clear();
-    for (const node of this.sure) this.#tried.add(node);
+    if (++this.#pauses % askAllEvery !== 0) for (const node of this.sure) this.#tried.add(node);
   }
 
   silent(node: NodeId): void {

@@ -21,6 +21,8 @@ export interface ChordOptions {
   /** Length of every member's successor list, r. */
   readonly successors: number;
   readonly stabilizeIntervalMs: number;
+  /** Whether a node is expected to stop, because it has handed over its values. */
+  readonly hasLeft?: (node: NodeId) => boolean;
   /** How long to wait for a reply. A node that does not reply to two requests is considered dead. */
   readonly requestTimeoutMs: number;
   /** Request numbers start after this one: see `Requests`. */
@@ -49,6 +51,8 @@ export type ChordOwn =
 const mergeEvery = 5;
 const consideredDeadMax = 16;
 const lastFoundMax = 32;
+/** For this many periods after a successor has left, a node bridges a gap. It may meet further nodes that have left. */
+const bridgingPeriods = 60;
 
 export type ChordEffect = Effect<ChordMessage, never, ChordOwn>;
 
@@ -71,6 +75,7 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
   #lastFound: readonly Contact[] = [];
   /** A possible successor reported by another node. It is checked like the successor's predecessor. */
   #candidate: Contact | undefined;
+  #bridgesUntil = Number.NEGATIVE_INFINITY;
   #periods = 0;
   /** Nodes to join through: the seeds, and all nodes known when this node lost the ring. */
   #entryPoints: readonly Contact[];
@@ -252,16 +257,21 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
   }
 
   #dropSuccessor(now: number): void {
-    this.#markDead(this.pointers!.successors[0]!);
+    const dead = this.pointers!.successors[0]!;
+    const { hasLeft, stabilizeIntervalMs } = this.#options;
+    if (hasLeft?.(dead.node)) this.#bridgesUntil = now + bridgingPeriods * stabilizeIntervalMs;
+    this.#markDead(dead);
     this.pointers = withoutSuccessor(this.pointers!, this.#options.bits);
-    if (!this.pointers.successors.some(({ node }) => node !== "")) return this.#bridgeGap(now);
-    this.#endStabilization(now);
+    if (this.pointers.successors.some(({ node }) => node !== "")) this.#endStabilization(now);
+    else if (now < this.#bridgesUntil) return this.#bridgeGap(now);
+    else this.#loseRing(this.pointers, now);
     this.#stabilizeAt = now;
   }
 
   /**
-   * All successors are dead. If this node left the ring, its predecessor would have no successor either, and so on around the
-   * ring. So it follows the nearest member that it knows, and stabilization leads it back to the end of the gap.
+   * The successors have left together. If this node gave up the ring, its predecessor would have no successor either, and so on.
+   * So it follows the nearest member that it knows, and stabilization leads it back to the end of the gap. Failures alone do not
+   * allow this, because a few nodes that are cut off would form a ring.
    */
   #bridgeGap(since: number): void {
     const { self, seeds, bits } = this.#options;
@@ -287,7 +297,7 @@ export class ChordCore implements Core<ChordMessage, never, ChordOwn> {
       });
   }
 
-  /** No known node is a member, so this node has to join again. A single node does not form a ring. */
+  /** All successors are dead, so this node has to join again. A single node does not form a ring. */
   #loseRing({ predecessor }: Pointers, now: number): void {
     this.#entryPoints = [...this.#options.seeds, predecessor, ...this.#lookups.fingers];
     this.pointers = undefined;

@@ -39,6 +39,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   readonly #options: KademliaCoreOptions;
   readonly #self: Contact;
   readonly #router: Router;
+  readonly #hasRestarted: boolean;
   readonly #rebalancer: KademliaRebalancer;
   readonly #deletionCheck: DeletionCheck;
   readonly #calls: ClientCalls;
@@ -60,6 +61,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     const { self, address, copies, batchBytesMax, keepDeletedMs } = options;
     const tell = (effect: TableEffect): void => void this.#effects.push(effect);
     this.#options = options;
+    this.#hasRestarted = options.found.length > 0;
     this.#self = { id: identifierOf(self), node: self, address };
     this.#hasJoined = options.isFirst;
     this.replica = new Replica({ ...options, trackingBytes }, options.found);
@@ -106,6 +108,13 @@ export class KademliaCore implements TableCore<KademliaMessage> {
 
   get isAlone(): boolean {
     return this.#router.table.size === 0 && (this.#hasJoined || this.replica.store.size === 0);
+  }
+
+  /** With one copy, the folder does not show whether there were other nodes. */
+  get missesPeers(): boolean {
+    const hadPeers = this.replica.state.members > 1 || this.#options.copies === 1;
+    const hasMetNone = this.#hasRestarted && this.#router.table.changes === 0;
+    return this.#router.missed.length > 0 || (hadPeers && hasMetNone);
   }
 
   get deadline(): number {
@@ -208,6 +217,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   leave(now: number): void {
     this.#router.now = now;
     this.#leftWith ??= this.replica.store.order;
+    this.#router.retryMissed();
     this.#whenJoined(
       () => true,
       () =>
@@ -370,6 +380,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   }
 
   #again(call: QuorumCall): void {
+    this.#router.retryMissed();
     call.pause();
     this.#pause(() => this.#continue(call));
   }

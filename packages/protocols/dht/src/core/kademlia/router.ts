@@ -57,6 +57,7 @@ export class Router {
   /** Addresses that were passed to the transport. A forgotten one is passed again when it is needed. */
   readonly #addresses: Map<NodeId, string> = new Map();
   readonly #silent: Map<NodeId, Silence> = new Map();
+  #retryAt = Number.NEGATIVE_INFINITY;
   /** The time of the current input. */
   now = 0;
 
@@ -93,10 +94,28 @@ export class Router {
   /** The nodes that are nearer than all that have replied to a search, and that have only just fallen silent or returned. */
   missedBy({ id, nearest }: Search, count: number): readonly Contact[] {
     const reached = Math.min(...[this.#parts.self, ...nearest].map((contact) => xor(contact.id, id)));
-    const silent = [...this.#silent.values()].flatMap(({ contact, since, hasLeft }) =>
+    return [...this.missed, ...this.table.nearest(id, count)].filter(
+      (contact) => xor(contact.id, id) < reached,
+    );
+  }
+
+  /** The nodes that have only just fallen silent, and have not said that they leave. */
+  get missed(): readonly Contact[] {
+    return [...this.#silent.values()].flatMap(({ contact, since, hasLeft }) =>
       hasLeft || this.now - since >= missedMs ? [] : contact,
     );
-    return [...silent, ...this.table.nearest(id, count)].filter((contact) => xor(contact.id, id) < reached);
+  }
+
+  /** Asks these nodes again, so that a waiting caller notices the end of a short cut before the next round. */
+  retryMissed(): void {
+    const { contacts, requestTimeoutMs } = this.#options;
+    if (this.now < this.#retryAt) return;
+    this.#retryAt = this.now + 2 * requestTimeoutMs;
+    for (const contact of this.missed.slice(-contacts)) this.#ping(contact);
+  }
+
+  #ping(contact: Contact): void {
+    this.ask(contact, { $case: "search", value: { id: this.#parts.self.id, key: "" } }, () => {});
   }
 
   /** Adds a node that has sent a message. */
@@ -106,16 +125,14 @@ export class Router {
     this.#silent.delete(contact.node);
     this.#connect(contact);
     const oldest = this.table.heard(contact);
-    if (oldest) this.ask(oldest, { $case: "search", value: { id: self.id, key: "" } }, () => {});
+    if (oldest) this.#ping(oldest);
   }
 
   /** Asks one silent node in each round, so that the two sides of a partition find each other again. */
   retry(round: number): void {
     const silent = [...this.#silent.values()];
     const contact = silent[round % silent.length]?.contact;
-    if (contact === undefined) return;
-    const { id } = this.#parts.self;
-    this.ask(contact, { $case: "search", value: { id, key: "" } }, () => {});
+    if (contact) this.#ping(contact);
   }
 
   /** Removes nodes that have been silent for too long. */

@@ -70,8 +70,8 @@ export function majority(count: number): number {
 export interface PlacementOptions {
   readonly self: NodeId;
   readonly copies: number;
-  /** The zone of a node. Nodes of one zone may fail together, so copies are spread over zones where possible. */
-  readonly zoneOf: (node: NodeId) => string;
+  /** The zone of a node, or `last` if it is unknown. Nodes of one zone may fail together, so copies are spread over zones. */
+  readonly zoneOf: (node: NodeId, last: string) => string;
 }
 
 /** Placement if all members are known: a key belongs to the first nodes at or after its position, in different zones. */
@@ -90,13 +90,14 @@ export class MemberPlacement implements Placement {
     options: PlacementOptions,
     members: readonly NodeId[],
     ring: KnownRing = KnownRing.of(members, placesOfNode),
+    last?: ReadonlyMap<NodeId, string>,
   ) {
     this.#options = options;
     this.self = options.self;
     this.members = members;
     this.copies = options.copies;
     this.#ring = ring;
-    this.#zones = new Map(members.map((node) => [node, options.zoneOf(node)]));
+    this.#zones = new Map(members.map((node) => [node, options.zoneOf(node, last?.get(node) ?? node)]));
     this.#zoneCount = new Set(this.#zones.values()).size;
     this.arcs = [...this.#ownArcs().values()];
     this.ownedRanges = this.arcs.reduce((all, { after, upTo }) => all.with(after, upTo), new RangeSet());
@@ -107,17 +108,16 @@ export class MemberPlacement implements Placement {
     const gone = this.members.filter((node) => !now.has(node));
     const come = members.filter((node) => !before.has(node));
     const ring = this.#ring.changed(KnownRing.of(gone, placesOfNode), KnownRing.of(come, placesOfNode));
-    return new MemberPlacement(this.#options, members, ring);
+    return new MemberPlacement(this.#options, members, ring, this.#zones);
   }
 
-  /** Whether all members are still in the same zones. If `zoneOf` throws, as for a node that it has forgotten, they stay. */
-  get hasSameZones(): boolean {
-    const { zoneOf } = this.#options;
-    try {
-      return this.members.every((node) => String(zoneOf(node)) === String(this.#zones.get(node)));
-    } catch {
-      return true;
-    }
+  /** Whether these are the same members, in any order, and still in the same zones. */
+  isFor(members: readonly NodeId[]): boolean {
+    const isSame = (node: NodeId): boolean => {
+      const zone = this.#zones.get(node)!;
+      return this.#zones.has(node) && String(this.#options.zoneOf(node, zone)) === String(zone);
+    };
+    return members.length === this.members.length && members.every(isSame);
   }
 
   get isEmpty(): boolean {
@@ -189,9 +189,7 @@ export function placementByMembers(
   return (isLeaving, leavers) => {
     const stays = (node: NodeId): boolean => !(isLeaving && node === options.self) && !leavers?.has(node);
     const present = [...new Set(members())].filter(stays);
-    const before = last.members;
-    const isSame = present.length === before.length && present.every((node, i) => node === before[i]);
-    if (!isSame || !last.hasSameZones) last = last.with(present);
+    if (!last.isFor(present)) last = last.with(present);
     return last;
   };
 }

@@ -65,6 +65,8 @@ export class Replica {
   #expiredAtMs = Number.NEGATIVE_INFINITY;
   /** The last reading of the wall clock. */
   #wallMs: number;
+  /** The date of the last contact before the clock was set back. */
+  #formerSeenMs = 0;
   /** The two parts of each entry that this node has merged while it is stale. Its own part may have been deleted. */
   readonly #unverified: Map<string, { readonly own: Entry; readonly received: Entry }> = new Map();
 
@@ -76,8 +78,8 @@ export class Replica {
       else if (kind?.$case === "state") this.state = kind.value;
     this.complete = new RangeSet(this.state.complete);
     // If the last contact is dated far in the future, this node cannot tell how long it was away.
-    if (this.state.seenWallMs - options.wall() > this.#keptMs) this.updateState({ seenWallMs: 1 });
-    this.#wallMs = this.state.seenWallMs;
+    if (this.state.seenWallMs - options.wall() > this.#keptMs) this.#lowerContact(1);
+    this.#wallMs = Math.max(this.state.seenWallMs, options.wall());
   }
 
   /** Whether this node was away so long that it may have missed deletions whose tombstones were dropped. */
@@ -194,9 +196,18 @@ export class Replica {
   /** If the clock was set back, the last contact moves with it. A date in the future would hide a long absence. */
   #followClock(wallMs: number): void {
     const { seenWallMs } = this.state;
-    if (seenWallMs - wallMs > this.contactIntervalMs)
-      this.updateState({ seenWallMs: Math.max(1, wallMs - Math.max(0, this.#wallMs - seenWallMs)) });
+    const isReached = (dateMs: number): boolean => dateMs - wallMs <= this.contactIntervalMs;
+    if (!isReached(seenWallMs))
+      this.#lowerContact(Math.max(1, wallMs - Math.max(0, this.#wallMs - seenWallMs)));
+    // A clock that was far behind has been corrected, so the former date was right.
+    else if (wallMs - this.#wallMs > this.#keptMs && isReached(this.#formerSeenMs))
+      this.updateState({ seenWallMs: Math.max(seenWallMs, this.#formerSeenMs) });
     this.#wallMs = wallMs;
+  }
+
+  #lowerContact(seenWallMs: number): void {
+    this.#formerSeenMs = this.state.seenWallMs;
+    this.updateState({ seenWallMs });
   }
 
   /** Replaces expired values by tombstones, which makes room and tells the other holders. */
