@@ -47,7 +47,11 @@ class Node {
         settle(this.down.includes(peer) ? undefined : this.#answer(peers[peer], question), this.now),
       );
     };
-    const callbacks = { settled: () => this.events.push("settled"), seek: () => this.events.push("seek") };
+    const callbacks = {
+      warn: () => {},
+      settled: () => this.events.push("settled"),
+      seek: () => this.events.push("seek"),
+    };
     this.rebalancer = new Rebalancer(
       { ...options, wall: () => replica.clock.wallMs },
       replica,
