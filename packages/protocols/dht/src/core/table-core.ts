@@ -63,8 +63,8 @@ export interface TableCore<Message> extends Core<Message, DhtRecord, TableEffect
   readonly isLeaving: boolean;
   /** Whether there is no other node that could take over values. */
   readonly isAlone: boolean;
-  /** Whether this node has known other nodes that it does not see now, and that have not left. */
-  readonly missesPeers: boolean;
+  /** If this node is alone: since when it misses nodes that have not left, or its start. Undefined if it misses none. */
+  readonly missesPeersSince: number | undefined;
   /** Starts a write, or a read if there is no content. */
   call(
     key: string,

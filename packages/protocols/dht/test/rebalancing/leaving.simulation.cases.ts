@@ -136,3 +136,21 @@ test("kademlia: a call goes on soon after a short cut", async (t) => {
   world.at(world.now + 2_000, heal);
   t.is((await table.ask("n3", (node) => node.get("k1", { timeoutMs: 4_000 }))).value, 1);
 });
+
+test("the nodes of a ring leave one at a time, down to the last", async (t) => {
+  const { world } = await filled({ geometry: "ring", nodes: 5 });
+  for (const id of world.ids) {
+    t.true(await leave(world, [id]), id);
+    world.crash(id);
+    await world.runFor(8_000);
+  }
+});
+
+test("leave() does not wait for a node that has failed long ago", async (t) => {
+  const { table, world } = await filled({ nodes: 2 });
+  table.fail("n2");
+  await world.runFor(20_000);
+  const began = world.now;
+  t.true(await leave(world, ["n1"]));
+  t.deepEqual([world.now - began < 1_000, world.warnings.length], [true, 1]);
+});

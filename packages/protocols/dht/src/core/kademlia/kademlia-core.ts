@@ -40,6 +40,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
   readonly #self: Contact;
   readonly #router: Router;
   readonly #hasRestarted: boolean;
+  #startedAt: number | undefined;
   readonly #rebalancer: KademliaRebalancer;
   readonly #deletionCheck: DeletionCheck;
   readonly #calls: ClientCalls;
@@ -110,11 +111,11 @@ export class KademliaCore implements TableCore<KademliaMessage> {
     return this.#router.table.size === 0 && (this.#hasJoined || this.replica.store.size === 0);
   }
 
-  /** With one copy, the folder does not show whether there were other nodes. */
-  get missesPeers(): boolean {
-    const hadPeers = this.replica.state.members > 1 || this.#options.copies === 1;
-    const hasMetNone = this.#hasRestarted && this.#router.table.changes === 0;
-    return this.#router.missed.length > 0 || (hadPeers && hasMetNone);
+  get missesPeersSince(): number | undefined {
+    if (this.#router.missed.length > 0) return this.#router.silentAt;
+    // With one copy, the folder does not show whether there were other nodes. They would call within a round.
+    const hadPeers = this.replica.state.members > 1 || (this.#options.copies === 1 && this.#rounds <= 2);
+    return hadPeers && this.#hasRestarted && this.#router.table.changes === 0 ? this.#startedAt : undefined;
   }
 
   get deadline(): number {
@@ -123,6 +124,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
 
   advance(now: number): void {
     this.#router.now = now;
+    this.#startedAt ??= now;
     this.replica.expire();
     this.#router.advance();
     this.#calls.advance(now);
@@ -216,6 +218,7 @@ export class KademliaCore implements TableCore<KademliaMessage> {
 
   leave(now: number): void {
     this.#router.now = now;
+    this.#startedAt ??= now;
     this.#leftWith ??= this.replica.store.order;
     this.#router.retryMissed();
     this.#whenJoined(

@@ -57,6 +57,8 @@ export class Router {
   /** Addresses that were passed to the transport. A forgotten one is passed again when it is needed. */
   readonly #addresses: Map<NodeId, string> = new Map();
   readonly #silent: Map<NodeId, Silence> = new Map();
+  /** When a node last fell silent. */
+  silentAt: number | undefined;
   #retryAt = Number.NEGATIVE_INFINITY;
   /** The time of the current input. */
   now = 0;
@@ -210,6 +212,7 @@ export class Router {
       since: this.now,
       hasLeft: this.#parts.isLeaving(contact.node),
     };
+    if (!this.#silent.has(contact.node)) this.silentAt = this.now;
     this.#silent.set(contact.node, { ...first, contact });
     this.table.silent(contact);
     this.#parts.silent(contact.node);
