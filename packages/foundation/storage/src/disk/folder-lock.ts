@@ -1,10 +1,9 @@
-import { createHash } from "node:crypto";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import type { Disk } from "@coterie/ports";
-import { type DiskError, FolderInUseError, FolderLockError } from "../errors.ts";
+import { type DiskError, FolderInUseError } from "../errors.ts";
 import { fileDisk } from "./file-disk.ts";
 import { type FileLock, lockFile } from "./file-lock.ts";
+import { lockSocketNames } from "./socket-lock.ts";
 import { FileSystem } from "./threads/file-system.ts";
 
 /** An empty file in the folder. It may be copied with the folder, and must not be removed. */
@@ -16,7 +15,7 @@ const lockPath = "host/lock";
  * lock nevertheless. Throws `FolderInUseError`, `FolderLockError` and disk errors.
  *
  * There are two locks, both held by the kernel. The first is on a file in the folder, and holds across containers, mounts and
- * users of the operating system. The second is the name of an abstract socket (Linux). Earlier versions use only the socket, as
+ * users of the operating system. The second consists of abstract sockets (Linux). Earlier versions use only a socket, as
  * does this version where files cannot be locked: before Node 22.13, and on some network file systems.
  */
 export async function lockFolder(
@@ -24,7 +23,7 @@ export async function lockFolder(
   lost: (error: FolderInUseError) => void = () => {},
 ): Promise<AsyncDisposable> {
   const folder = await new FileSystem(directory).call("realpath", directory);
-  const socket = await lockSocketName(folder, directory);
+  const socket = await lockSocketNames(folder, directory);
   try {
     const file = await lockFileIn(folder, directory, () => lost(new FolderInUseError(directory)));
     return {
@@ -69,21 +68,4 @@ async function canLock(disk: Disk, folder: string): Promise<boolean> {
   if (typeof lock === "object") lock[Symbol.dispose]();
   await disk.remove(trial);
   return typeof lock === "object";
-}
-
-async function lockSocketName(folder: string, directory: string): Promise<AsyncDisposable> {
-  if (process.platform !== "linux") return { [Symbol.asyncDispose]: async () => {} };
-  const name = createHash("sha256").update(folder).digest("hex");
-  const server = createServer((socket) => socket.destroy());
-  server.unref();
-  await new Promise<void>((resolve, reject) => {
-    // Never removed, because accepting a connection fails without a free file descriptor. This failure is harmless.
-    server.on("error", (cause: NodeJS.ErrnoException) => {
-      const isTaken = cause.code === "EADDRINUSE";
-      reject(new (isTaken ? FolderInUseError : FolderLockError)(directory, { cause }));
-    });
-    // Exclusive, because the workers of `node:cluster` would otherwise share the socket.
-    server.listen({ path: `\0coterie-${name}`, exclusive: true }, resolve);
-  });
-  return { [Symbol.asyncDispose]: () => new Promise((resolve) => void server.close(() => resolve())) };
 }

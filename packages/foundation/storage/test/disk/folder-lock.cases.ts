@@ -1,12 +1,14 @@
 import { spawn } from "node:child_process";
-import { cp, mkdir, mkdtemp, readFile, rm, stat } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { cp, mkdir, mkdtemp, readFile, realpath, rename, rm, stat } from "node:fs/promises";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { needs, until } from "@coterie/test-support";
 import test from "ava";
 import { lockFolder } from "../../src/index.ts";
-import { canMount, container, hasContainers } from "../support/namespaces.ts";
+import { canMount, container, hasContainers, ownMounts } from "../support/namespaces.ts";
 
 const program = join(import.meta.dirname, "../programs/locker.ts");
 
@@ -71,6 +73,62 @@ needs(
     const bind = ["sh", "-c", `mount --bind "${real}" "${other}" && exec "$@"`, "sh"];
     t.is(await start(other, [...container, ...bind]).said, "HOST_FOLDER_IN_USE");
     await lock[Symbol.asyncDispose]();
+  }),
+);
+
+/** Binds the only name that releases up to 1.1.0 use. Resolves with undefined if it is taken. */
+async function asEarlierRelease(directory: string) {
+  const path = `\0coterie-${createHash("sha256")
+    .update(await realpath(directory))
+    .digest("hex")}`;
+  const server = createServer((socket) => socket.destroy()).unref();
+  return new Promise<typeof server | undefined>((resolve) =>
+    server.on("error", () => resolve(undefined)).listen({ path }, () => resolve(server)),
+  );
+}
+
+needs(
+  "unshare",
+  canMount,
+  test,
+)("containers in one network have their own volumes at one path, but never the same volume", (t) =>
+  folder(async (directory) => {
+    const [a, b, path] = ["a", "b", "data"].map((name) => join(directory, name));
+    await Promise.all([a, b, path].map((one) => mkdir(one)));
+    const mounting = (volume: string, mode?: string) =>
+      start(path, [...ownMounts, "sh", "-c", `mount --bind "${volume}" "${path}" && exec "$@"`, "sh"], mode);
+    const [first, second] = [mounting(a), mounting(b, "without file lock")];
+    t.deepEqual(await Promise.all([first.said, second.said]), ["held", "held"]);
+    t.is(await mounting(b).said, "HOST_FOLDER_IN_USE");
+    // Whichever process has the name of the path, the other one takes it over.
+    await first.kill();
+    const name = `@coterie-${createHash("sha256")
+      .update(await realpath(path))
+      .digest("hex")}-shared`;
+    await until(async () => (await readFile("/proc/net/unix", "latin1")).includes(name));
+    t.is(await asEarlierRelease(path), undefined);
+    await second.kill();
+  }),
+);
+
+test.skipIf(process.platform !== "linux")("an earlier release and this one refuse each other", (t) =>
+  folder(async (directory) => {
+    const earlier = await asEarlierRelease(directory);
+    await t.throwsAsync(lockFolder(directory), { code: "HOST_FOLDER_IN_USE" });
+    await new Promise((resolve) => earlier!.close(resolve));
+    await using _lock = await lockFolder(directory);
+    t.is(await asEarlierRelease(directory), undefined);
+  }),
+);
+
+test.skipIf(process.platform !== "linux")("a folder that is created again at a locked path is refused", (t) =>
+  folder(async (directory) => {
+    const path = join(directory, "data");
+    await mkdir(path);
+    await using _lock = await lockFolder(path);
+    await rename(path, `${path}.old`);
+    await mkdir(path);
+    await t.throwsAsync(lockFolder(path), { code: "HOST_FOLDER_IN_USE" });
   }),
 );
 

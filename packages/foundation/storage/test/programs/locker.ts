@@ -6,12 +6,13 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
 import { lockFolder } from "../../src/disk/folder-lock.ts";
+import { lockSocketNames } from "../../src/disk/socket-lock.ts";
 
 const [directory = "", mode] = process.argv.slice(2);
 
 async function attempt(): Promise<string> {
   try {
-    await lockFolder(directory);
+    await (mode === "without file lock" ? lockSocketNames(directory, directory) : lockFolder(directory));
     return "held";
   } catch (error) {
     return (error as { code?: string }).code ?? String(error);

@@ -16,7 +16,7 @@ interface Calls {
   readdir(path: string): string[];
   realpath(path: string): string;
   rename(from: string, to: string): void;
-  stat(path: string): Status;
+  stat(path: string): Status & Pick<Stats, "dev" | "ino">;
   statfs(path: string): StatsFs & { readonly frsize?: number };
   unlink(path: string): void;
 }
