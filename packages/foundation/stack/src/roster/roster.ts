@@ -36,7 +36,7 @@ interface Options {
   readonly onRemoved?: (() => void) | undefined;
 }
 
-/** How long a node waits for the first answer of a peer, and for a silent peer's handshake. */
+/** How long a node waits for the first answer of a peer. */
 const firstAnswerMs = 5_000;
 
 /** Each node stores a copy of the roster, and merges it with the copies of its peers. */
@@ -170,8 +170,6 @@ export class StoredRoster implements Roster {
     const members = this.members().filter((id) => id !== except);
     if (2 * members.filter((id) => id === this.#link.host.id || copies.has(id)).length > members.length)
       return copies;
-    for (const peer of errors.keys())
-      tryHandshake(this.#link, this.#options.addresses[peer] ?? this.#entryOf(peer)!.address);
     throw new MembershipError(
       `Most of the members ${members.join(", ")} must answer. ${textOf([...errors.values()])}`,
     );
@@ -219,14 +217,8 @@ async function firstCopy(link: Link, { addresses, signal }: Options): Promise<Co
       signal?.throwIfAborted();
       const reasons = textOf((error as AggregateError).errors);
       host.warn?.(`${host.id} has not joined yet: none of ${peers.join(", ")} answers. ${reasons}`);
-      for (const peer of peers) tryHandshake(link, addresses[peer]!);
     }
   }
 }
 
 const textOf = (errors: readonly unknown[]): string => errors.map((error) => errorText(error)).join("; ");
-
-/** A call cannot tell a wrong secret from a peer that is down. A discovery can, and the host then logs the cause. */
-function tryHandshake({ host, closed }: Link, address: string): void {
-  host.transport.discover(address, { signal: closed, timeoutMs: firstAnswerMs }).catch(() => {});
-}

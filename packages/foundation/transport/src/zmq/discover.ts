@@ -4,6 +4,7 @@ import { type Cancel, isNodeId, type NodeId, type Wait } from "@coterie/ports";
 import { NobodyAnsweredError, PeerRefusedError } from "../errors.ts";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
+import { CutOffs, cutOffReason } from "../link/cut-offs.ts";
 import { Opening } from "../link/opening.ts";
 import type { ZmqSettings } from "../options.ts";
 import type { RefusedPeers } from "../refused-peers.ts";
@@ -15,11 +16,6 @@ import { question } from "../wire/link-frame.ts";
 const answerMs = 1_000;
 /** How long a search waits for the next call, after its caller has run out of time. */
 const parkedMs = 15_000;
-
-/** A node that stops can cut off one handshake, but not this many in a row. */
-const cutOffsMax = 3;
-const cutOffReason =
-  "it is reachable, but the handshake fails. Check that both nodes have the same secret, or the right keys";
 
 /** An empty Hello only asks for the id of the node. */
 const ask = [question, Buffer.alloc(0)];
@@ -94,6 +90,8 @@ class Search {
   /** The number of running attempts. A parked search begins no new ones. */
   attempts = 0;
   isParked = false;
+  /** One for each key. */
+  readonly #cutOffs: CutOffs[] = [];
 
   constructor(address: string, parts: SearchParts) {
     for (const [owner, key] of parts.settings.security?.peers ?? [[anyNode, undefined] as const])
@@ -115,14 +113,17 @@ class Search {
     const { connectMs, pauseMs } = settings.link;
     const opening = new Opening({ connectMs, openingMs: connectMs + answerMs });
     const pause = (): Promise<void> => sleep(Math.min(pauseMs, answerMs), undefined, { ref: false });
-    for (let cutOffs = 0; !over.aborted; await pause()) {
+    const cutOffs = new CutOffs();
+    this.#cutOffs.push(cutOffs);
+    for (; !over.aborted; await pause()) {
       if (this.isParked) continue;
       this.attempts++;
       const answer = await askOnce(sockets, address, key, opening, over);
       this.attempts--;
-      cutOffs = answer === "cut off" ? cutOffs + 1 : 0;
+      if (answer === "cut off") cutOffs.note();
+      cutOffs.ended();
       // With several keys, the handshakes with all but one of them are expected to fail.
-      if (cutOffs === cutOffsMax && (settings.security?.peers.size ?? 1) === 1)
+      if (this.#cutOffs.every(({ areMany }) => areMany))
         refused.refuse({ peer: address, address, reason: cutOffReason, by: "there" });
       const isOne = typeof answer === "object" && answer.kind === LinkKind.ANSWER && isNodeId(answer.node);
       if (isOne && (owner === anyNode || answer.node === owner)) {

@@ -2,6 +2,7 @@ import { guarded } from "@coterie/node-kit";
 import type { Cancel } from "@coterie/ports";
 import { LinkKind, type LinkMessage } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
+import { CutOffs, cutOffReason } from "../link/cut-offs.ts";
 import type { Progress } from "../link/opening.ts";
 import { OutgoingLink, unusedMs } from "../link/outgoing.ts";
 import type { Pace } from "../link/pace.ts";
@@ -42,6 +43,7 @@ export class ZmqLink implements ConnectionUser {
   /** Whether the link was used in this turn. */
   isScheduled = false;
   readonly #transfers = new Transfers();
+  readonly #cutOffs = new CutOffs();
   /** Whether an attempt to connect has failed since the link became unused. */
   isStranded = false;
   /** Whether the peer has asked for unused links to be closed. */
@@ -321,6 +323,10 @@ export class ZmqLink implements ConnectionUser {
     this.#advance();
   }
 
+  cutOff(): void {
+    this.#cutOffs.note();
+  }
+
   /** The connection has ended. `reason` is the peer's reason for refusing this node, if any. */
   broken(reason?: string): void {
     if (this.#connection === undefined) return;
@@ -367,6 +373,10 @@ export class ZmqLink implements ConnectionUser {
       counters.refusedThere++;
       refused.refuse({ peer, address: this.#address, reason, by: "there" });
     }
+    this.#cutOffs.ended(reason !== undefined);
+    // The address of a peer behind NAT may lead to another node.
+    if (this.#cutOffs.areMany && !reverses && this.#target.ways.there !== "reversed")
+      refused.refuse({ peer, address: this.#address, reason: cutOffReason, by: "there" });
     if (wasUp) publishChange(this.#parts.self.id, this.#target, false);
     else if (!wasReversed) location.failed(this.#address);
     if (wasReversed) this.#resolveFlushed();
