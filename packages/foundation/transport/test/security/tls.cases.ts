@@ -130,7 +130,7 @@ test.serial("without CURVE, a node refuses peers that have no TLS, and says why"
   const a = await node(t, "a", { security: old, curve: false });
   await stayApart(t, a, await node(t, "b", { security: withoutTls(old), sockets: "net" }));
   await stayApart(t, a, await node(t, "c", {}));
-  t.regex(a.refusals.join(), /^here: .* accepts only TLS$/);
+  t.regex(a.refusals[0], /^here: .* accepts only TLS$/);
 });
 
 for (const sockets of ["net", "libzmq"] as const)

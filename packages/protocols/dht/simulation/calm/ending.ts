@@ -51,8 +51,11 @@ const judgeOwners: Judge = ({ history, running }, { options, zones }) => {
 };
 
 /** Each node is complete, only owners store a key, and tombstones end. */
-const judgeEntries: Judge = ({ use, history, running }, { options, wrongClock }) => {
-  const gauges = running.map(({ id, samples }) => ({ id, values: samples.at(-1)!.values }));
+const judgeEntries: Judge = ({ use, history, running, idle }, { options, wrongClock }) => {
+  const gauges = running.map(({ id, samples }) => ({
+    id,
+    values: samples.findLast(({ atMs }) => atMs <= idle.untilMs)!.values,
+  }));
   const busy = gauges.find(({ values }) => values.complete !== 1 || values.calls !== 0);
   if (busy) return `${busy.id} has not settled: ${JSON.stringify(busy.values)}`;
   const mayStay = (writes: readonly Operation<Call>[]): boolean =>

@@ -109,3 +109,18 @@ test("a new node warns if it has no room for the values that it owns", async (t)
   const { warnings } = await restarted(tables.createDht, { bytesMax: 500 }, { isEmptied: true });
   t.regex(warnings[0].text, /no room .* Raise bytesMax/);
 });
+
+test("a former owner does not acknowledge a write for owners that are full", async (t) => {
+  let members = ["n1", "n2", "n3"];
+  const start = (host) => createDht(host, { members: () => members, bytesMax: host.id > "n3" ? 1 : 2 ** 20 });
+  const world = new World({ seed: 1, nodes: 5, start });
+  await world.runFor(5_000);
+  members = world.ids;
+  await world.runFor(300);
+  const keys = Array.from({ length: 40 }, (_, i) => `k${i}`);
+  const puts = await world.call("n1", (table) => Promise.allSettled(keys.map((key) => table.put(key, 1))));
+  const stored = keys.filter((_, i) => puts[i].status === "fulfilled");
+  t.true(stored.length > 0 && stored.length < keys.length);
+  const reads = await world.call("n4", (table) => Promise.all(stored.map((key) => table.get(key))));
+  t.deepEqual([...new Set(reads.map(({ value }) => value))], [1]);
+});

@@ -75,9 +75,9 @@ export class QuorumCall {
     return this.#full.size > 0;
   }
 
-  /** The nodes to ask now, from the candidates in order. */
-  next(candidates: readonly NodeId[]): readonly NodeId[] {
-    const missing = this.width - this.sure.length - this.#waiting.size;
+  /** The nodes to ask now, from the candidates in order. `replacesFull`: readers also ask the nodes behind the owners. */
+  next(candidates: readonly NodeId[], replacesFull = true): readonly NodeId[] {
+    const missing = this.width - this.sure.length - this.#waiting.size - (replacesFull ? 0 : this.#full.size);
     const fresh = candidates.filter((node) => !this.#waiting.has(node) && !this.#tried.has(node));
     const chosen = fresh.slice(0, Math.max(0, missing));
     for (const node of chosen) {
