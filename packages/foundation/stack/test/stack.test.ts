@@ -177,3 +177,10 @@ test("a group of an app of 1.0.0 opens without voters, and is refused if it has 
   for (const _ of [1, 2])
     await t.throwsAsync(open("blank", []), { message: /Move the group's folder, such as raft\/blank/ });
 });
+
+test("a caller that changes the list of founders does not change the roster", async (t) => {
+  const { world } = await cluster();
+  const { roster } = world.node("n1");
+  roster.founders.reverse();
+  t.deepEqual(roster.founders, founders);
+});

@@ -299,3 +299,14 @@ test("a snapshot can be read from any offset, without reading the pieces before 
     await t.throwsAsync(readFrom(piece + 1), { name: "SnapshotCorruptError" });
   }
 });
+
+test("a caller that changes the metadata or the list of numbers does not change the store", async (t) => {
+  const store = await openSnapshots(memoryDisk(), { folder, keep: 2 });
+  await take(store, 1, 10);
+  const metadata = text("second");
+  const writer = store.begin(metadata);
+  metadata.fill(0);
+  await (await writer).commit();
+  (store.sequences as number[]).reverse();
+  t.deepEqual(await store.latest(), { sequence: 2, metadata: text("second") });
+});

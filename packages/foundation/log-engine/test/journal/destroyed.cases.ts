@@ -5,7 +5,7 @@ import * as errors from "../../src/errors.ts";
 import { beginGroup } from "../../src/journal/begin-group.ts";
 import { destroyLog, epochBefore, removeEpoch } from "../../src/journal/destroyed.ts";
 import { GroupJournal } from "../../src/journal/group-journal.ts";
-import { writeExport } from "../../src/snapshots/exported.ts";
+import { readExport, writeExport } from "../../src/snapshots/exported.ts";
 import { GroupSnapshots } from "../../src/snapshots/group-snapshots.ts";
 
 const folder = "raft/g";
@@ -78,4 +78,22 @@ test("a deletion spares a later copy, and a refused copy leaves the count of ope
   await beginGroup(protocol, host, "g", bytes);
   await epochBefore(disk, folder);
   t.is((await GroupSnapshots.open(host, protocol, "g", false)).latest?.meta.index, 5);
+});
+
+test("the source of an export may reuse its buffer", async (t) => {
+  const state = Buffer.from("the state of a group");
+  const chunks = (async function* () {
+    yield state;
+  })();
+  const whole = Buffer.concat(
+    await Array.fromAsync(writeExport({ index: 5, term: 1, time: 0, version: 0, chunks })),
+  );
+  function* source(): Iterable<Uint8Array> {
+    const buffer = Buffer.alloc(7);
+    for (let at = 0; at < whole.length; at += 7) yield buffer.subarray(0, whole.copy(buffer, 0, at));
+  }
+  await readExport(
+    source(),
+    async (copy) => void t.deepEqual(Buffer.concat(await Array.fromAsync(copy.chunks)), state),
+  );
 });

@@ -98,3 +98,14 @@ test("an atomic file leaves the file NAME.draft alone", async (t) => {
   t.deepEqual((await openAtomicFile(disk, "plan")).value, value(2));
   t.deepEqual((await openAtomicFile(disk, "plan.draft")).value, value(1));
 });
+
+test("a change to the bytes of the value reaches the disk only through replace", async (t) => {
+  const disk = memoryDisk();
+  const file = await openAtomicFile(disk, path);
+  await file.replace(Uint8Array.of(1));
+  file.value!.fill(2);
+  t.is(await file.repair!(), undefined);
+  t.deepEqual((await openAtomicFile(disk, path)).value, Uint8Array.of(1));
+  await file.replace(file.value!);
+  t.deepEqual((await openAtomicFile(disk, path)).value, Uint8Array.of(2));
+});

@@ -170,6 +170,19 @@ test("a write that reads first has one timeout for both steps", async (t) => {
   }
 });
 
+test("a merge that changes its arguments does not change the stored value", async (t) => {
+  const codec = { encode: (bytes) => ({ finish: () => bytes.slice() }), decode: (bytes) => bytes };
+  const merge = (one, other) => {
+    one.fill(9);
+    other.fill(9);
+    return new Uint8Array(11);
+  };
+  const { a, finish } = await open("members", "a", { codec, merge, valueBytesMax: 10 });
+  await finish(a.put("k", Uint8Array.of(1)));
+  await t.throwsAsync(finish(a.put("k", Uint8Array.of(2), { timeoutMs: 100 })));
+  t.deepEqual([...(await finish(a.get("k"))).value], [1]);
+});
+
 test("a merge that throws or grows too long refuses the write, and keeps the value", async (t) => {
   const merge = (one, other) => {
     if (one === "!") throw new Error("this test's merge fails");

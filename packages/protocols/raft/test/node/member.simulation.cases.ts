@@ -83,6 +83,18 @@ async function led(options = {}) {
 
 const eventsOf = (member, name, events = []) => member.on(name, (event) => events.push(event)) && events;
 
+test("a caller that changes the lists of a status does not change the group", async (t) => {
+  const { ask } = await led();
+  const status = await ask("n1", (member) => member.status());
+  t.is(await ask("n1", (member) => member.status().voters), status.voters);
+  status.voters.length = 1;
+  status.learners.push("n4");
+  await ask("n1", (member) => member.writeTimes().bounds.fill(0));
+  const later = await ask("n1", (member) => member.status());
+  t.deepEqual([later.voters, later.learners, later.commitQuorum], [three, [], 2]);
+  t.is(await ask("n1", (member) => member.writeTimes().bounds[0]), 0.001);
+});
+
 test("a member that ends rejects each waiting call, tells whether it may take effect, and leaves nothing", async (t) => {
   for (const how of ["closed", "failed"]) {
     const { world, ask, begin, cause } = await led();
