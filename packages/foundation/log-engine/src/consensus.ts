@@ -228,8 +228,8 @@ export interface ConsensusHandle<Command, Result, Query, Answer>
   read(...none: never[]): Promise<Answer>;
   // This overload must be the last, because TypeScript infers `Query` from the last.
   /**
-   * Reads the state machine of this member. Throws `TimeoutError`, `StaleError`, `BusyError`, `WitnessError`, `OptionError`,
-   * `StoppedError`, or the signal's reason.
+   * Reads the state machine of this member. The query is not copied, so do not change it until the call has ended. Throws
+   * `TimeoutError`, `StaleError`, `BusyError`, `WitnessError`, `OptionError`, `StoppedError`, or the signal's reason.
    */
   read(query: Query, options?: ReadOptions): Promise<Answer>;
   /**

@@ -67,8 +67,8 @@ export interface ReplicatedLog<Command, Result, Query, Answer> extends AsyncDisp
    */
   propose(command: Command, options?: ProposeOptions): Promise<Result>;
   /**
-   * Reads the state machine of this member. Throws `TimeoutError`, `StaleError`, `BusyError`, `WitnessError`, `OptionError`,
-   * `StoppedError`, or the signal's reason.
+   * Reads the state machine of this member. The query is not copied, so do not change it until the call has ended. Throws
+   * `TimeoutError`, `StaleError`, `BusyError`, `WitnessError`, `OptionError`, `StoppedError`, or the signal's reason.
    */
   read(query: Query, options?: ReadOptions): Promise<Answer>;
   /**

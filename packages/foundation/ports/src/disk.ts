@@ -32,7 +32,10 @@ export interface DiskFile extends AsyncDisposable {
   read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
   /** Reads synchronously, for instance for state machines. Sees all writes that have resolved. Not all disks support this. */
   readNow?(position: number, length: number): Uint8Array;
-  /** Writes all chunks, one after the other, starting at `position`. Extends the file if necessary. */
+  /**
+   * Writes all chunks, one after the other, starting at `position`. Extends the file if necessary. Do not change the chunks or
+   * their list until the call has ended.
+   */
   write(position: number, chunks: readonly Uint8Array[]): Promise<void>;
   /** Shortens the file to `length` bytes, or extends it with zeros. */
   truncate(length: number): Promise<void>;

@@ -3,7 +3,7 @@ import { NoJsonError } from "./errors.ts";
 /** Encodes values for the replicated log and for snapshots. Must return the same bytes on every member. */
 export interface ByteCodec<Value> {
   encode(value: Value): Uint8Array;
-  /** May throw for invalid bytes. */
+  /** May throw for invalid bytes. The bytes belong to the log or a session, so copy those that the value keeps. */
   decode(bytes: Uint8Array): Value;
 }
 

@@ -21,7 +21,8 @@ const question: Errand<unknown> = {
 
 /**
  * A node that neither votes nor holds the state. Members handle its requests, as far as their service allows (`ClientHandler`). Requests
- * and responses are bytes. A response never reflects an older state than earlier responses.
+ * and responses are bytes. A response never reflects an older state than earlier responses. A request may be sent again, so do
+ * not change its bytes until the call has ended.
  */
 export class LogClient implements Disposable {
   readonly #group: string;

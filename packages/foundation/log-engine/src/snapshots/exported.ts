@@ -101,7 +101,8 @@ async function* chunksOf(source: ExportedSnapshot): AsyncIterable<Uint8Array> {
   if (!isExported(source)) throw notAnExport();
   for await (const chunk of ArrayBuffer.isView(source) ? [source] : source) {
     if (!ArrayBuffer.isView(chunk)) throw notAnExport();
-    yield chunk as Uint8Array;
+    // The source may reuse its buffer, and a frame can span several chunks.
+    yield new Uint8Array(chunk as Uint8Array);
   }
 }
 

@@ -80,7 +80,7 @@ export class StoredRoster implements Roster {
   }
 
   get founders(): readonly NodeId[] {
-    return this.#own.founders;
+    return [...this.#own.founders];
   }
 
   get isFounder(): boolean {

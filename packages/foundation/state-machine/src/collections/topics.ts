@@ -51,6 +51,7 @@ export class Topics<Target> {
     this.#results.clear();
   }
 
+  /** Do not change the result, because later calls return the same array. */
   match(key: string): readonly Target[] {
     const known = this.#results.get(key);
     if (known !== undefined) return known;

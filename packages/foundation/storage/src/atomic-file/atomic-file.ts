@@ -57,6 +57,8 @@ export async function openAtomicFile(
     if (discardsDamage && isDamage(error)) return undefined;
     throw error;
   });
+  // The caller may change the bytes that it reads, and `repair` must not store that change.
+  let shown: Uint8Array | undefined;
   let last: Promise<void> = Promise.resolve();
   const replaceBy = async (next: Uint8Array): Promise<void> => {
     try {
@@ -66,10 +68,12 @@ export async function openAtomicFile(
       throw new AtomicFileFailedError(`${text}: ${(cause as Error).message}`, { cause });
     }
     value = next;
+    shown = undefined;
   };
   return {
     get value() {
-      return value;
+      shown ??= value && Uint8Array.prototype.slice.call(value);
+      return shown;
     },
     replace(given) {
       // An ArrayBuffer works here.

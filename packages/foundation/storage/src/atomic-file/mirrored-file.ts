@@ -6,7 +6,7 @@ import { type AtomicFile, openAtomicFile, readAtomicFile } from "./atomic-file.t
 export interface MirroredFile<Value> {
   /** The durable value; `undefined` if no value was ever stored. */
   readonly value: Value | undefined;
-  /** As `AtomicFile.replace`. */
+  /** As `AtomicFile.replace`. The files get the value as it is now, but `value` shares its nested objects: do not change them. */
   replace(value: Value): Promise<void>;
   /** Reads both files, and writes those again that have changed. Resolves with the number of bytes read. */
   verify(): Promise<number>;

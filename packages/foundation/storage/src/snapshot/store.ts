@@ -80,7 +80,7 @@ class FolderOfSnapshots implements SnapshotStore {
   }
 
   get sequences(): readonly number[] {
-    return this.#sequences;
+    return [...this.#sequences];
   }
 
   async latest({ before = Number.POSITIVE_INFINITY } = {}): Promise<Snapshot | undefined> {

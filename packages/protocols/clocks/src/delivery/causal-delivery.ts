@@ -50,7 +50,8 @@ export interface CausalDelivery<Payload> {
    * Receives a message, and returns the messages that can be delivered now, in order: none if the message is a duplicate or
    * must wait, otherwise the message and those that waited for it. Throws `TooLargeError` if the message must wait and
    * `heldMax` messages are already waiting (receive it again later). Throws `IdentityConflictError` if another message has the
-   * same number, or if the message claims to come from this member.
+   * same number, or if the message claims to come from this member. A waiting message is not copied, so do not change it or reuse
+   * the buffer of its payload.
    */
   receive(message: CausalMessage<Payload>): CausalMessage<Payload>[];
   /** Returns the waiting messages in order of arrival, with the messages that they wait for. O(held x replicas). */

@@ -24,7 +24,7 @@ export type ValueOrder<Value> = (a: Value, b: Value) => number;
  *
  * The ids identify the servers that accept writes, not clients: there are few servers, and each counts its writes without
  * gaps. A reader gets `join()` as context, and passes it back with its write. A write replaces only the values that its context
- * covers, so concurrent writes become siblings and no write is lost.
+ * covers, so concurrent writes become siblings and no write is lost. Values are not copied, so do not change them.
  */
 export interface DottedVersionVectorSet<Value> extends Comparable<DottedVersionVectorSet<Value>> {
   /** Sorted by replica id. */

@@ -53,7 +53,10 @@ export interface Dht<Value> extends AsyncDisposable {
    * long, `ValueTooLargeError`, `TableFullError`, `TooFewHoldersError`, `StoppedError`, the signal's reason, or a codec error.
    */
   put(key: string, value: Value, wait?: PutOptions): Promise<Kept>;
-  /** Reads from a majority of the holders. Throws `TooFewHoldersError` if too few reply, and `UndecodableValueError`. */
+  /**
+   * Reads from a majority of the holders. If the codec returns views of its input, do not change those bytes, because this node
+   * may store them. Throws `TooFewHoldersError` if too few reply, and `UndecodableValueError`.
+   */
   get(key: string, wait?: Wait): Promise<Found<Value>>;
   /** Deletes a key. It stays deleted, even if a node returns that still has the value. Resolves and throws like `put`. */
   delete(key: string, wait?: WriteOptions): Promise<Kept>;

@@ -31,8 +31,8 @@ export interface Origin {
 /** Groups that any node can join and send to. Messages are distributed along a tree of nodes. */
 export interface Multicast<Message> extends AsyncDisposable {
   /**
-   * Calls `listener` at most once for each message to a group. Returns a function that leaves the group. Throws `OptionError`,
-   * `StoppedError`.
+   * Calls `listener` at most once for each message to a group. Returns a function that leaves the group. If the codec
+   * returns views of its input, listeners share those bytes and must not change them. Throws `OptionError`, `StoppedError`.
    */
   join(group: string, listener: (message: Message, origin: Origin) => void): () => void;
   /**

@@ -129,6 +129,9 @@ function mergeOf<Value>(
   bytesMax: number,
 ): Merge | undefined {
   if (merge === laterWins && !siblings) return undefined;
+  // Copied, because decoded bytes can be views of a stored value, and `merge` may change its arguments.
+  const decode = (bytes: Uint8Array): Value =>
+    syncResult("codec.decode", codec.decode(Uint8Array.prototype.slice.call(bytes)));
   return (later, earlier) => {
     if (!siblings && later.deleted) return later;
     // A value that replaces a tombstone records it, because another replica may still have the deleted values.
@@ -137,8 +140,7 @@ function mergeOf<Value>(
     if (siblings) merged = contentOf(join(siblingsIn(later), siblingsIn(earlier)));
     else
       guarded("The function given as merge", () => {
-        const one = syncResult("codec.decode", codec.decode(later.value));
-        const other = syncResult("codec.decode", codec.decode(earlier.value));
+        const [one, other] = [decode(later.value), decode(earlier.value)];
         const value = syncResult("merge", merge(one, other));
         if (value === undefined && one !== undefined && other !== undefined)
           throw new OptionError("merge must return the merged value, not undefined.");

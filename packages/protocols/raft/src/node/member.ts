@@ -50,6 +50,7 @@ import {
   otherOptionsWarning,
   restoredFolderWarning,
 } from "./operator-warnings.ts";
+import { shownIds } from "./shown-ids.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
 
 export interface MemberParts {
@@ -367,8 +368,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       leader,
       role,
       term,
-      voters: members.voters,
-      learners: members.learners,
+      voters: shownIds(members.voters),
+      learners: shownIds(members.learners),
       witness: members.witness,
       commitQuorum: members.commitQuorum ?? majority(members.voters.length),
       ...(lostDiskSeenBy.length > 0 ? { lostDiskSeenBy } : {}),

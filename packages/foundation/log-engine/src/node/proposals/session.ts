@@ -4,6 +4,7 @@ import { ResultNotKeptError, SessionExpiredError, type Urgency } from "@coterie/
 import { OptionError, OutcomeUnknownError } from "../../errors.ts";
 import type { Limits, ProposeOptions } from "../../options.ts";
 import { shedReason } from "../../overload/fair-queue.ts";
+import { commandOf } from "./unknown-outcomes.ts";
 
 interface SessionParts<Command, Result> {
   /** Encodes a command. Throws what the state machine's codec throws. */
@@ -198,7 +199,8 @@ export class Session<Command, Result> {
     for (;;) {
       const once = { session: this.id, sequence, answered: this.#answered };
       try {
-        const result = await this.#parts.propose(command, {
+        // The codec may have returned the caller's own bytes, which can have changed since the first attempt.
+        const result = await this.#parts.propose((unknown && commandOf(unknown)) ?? command, {
           ...options,
           timeoutMs: Math.max(0, this.#renewed(deadline, options) - clock.now()),
           once,

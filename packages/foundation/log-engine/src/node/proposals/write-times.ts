@@ -8,7 +8,7 @@ export class WriteTimer {
   #sum = 0;
 
   get times(): WriteTimes {
-    return { bounds, counts: [...this.#counts], sum: this.#sum };
+    return { bounds: [...bounds], counts: [...this.#counts], sum: this.#sum };
   }
 
   add(ms: number): void {

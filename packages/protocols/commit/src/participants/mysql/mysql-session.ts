@@ -10,6 +10,7 @@ export interface MysqlResult<Row> extends QueryResult<Row> {
 
 /** Operations on a MySQL or MariaDB database in a transaction. */
 export interface MysqlSession {
+  /** The values are not copied, so do not change them until the call has ended. */
   query<Row = Record<string, unknown>>(
     text: string,
     values?: readonly unknown[] | Readonly<Record<string, unknown>>,

@@ -12,6 +12,7 @@ export type QueryAnswer<Row> = QueryResult<Row>;
 
 /** Operations on a database in a transaction. */
 export interface PostgresSession {
+  /** The values are not copied, so do not change them until the call has ended. */
   query<Row = Record<string, unknown>>(text: string, values?: readonly unknown[]): Promise<QueryResult<Row>>;
 }
 
