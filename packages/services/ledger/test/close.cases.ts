@@ -18,7 +18,11 @@ test("close() frees a witness's folder", async (t) => {
   const folder = temporaryFolder(t);
   const options = { key: createKey("witness.example", "cosignature"), logs: [log] };
   const witness = await createWitness(folder, options);
+  // The second call waits for the first.
+  let isClosed = false;
+  void witness.close().then(() => (isClosed = true));
   await witness.close();
+  t.true(isClosed);
   await using again = await createWitness(folder, options);
   t.is(again.verifier, witness.verifier);
 });

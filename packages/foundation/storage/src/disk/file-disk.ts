@@ -70,7 +70,7 @@ class RealFile implements DiskFile {
   /** Calls take effect in order. Each of these functions starts a call that waits for the previous call. */
   readonly #waiting: (() => void)[] = [];
   #isBusy = false;
-  #closed = false;
+  #closing: Promise<void> | undefined;
 
   constructor(path: string, at: string, system: FileSystem, fd: number, watch: DiskWatch) {
     this.path = path;
@@ -107,7 +107,7 @@ class RealFile implements DiskFile {
 
   write(position: number, chunks: readonly Uint8Array[]): Promise<void> {
     const chunk = chunks[0];
-    if (chunks.length !== 1 || !chunk || chunk.length > inlineBytesMax || this.#isBusy || this.#closed)
+    if (chunks.length !== 1 || !chunk || chunk.length > inlineBytesMax || this.#isBusy || this.#closing)
       return this.#inOrder("write", () => this.#writeAll(position, chunks));
     try {
       let written = 0;
@@ -141,14 +141,14 @@ class RealFile implements DiskFile {
   }
 
   async close(): Promise<void> {
-    if (this.#closed) return;
-    const closing = this.#inOrder("close", () => {
+    // Only the first caller gets the error.
+    if (this.#closing) return this.#closing.catch(() => {});
+    this.#closing = this.#inOrder("close", () => {
       const fd = this.#fd;
       this.#fd = -1;
       return this.#system.close(fd);
     });
-    this.#closed = true;
-    await closing;
+    await this.#closing;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -175,7 +175,7 @@ class RealFile implements DiskFile {
 
   /** Calls `start` once all earlier calls have ended. The started call must end with `#startNext`. */
   #enqueue(call: string, start: () => void): void {
-    if (this.#closed) throw new DiskError(`${call} failed: ${this.path} is closed`);
+    if (this.#closing) throw new DiskError(`${call} failed: ${this.path} is closed`);
     if (this.#isBusy) return void this.#waiting.push(start);
     this.#isBusy = true;
     start();

@@ -343,3 +343,15 @@ test.serial("other programs' files are no damage to a journal", (t) =>
     await t.notThrowsAsync(reopen);
   }),
 );
+
+test.serial("a second close waits until the file is closed", (t) =>
+  folder(async (root) => {
+    const file = await fileDisk(root).open("file", { create: true });
+    let isSynced = false;
+    void file.write(0, [Uint8Array.of(1)]);
+    void file.sync().then(() => (isSynced = true));
+    void file.close();
+    await file.close();
+    t.true(isSynced);
+  }),
+);

@@ -49,16 +49,24 @@ export class ServiceNames implements Names {
       }
       throw error;
     }
+    let removal: Promise<void> | undefined;
     return {
-      [Symbol.asyncDispose]: async () => {
-        if (!this.#registered.delete(path)) return;
-        await insist((wait) => this.#files.remove(path, wait)).catch((error: unknown) => {
-          // Otherwise the node would be found for as long as its session lasts.
-          void removeLater(this.#files, path, () => this.#registered.has(path));
-          throw error;
-        });
+      [Symbol.asyncDispose]: () => {
+        // Only the first caller gets the error.
+        if (removal) return removal.catch(() => {});
+        removal = this.#remove(path);
+        return removal;
       },
     };
+  }
+
+  async #remove(path: string): Promise<void> {
+    if (!this.#registered.delete(path)) return;
+    await insist((wait) => this.#files.remove(path, wait)).catch((error: unknown) => {
+      // Otherwise the node would be found for as long as its session lasts.
+      void removeLater(this.#files, path, () => this.#registered.has(path));
+      throw error;
+    });
   }
 
   async #write(path: string, content: Content, wait: Wait = {}): Promise<void> {

@@ -23,6 +23,7 @@ export class LeaseKeeper implements Lease {
   readonly #lost: AbortController = new AbortController();
   readonly #deadline: LeaseDeadline;
   #isClosed = false;
+  #revoked: Promise<unknown> | undefined;
   #renews = true;
   #cancelRenewal: Cancel = () => {};
 
@@ -84,9 +85,11 @@ export class LeaseKeeper implements Lease {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#isClosed) return;
-    this.stop();
-    // If this command fails, the lease expires after its TTL.
-    await this.#parts.propose({ type: "revoke", lease: this.id }).catch(() => {});
+    if (!this.#isClosed) {
+      this.stop();
+      // If this command fails, the lease expires after its TTL.
+      this.#revoked = this.#parts.propose({ type: "revoke", lease: this.id }).catch(() => {});
+    }
+    await this.#revoked;
   }
 }

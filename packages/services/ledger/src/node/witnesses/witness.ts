@@ -57,7 +57,7 @@ class WitnessNode implements Witness {
   readonly #lastSigned: Map<string, Promise<AtomicFile>> = new Map();
   /** Requests are handled one at a time, because each request depends on the last signed checkpoint. */
   #last: Promise<unknown> = Promise.resolve();
-  #closed = false;
+  #closing: Promise<void> | undefined;
 
   constructor(parts: WitnessParts) {
     this.#parts = parts;
@@ -68,7 +68,7 @@ class WitnessNode implements Witness {
   }
 
   async addCheckpoint(request: string): Promise<WitnessAnswer> {
-    if (this.#closed) throw new LedgerStoppedError("The witness is closed. Open it again.");
+    if (this.#closing) throw new LedgerStoppedError("The witness is closed. Open it again.");
     const parsed = readSignedRequest(request, this.#parts.logs);
     if ("status" in parsed) return parsed;
     const answered = this.#last.then(() => this.#sign(parsed));
@@ -107,10 +107,8 @@ class WitnessNode implements Witness {
     return opened;
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#closed) return;
-    this.#closed = true;
-    await this.#last;
-    await this.#parts.lock[Symbol.asyncDispose]();
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#closing ??= this.#last.then(() => this.#parts.lock[Symbol.asyncDispose]());
+    return this.#closing;
   }
 }
