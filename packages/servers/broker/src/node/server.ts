@@ -72,6 +72,7 @@ export class Server implements BrokerHandle, ClientOutput {
   /** By protocol. */
   readonly #listeners: Map<string, Listener> = new Map();
   #cancelTick: Cancel = () => {};
+  readonly #onFailed = (): void => void this[Symbol.asyncDispose]();
   #last = 0;
   #keptAliveAt = 0;
   #removeMetrics: () => void = () => {};
@@ -143,7 +144,7 @@ export class Server implements BrokerHandle, ClientOutput {
     proposer.keepAlive();
     this.#tick();
     this.#removeMetrics = this.#host.measure?.("broker", () => this.metrics()) ?? (() => {});
-    this.#host.failed.addEventListener("abort", () => void this[Symbol.asyncDispose](), { once: true });
+    this.#host.failed.addEventListener("abort", this.#onFailed, { once: true });
   }
 
   #renewLease(): Promise<void> {
@@ -460,6 +461,7 @@ export class Server implements BrokerHandle, ClientOutput {
   }
 
   async #close(): Promise<void> {
+    this.#host.failed.removeEventListener("abort", this.#onFailed);
     this.#cancelTick();
     this.#removeMetrics();
     this.certificates[Symbol.dispose]();

@@ -97,6 +97,7 @@ export class Server implements ZooKeeper, Listener {
   #log: Log | undefined;
   #votes: VoteKeeper | undefined;
   #cancelTick: Cancel = () => {};
+  readonly #onFailed = (): void => void this[Symbol.asyncDispose]();
   /** The start of the names of connections. */
   readonly #namePrefix: string;
   #lastName = 0;
@@ -135,7 +136,7 @@ export class Server implements ZooKeeper, Listener {
     this.#memberChanges = memberChanges;
     this.#logClock = logClock;
     this.#scheduleTick(tickMs / 2);
-    this.#host.failed.addEventListener("abort", () => void this[Symbol.asyncDispose](), { once: true });
+    this.#host.failed.addEventListener("abort", this.#onFailed, { once: true });
   }
 
   /** Begins to restore the votes of servers that start with an empty folder. Call it after `join`. */
@@ -379,6 +380,7 @@ export class Server implements ZooKeeper, Listener {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#host.failed.removeEventListener("abort", this.#onFailed);
     this.#cancelTick();
     this.listeners.close();
     for (const connection of this.connections) connection.close();
