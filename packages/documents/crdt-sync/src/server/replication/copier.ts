@@ -1,13 +1,5 @@
 import { InvalidUpdateError } from "@coterie/crdt";
-import {
-  endsWithin,
-  errorText,
-  type Host,
-  StoppedError,
-  sleep,
-  TimeoutError,
-  type Wait,
-} from "@coterie/node-kit";
+import { endsWithin, errorText, type Host, StoppedError, TimeoutError, type Wait } from "@coterie/node-kit";
 import { isDamage } from "@coterie/storage";
 import { DocumentDeletedError } from "../../errors.ts";
 import type { Documents } from "../documents/documents.ts";
@@ -205,7 +197,7 @@ export class Copier implements CopySources {
         } catch (error) {
           if (!isAwaited(peer)) break;
           failures.set(peer, error);
-          await sleep(clock, RETRY_MS);
+          await endsWithin(clock, this.#closed.promise, { timeoutMs: RETRY_MS });
         }
       }
       failures.delete(peer);
