@@ -174,8 +174,8 @@ export async function scan<T>(
   let result = value;
   for (let distance = 1; distance < size; distance *= 2) {
     const sent = rank + distance < size ? send(result, rank + distance) : undefined;
-    if (rank >= distance) result = combine(await recv<T>(rank - distance), result);
-    await sent;
+    const [, theirs] = await Promise.all([sent, rank >= distance ? recv<T>(rank - distance) : undefined]);
+    if (rank >= distance) result = combine(theirs as T, result);
   }
   return result;
 }

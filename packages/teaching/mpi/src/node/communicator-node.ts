@@ -221,7 +221,8 @@ class CommunicatorNode implements Communicator {
     return {
       rank: this.rank,
       size: this.size,
-      send: (data, to) => this.#begin(data, to, tag, false, context).wait(),
+      // Both are async. If one threw at once, the other's rejection would have no handler.
+      send: async (data, to) => this.#begin(data, to, tag, false, context).wait(),
       recv: async <T>(source: number) => (await this.#post<T>({ source, tag }, context).wait()).data,
     };
   }
