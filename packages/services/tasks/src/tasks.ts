@@ -102,6 +102,7 @@ export interface Tasks extends AsyncDisposable {
    * Stops workers and the schedules that are not stored, and waits for the running jobs, like disposing. After `timeoutMs`, or when the signal is
    * aborted, it interrupts them and resolves: their signals are aborted, and they go back to the queue without a failure.
    * Without `timeoutMs` and `signal`, it aborts the signals after five seconds, and waits until the handlers have ended.
+   * So a handler that awaits this call must pass `timeoutMs`.
    */
   close(wait?: Wait): Promise<void>;
   /**

@@ -36,6 +36,7 @@ export interface Consumer extends AsyncDisposable {
   /**
    * Takes no more messages, and waits for the running handlers, like disposing. After `timeoutMs`, or when the signal is
    * aborted, it interrupts them and resolves: their signals are aborted, and their messages are requeued without a failure.
+   * A handler that awaits this call must pass `timeoutMs`, or it waits for itself.
    */
   close(wait?: Wait): Promise<void>;
 }
