@@ -1,19 +1,38 @@
 // All factories that take a host close alike, and name the same first mistakes.
+import { getEventListeners, once } from "node:events";
+import { readdirSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { setTimeout } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { createKeys } from "@coterie/bft";
+import { openCluster } from "@coterie/cluster";
 import { createText, sequenceSource } from "@coterie/crdt";
-import { type Host, jsonCodec, seededRandom } from "@coterie/host";
+import { createHost, type Host, jsonCodec, seededRandom } from "@coterie/host";
 import { createKey } from "@coterie/ledger";
 import { divertWarnings } from "@coterie/options";
 import { openSqliteOutbox } from "@coterie/outbox";
 import { stateMachine } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
-import { createRpc, memoryNetwork, systemClock } from "@coterie/transport";
+import {
+  createPusher,
+  createRpc,
+  createStreams,
+  createTopics,
+  createWorker,
+  createZmqTransport,
+  memoryNetwork,
+  systemClock,
+} from "@coterie/transport";
 import test, { type ExecutionContext } from "ava";
 import { isPlumbing } from "../../../apps/docs/src/plumbing.ts";
 import { entrySources } from "../../../tools/ci/exported-names.ts";
 import { publishedPackages, workspace } from "../../../tools/release/packages.ts";
+import { idle, ManualClock } from "../../../tools/test-support/src/manual-clock.ts";
+import { room, uses } from "./calls.ts";
 import * as exported from "./factories.ts";
 
 interface Row {
@@ -108,13 +127,15 @@ const rows: Record<keyof typeof factories, Row> = {
     callbacks: { members: { members: asyncList }, ...asyncCodec },
   },
   createMutex: { options: { nodes: voters } },
-  createObjects: { parts: async (host, opened) => [...(await withStore(host, opened)), {}] },
+  createObjects: { parts: async (host, opened) => [...(await withStore(host, opened)), { room }] },
   createPaxos: member,
   createPaxosGroups: {},
+  createPusher: { parts: () => [codec] },
   createQueues: { options: service },
   createRaft: member,
   createRaftGroups: {},
   createReplicatedMap: gossiping("peers"),
+  createRpc: {},
   createRumors: gossiping("peers"),
   createSharedLedger: { options: { ...service, key: createKey("example.com/audit") } },
   createStack: {
@@ -122,6 +143,7 @@ const rows: Record<keyof typeof factories, Row> = {
     optionsFor: (host, opened) => ({ rpc: opened.use(createRpc(host)) }),
   },
   createStore: { options: service, callbacks: { members: { members: async () => [] } } },
+  createStreams: {},
   createSynod: {
     options: { name: "value", acceptors: voters },
     callbacks: { "values.encode": { values: { encode: async () => new Uint8Array(), decode: () => null } } },
@@ -131,6 +153,8 @@ const rows: Record<keyof typeof factories, Row> = {
     callbacks: { assign: { assign: async () => ({ choose: ([first]) => first }) } },
     use: (tasks) => tasks.work("greet", () => {}),
   },
+  createTopics: { parts: () => [codec] },
+  createWorker: { parts: () => [codec, ["b"], () => {}] },
   createZab: member,
   createZabGroups: {},
   createZooKeeper: { options: { ...service, port: 0 } },
@@ -177,19 +201,67 @@ const others: readonly string[] = [
 
 /** The outbox's factory is a method. */
 const { relay } = await openSqliteOutbox(new DatabaseSync(":memory:"));
-const factories = { ...exported, relay };
+/** These need only a host's transport and clock. */
+const messaging = { createPusher, createRpc, createStreams, createTopics, createWorker };
+const factories = { ...exported, ...messaging, relay };
+
+/** Makes each operation of a disk and of its files take a millisecond. */
+function slow<Part extends object>(part: Part, clock: ManualClock): Part {
+  const delay = (call: Promise<unknown>): Promise<unknown> => call.finally(() => clock.sleep(1));
+  return new Proxy(part, {
+    get(_, key) {
+      if (typeof part[key] !== "function") return part[key];
+      return (...args: unknown[]) => {
+        const result = part[key](...args);
+        if (!(result instanceof Promise)) return result;
+        return delay(key === "open" ? result.then((file) => slow(file, clock)) : result);
+      };
+    },
+  });
+}
+
+/** Starts the calls. The result lists those that have not ended yet. */
+function start(calls: Readonly<Record<string, () => unknown>>): Set<string> {
+  const waiting = new Set(Object.keys(calls));
+  for (const [name, call] of Object.entries(calls))
+    void Promise.try(call)
+      .catch(() => {})
+      .then(() => waiting.delete(name));
+  return waiting;
+}
+
+/** Closes in both ways, at once and a little later. Returns the calls that resolved before the first one. */
+async function closeRepeatedly(handle, pause: () => Promise<unknown>): Promise<string[]> {
+  const close = (): Promise<void> => (handle.close ?? handle[Symbol.asyncDispose]).call(handle);
+  const early: string[] = [];
+  let isClosed = false;
+  const first = close().then(() => (isClosed = true));
+  const again = async (name: string, act: () => unknown): Promise<void> => {
+    await act();
+    // Promises that resolve together may do so in any order.
+    for (let turn = 0; turn < 10; turn++) await undefined;
+    if (!isClosed) early.push(name);
+  };
+  await Promise.all([
+    first,
+    again("close", close),
+    Symbol.asyncDispose in handle && again("asyncDispose", () => handle[Symbol.asyncDispose]()),
+    pause().then(() => again("a later close", close)),
+  ]);
+  return early;
+}
 
 /** A host in memory, with the warnings that it and the process get. `open` calls a row's factory. */
-async function prepare(t: ExecutionContext, name: string) {
+async function prepare(t: ExecutionContext, name: string, manual?: ManualClock) {
   const failure = new AbortController();
   const warnings: string[] = [];
   const host: Host = {
     id: "a",
     epoch: 1,
-    clock: systemClock(),
+    clock: manual ?? systemClock(),
     random: seededRandom(name),
     transport: memoryNetwork().transport("a"),
-    disk: memoryDisk(),
+    disk: manual ? slow(memoryDisk(), manual) : memoryDisk(),
     failed: failure.signal,
     fail: (error) => failure.abort(error),
     warn: (text) => void warnings.push(text),
@@ -199,13 +271,17 @@ async function prepare(t: ExecutionContext, name: string) {
   const opened = new AsyncDisposableStack();
   opened.defer(divertWarnings((text) => warnings.push(text)));
   opened.use(host.transport);
-  t.teardown(() => opened.disposeAsync());
+  const end = <Value>(call: Promise<Value>): Promise<Value> => manual?.until(call) ?? call;
+  const closeAll = (): Promise<void> => end(opened.disposeAsync());
+  t.teardown(closeAll);
   const row: Row = rows[name];
-  const parts = (await row.parts?.(host, opened)) ?? [];
+  const parts = await end(Promise.resolve(row.parts?.(host, opened) ?? []));
   const own = row.optionsFor?.(host, opened);
   const open = async (changes: object = {}, first: unknown = host) =>
-    opened.use(await factories[name](first, ...parts, { ...row.options, ...own, ...changes }));
-  return { host, warnings, open };
+    opened.use(
+      await end(Promise.resolve(factories[name](first, ...parts, { ...row.options, ...own, ...changes }))),
+    );
+  return { host, warnings, open, closeAll };
 }
 
 test.serial("every public factory that takes a host has a row [slow]", async (t) => {
@@ -230,15 +306,64 @@ for (const name of Object.keys(factories)) {
     await t.throwsAsync(open({}, Promise.resolve(host)), { message: /\bawait\b/ });
   });
 
-  test.serial(`the handle of ${name} closes${mark}`, async (t) => {
-    const { host, open } = await prepare(t, name);
-    const handle = await open();
-    await handle.close();
-    await handle.close();
-    // The first handle must have released its channels.
-    await (await open()).close();
-    t.is(host.failed.reason, undefined);
-  });
+  const { calls = () => ({}), cutOff, part, limit, handler } = uses[name] ?? {};
+
+  for (const changes of cutOff ? [{}, cutOff] : [{}])
+    test.serial(
+      `the handle of ${name} closes${changes === cutOff ? " without its peers" : ""}${mark}`,
+      async (t) => {
+        const clock = new ManualClock(1e12);
+        const { host, open, closeAll } = await prepare(t, name, clock);
+        // Each handle must release its channels for the next. The first has no time to start.
+        for (const ms of [0, 300]) {
+          const handle = await open(changes);
+          await clock.pass(ms);
+          const waiting = start(calls(handle));
+          await clock.pass(ms && 1);
+          t.deepEqual(await clock.until(closeRepeatedly(handle, () => clock.sleep(1))), [], "resolved early");
+          t.deepEqual([...waiting], [], "these calls outlast close");
+          const late = start(calls(handle));
+          await clock.pass(50);
+          t.deepEqual([...late], [], "these calls wait after close");
+        }
+        await closeAll();
+        t.is(host.failed.reason, undefined);
+        t.deepEqual(
+          [...clock.alarms].map(({ act }) => String(act)),
+          [],
+          "timers remain",
+        );
+        t.deepEqual(getEventListeners(host.failed, "abort").map(String), [], "listeners remain");
+      },
+    );
+
+  if (part)
+    test.serial(`a part of the handle of ${name} closes`, async (t) => {
+      const clock = new ManualClock(1e12);
+      const { open } = await prepare(t, name, clock);
+      const opened = await clock.until(part(await open()));
+      t.deepEqual(await clock.until(closeRepeatedly(opened, () => clock.sleep(1))), [], "resolved early");
+    });
+
+  if (handler)
+    test.serial(`the handle of ${name} closes while a handler runs, and from a handler`, async (t) => {
+      const clock = new ManualClock(1e12);
+      const { open } = await prepare(t, name, clock);
+      for (const closers of [["program"], ["handler"], ["program", "handler"]]) {
+        const handle = await open();
+        const [started, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+        handler(handle, async () => {
+          started.resolve();
+          await clock.sleep(100);
+          if (closers.includes("handler")) await handle.close(limit);
+          ended.resolve();
+        }).catch(() => {});
+        await clock.until(started.promise);
+        const closed = closers.includes("program") ? closeRepeatedly(handle, () => clock.sleep(1)) : [];
+        const [early] = await clock.until(Promise.all([closed, ended.promise]));
+        t.deepEqual(early, [], `resolved early, with ${closers.join(" and ")}`);
+      }
+    });
 
   test.serial(`the handle of ${name} has no events, or warns of an unknown one${mark}`, async (t) => {
     const { warnings, open } = await prepare(t, name);
@@ -258,3 +383,89 @@ for (const name of Object.keys(factories)) {
       t.is(host.failed.reason, undefined);
     });
 }
+
+const listen = "tcp://127.0.0.1:*";
+
+/** Opens a transport, alone or in a host. */
+const withSockets = {
+  createZmqTransport: (id: string, sockets) => createZmqTransport({ id, listen, sockets }),
+  createHost: (id: string, sockets, folder: string) =>
+    createHost({ id, listen, directory: join(folder, id), transport: { sockets } }),
+};
+
+/** Counts the timers and descriptors of this process. */
+const resources = (): Record<string, number> => ({
+  timers: process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length,
+  descriptors: readdirSync("/dev/fd").length,
+});
+
+/** Runs `cycle` several times with one folder, and checks that no timers or descriptors pile up. */
+async function repeat(t: ExecutionContext, cycle: (folder: string) => Promise<void>): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), "coterie-factories-"));
+  t.teardown(() => rm(folder, { recursive: true }));
+  // The first cycle opens what the process keeps.
+  await cycle(folder);
+  const before = resources();
+  for (let round = 0; round < 3; round++) await cycle(folder);
+  // libzmq closes its sockets on a thread of its own.
+  const isGrown = (): boolean => Object.entries(resources()).some(([kind, count]) => count > before[kind]);
+  for (let round = 0; round < 200 && isGrown(); round++) await setTimeout(10);
+  t.false(isGrown(), `${JSON.stringify(before)} grew to ${JSON.stringify(resources())}`);
+}
+
+for (const [name, open] of Object.entries(withSockets))
+  for (const sockets of ["net", "libzmq"])
+    test.serial(`the handle of ${name} closes, and leaves nothing behind, with ${sockets}`, async (t) => {
+      await repeat(t, async (folder) => {
+        await using one = await open("a", sockets, folder);
+        await using other = await open("b", sockets, folder);
+        const [a, b] = [one, other].map((handle) => ("transport" in handle ? handle.transport : handle));
+        const [sending, receiving] = [a, b].map((transport) => transport.open("news", codec));
+        a.connect("b", b.address);
+        sending.send("b", "first");
+        // A listener closes first and second.
+        await new Promise((resolve) =>
+          receiving.receive(() => resolve(Promise.all([other.close(), other.close()]))),
+        );
+        const calls = {
+          drained: () => sending.drained("b"),
+          discover: () => a.discover(b.address, { timeoutMs: 60_000 }),
+        };
+        const waiting = start(calls);
+        t.deepEqual(await closeRepeatedly(one, idle), [], "resolved early");
+        await idle();
+        t.deepEqual([...waiting], [], "these calls outlast close");
+        await Promise.allSettled(Object.values(calls).map((call) => Promise.try(call)));
+        // A loop that waits for room must let the event loop turn.
+        let turns = 0;
+        setImmediate(() => turns++);
+        for (let round = 0; round < 100 && turns === 0 && !sending.send("b", "late"); round++)
+          await sending.drained("b").catch(() => turns++);
+        t.not(turns, 0, "a loop of send and drained spins");
+      });
+    });
+
+test.serial("a node of a cluster and its client close, and leave nothing behind [slow]", (t) =>
+  repeat(t, async (directory) => {
+    await using node = await openCluster({ directory, listen });
+    await using server = createServer().on("upgrade", node.upgrade);
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    await using client = await openCluster({ url: `http://127.0.0.1:${server.address().port}` });
+    for (const handle of [client, node]) {
+      const [tasks, store, queues] = [await handle.tasks(), await handle.store(), await handle.queues()];
+      const calls = {
+        run: () => tasks.run("greet", 1),
+        watch: () => store.watch("key")[Symbol.asyncIterator]().next(),
+        get: async () => (await queues.open("jobs")).get(),
+        barrier: async () => (await handle.coordination()).barrier("start", 9),
+      };
+      const waiting = start(calls);
+      await store.put("other", "value");
+      t.deepEqual(await closeRepeatedly(handle, idle), [], "resolved early");
+      const late = start(calls);
+      await idle();
+      t.deepEqual([...waiting], [], "these calls outlast close");
+      t.deepEqual([...late], [], "these calls wait after close");
+    }
+  }),
+);
