@@ -41,8 +41,12 @@ const endMsMax = 60_000;
 
 /** Closes an observer if the end of its closed socket is never reported, so that the process can exit. */
 export function giveUpOn(observer: Observer, lingerMs: number): void {
+  const ended = open.get(observer);
+  if (ended === undefined) return;
   const close = (): void => {
     if (!observer.closed) observer.close();
   };
-  setTimeout(close, lingerMs + endMsMax).unref();
+  const timer = setTimeout(close, lingerMs + endMsMax).unref();
+  const cancel = (): void => clearTimeout(timer);
+  void ended.then(cancel, cancel);
 }

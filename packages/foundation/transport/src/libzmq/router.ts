@@ -40,7 +40,7 @@ export async function listen(
     if (type === "accept" && security === undefined) unreported.accepted();
     if (type.startsWith("handshake")) unreported.ended();
   });
-  const stopZap = await answerZap(context, security, reports);
+  let stopZap = (): void => {};
   const stop = async (): Promise<void> => {
     router.close();
     stopZap();
@@ -48,6 +48,10 @@ export async function listen(
     giveUpOn(events, 0);
     await endsWithin(systemClock(), released, { timeoutMs: releaseMsMax });
   };
+  stopZap = await answerZap(context, security, reports).catch(async (error: unknown) => {
+    await stop();
+    throw error;
+  });
   try {
     await router.bind(settings.listen);
   } catch (error) {

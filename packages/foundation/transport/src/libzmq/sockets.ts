@@ -1,9 +1,10 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { Context, type Router } from "zeromq";
+import type { Router } from "zeromq";
 import type { Counters } from "../metrics.ts";
 import type { ZmqSettings } from "../options.ts";
 import { type Connection, endingMax, type Reports, type RouterReceiver, type Sockets } from "../sockets.ts";
 import { LibzmqConnection } from "./connection.ts";
+import { returnContext, takeContext } from "./contexts.ts";
 import { openDealer } from "./dealer.ts";
 import { listen } from "./router.ts";
 import { closeWithThread } from "./worker-thread.ts";
@@ -25,8 +26,11 @@ function socketsMax({ linksMax, security }: ZmqSettings): number {
 
 /** Opens the sockets of a transport with zeromq.js. libzmq reads, writes and encrypts in a thread of its own. */
 export async function openLibzmqSockets(settings: ZmqSettings, reports: Reports): Promise<Sockets> {
-  const context = new Context({ maxSockets: socketsMax(settings), ioThreads: 1, blocky: true });
-  const { router, stop } = await listen(context, settings, reports);
+  const context = takeContext(socketsMax(settings));
+  const { router, stop } = await listen(context, settings, reports).catch((error: unknown) => {
+    returnContext(context);
+    throw error;
+  });
   const connections = new Set<Connection>();
   const endThread = closeWithThread(() => {
     void stop();
@@ -57,6 +61,7 @@ export async function openLibzmqSockets(settings: ZmqSettings, reports: Reports)
     },
     async close(lingerMs) {
       await stop();
+      void Promise.all([...connections].map(({ ended }) => ended)).then(() => returnContext(context));
       await endThread(lingerMs);
     },
   };

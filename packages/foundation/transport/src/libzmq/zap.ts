@@ -1,9 +1,28 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Context, Router } from "zeromq";
 import { admitsKey, unknownKeyStatus } from "../security/key-check.ts";
 import type { SecurityOptions } from "../security/keys.ts";
 import type { Reports } from "../sockets.ts";
 
 export const zapDomain = "coterie";
+
+/** Attempts are a millisecond apart. */
+const bindAttemptsMax = 5_000;
+
+/** The context's previous transport may still hold the address, because ZeroMQ frees it in its own thread. */
+async function bind(router: Router): Promise<void> {
+  for (let attempts = 1; ; attempts++) {
+    try {
+      return await router.bind("inproc://zeromq.zap.01");
+    } catch (error) {
+      if (attempts < bindAttemptsMax) await sleep(1);
+      else {
+        router.close();
+        throw error;
+      }
+    }
+  }
+}
 
 /**
  * Tells ZeroMQ which keys may connect (ZAP, RFC 27), until the returned function is called. Without security, every peer may.
@@ -16,7 +35,7 @@ export async function answerZap(
   reports: Reports,
 ): Promise<() => void> {
   const router = new Router({ context, linger: 0 });
-  await router.bind("inproc://zeromq.zap.01");
+  await bind(router);
   void (async () => {
     for await (const [route, empty, version, request, , address, , mechanism, key] of router) {
       const curveKey = mechanism?.toString() === "CURVE" ? key : undefined;

@@ -1,3 +1,4 @@
+import { readdirSync } from "node:fs";
 import { findLeaks } from "@coterie/test-support/leaks";
 import {
   createRpc,
@@ -9,7 +10,7 @@ import {
 } from "@coterie/transport";
 import test from "ava";
 import { ManualClock } from "../support/manual-clock.ts";
-import { listenOnLoopback } from "../support/zmq.ts";
+import { listenOnLoopback, until } from "../support/zmq.ts";
 
 const clock = systemClock();
 const ignore = () => {};
@@ -64,3 +65,18 @@ test.serial("peers that come and go leave nothing behind [slow]", async (t) => {
   // The number of buffers in arrays levels off at about 4,100, and on a busy machine that takes more series than the test runs.
   t.deepEqual(await findLeaks({ clients: [peer], clean, bounds: [[/^Array item: Buffer$/, 4_100]] }), {});
 });
+
+for (const sockets of process.platform === "linux" ? (["net", "libzmq"] as const) : [])
+  test.serial(`${sockets}: transports that close or fail to open leave no descriptors`, async (t) => {
+    const peer = await listenOnLoopback(t, "peer", { sockets });
+    const descriptors = () => readdirSync("/proc/self/fd").length;
+    const before = descriptors();
+    for (let i = 0; i < 20; i++) {
+      await using own = await createZmqTransport({ id: `n${i}`, listen: "tcp://127.0.0.1:*", sockets });
+      own.connect("peer", peer.address);
+      own.open("notes", jsonCodec()).send("peer", i);
+      await t.throwsAsync(createZmqTransport({ id: "late", listen: peer.address, sockets }));
+    }
+    // A few contexts of libzmq stay for later transports, with five descriptors each.
+    await until(t, () => descriptors() < before + 40, "the descriptors are released");
+  });
