@@ -10,7 +10,8 @@ import { lentTableBytes, readLentTable } from "./wire/lent.ts";
 export interface MessageSender {
   send<Message>(to: NodeId, channel: OpenChannel<Message>, message: Message, options?: SendOptions): boolean;
   isTransferring?(peer: NodeId, channel: number, lane: "control" | "bulk"): boolean;
-  drained(to: NodeId, lane: "control" | "bulk"): Promise<void>;
+  /** Undefined if there is nothing to wait for. */
+  drained(to: NodeId, lane: "control" | "bulk"): Promise<void> | undefined;
 }
 
 /** The part of a channel that transports use. */
@@ -34,6 +35,18 @@ export type ReceiverErrorListener = (error: unknown, channel: string) => void;
 function warn(error: unknown, channel: string): void {
   const text = errorText(error, "stack");
   emitWarning(`the receiver of channel "${channel}" threw: ${text}`, "CoterieReceiverWarning");
+}
+
+/**
+ * After this many refused messages, `drained` lets the event loop run even if the outbox has room. A loop that repeats a message
+ * which can never be sent would otherwise freeze the process.
+ */
+const refusalsMax = 8;
+
+/** `hadRoom` tells `waitForRoom` that the outbox was not the reason for this wait. Browsers have no `setImmediate`. */
+function nextTurn(): Promise<void> {
+  const turn = new Promise<void>((resolve) => (globalThis.setImmediate ?? setTimeout)(() => resolve()));
+  return Object.assign(turn, { hadRoom: true });
 }
 
 /** The open channels of one transport. Delivers the records of received frames to their receivers. */
@@ -70,14 +83,24 @@ export class Channels {
     const registered = channel as unknown as Registered;
     byId.set(id, registered);
     let open = true;
+    let refusals = 0;
     return {
       name,
-      send: (to, message, how) => open && sender.send(to, channel, message, how),
+      send(to, message, how) {
+        if (open && sender.send(to, channel, message, how)) return true;
+        refusals++;
+        return false;
+      },
       isTransferring: (peer) => sender.isTransferring?.(peer, id, channel.lane) ?? false,
       receive(receiver) {
         channel.receiver = receiver;
       },
-      drained: (to) => (open ? sender.drained(to, channel.lane) : Promise.resolve()),
+      drained(to) {
+        const room = open ? sender.drained(to, channel.lane) : undefined;
+        if (room !== undefined || refusals < refusalsMax) return room ?? Promise.resolve();
+        refusals = 0;
+        return nextTurn();
+      },
       [Symbol.dispose]() {
         open = false;
         channel.receiver = undefined;

@@ -31,7 +31,7 @@ export class Counters {
   linkFailures = 0;
   receiverErrors = 0;
   reconnects = 0;
-  /** Frames that were in flight when the connection broke. Each may or may not have arrived. */
+  /** Frames that were in flight when the connection broke or was closed. Each may or may not have arrived. */
   framesInDoubt = 0;
 
   snapshot(gauges: Readonly<Record<string, number>> = {}): Readonly<Record<string, number>> {

@@ -35,7 +35,7 @@ export interface ZmqTransportOptions extends OutboxOptions {
   readonly advertise?: string;
   /** The most peers. Peers from `connect` and `suggest` count only if you set this option, and only while connected or connecting. Default: 4,096. */
   readonly peersMax?: number;
-  /** How long closing the transport may wait for accepted messages to be sent. Default: 1,000 ms. */
+  /** How long closing the transport may wait for peers to acknowledge its messages. Default: 1,000 ms. */
   readonly lingerMs?: number;
   /** The interval between heartbeats, capped at 10,000 ms. Default: 1,000 ms. */
   readonly heartbeatIntervalMs?: number;

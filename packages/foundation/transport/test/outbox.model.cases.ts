@@ -98,7 +98,7 @@ test("records leave an outbox once and in order, its limits hold, and waiting se
           [queued, inFlight] = [[], 0];
         } else {
           waiting++;
-          void outbox.drained().then(() => waiting--);
+          void Promise.resolve(outbox.drained()).then(() => waiting--);
         }
         await turn();
         t.is(outbox.records, queued.length);

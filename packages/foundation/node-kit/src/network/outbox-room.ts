@@ -8,7 +8,9 @@ const pending = {};
  */
 export async function waitForRoom(channel: Pick<Channel<unknown>, "drained">, to: NodeId): Promise<boolean> {
   const room = channel.drained(to);
-  if ((await Promise.race([room, pending])) !== pending) return false;
+  // After repeated refusals, the transport's channels let the event loop run, and mark that promise.
+  const isPause = (room as { readonly hadRoom?: true } | undefined)?.hadRoom;
+  if ((await Promise.race([room, pending])) !== pending || isPause) return false;
   await room;
   return true;
 }

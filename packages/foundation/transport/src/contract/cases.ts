@@ -273,6 +273,28 @@ const cases: Record<string, (network: NetworkUnderTest) => Promise<void>> = {
     await closing;
   },
 
+  async "close resolves once accepted messages have arrived or are counted, also for a second caller"(
+    network,
+  ) {
+    const [a, b] = await pair(network);
+    const heard = listen(b.open("last", text));
+    const channel = a.open("last", text);
+    const sent = numbered(50).filter((message) => channel.send("b", message.padEnd(2_000)));
+    const isAccountedFor = (): boolean => {
+      const { droppedLinkClosed = 0, framesInDoubt = 0 } = a.metrics();
+      return heard.length === sent.length || droppedLinkClosed + framesInDoubt > 0;
+    };
+    const first = a[Symbol.asyncDispose]();
+    let wasAccountedFor = false;
+    const second = a[Symbol.asyncDispose]().then(() => {
+      wasAccountedFor = isAccountedFor();
+    });
+    await until(network, isAccountedFor, "all arrive");
+    await Promise.all([first, second]);
+    // Without sockets, the network may deliver the messages after their sender has closed.
+    if (a.sockets !== undefined) ok(wasAccountedFor, "close has waited for the peer");
+  },
+
   async "an invalid node id is rejected"(network) {
     const a = await network.transport("a");
     for (const id of ["", "two words", "x".repeat(65), "new\nline"])

@@ -43,6 +43,7 @@ export class MemoryLink {
   /** Delivers all waiting records, except those that receivers send in response. Tries again later if the peer refuses. */
   flush(): void {
     this.#scheduled = false;
+    if (this.outbox.records === 0) return;
     if (!this.#peer.admits()) return this.#pause();
     this.#pauseMs = pauseMsFirst;
     if (this.#peer.isAbsent?.()) {
@@ -52,6 +53,11 @@ export class MemoryLink {
     const frames = [];
     for (let frame = this.outbox.take(); frame !== undefined; frame = this.outbox.take()) frames.push(frame);
     for (const frame of frames) {
+      // A receiver may close its transport between two frames.
+      if (this.#peer.isAbsent?.()) {
+        this.#counters.droppedLinkClosed += frame.records;
+        continue;
+      }
       this.#counters.framesSent++;
       this.#counters.recordsSent += frame.records;
       this.#counters.bytesSent += frameBytes(frame);
@@ -64,7 +70,7 @@ export class MemoryLink {
     if (this.#retry !== undefined) return;
     this.#retry = setTimeout(() => {
       this.#retry = undefined;
-      if (this.outbox.records > 0) this.flush();
+      this.flush();
     }, this.#pauseMs);
     // In a browser, a timer is a number.
     this.#retry.unref?.();

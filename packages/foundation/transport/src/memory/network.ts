@@ -68,6 +68,8 @@ class MemoryTransport implements Transport, MessageSender {
   readonly #links = new Map<NodeId, { address: string; link: MemoryLink }>();
   readonly #greeting: Greeting | undefined;
   readonly #refused: RefusedPeers;
+  /** Functions that end the pauses of `discover`. */
+  readonly #pauses = new Set<() => void>();
   #closed = false;
 
   constructor(
@@ -126,7 +128,12 @@ class MemoryTransport implements Transport, MessageSender {
         return found.id;
       }
       if (performance.now() >= until) throw new NobodyAnsweredError(address, timeoutMs);
-      await new Promise((resolve) => setTimeout(resolve, discoverEveryMs));
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const timer = setTimeout(resolve, discoverEveryMs);
+      this.#pauses.add(resolve);
+      await promise;
+      this.#pauses.delete(resolve);
+      clearTimeout(timer);
     }
   }
 
@@ -151,8 +158,8 @@ class MemoryTransport implements Transport, MessageSender {
     return queued;
   }
 
-  drained(to: NodeId): Promise<void> {
-    return this.#links.get(to)?.link.outbox.drained() ?? Promise.resolve();
+  drained(to: NodeId): Promise<void> | undefined {
+    return this.#links.get(to)?.link.outbox.drained();
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -165,6 +172,7 @@ class MemoryTransport implements Transport, MessageSender {
     this.#closed = true;
     for (const peer of [...this.#links.keys()]) this.disconnect(peer);
     this.#listening.delete(this.address);
+    for (const end of this.#pauses) end();
   }
 
   #admits(other: MemoryTransport, how: Encounter): boolean {

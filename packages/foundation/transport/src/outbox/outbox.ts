@@ -259,9 +259,9 @@ export class Outbox {
     this.#writer.forgetSpare();
   }
 
-  /** Resolves when there is room, or when the outbox is cleared. */
-  drained(): Promise<void> {
-    if (this.#hasRoom()) return Promise.resolve();
+  /** Resolves when there is room, or when the outbox is cleared. Undefined if there is room now. */
+  drained(): Promise<void> | undefined {
+    if (this.#hasRoom()) return undefined;
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 

@@ -117,6 +117,11 @@ export class Admission {
     if (identity !== undefined) await this.version1(route, identity);
   }
 
+  /** Adds a removed peer again, so that receivers can reply. Call this for its next message, not for a heartbeat. */
+  welcomeBack(route: string, connection: IncomingConnection): void {
+    this.#parts.welcome(connection, route);
+  }
+
   #admit(route: string, connection: IncomingConnection): void {
     this.incoming.admit(route, connection);
     this.#parts.refused.admit(connection.from, "here");

@@ -161,7 +161,7 @@ export class ZmqLink implements ConnectionUser {
     if (this.#state.ready) this.#connection?.send();
   }
 
-  /** Resolves when the outbox is empty. */
+  /** Resolves when the outbox is empty, and the peer has acknowledged every frame or the connection has ended. */
   flushed(): Promise<void> {
     this.flush();
     return new Promise((resolve) => {
@@ -219,8 +219,8 @@ export class ZmqLink implements ConnectionUser {
 
   #resolveFlushed(): void {
     if (this.#flushed.length === 0 || !this.idle) return;
-    // The ROUTER does not linger.
-    if (this.isReversed && !this.#awaitAcknowledgement()) return;
+    // Lingering is not enough: the ROUTER does not linger, and the peer's next answer resets a closed socket of libzmq.
+    if (this.#state.phase === "up" && !this.#awaitAcknowledgement()) return;
     const flushed = this.#flushed;
     this.#flushed = [];
     for (const resolve of flushed) resolve();
@@ -369,7 +369,7 @@ export class ZmqLink implements ConnectionUser {
     }
     if (wasUp) publishChange(this.#parts.self.id, this.#target, false);
     else if (!wasReversed) location.failed(this.#address);
-    if (wasReversed) this.#resolveFlushed();
+    this.#resolveFlushed();
     this.#advance();
     if (isFromStranger) this.#reportUnreachable();
   }
@@ -427,13 +427,16 @@ export class ZmqLink implements ConnectionUser {
     this.#advance();
   }
 
-  /** Drops queued records and closes the socket, which keeps sending accepted messages for up to `lingerMs`. */
+  /** Counts what the peer may not get, and closes the socket, which keeps sending accepted messages for up to `lingerMs`. */
   close(lingerMs: number): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#cancel();
     this.#parts.counters.droppedLinkClosed += this.outbox.clear();
-    if (this.#state.phase === "up") publishChange(this.#parts.self.id, this.#target, false);
+    if (this.#state.phase === "up") {
+      this.#parts.counters.framesInDoubt += this.#state.window.frames;
+      publishChange(this.#parts.self.id, this.#target, false);
+    }
     this.#disconnect(this.#state.window.frames > 0 ? lingerMs : 0);
     for (const resolve of this.#flushed) resolve();
   }

@@ -66,6 +66,10 @@ export class Listener {
     if (connection === undefined || connection.rejected !== undefined)
       return this.#onUnaccepted(route, connection, frame, lent);
     if (frame[0] === reversedMagic) return void this.#parts.carriers.receive(connection, frame, lent[0]);
+    if (connection.isPeerRemoved) {
+      connection.isPeerRemoved = false;
+      if (this.#parts.peers.get(connection.from) === undefined) admission.welcomeBack(route, connection);
+    }
     const reported = this.#count(route, connection, length, true);
     if (frame[0] === pieceMagic) this.#onPiece(connection, frame, lent);
     else if (channels.deliver(connection.from, frame, lent)) release(frame);

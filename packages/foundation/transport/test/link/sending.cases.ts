@@ -249,7 +249,7 @@ test("disconnecting closes both lanes, counts what is dropped, and releases wait
   t.like(a.wires(), [{ isClosed: true }, { isClosed: true }]);
 });
 
-test("closing waits for links that are not up yet or have a full window, and lets their sockets linger", async (t) => {
+test("closing waits for links that are not up yet or have a full window", async (t) => {
   const sockets = new HandSockets();
   const [a, b] = await sockets.pair({ ...small, lingerMs: 600_000 });
   const count = fill(a.control) + fill(a.bulk);
@@ -260,9 +260,59 @@ test("closing waits for links that are not up yet or have a full window, and let
   t.is(closing.is, "pending");
   await sockets.calm();
   t.deepEqual([closing.is, b.heard.length, a.heard], ["done", count, []]);
-  t.true(a.wires().every(({ lingerMs }) => lingerMs > 0));
+  t.like(a.metrics(), { droppedLinkClosed: 1, framesInDoubt: 0 });
   a.transport.connect("b", b.address);
   t.like(a.metrics(), { peers: 0, links: 0 });
+});
+
+for (const [end, framesInDoubt] of [
+  ["acknowledgement", 0],
+  ["reset", 1],
+])
+  test(`every call of close waits for a frame in flight, until its ${end}`, async (t) => {
+    const sockets = new HandSockets();
+    const [a] = await sockets.pair({ lingerMs: 600_000 });
+    await sockets.pass(1_000);
+    const [wire] = a.wires();
+    wire.hold();
+    a.control.send("b", "last");
+    const calls = [outcomeOf(a.close()), outcomeOf(a.close())];
+    await sockets.calm();
+    t.like(calls, [{ is: "pending" }, { is: "pending" }]);
+    if (end === "reset") wire.cut();
+    else wire.isHeld = false;
+    await sockets.calm();
+    t.like(calls, [{ is: "done" }, { is: "done" }]);
+    t.like(a.metrics(), { framesInDoubt });
+  });
+
+for (const [what, end] of Object.entries({
+  disconnect: (a) => a.transport.disconnect("b"),
+  linksMax: (a) => a.bulk.send("b", "other lane"),
+  lingerMs: (a) => a.close(),
+}))
+  test(`a link that ends because of ${what} counts its frames in flight`, async (t) => {
+    const sockets = new HandSockets();
+    const [a] = await sockets.pair({ linksMax: 1 });
+    await sockets.pass(1_000);
+    a.wires()[0].hold();
+    a.control.send("b", "last");
+    await sockets.calm();
+    void end(a);
+    t.like(a.metrics(), { framesInDoubt: 1, droppedLinkClosed: 0 });
+  });
+
+test("a disconnected peer is known again at its next message, but not at a heartbeat", async (t) => {
+  const sockets = new HandSockets();
+  const [a, b] = await sockets.pair();
+  b.transport.disconnect("a");
+  await sockets.pass(3_000);
+  t.false(b.control.send("a", "too early"));
+  a.control.send("b", "question");
+  await sockets.calm();
+  t.true(b.control.send("a", "answer"));
+  await sockets.calm();
+  t.deepEqual(a.heard, ["b answer"]);
 });
 
 test("a node that sends to itself waits for room like any sender", async (t) => {

@@ -1,4 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
+import { sendWhenRoom } from "@coterie/node-kit/internal";
 import { createRpc, memoryNetwork } from "@coterie/transport";
 import test from "ava";
 import { greetingOf } from "../../src/greeting.ts";
@@ -40,4 +41,42 @@ test("two names with the same hash are not confused", async (t) => {
 test("a greeting has at most 1,024 bytes", (t) => {
   t.is(greetingOf({ say: () => new Uint8Array(1_024) }).length, 1_024);
   t.throws(() => greetingOf({ say: () => new Uint8Array(1_025) }), { code: "ERR_INVALID_OPTION" });
+});
+
+for (const [reason, refuse] of Object.entries({
+  "an oversized message": () => {},
+  "an unknown peer": (transport) => transport.disconnect("a"),
+  "a closed channel": (_, channel) => channel[Symbol.dispose](),
+  "a closed transport": (transport) => transport.close(),
+}))
+  test(`with ${reason}, a loop around drained lets the event loop run, and sendWhenRoom gives up`, async (t) => {
+    await using transport = memoryNetwork().transport("a", { recordBytesMax: 3 });
+    const channel = transport.open("text", text);
+    await refuse(transport, channel);
+    let hasTurned = false;
+    void turn().then(() => (hasTurned = true));
+    for (let i = 0; i < 100 && !channel.send("a", "too long"); i++) await channel.drained("a");
+    t.true(hasTurned);
+    let sends = 0;
+    const counting = { ...channel, send: (to, message) => ++sends > 0 && channel.send(to, message) };
+    for (let i = 0; i < 20; i++) t.false(await sendWhenRoom(counting, "a", "too long"));
+    t.is(sends, 2 * 20);
+  });
+
+test("if a receiver closes its transport, the sender counts the remaining messages", async (t) => {
+  const network = memoryNetwork();
+  const [a, b] = [network.transport("a", { frameBytesTarget: 1 }), network.transport("b")];
+  a.connect("b", b.address);
+  b.open("text", text).receive(() => b.close());
+  const channel = a.open("text", text);
+  for (const message of "123") channel.send("b", message);
+  await a.close();
+  t.like(a.metrics(), { recordsSent: 1, droppedLinkClosed: 2 });
+});
+
+test("closing ends a discover at once", async (t) => {
+  const a = memoryNetwork().transport("a");
+  const found = a.discover("nowhere").catch(({ code }) => code);
+  await a.close();
+  t.is(await Promise.race([found, turn()]), "ERR_TRANSPORT_CLOSED");
 });
