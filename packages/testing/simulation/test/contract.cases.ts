@@ -27,7 +27,7 @@ for (const { name, run } of transportContract)
     await t.notThrowsAsync(run(async () => calmTransport()));
   });
 
-test("transport: messages of a disconnected peer still arrive, as they do over real sockets", async (t) => {
+test("transport: messages of a disconnected peer arrive and can be answered, as over real sockets", async (t) => {
   const network = calmTransport();
   const [a, b] = [await network.transport("a"), await network.transport("b")];
   const heard: unknown[] = [];
@@ -36,6 +36,7 @@ test("transport: messages of a disconnected peer still arrive, as they do over r
   b.open("talk", jsonCodec()).send("a", "back");
   await network.pass(100);
   t.deepEqual(heard, ["back"]);
+  t.true(a.open("answers", jsonCodec()).send("b", "welcome"));
 });
 
 for (const { name, run } of diskContract)

@@ -48,6 +48,15 @@ const scheme = "sim://";
 /** How long to wait before asking again which node listens at an address. The question or its answer may have been lost. */
 const askEveryMs = 500;
 
+/** The default `recordBytesMax` of the real transport. */
+const recordBytesMax = 16 * 1024 * 1024;
+/**
+ * After this many refused messages within one event, `drained` lets time pass even if the outbox has room. A loop that repeats a
+ * message which can never be sent would otherwise freeze the world.
+ */
+const refusalsMax = 1_000;
+const refusedPauseMs = 100;
+
 /** The questions of one call of `discover`. A late answer to an earlier question ends the wait for the latest one. */
 interface Search {
   end?: (found: NodeId) => void;
@@ -66,8 +75,10 @@ export class SimulatedTransport implements Transport {
   readonly #connected = new Set<NodeId>();
   readonly #writer = new FastWriter();
   isClosed = false;
-  /** Functions that cancel the questions without an answer. */
+  /** Functions that end the waits of `discover` and `drained`. */
   readonly #giveUp = new Set<() => void>();
+  /** The messages that were refused within one event. */
+  #refusals = { event: 0, count: 0 };
   readonly counts: Counts = { ...noCounts };
   readonly #unreachable = new Set<(peer: NodeId) => void>();
   /** Only in a world with hints. */
@@ -196,6 +207,10 @@ export class SimulatedTransport implements Transport {
     const { describe, network } = this.#parts;
     const text = describe && (() => describe(channel.name, message));
     const { name } = channel;
+    if (bytes.length > recordBytesMax)
+      this.#machine.host?.warn(
+        `a message on the channel "${name}" exceeds 16 MiB. The simulator delivers it, but real sockets drop it unless you raise recordBytesMax`,
+      );
     const from = this.id;
     const fate =
       to === from
@@ -220,6 +235,13 @@ export class SimulatedTransport implements Transport {
     return taken;
   }
 
+  /** Called when a channel's `send` returns false. */
+  refused(): void {
+    const event = this.#parts.timeline.taken;
+    if (this.#refusals.event !== event) this.#refusals = { event, count: 0 };
+    this.#refusals.count++;
+  }
+
   /** Each message gets its own bytes, because the writer may reuse its buffer. */
   #encode<Message>(codec: Codec<Message>, message: Message): Uint8Array {
     try {
@@ -231,9 +253,10 @@ export class SimulatedTransport implements Transport {
     return this.#writer.cut();
   }
 
-  /** Called when a message arrives at this process. As in the real transport, a disconnected peer is still heard. */
+  /** Called when a message arrives at this process. As in the real transport, a disconnected peer is heard, and known again. */
   arrive(from: NodeId, name: string, bytes: Uint8Array): void {
     if (this.isClosed) return;
+    this.#forgotten.delete(from);
     const channel = this.#channels.get(name);
     if (channel === undefined) {
       this.counts.droppedNoReceiver++;
@@ -250,14 +273,28 @@ export class SimulatedTransport implements Transport {
   async drained(to: NodeId, lane: Lane): Promise<void> {
     const { timeline, network } = this.#parts;
     const target = this.#parts.machine(to);
-    if (target === undefined || target === this.#machine) return;
-    for (;;) {
-      const at = network.roomAt(this.#machine, target, lane);
-      if (at <= timeline.now) return;
-      await new Promise<void>((resolve) => {
-        timeline.schedule(at, "world", this.#machine, this.#incarnation, 0, resolve);
-      });
+    const roomAt = (): number =>
+      target === undefined || target === this.#machine || this.isClosed
+        ? timeline.now
+        : network.roomAt(this.#machine, target, lane);
+    const { event, count } = this.#refusals;
+    if (event === timeline.taken && count >= refusalsMax && roomAt() <= timeline.now) {
+      this.#refusals.count = 0;
+      await this.#waitUntil(timeline.now + refusedPauseMs);
     }
+    while (roomAt() > timeline.now) await this.#waitUntil(roomAt());
+  }
+
+  /** Closing the transport ends the wait early. */
+  #waitUntil(at: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        this.#giveUp.delete(end);
+        resolve();
+      };
+      this.#giveUp.add(end);
+      this.#parts.timeline.schedule(at, "world", this.#machine, this.#incarnation, 0, end);
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -310,7 +347,9 @@ class SimulatedChannel<Message> implements Channel<Message> {
   }
 
   send(to: NodeId, message: Message, options?: SendOptions): boolean {
-    return !this.#closed && this.#transport.send(this, to, message, options);
+    if (!this.#closed && this.#transport.send(this, to, message, options)) return true;
+    this.#transport.refused();
+    return false;
   }
 
   receive(receiver: Receiver<Message>): void {

@@ -160,3 +160,30 @@ test("discover finds a node that is far away", async (t) => {
   const { world } = await senders({ delay: { minMs: 600, meanMs: 0 } });
   t.is(await world.call("n1", () => world.host("n1")!.transport.discover(simulatedAddress("n2"))), "n2");
 });
+
+test("a message that real sockets would drop arrives with a warning", async (t) => {
+  const { world, time } = await senders({});
+  await time("one", 2 ** 24 - 100);
+  t.is(world.warnings.length, 0);
+  await time("one", 2 ** 24 + 1);
+  t.regex(world.warnings[0]!.text, /"one" exceeds 16 MiB/);
+});
+
+test("a loop that repeats a refused message after drained lets time pass", async (t) => {
+  const { world } = await senders({});
+  const { now } = world;
+  await world.call("n1", async ({ one }) => {
+    for (let i = 0; i < 2_000 && !one.send("unknown", new Uint8Array()); i++) await one.drained("unknown");
+  });
+  t.true(world.now > now);
+});
+
+test("closing the transport ends a wait for room", async (t) => {
+  const { world, send } = await senders({ bytesPerMs: 1, linkBytesMax: 1_000 });
+  await send("one", 1_000_000);
+  const { now } = world;
+  await world.call("n1", ({ one }) =>
+    Promise.all([one.drained("n2"), world.host("n1")!.transport[Symbol.asyncDispose]()]),
+  );
+  t.is(world.now, now);
+});
