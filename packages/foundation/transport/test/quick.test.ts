@@ -37,6 +37,7 @@ import "./pipeline/pipeline.cases.ts";
 import "./refused-peers.cases.ts";
 import "./rpc/ended-calls.cases.ts";
 import "./rpc/full-outbox.cases.ts";
+import "./rpc/once.cases.ts";
 import "./rpc/rpc-deadlines.cases.ts";
 import "./rpc/rpc.cases.ts";
 import "./rpc/service.cases.ts";

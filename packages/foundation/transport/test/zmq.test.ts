@@ -4,6 +4,7 @@ import "./zmq/foreign-sockets.cases.ts";
 import "./zmq/greeting.cases.ts";
 import "./reverse/nat.cases.ts";
 import "./zmtp/net-sockets.cases.ts";
+import "./rpc/once.contract.cases.ts";
 import "./options.cases.ts";
 import "./zmq/removed-peers.cases.ts";
 import "./zmq/restart.cases.ts";

@@ -1,7 +1,6 @@
-import type { Cancel, Channel, Clock, Codec, NodeId, SendOptions } from "@coterie/ports";
+import type { Cancel, Channel, Clock, NodeId, SendOptions } from "@coterie/ports";
 import { waitForRoom } from "../network/outbox-room.ts";
-import { encodeInto } from "../wire/checks.ts";
-import { FastWriter } from "../wire/writer.ts";
+import { encoded } from "./encoded.ts";
 import { type Envelope, envelope, kinds, type Outgoing } from "./envelope.ts";
 import { excessText } from "./sending.ts";
 
@@ -109,7 +108,7 @@ export class Answers {
   #hold(to: NodeId, request: Envelope, answer: Envelope): void {
     // The handler may change or reuse what it has returned.
     const body = answer.body && encoded(answer.body as Outgoing);
-    const bytes = overheadBytes + (body ?? answer).message.length;
+    const bytes = overheadBytes + (body?.bytes ?? answer.message).length;
     const until = this.#clock.now() + (request.timeoutMs || waitMsMax);
     const queue: Queue = this.#queues.get(to) ?? { held: new Map(), bytes: 0, isAwaitingRoom: false };
     this.#queues.set(to, queue);
@@ -174,12 +173,4 @@ export class Answers {
 
 function keyOf({ incarnation, id }: Envelope): string {
   return `${incarnation} ${id}`;
-}
-
-const verbatim = { encode: (bytes, writer) => writer!.raw(bytes as Uint8Array) } as Codec<unknown>;
-
-function encoded({ codec, message }: Outgoing): Outgoing & { readonly message: Uint8Array } {
-  const writer = new FastWriter(overheadBytes);
-  encodeInto(codec, message, writer);
-  return { codec: verbatim, message: writer.finish() };
 }

@@ -9,6 +9,7 @@ import {
   UnreachableError,
 } from "../transport-errors.ts";
 import { CallTable } from "./call-table.ts";
+import { encoded } from "./encoded.ts";
 import {
   type Envelope,
   envelope,
@@ -16,6 +17,7 @@ import {
   kinds,
   lowerTimeout,
   nothing,
+  type Outgoing,
   readBody,
 } from "./envelope.ts";
 import { type Method, methodId } from "./method.ts";
@@ -48,7 +50,7 @@ export interface CallOptions extends Wait {
   /**
    * Repeats the call whenever this time passes without a response, until the deadline, in case a message was lost. The call may
    * then be executed more than once, unless the method is served with `once`. The call is not repeated while a slow link
-   * still carries it or its response. Default: never.
+   * still carries it or its response. Each repeat carries the request as it was at the call. Default: never.
    */
   readonly retryMs?: number;
   /**
@@ -101,6 +103,7 @@ class TimedSending extends Sending {
 /** A pending call. The same object is the request's envelope, which saves an allocation for each call. */
 interface Call extends Envelope {
   timeoutMs: number;
+  body: Outgoing;
   readonly sending: TimedSending;
   readonly to: NodeId;
   readonly called: Method<unknown, unknown>;
@@ -152,6 +155,7 @@ export class Calls {
     max: number,
     timeoutMs: number,
     late: LateAnswers,
+    incarnation: number,
   ) {
     this.#late = late;
     this.#self = self;
@@ -159,7 +163,7 @@ export class Calls {
     this.#clock = clock;
     this.#max = max;
     this.#timeoutMs = timeoutMs;
-    this.#incarnation = Math.floor(clock.wall()) >>> 0;
+    this.#incarnation = incarnation;
   }
 
   get size(): number {
@@ -207,6 +211,8 @@ export class Calls {
       unwatch: undefined,
     };
     try {
+      // The caller may change its request before a repeat.
+      if (call.retry) call.body = { ...encoded(call.body), message: request };
       if (call.sending.send(this.#channel, to, call)) this.#wait(call, signal);
       else reject(new UnreachableError(to, method.name, call.sending.excess));
     } catch (error) {

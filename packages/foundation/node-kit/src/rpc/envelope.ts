@@ -22,6 +22,8 @@ export const nothing = "nothing";
 export interface Outgoing {
   readonly codec: Codec<unknown>;
   readonly message: unknown;
+  /** Set if the message is already encoded. */
+  readonly bytes?: Uint8Array;
 }
 
 /** A received message that has not been decoded yet, because its codec depends on the rest of the envelope. */
@@ -96,7 +98,8 @@ export const envelopeCodec: Codec<Envelope> = {
     if (body === undefined) return writer;
     if (body instanceof Incoming) throw new TypeError("a received envelope cannot be forwarded");
     writer.uint32(122).fork();
-    encodeInto(body.codec, body.message, writer);
+    if (body.bytes === undefined) encodeInto(body.codec, body.message, writer);
+    else writer.raw(body.bytes);
     return writer.join();
   },
 

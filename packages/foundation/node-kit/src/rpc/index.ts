@@ -4,6 +4,7 @@ export * from "../transport-errors.ts";
 export type { CallOptions } from "./calls.ts";
 export { requireDependencies } from "./dependencies.ts";
 export { failureOf } from "./failure.ts";
+export { idsOf } from "./ids.ts";
 export type { CleanupMethod, Handler, IncomingCall, Method, ServeOptions } from "./method.ts";
 export { createRpc, type Rpc, type RpcDependencies, type RpcHandle, type RpcOptions } from "./rpc.ts";
 export { Sending } from "./sending.ts";

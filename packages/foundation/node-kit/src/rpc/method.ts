@@ -52,7 +52,8 @@ export type Handler<Request, Response> = (
 export interface ServeOptions {
   /**
    * Executes a repeated call only once: the response is stored and sent again. Calls with `retryMs` are then executed exactly
-   * once, as long as this process runs and the response is still stored (`answersMax`).
+   * once, as long as this rpc is open, and the call still runs or its response is still stored (`answersMax`). A response of
+   * more than 4 KiB is not copied, so do not modify it afterwards.
    */
   readonly once?: boolean;
 }

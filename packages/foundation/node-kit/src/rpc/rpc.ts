@@ -8,6 +8,7 @@ import { InvalidOptionError } from "../transport-errors.ts";
 import { type CallOptions, Calls } from "./calls.ts";
 import { requireDependencies } from "./dependencies.ts";
 import { envelopeCodec, kinds } from "./envelope.ts";
+import { idsOf } from "./ids.ts";
 import type { Handler, Method, ServeOptions } from "./method.ts";
 import { Server } from "./server.ts";
 
@@ -34,8 +35,13 @@ export interface RpcOptions {
  * is aborted by its signal may have been executed, unless the error's `mayCommit` is false. An ended call is not sent later.
  */
 export interface Rpc extends Disposable {
-  /** Identifies this incarnation of the node: the Unix time at which `createRpc` was called, in milliseconds. */
+  /** The Unix time at which `createRpc` was called, in milliseconds. */
   readonly life: number;
+  /**
+   * Differs from that of every other rpc of this process.
+   * @internal
+   */
+  readonly incarnation?: number;
   /** Serves a method until the result is disposed of. Throws `MethodInUseError`. */
   serve<Request, Response>(
     method: Method<Request, Response>,
@@ -95,6 +101,7 @@ export function createRpc(
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
   const name = options.channel ?? "rpc";
   const channel = transport.open(name, envelopeCodec);
+  const incarnation = idsOf(dependencies).nextIncarnation();
   const calls = new Calls(
     transport.id,
     channel,
@@ -102,6 +109,7 @@ export function createRpc(
     callsMax,
     timeoutMs,
     new LateAnswers(transport, channel),
+    incarnation,
   );
   const server = new Server(channel, clock, servingMax, answersMax);
   channel.receive((from, envelope) => {
@@ -125,6 +133,7 @@ export function createRpc(
   });
   return closable<Rpc>({
     life: Math.floor(clock.wall()),
+    incarnation,
     serve(method, handler, how) {
       warnOfUnknown("serve", how, ["once"]);
       return server.serve(method, handler, how);

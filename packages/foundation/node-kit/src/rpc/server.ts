@@ -3,13 +3,17 @@ import { withoutContext } from "#context";
 import { MethodInUseError, UnencodableMessageError } from "../transport-errors.ts";
 import { checkDecoded } from "../wire/checks.ts";
 import { Answers } from "./answers.ts";
-import { type Envelope, envelope, kinds, nothing, readBody } from "./envelope.ts";
+import { encoded } from "./encoded.ts";
+import { type Envelope, envelope, kinds, nothing, type Outgoing, readBody } from "./envelope.ts";
 import { failureOf } from "./failure.ts";
 import { type Handler, type IncomingCall, type Method, methodId, type ServeOptions } from "./method.ts";
 import { Once } from "./once.ts";
 
 /** As many as one caller may have pending by default. */
 const excusesMax = 65_536;
+
+/** A longer response is stored as the handler's object, which often shares its memory with the application's state. */
+const storedBytesMax = 4_096;
 
 interface Served {
   readonly method: Method<unknown, unknown>;
@@ -112,7 +116,11 @@ export class Server {
     if (this.#answers.has(from, request)) return;
     const served = this.#methods.get(request.method);
     if (served === undefined) {
-      this.#refuse(from, request, "ERR_UNKNOWN_METHOD", "no such method is served here");
+      // The call may have begun while its method was still served.
+      const known = this.#once.get(from, request);
+      if (known === undefined)
+        this.#refuse(from, request, "ERR_UNKNOWN_METHOD", "no such method is served here");
+      else if (typeof known === "object") this.#send(from, request, known);
       return;
     }
     if (this.#answers.isFull(from)) {
@@ -122,7 +130,7 @@ export class Server {
     if (served.once) {
       const answer = this.#once.begin(from, request);
       if (answer !== "new") {
-        if (answer !== "underway") this.#send(from, request, answer);
+        if (typeof answer === "object") this.#send(from, request, answer);
         return;
       }
     }
@@ -190,7 +198,8 @@ export class Server {
     if (caller === undefined) {
       // The call is from an earlier incarnation of the caller, which no longer needs the response.
       serving.abort();
-      result.catch(() => undefined);
+      const end = (): void => this.#once.keep(from, request, "unanswered");
+      result.then(end, end);
       return;
     }
     const { calls } = caller;
@@ -201,6 +210,7 @@ export class Server {
       if (calls.get(request.id) === serving) calls.delete(request.id);
       if (calls.size === 0 && this.#callers.get(from) === caller) this.#callers.delete(from);
       serving.finish();
+      if (serving.aborted && served.once) this.#once.keep(from, request, "unanswered");
       return !serving.aborted;
     };
     result.then(
@@ -229,8 +239,7 @@ export class Server {
     try {
       const body = { codec: method.response, message: response };
       const answer = envelope(kinds.response, request.incarnation, request.id, { body });
-      if (once) this.#once.keep(from, request, answer);
-      this.#send(from, request, answer);
+      this.#send(from, request, once ? this.#store(from, request, answer) : answer);
     } catch (error) {
       if (response === undefined && error instanceof UnencodableMessageError) {
         const answer = envelope(kinds.response, request.incarnation, request.id, { code: nothing });
@@ -244,6 +253,14 @@ export class Server {
           `its answer cannot be encoded: ${failureOf(error).message}`,
         );
     }
+  }
+
+  /** Stores the response to a call with `once`, and returns it encoded. */
+  #store(from: NodeId, request: Envelope, answer: Envelope): Envelope {
+    const body = encoded(answer.body as Outgoing);
+    const copy = { ...answer, body };
+    this.#once.keep(from, request, body.bytes.length <= storedBytesMax ? copy : answer);
+    return copy;
   }
 
   #send(from: NodeId, request: Envelope, answer: Envelope): void {
@@ -274,7 +291,7 @@ export class Server {
 
   #fail(from: NodeId, request: Envelope, code: string, message: string): void {
     const answer = envelope(kinds.failure, request.incarnation, request.id, { code, message });
-    if (this.#methods.get(request.method)?.once) this.#once.keep(from, request, answer);
+    this.#once.keep(from, request, answer);
     this.#send(from, request, answer);
   }
 }

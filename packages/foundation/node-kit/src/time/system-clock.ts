@@ -5,6 +5,9 @@ import { withoutContext } from "#context";
 /** Node fires a timer of more than 2^31 - 1 ms immediately. Longer waits use several timers of this length. */
 const timerMsMax = 0x4000_0000;
 
+/** The `now` of all system clocks. */
+export const systemNow = (): number => performance.now();
+
 export interface SystemClockOptions {
   /**
    * Whether a pending wake-up keeps the process running. Default: true, because a protocol that waits for its next deadline is
@@ -22,15 +25,14 @@ export interface SystemClockOptions {
  */
 export function systemClock(options: AllowUndefined<SystemClockOptions> = {}): Clock {
   const keepAlive = options.keepAlive ?? true;
-  const now = (): number => performance.now();
   return {
-    now,
+    now: systemNow,
     wall: () => Date.now(),
     wake(at, fn): Cancel {
       let timer: NodeJS.Timeout | undefined;
       let immediate: NodeJS.Immediate | undefined;
       const arm = (): void => {
-        const left = at - now();
+        const left = at - systemNow();
         if (left > 0) {
           // Node rounds delays down, so a timer may fire early. It is then set again.
           timer = setTimeout(arm, Math.min(Math.ceil(left), timerMsMax));

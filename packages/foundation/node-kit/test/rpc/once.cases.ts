@@ -19,11 +19,15 @@ test("a stored response belongs to one call of one process of one node", (t) => 
     t.is(once.begin(from, other), "new");
 });
 
-test("the oldest responses are discarded first, and a call that was discarded while it ran is not stored again", (t) => {
+test("the oldest responses are discarded first, and a running call never", (t) => {
   const once = new Once(2);
-  for (const id of [1, 2, 3]) t.is(once.begin("a", request(id)), "new");
-  for (const id of [1, 2, 3]) once.keep("a", request(id), envelope(kinds.response, 7, id));
+  const end = (id) => once.keep("a", request(id), envelope(kinds.response, 7, id));
+  for (const id of [1, 2, 3, 4]) t.is(once.begin("a", request(id)), "new");
+  for (const id of [2, 3, 4]) end(id);
+  t.is(once.begin("a", request(1)), "underway");
   t.is(once.begin("a", request(3)).id, 3);
-  t.is(once.begin("a", request(2)).id, 2);
-  t.is(once.begin("a", request(1)), "new");
+  end(1);
+  t.is(once.begin("a", request(1)).id, 1);
+  t.is(once.begin("a", request(4)).id, 4);
+  t.is(once.begin("a", request(3)), "new");
 });

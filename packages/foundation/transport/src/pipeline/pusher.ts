@@ -1,5 +1,5 @@
 import { type Closable, closable, Fifo, warnOfUnknown } from "@coterie/node-kit";
-import { requireDependencies, Sending } from "@coterie/node-kit/rpc";
+import { idsOf, requireDependencies, Sending } from "@coterie/node-kit/rpc";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
@@ -82,7 +82,7 @@ export function createPusher<Task>(
   for (const [name, value] of Object.entries({ attemptsMax, leaseMs, queueMax }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
   const channel = transport.open(options.channel ?? "pipeline", PipelineMessage, { lane: "bulk" });
-  const incarnation = Math.floor(clock.wall()) >>> 0;
+  const incarnation = idsOf(dependencies).nextIncarnation();
   const writer = new FastWriter();
   const workers = new Map<NodeId, Worker>();
   const queue = new Fifo<Job>();

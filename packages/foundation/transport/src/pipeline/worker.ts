@@ -1,6 +1,6 @@
 import { type Closable, closable, warnOfSetting, warnOfUnknown, withoutContext } from "@coterie/node-kit";
 import { sendWhenRoom } from "@coterie/node-kit/internal";
-import { failureOf, requireDependencies } from "@coterie/node-kit/rpc";
+import { failureOf, idsOf, requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded } from "@coterie/node-kit/wire";
 import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
@@ -73,7 +73,8 @@ export function createWorker<Task>(
   let isDraining = false;
   let isClosed = false;
 
-  let incarnation = Math.floor(clock.wall()) >>> 0;
+  const ids = idsOf(dependencies);
+  let incarnation = ids.nextIncarnation();
   const say = (taking: number): void => {
     for (const pusher of pushers) {
       const holding = [...(held.get(pusher)?.tasks ?? [])];
@@ -147,7 +148,7 @@ export function createWorker<Task>(
     isClosed = true;
     cancelReady();
     // A report of another incarnation tells the pushers that no further result will come.
-    incarnation = ~incarnation >>> 0;
+    incarnation = ids.nextIncarnation();
     say(0);
     channel[Symbol.dispose]();
   };

@@ -29,7 +29,7 @@ export class Publisher<Message> {
   readonly #codec: Codec<Message>;
   readonly #clock: Clock;
   readonly #bounds: PublisherBounds;
-  #lastIncarnation: number;
+  readonly #nextIncarnation: () => number;
   readonly #subscribers = new Map<NodeId, Subscriber>();
   /** The last message of each topic, least recently changed first. */
   readonly #retained = new Map<string, Uint8Array>();
@@ -41,12 +41,13 @@ export class Publisher<Message> {
     codec: Codec<Message>,
     clock: Clock,
     bounds: PublisherBounds,
+    nextIncarnation: () => number,
   ) {
     this.#channel = channel;
     this.#codec = codec;
     this.#clock = clock;
     this.#bounds = bounds;
-    this.#lastIncarnation = Math.floor(clock.wall()) >>> 0;
+    this.#nextIncarnation = nextIncarnation;
   }
 
   get subscribers(): number {
@@ -83,9 +84,7 @@ export class Publisher<Message> {
       );
     }
     const had = new Set(known?.prefixes);
-    // Incarnations are far apart, so that this publisher does not assign the same numbers again after a restart.
-    if (known === undefined) this.#lastIncarnation = (this.#lastIncarnation + 0x9e37_79b9) >>> 0;
-    const subscriber = known ?? { incarnation: this.#lastIncarnation, prefixes, sequence: 0, leaseEnds: 0 };
+    const subscriber = known ?? { incarnation: this.#nextIncarnation(), prefixes, sequence: 0, leaseEnds: 0 };
     subscriber.prefixes = prefixes;
     subscriber.leaseEnds = this.#clock.now() + leaseMs;
     this.#subscribers.set(from, subscriber);

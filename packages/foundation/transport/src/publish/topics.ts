@@ -1,5 +1,5 @@
 import { type Closable, closable, warnOfUnknown, withoutContext } from "@coterie/node-kit";
-import { requireDependencies } from "@coterie/node-kit/rpc";
+import { idsOf, requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded } from "@coterie/node-kit/wire";
 import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, SendOptions, Transport } from "@coterie/ports";
@@ -93,7 +93,8 @@ export function createTopics<Message>(
   const name = options.channel ?? "topics";
   const channel = transport.open(name, PublishMessage, { lane, droppable: true });
   const bounds = { leaseMs, subscribersMax, prefixesMax, retainedMax };
-  const publisher = new Publisher(channel, codec, clock, bounds);
+  const ids = idsOf(dependencies);
+  const publisher = new Publisher(channel, codec, clock, bounds, () => ids.nextIncarnation());
   const wanted = new Map<NodeId, Heard<Message>>();
   let cancelRenewal: Cancel = () => {};
   /** The publishers that have refused a connection since the last renewal. */

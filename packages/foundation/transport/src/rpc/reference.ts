@@ -52,8 +52,9 @@ export function exportObject<Service extends ServiceDefinition>(
 ): ExportedObjectHandle {
   const count = (exported.get(rpc) ?? 0) + 1;
   exported.set(rpc, count);
-  // The name contains the start time, so an old reference never matches an object of a later process.
-  const object = `${service.fullName}#${rpc.life.toString(36)}.${count}`;
+  // The name contains the start time, so an old reference never matches an object of a later process. Within one
+  // process, the incarnation does that.
+  const object = `${service.fullName}#${rpc.life.toString(36)}.${(rpc.incarnation ?? 0).toString(36)}.${count}`;
   const served = serveService(rpc, service, implementation, object);
   const released = rpc.serve(release(object), () => {
     dispose();

@@ -15,8 +15,8 @@ import { ManualClock } from "../support/manual-clock.ts";
 import { text, textMethod } from "../support/text.ts";
 
 const echo = textMethod("test/Echo");
-/** The position in a buffer, the pushers that a worker knows, and the totals for the metrics. */
-const lasting = "FastWriter root[].held Calls.made Calls.succeeded";
+/** The position in a buffer, the pushers that a worker knows, the last ids, and the totals for the metrics. */
+const lasting = "FastWriter root[].held Ids Calls.made Calls.succeeded";
 const timeoutMs = 1_000;
 /** Longer than every lease, timeout and series of attempts. */
 const longMs = 60_000;

@@ -6,6 +6,7 @@ import { StreamKind, StreamMessage } from "../../gen/stream.ts";
 import { LateAnswers } from "../../network/late-answers.ts";
 import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../../transport-errors.ts";
 import { requireDependencies } from "../dependencies.ts";
+import { idsOf } from "../ids.ts";
 import { Sending } from "../sending.ts";
 import { type IncomingBounds, IncomingStream } from "./incoming.ts";
 import { emptyMessage, OutgoingStream } from "./outgoing.ts";
@@ -88,8 +89,7 @@ export function createStreams(
   const sources = new Map<string, OfferedSource>();
   const outgoing = new Map<string, OutgoingStream>();
   const incoming = new Map<number, { from: NodeId; stream: IncomingStream }>();
-  // The first id is derived from the current time, so that ids are never reused after a restart.
-  let lastId = Math.floor(clock.wall()) * 1_024;
+  const issuer = idsOf(dependencies);
   let closed = false;
   let hasWarned = false;
 
@@ -148,7 +148,7 @@ export function createStreams(
       name,
       clock,
       open(at, credit) {
-        const id = ++lastId;
+        const id = issuer.nextStream();
         ids.push(id);
         incoming.set(id, { from, stream });
         opening.send(
