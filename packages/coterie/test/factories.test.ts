@@ -6,7 +6,6 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { setTimeout } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { createKeys } from "@coterie/bft";
 import { openCluster } from "@coterie/cluster";
@@ -394,7 +393,7 @@ const withSockets = {
 };
 
 /** Counts the timers and descriptors of this process. */
-const resources = (): Record<string, number> => ({
+const resources = (): { timers: number; descriptors: number } => ({
   timers: process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length,
   descriptors: readdirSync("/dev/fd").length,
 });
@@ -403,14 +402,15 @@ const resources = (): Record<string, number> => ({
 async function repeat(t: ExecutionContext, cycle: (folder: string) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "coterie-factories-"));
   t.teardown(() => rm(folder, { recursive: true }));
-  // The first cycle opens what the process keeps.
-  await cycle(folder);
-  const before = resources();
-  for (let round = 0; round < 3; round++) await cycle(folder);
-  // libzmq closes its sockets on a thread of its own.
-  const isGrown = (): boolean => Object.entries(resources()).some(([kind, count]) => count > before[kind]);
-  for (let round = 0; round < 200 && isGrown(); round++) await setTimeout(10);
-  t.false(isGrown(), `${JSON.stringify(before)} grew to ${JSON.stringify(resources())}`);
+  const counts = [resources()];
+  // The process keeps a few things that it opens on demand, such as the disk's threads. A leak grows in every round.
+  for (let round = 0; round < 5; round++) {
+    for (let times = 0; times < 3; times++) await cycle(folder);
+    const [before, now] = [counts.at(-1)!, resources()];
+    if (now.timers <= before.timers && now.descriptors <= before.descriptors) return t.pass();
+    counts.push(now);
+  }
+  t.fail(`Timers or descriptors pile up: ${JSON.stringify(counts)}`);
 }
 
 for (const [name, open] of Object.entries(withSockets))
