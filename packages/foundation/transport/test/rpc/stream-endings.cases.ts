@@ -177,3 +177,46 @@ test("an offer that is ended twice does not end the next one, and limits are che
   for (const wrong of [{ windowBytes: 99 }, { silenceMs: Number.NaN }, { outgoingMax: 0 }])
     t.throws(() => createStreams(network.host("c"), { ...limits, ...wrong }), { code: "ERR_INVALID_OPTION" });
 });
+
+test("an abort ends reading at once, whatever has arrived, and stops the source of a reader that pauses", async (t) => {
+  for (const offset of [0, 900]) {
+    const { network, clock, reader, sources } = open();
+    const stop = new AbortController();
+    const stream = reader.fetch("w", "x", { offset, signal: stop.signal });
+    await Promise.all([stream.next(), network.calm()]);
+    stop.abort();
+    await network.calm();
+    t.deepEqual([sources[0].isClosed, clock.waiting], [true, 0]);
+    t.is(await stream.next().catch((reason) => reason), stop.signal.reason);
+  }
+});
+
+test("a closed reader stops its sources, and a closed writer also those of a duplicated request", async (t) => {
+  for (const closed of ["reader", "writer"]) {
+    const nodes = open();
+    const { network, sources } = nodes;
+    outcomeOf(nodes.reader.fetch("w", "x").next());
+    network.flying.push(network.flying[0]);
+    network.deliver({ count: 2 });
+    await settled();
+    network.flying = [];
+    await nodes[closed].close();
+    await network.calm();
+    t.true(
+      sources.every(({ isClosed }) => isClosed),
+      closed,
+    );
+  }
+});
+
+test("a stream arrives through any window, whatever the writer's chunkBytes", async (t) => {
+  for (const windowBytes of [2, 30, 70]) {
+    const { network, writer } = open();
+    const bytes = Uint8Array.from({ length: 200 }, (_, i) => i);
+    writer.offer("y", (offset) => [bytes.subarray(offset, 30), bytes.subarray(Math.max(offset, 30))]);
+    const reader = createStreams(network.host("r"), { windowBytes, chunkBytes: 1 });
+    const reading = outcomeOf(Array.fromAsync(reader.fetch("w", "y")));
+    await network.calm();
+    t.deepEqual(Buffer.concat(reading.value ?? []), Buffer.from(bytes));
+  }
+});

@@ -79,8 +79,7 @@ export class IncomingStream {
       this.#resume();
     } else if (message.kind === StreamKind.END) {
       this.#ended = true;
-      this.#parts.window?.close();
-      this.#wakeReader?.();
+      this.#stop();
     } else if (message.kind === StreamKind.DATA) {
       this.#resumes = 0;
       this.#patienceEnds = undefined;
@@ -90,13 +89,18 @@ export class IncomingStream {
     }
   }
 
+  /** The reader gets the pieces that have arrived, and then the error, unless the stream is complete. */
   fail(error: unknown): void {
     if (this.#done) return;
     this.#error = error;
-    // A reader that has stopped halfway never ends the stream, and the timer would keep it in memory until it fires.
-    this.#cancelWake?.();
-    this.#parts.window?.close();
-    this.#wakeReader?.();
+    this.#stop();
+  }
+
+  /** The reader gets the reason next, whatever has arrived. */
+  abort(reason: unknown): void {
+    this.fail(reason);
+    this.#error = reason;
+    this.#waiting.length = 0;
   }
 
   /** With `borrow`, the memory of each piece is released when the next piece is requested. */
@@ -116,11 +120,17 @@ export class IncomingStream {
         else await this.#more();
       }
     } finally {
-      this.#cancelWake();
-      this.#parts.window?.close();
-      if (!this.#ended) this.#parts.cancel(this.#id);
+      if (!this.#done) this.#stop();
       this.#ended = true;
     }
+  }
+
+  /** Frees both ends at once, because the reader may never ask for another piece. */
+  #stop(): void {
+    this.#cancelWake();
+    this.#parts.window?.close();
+    if (!this.#ended) this.#parts.cancel(this.#id);
+    this.#wakeReader?.();
   }
 
   get #done(): boolean {
@@ -140,7 +150,7 @@ export class IncomingStream {
     if (this.#read - this.#readAtGrant < windowBytes / 2) return;
     this.#readAtGrant = this.#read;
     this.#credit = this.#read + (window?.bytes ?? windowBytes);
-    if (!this.#ended) this.#parts.credit(this.#id, this.#credit);
+    if (!this.#done) this.#parts.credit(this.#id, this.#credit);
   }
 
   #resume(): void {

@@ -53,18 +53,22 @@ export class OutgoingStream {
   async run(source: OfferedSource, offset: number): Promise<void> {
     const { signal } = this.#abort;
     const { to: from, chunkBytes } = this.#parts;
+    // The reader grants credit once it has read half of its window. A longer chunk could wait for credit forever.
+    const wholeBytesMax = (this.#credit - offset) / 2;
     let at = offset;
     try {
       this.#awaitPiece(at);
       for await (const produced of piecesOf(source(offset, { from, signal }))) {
         this.#awaited = undefined;
         const piece = bytesOf(produced);
-        for (let i = 0; i < piece.length && !signal.aborted; i += chunkBytes) {
-          const data = piece.subarray(i, i + chunkBytes);
-          if (at + data.length > this.#credit) await this.#moreCredit(at + data.length);
-          if (signal.aborted) return;
+        for (let i = 0; i < piece.length; ) {
+          const length = Math.min(Math.ceil(chunkBytes), piece.length - i);
+          const wanted = at + (length <= wholeBytesMax ? length : 1);
+          if (wanted > this.#credit) await this.#moreCredit(wanted);
+          const data = piece.subarray(i, i + Math.min(length, this.#credit - at));
           if (!(await this.#send({ kind: StreamKind.DATA, offset: at, data }))) return;
           at += data.length;
+          i += data.length;
         }
         if (signal.aborted) return;
         this.#awaitPiece(at);
@@ -103,8 +107,9 @@ export class OutgoingStream {
     });
   }
 
-  /** Waits for room in the outbox. Resolves with false if the reader is unreachable. */
+  /** Waits for room in the outbox. Resolves with false if the reader has stopped or is unreachable. */
   #send(fields: Partial<StreamMessage>): Promise<boolean> {
+    if (this.#abort.signal.aborted) return Promise.resolve(false);
     const { channel, to, id } = this.#parts;
     return sendWhenRoom(channel, to, { ...emptyMessage, id, ...fields }, this.#abort.signal);
   }

@@ -4,6 +4,7 @@ import { withoutContext } from "#context";
 import { type Closable, closable } from "../../closable.ts";
 import { StreamKind, StreamMessage } from "../../gen/stream.ts";
 import { LateAnswers } from "../../network/late-answers.ts";
+import { onAbort } from "../../time/on-abort.ts";
 import { InvalidOptionError, StreamInUseError, TransportClosedError } from "../../transport-errors.ts";
 import { requireDependencies } from "../dependencies.ts";
 import { idsOf } from "../ids.ts";
@@ -25,7 +26,7 @@ export interface StreamsOptions extends Partial<IncomingBounds> {
 export interface FetchOptions {
   /** The first byte to read. Default: 0. */
   readonly offset?: number;
-  /** When the signal is aborted, reading throws the signal's reason. */
+  /** When the signal is aborted, reading throws the signal's reason, even if further pieces have arrived. */
   readonly signal?: AbortSignal;
   /**
    * Releases the memory of each piece when the next piece is requested; its length is then 0. The reader must copy what it
@@ -39,7 +40,10 @@ export interface FetchOptions {
  * a loss. It gets each byte exactly once and in order, provided that the source yields the same bytes for the same offsets.
  */
 export interface Streams extends Disposable {
-  /** Lets peers read a stream by its name, until the result is disposed of. Throws `StreamInUseError`. */
+  /**
+   * Lets peers read a stream by its name, until the result is disposed of. The source's pieces are not copied, so it must not
+   * modify them or reuse their buffer. Throws `StreamInUseError`.
+   */
   offer(name: string, source: OfferedSource): Disposable;
   /**
    * Reads a stream from a peer. Throws `StreamFailedError` if the source throws, `StreamInterruptedError` (with the offset to
@@ -113,8 +117,11 @@ export function createStreams(
     }
     const key = `${from} ${id}`;
     const stream = new OutgoingStream(credit, { channel, clock, to: from, id, chunkBytes, silenceMs, late });
+    // The network may have duplicated the request.
+    outgoing.get(key)?.cancel();
     outgoing.set(key, stream);
     void withoutContext(() => stream.run(source, offset)).then(() => {
+      if (outgoing.get(key) !== stream) return;
       outgoing.delete(key);
       ended();
     });
@@ -167,13 +174,12 @@ export function createStreams(
       },
     });
     stream.start();
-    const abort = (): void => stream.fail(signal?.reason);
-    signal?.addEventListener("abort", abort, { once: true });
+    const unwatch = signal && onAbort(signal, () => stream.abort(signal.reason));
     try {
       yield* stream.read(borrow);
     } finally {
       opening.withdraw();
-      signal?.removeEventListener("abort", abort);
+      unwatch?.();
       for (const id of ids) incoming.delete(id);
       ended();
     }
