@@ -131,6 +131,7 @@ export function createRpc(
       failed_calls_total: calls.made - calls.succeeded - calls.size,
     }),
   });
+  let isClosed = false;
   return closable<Rpc>({
     life: Math.floor(clock.wall()),
     incarnation,
@@ -144,6 +145,8 @@ export function createRpc(
     },
     metrics: () => ({ calls: calls.size, serving: server.size, roundTripMs: calls.roundTripMs }),
     [Symbol.dispose]() {
+      if (isClosed) return;
+      isClosed = true;
       unmeasure?.();
       calls.close();
       server.close();

@@ -26,7 +26,16 @@ interface Caller {
   readonly incarnation: number;
   /** The incarnation whose calls were aborted when this one appeared. */
   readonly replaced: number | undefined;
-  readonly calls: Map<number, Serving>;
+  /** Without `once`, a repeated call can run several times at once. */
+  readonly calls: Map<number, Serving[]>;
+}
+
+/** What the calls of a server share. */
+interface Shared {
+  readonly clock: Clock;
+  /** The calls whose signals wait for their deadlines. A handler may first use its signal after it has returned. */
+  readonly timed: Set<Serving>;
+  isClosed: boolean;
 }
 
 /** A call that is being served. Its signal is created only if the handler uses it. */
@@ -34,25 +43,28 @@ class Serving implements IncomingCall {
   readonly from: NodeId;
   readonly deadline: number;
   readonly trace: string | undefined;
-  readonly #clock: Clock;
+  readonly #shared: Shared;
   #controller: AbortController | undefined;
   #cancelWake: Cancel | undefined;
   /** Whether the response is no longer needed. */
   aborted = false;
 
-  constructor(from: NodeId, deadline: number, trace: string | undefined, clock: Clock) {
+  constructor(from: NodeId, deadline: number, trace: string | undefined, shared: Shared) {
     this.from = from;
     this.deadline = deadline;
     this.trace = trace;
-    this.#clock = clock;
+    this.#shared = shared;
   }
 
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController();
-      if (this.aborted) this.#controller.abort();
-      else if (this.deadline < Number.POSITIVE_INFINITY)
-        this.#cancelWake = this.#clock.wake(this.deadline, () => this.abort());
+      const { clock, timed, isClosed } = this.#shared;
+      if (this.aborted || isClosed) this.#controller.abort();
+      else if (this.deadline < Number.POSITIVE_INFINITY) {
+        this.#cancelWake = clock.wake(this.deadline, () => this.abort());
+        timed.add(this);
+      }
     }
     return this.#controller.signal;
   }
@@ -64,14 +76,18 @@ class Serving implements IncomingCall {
   }
 
   finish(): void {
-    this.#cancelWake?.();
+    if (this.#cancelWake === undefined) return;
+    this.#cancelWake();
+    this.#shared.timed.delete(this);
   }
 }
+
+const isAwaited = ({ aborted }: Serving): boolean => !aborted;
 
 /** The methods that this node serves, and the calls in progress. */
 export class Server {
   readonly #channel: Channel<Envelope>;
-  readonly #clock: Clock;
+  readonly #shared: Shared;
   readonly #max: number;
   readonly #methods = new Map<number, Served>();
   readonly #callers = new Map<NodeId, Caller>();
@@ -80,6 +96,9 @@ export class Server {
   /** Failures for lack of room. Only a probe gets them, because a caller that repeats its call sends none, and can still succeed. */
   readonly #excuses: Once = new Once(excusesMax);
   #serving = 0;
+  /** The call whose handler has not returned yet. That handler may close the server. */
+  #starting: Envelope | undefined;
+  #startingFrom: NodeId = "";
 
   constructor(channel: Channel<Envelope>, clock: Clock, max: number, answersMax: number) {
     this.#once = new Once(answersMax);
@@ -87,7 +106,7 @@ export class Server {
       this.#fail(from, request, "ERR_TOO_LARGE", `it was executed, but its answer is ${reason}`),
     );
     this.#channel = channel;
-    this.#clock = clock;
+    this.#shared = { clock, timed: new Set(), isClosed: false };
     this.#max = max;
   }
 
@@ -146,15 +165,19 @@ export class Server {
       return;
     }
     const { timeoutMs, trace } = request;
-    const deadline = timeoutMs === 0 ? Number.POSITIVE_INFINITY : this.#clock.now() + timeoutMs;
-    const serving = new Serving(from, deadline, trace === "" ? undefined : trace, this.#clock);
+    const deadline = timeoutMs === 0 ? Number.POSITIVE_INFINITY : this.#shared.clock.now() + timeoutMs;
+    const serving = new Serving(from, deadline, trace === "" ? undefined : trace, this.#shared);
     let result: unknown;
+    this.#starting = request;
+    this.#startingFrom = from;
     try {
       result = withoutContext(() => served.handler(message, serving));
     } catch (error) {
       serving.finish();
       this.#failWith(from, request, error);
       return;
+    } finally {
+      this.#starting = undefined;
     }
     // A promise of another realm is no instance of `Promise`. Under Jest, Node's own modules return such promises.
     if (typeof (result as Partial<Promise<unknown>> | undefined)?.then === "function")
@@ -167,7 +190,7 @@ export class Server {
 
   cancel(from: NodeId, call: Envelope): void {
     this.#answers.delete(from, call);
-    this.#running(from, call)?.abort();
+    for (const serving of this.#running(from, call) ?? []) serving.abort();
   }
 
   probe(from: NodeId, call: Envelope): void {
@@ -178,36 +201,44 @@ export class Server {
   }
 
   close(): void {
+    this.#shared.isClosed = true;
     this.#methods.clear();
     this.#answers.close();
+    const starting = this.#starting;
+    if (starting)
+      this.#channel.send(this.#startingFrom, envelope(kinds.abandoned, starting.incarnation, starting.id));
     for (const [from, { incarnation, calls }] of this.#callers)
-      for (const [id, serving] of calls) {
-        if (!serving.aborted) this.#channel.send(from, envelope(kinds.abandoned, incarnation, id));
-        serving.abort();
+      for (const [id, runs] of calls) {
+        if (runs.some(isAwaited)) this.#channel.send(from, envelope(kinds.abandoned, incarnation, id));
+        for (const serving of runs) serving.abort();
       }
+    for (const serving of this.#shared.timed) serving.abort();
     this.#callers.clear();
   }
 
-  #running(from: NodeId, { incarnation, id }: Envelope): Serving | undefined {
+  #running(from: NodeId, { incarnation, id }: Envelope): Serving[] | undefined {
     const caller = this.#callers.get(from);
     return caller?.incarnation === incarnation ? caller.calls.get(id) : undefined;
   }
 
   #wait(from: NodeId, request: Envelope, served: Served, serving: Serving, result: Promise<unknown>): void {
-    const caller = this.#caller(from, request.incarnation);
+    const caller = this.#shared.isClosed ? undefined : this.#caller(from, request.incarnation);
     if (caller === undefined) {
-      // The call is from an earlier incarnation of the caller, which no longer needs the response.
+      // The handler has closed the server, or the call is from an earlier incarnation of the caller.
       serving.abort();
       const end = (): void => this.#once.keep(from, request, "unanswered");
       result.then(end, end);
       return;
     }
     const { calls } = caller;
-    calls.set(request.id, serving);
+    const runs = calls.get(request.id) ?? [serving];
+    if (runs[0] === serving) calls.set(request.id, runs);
+    else runs.push(serving);
     this.#serving++;
     const finish = (): boolean => {
       this.#serving--;
-      if (calls.get(request.id) === serving) calls.delete(request.id);
+      if (runs.length === 1) calls.delete(request.id);
+      else runs.splice(runs.indexOf(serving), 1);
       if (calls.size === 0 && this.#callers.get(from) === caller) this.#callers.delete(from);
       serving.finish();
       if (serving.aborted && served.once) this.#once.keep(from, request, "unanswered");
@@ -228,7 +259,7 @@ export class Server {
     if (known?.incarnation === incarnation) return known;
     if (known !== undefined) {
       if (incarnation === known.replaced) return undefined;
-      for (const serving of known.calls.values()) serving.abort();
+      for (const serving of [...known.calls.values()].flat()) serving.abort();
     }
     const caller: Caller = { incarnation, replaced: known?.incarnation, calls: new Map() };
     this.#callers.set(from, caller);
@@ -264,7 +295,7 @@ export class Server {
   }
 
   #send(from: NodeId, request: Envelope, answer: Envelope): void {
-    if (this.#answers.send(from, request, answer)) return;
+    if (this.#shared.isClosed || this.#answers.send(from, request, answer)) return;
     const message =
       "it may have been executed, but too many answers wait. Make fewer calls at once, or raise outboxBytesMax";
     this.#excuse(from, request, "ERR_TOO_LARGE", message);
@@ -281,7 +312,7 @@ export class Server {
 
   /** A refusal says that the call was not executed, so the repeat of a running call gets none. */
   #refuse(from: NodeId, request: Envelope, code: string, message: string): void {
-    if (this.#running(from, request)?.aborted !== false) this.#fail(from, request, code, message);
+    if (!this.#running(from, request)?.some(isAwaited)) this.#fail(from, request, code, message);
   }
 
   #failWith(from: NodeId, request: Envelope, error: unknown): void {

@@ -18,7 +18,8 @@ export interface PusherOptions {
   readonly policy?: "least-loaded" | "fair";
   /**
    * How many times a task may be sent to a worker. With 1, a task is executed at most once, and fails if it or its worker is
-   * lost. With a higher number, a lost task is sent again and may be executed more than once. Default: 1.
+   * lost. With a higher number, a lost task is sent again and may be executed more than once. An attempt that never left
+   * this node does not count. Default: 1.
    */
   readonly attemptsMax?: number;
   /**
@@ -31,16 +32,21 @@ export interface PusherOptions {
 
 /** Distributes tasks to workers. */
 export interface Pusher<Task> extends AsyncDisposable {
-  /** Resolves once the task has been executed. Rejects with `TaskFailedError`, `QueueFullError` or `TransportClosedError`. */
+  /**
+   * Encodes the task at once, and resolves once it has been executed. Rejects with `TaskFailedError`, `QueueFullError` or
+   * `TransportClosedError`.
+   */
   push(task: Task): Promise<void>;
   /** Gauges: waiting tasks, tasks at workers, workers. */
   metrics(): Readonly<Record<string, number>>;
 }
 
 interface Job {
-  readonly sending: Sending;
+  /** The current attempt. */
+  sending: Sending;
   readonly id: number;
   readonly body: Uint8Array;
+  /** The earlier attempts that may have left this node. */
   attempts: number;
   /** Grows with each task that is sent. */
   sequence: number;
@@ -66,6 +72,12 @@ const empty = PipelineMessage.decode(new Uint8Array(0));
 
 const lateAdvice =
   ". If that worker still runs, lower its credit or raise leaseMs on both sides: credit times a task's computing time must stay below half of leaseMs";
+
+/** Takes a task back from the outbox. The attempt counts only if the task may have left this node. */
+function endAttempt(job: Job): void {
+  if (!job.sending.withdraw()) job.attempts++;
+  job.sending = new Sending();
+}
 
 /** What `createPusher` returns. */
 export type PusherHandle<Task> = Pusher<Task> & Closable;
@@ -111,7 +123,6 @@ export function createPusher<Task>(
       if (chosen === undefined) return;
       const [id, worker] = chosen;
       const job = queue.shift()!;
-      job.attempts++;
       job.sequence = ++sent;
       job.handedOutAt = clock.now();
       worker.jobs.set(job.id, job);
@@ -127,7 +138,6 @@ export function createPusher<Task>(
       }
       // The link has no room. The worker gets the next task once it has finished one or has sent its next report.
       worker.credit = worker.jobs.size;
-      job.attempts--;
       queue.unshift(job);
     }
   };
@@ -136,9 +146,9 @@ export function createPusher<Task>(
   const retry = (jobs: Iterable<Job>, code: string, why: string): void => {
     const retried: Job[] = [];
     for (const job of jobs) {
-      const mayCommit = !job.sending.withdraw();
+      endAttempt(job);
       if (job.attempts < attemptsMax) retried.push(job);
-      else job.reject(Object.assign(new TaskFailedError(code, why), { mayCommit }));
+      else job.reject(Object.assign(new TaskFailedError(code, why), { mayCommit: true }));
     }
     for (const job of retried.reverse()) queue.unshift(job);
   };
@@ -238,8 +248,10 @@ export function createPusher<Task>(
       if (closed) return;
       closed = true;
       cancelCheck();
-      const end = (job: Job): void =>
-        job.reject(new TransportClosedError(transport.id, !job.sending.withdraw()));
+      const end = (job: Job): void => {
+        endAttempt(job);
+        job.reject(new TransportClosedError(transport.id, job.attempts > 0));
+      };
       for (const job of queue) end(job);
       for (const { jobs } of workers.values()) for (const job of jobs.values()) end(job);
       channel[Symbol.dispose]();

@@ -1,4 +1,4 @@
-import type { Clock } from "@coterie/ports";
+import type { Cancel, Clock } from "@coterie/ports";
 
 /**
  * Starts tasks in order, and lets the event loop run whenever they have kept it for `sliceMs`. Tasks that compute would
@@ -11,6 +11,8 @@ export class Starts {
   /** Set during a pause. */
   #waiting: (() => void)[] | undefined;
   #busyMs = 0;
+  #cancelWake: Cancel | undefined;
+  #isClosed = false;
 
   constructor(clock: Clock, sliceMs: number) {
     this.#clock = clock;
@@ -18,6 +20,7 @@ export class Starts {
   }
 
   add(start: () => void): void {
+    if (this.#isClosed) return;
     if (this.#waiting !== undefined) {
       this.#waiting.push(start);
       return;
@@ -28,12 +31,21 @@ export class Starts {
     if (this.#busyMs >= this.#sliceMs) void this.#pause();
   }
 
+  /** Drops the tasks that have not started. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelWake?.();
+    this.#waiting = undefined;
+  }
+
   async #pause(): Promise<void> {
     const waiting: (() => void)[] = [];
     this.#waiting = waiting;
     // Overdue timers run during the first wait, and their messages leave during the second.
-    for (let i = 0; i < 2; i++)
-      await new Promise<void>((resolve) => this.#clock.wake(this.#clock.now() + 1, resolve));
+    for (let i = 0; i < 2 && !this.#isClosed; i++)
+      await new Promise<void>((resolve) => {
+        this.#cancelWake = this.#clock.wake(this.#clock.now() + 1, resolve);
+      });
     this.#waiting = undefined;
     this.#busyMs = 0;
     for (const start of waiting) this.add(start);

@@ -1,4 +1,11 @@
-import { type Closable, closable, warnOfSetting, warnOfUnknown, withoutContext } from "@coterie/node-kit";
+import {
+  type Closable,
+  closable,
+  endsWithin,
+  warnOfSetting,
+  warnOfUnknown,
+  withoutContext,
+} from "@coterie/node-kit";
 import { sendWhenRoom } from "@coterie/node-kit/internal";
 import { failureOf, idsOf, requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded } from "@coterie/node-kit/wire";
@@ -23,7 +30,7 @@ export interface WorkerOptions {
 export interface PipelineWorker extends Disposable {
   /**
    * Stops new tasks, waits for the assigned ones, and disposes of the worker. The signal and the timeout, which is `leaseMs`
-   * by default, only end the wait.
+   * by default, only end the wait. So does `close`. A handler that awaits this waits for itself, until the timeout.
    */
   drain(wait?: Wait): Promise<void>;
 }
@@ -65,6 +72,7 @@ export function createWorker<Task>(
   const channel = transport.open(options.channel ?? "pipeline", PipelineMessage, { lane: "bulk" });
   const held = new Map<NodeId, Held>();
   const starts = new Starts(clock, leaseMs / 20);
+  const closing = Promise.withResolvers<void>();
   let cancelReady: Cancel = () => {};
   let reportsAt = 0;
   let busyAt = 0;
@@ -113,7 +121,6 @@ export function createWorker<Task>(
     });
 
   const start = (from: NodeId, { incarnation, id, body }: PipelineMessage, { tasks }: Held): void => {
-    if (isClosed) return;
     const answer = (code: string, message: string): void => {
       const done = { ...empty, kind: PipelineKind.DONE, incarnation, id, code, message };
       // If the report is overdue, tasks keep the event loop busy, and only their results can renew the lease.
@@ -147,6 +154,8 @@ export function createWorker<Task>(
     if (isClosed) return;
     isClosed = true;
     cancelReady();
+    starts.close();
+    closing.resolve();
     // A report of another incarnation tells the pushers that no further result will come.
     incarnation = ids.nextIncarnation();
     say(0);
@@ -166,7 +175,7 @@ export function createWorker<Task>(
     if (!isClosed) say(0);
     while (!isClosed && !signal?.aborted) {
       const checkAt = Math.min(deadline, clock.now() + closingCheckMs);
-      await new Promise<void>((resolve) => clock.wake(checkAt, resolve));
+      await endsWithin(clock, closing.promise, { timeoutMs: checkAt - clock.now(), signal });
       if (checkAt === deadline || !pushers.some(isBusyFor)) break;
     }
     close();

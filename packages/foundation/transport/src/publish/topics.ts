@@ -30,11 +30,12 @@ export interface Publication {
  * reports how many were lost.
  */
 export interface Topics<Message> extends Disposable {
-  /** Sends a message to all subscribers of the topic. Returns the number of subscribers. */
+  /** Encodes a message at once, and sends it to all subscribers of the topic. Returns their number, or 0 after `close`. */
   publish(topic: string, message: Message): number;
   /**
    * Receives messages from one publisher, on all topics that begin with `prefix`. The empty prefix matches all topics. The
-   * subscription survives restarts of the publisher, and ends when it is disposed of.
+   * subscription survives restarts of the publisher, and ends when it is disposed of. All matching subscriptions get the same
+   * object, so a receiver must not modify the message.
    */
   subscribe(
     publisher: NodeId,
@@ -140,8 +141,10 @@ export function createTopics<Message>(
     const content = checkDecoded(codec.decode(message.body));
     const errors: unknown[] = [];
     const running: Promise<unknown>[] = [];
-    for (const { number, prefix, receiver } of [...heard.subscriptions]) {
-      if (!isFor(message, number, prefix)) continue;
+    for (const subscription of [...heard.subscriptions]) {
+      const { number, prefix, receiver } = subscription;
+      // An earlier receiver may have ended this subscription.
+      if (closed || !heard.subscriptions.has(subscription) || !isFor(message, number, prefix)) continue;
       try {
         const result: unknown = withoutContext(() => receiver(content, { topic, from, missed }));
         if (result instanceof Promise) running.push(result.catch((error: unknown) => errors.push(error)));

@@ -92,9 +92,14 @@ async function pass(clock, ms, until = () => false) {
 const interruptions = {
   abort: ({ controller }) => controller.abort(new Error("enough")),
   timeout: ({ clock }) => clock.pass(timeoutMs),
-  disconnect: async ({ clock, disconnect, hasEnded }) => {
+  disconnect: async ({ clock, connect, disconnect, hasEnded, pusher }) => {
     disconnect();
     await pass(clock, longMs, hasEnded);
+    // A task that never left waits for its worker's return.
+    if (pusher.metrics().tasksWaiting === 0) return;
+    connect();
+    await pass(clock, longMs, hasEnded);
+    return "delayed";
   },
 };
 
@@ -138,7 +143,7 @@ for (const [name, { call, by = Object.keys(interruptions) }] of Object.entries(c
     const before = await settle();
     const counts = nodes.counts();
     for (const interruption of by) {
-      let failed = 0;
+      let interrupted = 0;
       for (let turns = 0, done = false; !done; turns++) {
         const controller = new AbortController();
         const { signal } = controller;
@@ -155,15 +160,16 @@ for (const [name, { call, by = Object.keys(interruptions) }] of Object.entries(c
         done = ending !== "";
         const where = `${interruption} after ${turns} turns`;
         const hasEnded = () => ending !== "";
-        if (!done) await interruptions[interruption]({ ...nodes, controller, hasEnded });
+        const effect = done ? "" : await interruptions[interruption]({ ...nodes, controller, hasEnded });
         await travel();
         t.true(ending === "right" || ending === "failed", `${where}: ${ending}`);
-        if (ending === "failed") failed++;
+        if (effect === "delayed") t.is(ending, "right", where);
+        if (ending === "failed" || effect === "delayed") interrupted++;
         t.is(getEventListeners(signal, "abort").length, 0, where);
         t.deepEqual(await settle(), before, where);
         t.true(await call(nodes, { timeoutMs }), `the next call, ${where}`);
       }
-      t.true(failed > 2, `${interruption} interrupted ${failed} calls`);
+      t.true(interrupted > 2, `${interruption} interrupted ${interrupted} calls`);
     }
     await settle();
     t.deepEqual(nodes.counts(), counts);

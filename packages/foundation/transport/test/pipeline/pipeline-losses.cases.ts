@@ -154,3 +154,16 @@ test.serial(
     t.regex(pushed.error.message, /credit.*leaseMs.*ERR_WORKER_LOST/);
   },
 );
+
+test("the wait of drain ends with its signal, and with close", async (t) => {
+  for (const isClosed of [false, true]) {
+    const network = new HandNetwork(0);
+    const worker = createWorker(network.host("w"), text, ["p"], () => {});
+    const stop = new AbortController();
+    const drained = outcomeOf(worker.drain({ signal: stop.signal }));
+    if (isClosed) await worker.close();
+    else stop.abort();
+    await network.calm();
+    t.deepEqual([drained.is, network.clock.waiting], ["done", 0]);
+  }
+});

@@ -5,6 +5,7 @@ import {
   createPusher,
   createRpc,
   createStreams,
+  createTopics,
   createWorker,
   createZmqTransport,
   exportObject,
@@ -137,4 +138,73 @@ test("a reference is released even if its caller is closed in the same turn", as
     0,
   );
   t.like(await t.throwsAsync(again), { remoteCode: "ERR_UNKNOWN_METHOD" });
+});
+
+test("a task that never left uses no attempt", async (t) => {
+  const { a, b, clock } = pair(t);
+  const pusher = createPusher(a, jsonCodec());
+  const first = createWorker(b, jsonCodec(), ["a"], () => {});
+  await turn();
+  b.transport.disconnect("a");
+  await first.close();
+  a.transport.connect("b", "memory://absent");
+  const pushed = pusher.push("task").catch((error) => error);
+  await clock.pass(20_000);
+  a.transport.connect("b", b.transport.address);
+  b.transport.connect("a", a.transport.address);
+  const done = [];
+  createWorker(b, jsonCodec(), ["a"], (task) => void done.push(task));
+  t.deepEqual([await pushed, done], [undefined, ["task"]]);
+});
+
+test("a cancellation or close aborts every run of a repeated call", async (t) => {
+  for (const isClosed of [false, true]) {
+    const { clock, client, server } = pair(t);
+    const signals = [];
+    server.serve(method, (_, { signal }) => new Promise(() => signals.push(signal)));
+    const stop = new AbortController();
+    client.call("b", method, 0, { retryMs: 100, signal: stop.signal }).catch(() => {});
+    await turn();
+    await clock.pass(100);
+    await turn();
+    if (isClosed) await server.close();
+    else stop.abort();
+    await turn();
+    t.deepEqual(
+      signals.map(({ aborted }) => aborted),
+      [true, true],
+    );
+  }
+});
+
+test("a handler that closes its rpc ends its own call, and no signal outlives the rpc", async (t) => {
+  const { client, server } = pair(t);
+  const calls = [];
+  server.serve(method, async (isLast, call) => {
+    calls.push(call);
+    if (isLast) await server.close();
+  });
+  await client.call("b", method, false);
+  t.false(calls[0].signal.aborted);
+  const last = client.call("b", method, true).catch((error) => error.message);
+  await turn();
+  t.deepEqual(
+    calls.map(({ signal }) => signal.aborted),
+    [true, true],
+  );
+  t.regex(await last, /has closed/);
+});
+
+test("a subscription that an earlier receiver has ended does not get the message", async (t) => {
+  const { a, b } = pair(t);
+  const [publisher, topics] = [a, b].map((node) => createTopics(node, jsonCodec()));
+  const heard = [];
+  topics.subscribe("a", "", () => second[Symbol.dispose]());
+  const second = topics.subscribe("a", "", () => heard.push("second"));
+  topics.subscribe("a", "", () => heard.push("third") && topics.close());
+  topics.subscribe("a", "", () => heard.push("fourth"));
+  await turn();
+  publisher.publish("t", 1);
+  await turn();
+  t.deepEqual(heard, ["third"]);
 });
