@@ -114,7 +114,8 @@ class Search {
     const over = this.#over.signal;
     const { connectMs, pauseMs } = settings.link;
     const opening = new Opening({ connectMs, openingMs: connectMs + answerMs });
-    const pause = (): Promise<void> => sleep(Math.min(pauseMs, answerMs), undefined, { ref: false });
+    const pause = (): Promise<void> =>
+      sleep(Math.min(pauseMs, answerMs), undefined, { ref: false, signal: over }).catch(() => {});
     for (let cutOffs = 0; !over.aborted; await pause()) {
       if (this.isParked) continue;
       this.attempts++;
