@@ -144,6 +144,7 @@ export const uses: Readonly<Record<string, Use>> = {
       return tasks.work("greet", act);
     },
   },
+  createWorker: { calls: methods({ drain: [] }) },
   createZab: member,
   followLog: { calls: methods(logCalls) },
   openReplicatedKeyValues: { calls: methods({ get: ["key"] }), cutOff },
