@@ -112,7 +112,8 @@ class Search {
     const over = this.#over.signal;
     const { connectMs, pauseMs } = settings.link;
     const opening = new Opening({ connectMs, openingMs: connectMs + answerMs });
-    const pause = (): Promise<void> => sleep(Math.min(pauseMs, answerMs), undefined, { ref: false });
+    const pause = (): Promise<void> =>
+      sleep(Math.min(pauseMs, answerMs), undefined, { ref: false, signal: over }).catch(() => {});
     const cutOffs = new CutOffs();
     this.#cutOffs.push(cutOffs);
     for (; !over.aborted; await pause()) {
