@@ -190,7 +190,7 @@ export class QueueFullError extends TransportError {
 export class TaskFailedError extends TransportError {
   readonly code = "ERR_TASK_FAILED";
   readonly remoteCode: RemoteCode | (string & {});
-  /** False if a lost task never left this node. */
+  /** True if the task or its worker was lost. */
   declare readonly mayCommit?: boolean;
   constructor(remoteCode: string, message: string) {
     super(`the task failed: ${message} (${remoteCode})`);
