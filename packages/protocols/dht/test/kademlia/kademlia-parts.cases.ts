@@ -167,7 +167,8 @@ function holder(near, entry = entryOf("k")) {
     self: "s",
     copies: 2,
     batchBytesMax: 1_000,
-    nearest: (_, count) => [...node.near].slice(0, count).map(contactOf),
+    nearest: (_, count, withLeavers) =>
+      [...((withLeavers && node.leavers) || ""), ...node.near].slice(0, count).map(contactOf),
     changed: () => idsOf([...node.changed].map(contactOf)),
     isUnverified: () => node.isUnverified,
     now: () => 0,
@@ -227,5 +228,12 @@ test("an unverified value is not sent, and an old tombstone is dropped once the 
   node.isUnverified = false;
   t.deepEqual([node.round(), node.round(), keysIn(node.replica)], ["t", ".", ["k"]]);
   node.replica.clock.wallMs += 501;
+  t.deepEqual([node.round(), keysIn(node.replica)], [".", []]);
+});
+
+test("an old tombstone stays until a nearby node that is leaving has it, because that node may have a spare copy", (t) => {
+  const node = holder("st", entryOf("k", 1, { deleted: true }));
+  node.leavers = "u";
+  t.deepEqual([node.round("t"), node.round("u"), keysIn(node.replica)], ["tu", "u", ["k"]]);
   t.deepEqual([node.round(), keysIn(node.replica)], [".", []]);
 });

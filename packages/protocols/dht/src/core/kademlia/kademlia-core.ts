@@ -91,7 +91,8 @@ export class KademliaCore implements TableCore<KademliaMessage> {
       self,
       copies,
       batchBytesMax,
-      nearest: (id, count) => this.#router.nearest(id, count, ({ node }) => !this.#peers.get(node)?.leaving),
+      nearest: (id, count, withLeavers = false) =>
+        this.#router.nearest(id, count, ({ node }) => withLeavers || !this.#peers.get(node)?.leaving),
       now: () => this.#router.now,
       changed: () => this.#router.table.changed(),
       isUnverified: (key) => this.#deletionCheck.has(key),

@@ -10,8 +10,8 @@ export interface KademliaRebalancerParts {
   readonly self: NodeId;
   readonly copies: number;
   readonly batchBytesMax: number;
-  /** The known nodes nearest to an identifier, including this one. */
-  readonly nearest: (id: Identifier, count: number) => readonly Contact[];
+  /** The known nodes nearest to an identifier, including this one. Others that are leaving count only `withLeavers`. */
+  readonly nearest: (id: Identifier, count: number, withLeavers?: boolean) => readonly Contact[];
   /** Identifiers of the contacts that were added or removed since the last call. */
   readonly changed: () => readonly Identifier[];
   /** Whether the value may have been deleted while this node was away. */
@@ -93,10 +93,12 @@ export class KademliaRebalancer {
       );
       const owners = near.slice(0, copies);
       const { nodes } = known;
+      // Nodes beyond the owners may keep the deleted value, and would bring it back once the tombstone is gone. So would leavers.
+      const all = isDroppable ? nearest(id, 2 * copies + 1, true) : [];
+      const around = [...near, ...all.filter(({ node }) => !near.some((one) => one.node === node))];
       // A node that is no longer among the nearest drops the entry.
-      for (const node of nodes) if (!near.some((one) => one.node === node)) nodes.delete(node);
-      // Nodes beyond the owners may keep the deleted value, and would bring it back once the tombstone is gone.
-      const receivers = isDroppable ? near : owners;
+      for (const node of nodes) if (!around.some((one) => one.node === node)) nodes.delete(node);
+      const receivers = isDroppable ? around : owners;
       const missing = receivers.filter(({ node }) => node !== self && !nodes.has(node));
       for (const owner of missing) {
         if (written.has(`${owner.node} ${order}`)) continue;
@@ -107,7 +109,8 @@ export class KademliaRebalancer {
       if (missing.length > 0)
         isSettled &&=
           leftWith !== undefined &&
-          (order > leftWith || missing.every(({ node }) => known.unmerged?.includes(node)));
+          (order > leftWith ||
+            missing.every((one) => !near.includes(one) || known.unmerged?.includes(one.node)));
       else if (isDroppable) foreign.push(entry.key);
       // A few nodes beyond the owners keep the entry, in case a nearer node leaves.
       else if (owners.length === copies && !near.some(({ node }) => node === self)) foreign.push(entry.key);
