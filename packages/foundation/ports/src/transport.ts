@@ -144,7 +144,7 @@ export interface Transport extends AsyncDisposable {
    * no connection. It allocates its result, so call it for each timer or batch, not for each message.
    */
   link?(peer: NodeId): LinkStatus | undefined;
-  /** Removes a peer: closes its connections and drops the messages in its outbox. */
+  /** Removes a peer: closes its connections and drops the messages in its outbox. Its next message makes it known again. */
   disconnect(peer: NodeId): void;
   /** Opens a channel. Throws `ChannelInUseError` if the name is in use on this transport. */
   open<Message>(name: string, codec: Codec<Message>, options?: ChannelOptions): Channel<Message>;

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
-import { readlinkSync } from "node:fs";
+import { closeSync, openSync, readFileSync, readlinkSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
+import { join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FolderInUseError, FolderLockError } from "../errors.ts";
 import { FileSystem } from "./threads/file-system.ts";
@@ -12,7 +13,8 @@ const takeOverPauseMs = 1_000;
 
 /**
  * Locks a folder with abstract sockets, which all processes of one network namespace share. Containers in it can have different
- * folders at one path. So a process binds one name for the folder's inode, and one for the path in its mount namespace.
+ * folders at one path. So a process binds one name for each fact that would show the same folder: its inode, its place in the
+ * file system, and the mount namespace. The last two also hold if the folder is replaced under a running process.
  */
 export async function lockSocketNames(folder: string, directory: string): Promise<AsyncDisposable> {
   if (process.platform !== "linux") return { [Symbol.asyncDispose]: async () => {} };
@@ -23,8 +25,8 @@ export async function lockSocketNames(folder: string, directory: string): Promis
     for (const one of held.splice(0).reverse()) await one[Symbol.asyncDispose]();
   };
   try {
-    for (const scope of [`${dev}:${ino}`, mountNamespace()]) {
-      const hash = createHash("sha256").update(scope).digest("hex");
+    for (const [i, scope] of [`${dev}:${ino}`, ...mountsOf(folder)].entries()) {
+      const hash = createHash("sha256").update(`${i} ${scope}`).digest("hex");
       held.push(await bind(`${name}-${hash.slice(0, 24)}`));
     }
     held.push(await sharePath(name));
@@ -35,12 +37,19 @@ export async function lockSocketNames(folder: string, directory: string): Promis
   }
 }
 
-/** Without `/proc`, all processes count as one namespace. */
-function mountNamespace(): string {
+/** The folder's place in its file system, and the mount namespace. Without `/proc`, they are the same for all processes. */
+function mountsOf(folder: string): readonly string[] {
+  let fd: number | undefined;
   try {
-    return readlinkSync("/proc/self/ns/mnt");
+    fd = openSync(folder, "r");
+    const [, id] = /^mnt_id:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, "utf8"))!;
+    const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
+    const [, , device, root, mountPoint] = mounts.find((line) => line.startsWith(`${id} `))!.split(" ");
+    return [`${device} ${join(root!, relative(mountPoint!, folder))}`, readlinkSync("/proc/self/ns/mnt")];
   } catch {
-    return "";
+    return ["", ""];
+  } finally {
+    if (fd !== undefined) closeSync(fd);
   }
 }
 

@@ -129,6 +129,9 @@ test.skipIf(process.platform !== "linux")("a folder that is created again at a l
     await rename(path, `${path}.old`);
     await mkdir(path);
     await t.throwsAsync(lockFolder(path), { code: "HOST_FOLDER_IN_USE" });
+    const other = start(path, canMount ? ownMounts : []);
+    t.is(await other.said, "HOST_FOLDER_IN_USE");
+    await other.kill();
   }),
 );
 

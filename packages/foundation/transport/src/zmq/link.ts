@@ -324,7 +324,7 @@ export class ZmqLink implements ConnectionUser {
   }
 
   cutOff(): void {
-    this.#cutOffs.note();
+    if (this.#parts.settings.security !== undefined) this.#cutOffs.note();
   }
 
   /** The connection has ended. `reason` is the peer's reason for refusing this node, if any. */

@@ -191,6 +191,15 @@ test("an abort ends reading at once, whatever has arrived, and stops the source 
   }
 });
 
+test("an abort after the last piece of a complete stream does not fail it", async (t) => {
+  const { network, reader } = open();
+  const stop = new AbortController();
+  const stream = reader.fetch("w", "x", { offset: 950, signal: stop.signal });
+  const [{ value }] = await Promise.all([stream.next(), network.calm()]);
+  stop.abort();
+  t.deepEqual([value.length, (await stream.next()).done], [50, true]);
+});
+
 test("a closed reader stops its sources, and a closed writer also those of a duplicated request", async (t) => {
   for (const closed of ["reader", "writer"]) {
     const nodes = open();

@@ -96,8 +96,9 @@ export class IncomingStream {
     this.#stop();
   }
 
-  /** The reader gets the reason next, whatever has arrived. */
+  /** The reader gets the reason next, whatever has arrived, unless it has read the whole stream. */
   abort(reason: unknown): void {
+    if (this.#ended && this.#waiting.length === 0) return;
     this.fail(reason);
     this.#error = reason;
     this.#waiting.length = 0;
