@@ -388,10 +388,12 @@ export class ZmqLink implements ConnectionUser {
     const { clock, warnings } = this.#parts;
     const now = clock.now();
     const hasFailed = this.#state.phase === "opening";
+    // libzmq does not answer a key that it does not know.
+    const keys = this.#parts.settings.security ? ", and that the peer has this node's key" : "";
     if (hasFailed && this.#state.opening.failed(now) && this.#target.ways.there !== "reversed")
       warnings.report(
         this.#target.peer,
-        `attempts to reach ${this.#address} keep timing out. Check that machine, the network and the name server`,
+        `attempts to reach ${this.#address} keep timing out. Check that machine, the network and the name server${keys}`,
       );
     const idleMs = hasFailed && !this.outbox.isAwaited ? this.wayBack.idleMs(now, this.usedAt) : 0;
     this.isStranded = idleMs >= unusedMs;
