@@ -4,6 +4,7 @@ import { ResultNotKeptError, SessionExpiredError, type Urgency } from "@coterie/
 import { OptionError, OutcomeUnknownError } from "../../errors.ts";
 import type { Limits, ProposeOptions } from "../../options.ts";
 import { shedReason } from "../../overload/fair-queue.ts";
+import { Attempts } from "./attempts.ts";
 import { commandOf } from "./unknown-outcomes.ts";
 
 interface SessionParts<Command, Result> {
@@ -28,7 +29,8 @@ interface SessionParts<Command, Result> {
  *
  * Members keep the last `answersMax` results, in the order in which the commands were applied, and treat older commands as
  * completed. Commands can overtake each other, so a command may be at most `answersMax / 2` ahead of the oldest incomplete
- * command. Otherwise it waits, unless the older command's caller has given up.
+ * command. Otherwise it waits, unless the older command's caller has given up: its call has failed, and it has not retried
+ * in the same turn of the event loop.
  */
 export class Session<Command, Result> {
   readonly id: number;
@@ -46,6 +48,9 @@ export class Session<Command, Result> {
   readonly #held: Set<number> = new Set();
   /** The commands after `#answered` that the log has refused. They have no result, so they take no room. */
   readonly #refused: Set<number> = new Set();
+  readonly #attempts: Attempts;
+  /** The numbers of the calls that have failed in this turn. They still count as waiting. */
+  readonly #failed: number[] = [];
   readonly #waiting: Waiting<void>;
   /** No held command has a lower number. */
   #firstHeld = 0;
@@ -54,6 +59,7 @@ export class Session<Command, Result> {
   constructor(id: number, parts: SessionParts<Command, Result>) {
     this.id = id;
     this.#parts = parts;
+    this.#attempts = new Attempts(parts.answersMax);
     this.#waiting = new Waiting(parts.clock);
   }
 
@@ -135,6 +141,7 @@ export class Session<Command, Result> {
       await this.#waiting.wait(sequence, options, timeoutMs, without, bytes);
     } catch (error) {
       this.#held.delete(sequence);
+      this.#attempts.refuse(sequence);
       this.#settle(sequence);
       throw error;
     }
@@ -161,25 +168,52 @@ export class Session<Command, Result> {
       );
     if (this.#held.has(sequence)) throw this.#parts.busy(`Command ${sequence} waits for an earlier one.`);
     this.#refused.delete(sequence);
-    return this.#propose(sequence, this.#parts.encode(command), options, this.#unanswered.has(sequence));
+    return this.#propose(sequence, this.#parts.encode(command), options, true);
   }
 
-  /** `isOpen`: an earlier call with this number may take effect. */
   async #propose(
     sequence: number,
     command: Uint8Array,
     options: ProposeOptions,
-    isOpen = false,
+    isRetry = false,
   ): Promise<Result> {
+    const { clock, limits, timedOut } = this.#parts;
+    const began = isRetry ? clock.now() : 0;
+    let hasWaited = false;
+    const cancel = isRetry
+      ? clock.wake(began, () => {
+          hasWaited = true;
+        })
+      : undefined;
     this.#join(sequence, 1);
+    this.#attempts.begin(sequence, isRetry);
     try {
-      const result = await this.#answer(sequence, command, options, isOpen);
-      this.#succeededAt = this.#parts.clock.now();
+      const result = await this.#answer(sequence, command, options);
+      this.#succeededAt = clock.now();
       return result;
+    } catch (error) {
+      if (!saysNoEffect(error) || !this.#attempts.hasOthers(sequence)) throw error;
+      if (error instanceof TimeoutError && error !== options.signal?.reason)
+        throw timedOut(options.timeoutMs ?? limits.timeoutMs, true);
+      // An immediate refusal stays as it is, or a loop that retries while `mayCommit` is true would block the process.
+      if (!hasWaited) throw error;
+      throw Object.assign(timedOut(Math.round(clock.now() - began), true), { cause: error });
     } finally {
-      this.#join(sequence, -1);
+      cancel?.();
+      this.#attempts.end(sequence);
+      if (this.#unanswered.has(sequence)) this.#leaveLater(sequence);
       this.#release();
     }
+  }
+
+  /** A failed call keeps its place until the next turn, because its caller has not seen the error yet, and may retry. */
+  #leaveLater(sequence: number): void {
+    const { clock } = this.#parts;
+    if (this.#failed.push(sequence) > 1) return;
+    clock.wake(clock.now(), () => {
+      for (const failed of this.#failed.splice(0)) this.#join(failed, -1);
+      this.#release();
+    });
   }
 
   #join(sequence: number, calls: number): void {
@@ -187,12 +221,7 @@ export class Session<Command, Result> {
     if (waiting !== undefined) this.#unanswered.set(sequence, waiting + calls);
   }
 
-  async #answer(
-    sequence: number,
-    command: Uint8Array,
-    options: ProposeOptions,
-    isOpen: boolean,
-  ): Promise<Result> {
+  async #answer(sequence: number, command: Uint8Array, options: ProposeOptions): Promise<Result> {
     const { clock, limits } = this.#parts;
     const deadline = clock.now() + (options.timeoutMs ?? limits.timeoutMs);
     let unknown: OutcomeUnknownError | undefined;
@@ -215,13 +244,12 @@ export class Session<Command, Result> {
         if (error instanceof ResultNotKeptError) this.#settle(sequence);
         // With the session, the log has forgotten whether the earlier attempt took effect.
         if (unknown && error instanceof SessionExpiredError) throw unknown;
-        if ((error as { mayCommit?: boolean }).mayCommit !== false) throw error;
+        if (!saysNoEffect(error)) throw error;
         // This attempt had no effect, but an earlier one may have had.
         if (unknown) throw unknown;
-        if (isOpen && error instanceof TimeoutError)
-          throw this.#parts.timedOut(options.timeoutMs ?? limits.timeoutMs, true);
-        // Other refusals come at once, so a loop that retries while `mayCommit` is true would block the process.
-        if (isOpen) throw error;
+        // A signal's reason says nothing about this command.
+        if (this.#attempts.hasOthers(sequence) || error === options.signal?.reason) throw error;
+        this.#attempts.refuse(sequence);
         const isFirstRefusal = error instanceof BusyError && this.#unanswered.get(sequence) === 1;
         if (isFirstRefusal && this.#refused.size < limits.pendingMax) this.#refused.add(sequence);
         // The command has certainly not taken effect. Its number must not hold back later commands.
@@ -239,8 +267,12 @@ export class Session<Command, Result> {
     this.#answered = oldest - 1;
   }
 
-  /** Ends the session on every member. */
+  /** Ends the session on every member. Await its commands first, because those that wait for room would fail. */
   close(): Promise<void> {
     return this.#parts.close(this.id);
   }
+}
+
+function saysNoEffect(error: unknown): boolean {
+  return (error as { readonly mayCommit?: boolean } | null)?.mayCommit === false;
 }

@@ -80,7 +80,9 @@ class SlowLog {
 
   advance(ms: number): void {
     this.#now += ms;
-    for (const { at, call } of [...this.#wakes]) if (at <= this.#now) call();
+    const due = this.#wakes.filter(({ at }) => at <= this.#now);
+    this.#wakes = this.#wakes.filter(({ at }) => at > this.#now);
+    for (const { call } of due) call();
   }
 }
 
@@ -109,6 +111,7 @@ test("unanswered commands without a waiting caller are given up when later ones 
   const lost = log.session.propose({ key: "lost", value: 1 });
   await log.applyOne(0, true);
   await t.throwsAsync(lost, { instanceOf: TimeoutError });
+  log.advance(0);
   for (let i = 0; i < 3 * answersMax; i++) {
     const answer = log.session.propose({ key: "x", value: i });
     await log.applyOne(0);
@@ -213,4 +216,49 @@ test("a retry without an effect leaves the outcome of the first call open", asyn
     void session.propose(command);
     t.is(proposed[0]!.once.answered, answered);
   }
+});
+
+test("an immediate retry gets its result, although later commands wait for room", async (t) => {
+  const log = new SlowLog();
+  const command = { key: "first", value: 1 };
+  const first = log.session.propose(command).catch(() => log.session.retry(1, command));
+  const later = Array.from({ length: 3 * answersMax }, (_, value) =>
+    log.session.propose({ key: "x", value }),
+  );
+  await log.applyOne(0, true);
+  log.advance(0);
+  // The retry is applied as late as possible.
+  while (log.proposed.length > 0)
+    await log.applyOne(
+      Math.max(
+        0,
+        log.proposed.findIndex(({ once }) => once.sequence > 1),
+      ),
+    );
+  t.true((await Promise.all([first, ...later])).every(Boolean));
+});
+
+test("a retry that has waited never denies an effect, also after the session has given up its command", async (t) => {
+  const command = { key: "x", value: 1 };
+  for (const refusal of [new TimeoutError("A proposal", 1, null, false), new BusyError("It")]) {
+    const log = new SlowLog();
+    log.session.propose(command).catch(() => {});
+    await log.applyOne(0, true);
+    log.advance(0);
+    for (let i = 0; i < flying; i++) void log.session.propose(command);
+    t.is(log.proposed.at(-1)!.once.answered, 1);
+    const retry = log.session.retry(1, command);
+    log.advance(1);
+    log.proposed.pop()!.end(refusal);
+    t.like(await t.throwsAsync(retry), { name: "TimeoutError", mayCommit: true });
+  }
+});
+
+test("a call does not deny an effect while a retry of its command runs", async (t) => {
+  const { session, proposed } = new SlowLog();
+  const command = { key: "x", value: 1 };
+  const first = session.propose(command);
+  void session.retry(1, command);
+  proposed[0]!.end(new TimeoutError("A proposal", 1, null, false));
+  t.like(await t.throwsAsync(first), { mayCommit: true });
 });
