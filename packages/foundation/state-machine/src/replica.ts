@@ -40,7 +40,7 @@ export class Replica<Command, Result, Query, Answer> {
   /** Set during `step`. */
   #mayPause = false;
   /** The command that `step` has left unfinished. */
-  #begun: { readonly at: LogPosition; readonly command: Command } | undefined;
+  #begun: { readonly entry: LogPosition; readonly at: LogPosition; readonly command: Command } | undefined;
   /** The command whose `apply` has returned a promise. Once that has settled, `take` returns its result or throws its error. */
   #awaited: { readonly settled: Promise<void>; take?: () => Result } | undefined;
   /** Called when a state machine on disk has found damage by itself. */
@@ -217,14 +217,16 @@ export class Replica<Command, Result, Query, Answer> {
     }
   }
 
-  #run(command: Uint8Array, at: LogPosition): Result {
+  #run(command: Uint8Array, entry: LogPosition): Result {
     if (this.#awaited) {
       const { take } = this.#awaited;
       if (!take) throw unfinished;
       this.#awaited = undefined;
       return take();
     }
-    const decoded = this.#begun?.at === at ? this.#begun.command : this.#decode(command);
+    const begun = this.#begun?.entry === entry ? this.#begun : undefined;
+    const decoded = begun ? begun.command : this.#decode(command);
+    const at = begun?.at ?? positionOf(entry);
     this.#begun = undefined;
     // The command is in the log already, so an invalid version must not stop it.
     const required = Number(unlessPromise("versionOf", this.#machine.versionOf?.(decoded))) || 0;
@@ -238,7 +240,7 @@ export class Replica<Command, Result, Query, Answer> {
       this.#mayPause &&
       unlessPromise("prepareApply", this.#machine.prepareApply?.(decoded, at)) === false
     ) {
-      this.#begun = { at, command: decoded };
+      this.#begun = { entry, at, command: decoded };
       throw unfinished;
     }
     const result = this.#machine.apply(decoded, at);
@@ -397,6 +399,11 @@ export class Replica<Command, Result, Query, Answer> {
     records.set(positionKey, encodePosition(at));
     await this.#machine.restore(reader.rest(), records);
   }
+}
+
+/** Callers pass whole entries, whose other fields differ between members. */
+function positionOf({ index, time, term }: LogPosition): LogPosition {
+  return term === undefined ? { index, time } : { index, time, term };
 }
 
 function notKept(options: ErrorOptions | undefined): Outcome<never> {

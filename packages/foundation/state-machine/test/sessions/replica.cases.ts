@@ -318,3 +318,19 @@ test("a state machine without results answers null in sessions", (t) => {
     t.deepEqual(made.apply(add, { index, time: 0 }), { type: "result", result: null as unknown as number });
   t.is(silent.total, 5);
 });
+
+test("apply and prepareApply get only the position of an entry", (t) => {
+  const seen: unknown[] = [];
+  const machine = Object.assign(new Sum(), {
+    prepareApply: (_: number, at: unknown) => seen.push(at) > 1,
+    apply: (_: number, at: unknown) => seen.push(at),
+  });
+  const made = new Replica(machine);
+  const data = encodeCommand({ kind: "plain", command: codec.encode(1) });
+  const entry = { index: 1, term: 2, time: 3, id: 4, data };
+  t.is(made.step(data, entry), undefined);
+  made.step(data, entry);
+  made.apply(data, { index: 2, time: 3 });
+  const at = { index: 1, time: 3, term: 2 };
+  t.deepEqual(seen, [at, at, at, { index: 2, time: 3 }]);
+});
