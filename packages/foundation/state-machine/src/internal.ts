@@ -1,2 +1,3 @@
 export { atOnce, checkCallbacks, checkedVersion, commandBytes } from "./callbacks.ts";
 export { encodeCommandIn, Slabs } from "./command.ts";
+export { sessionLimits } from "./sessions/sessions.ts";

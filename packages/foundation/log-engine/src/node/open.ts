@@ -1,9 +1,9 @@
 import type { Channel, Host } from "@coterie/host";
 import { Replica } from "@coterie/state-machine";
-import { atOnce } from "@coterie/state-machine/internal";
+import { atOnce, sessionLimits } from "@coterie/state-machine/internal";
 import type { openJournal } from "@coterie/storage";
 import type { Codec } from "@coterie/transport";
-import type { Bootstrap } from "../gen/log.ts";
+import type { Bootstrap, SessionLimits } from "../gen/log.ts";
 import { type Durable, openDurable } from "../journal/durable.ts";
 import { Checks, type Limits, type LogOptions } from "../options.ts";
 import { checkedIsMember, ofMembers } from "../outsiders.ts";
@@ -43,6 +43,11 @@ export interface OpenedLog {
   readonly isMember?: OpenedLog["options"]["isMember"];
   /** @internal */
   readonly machineFields?: MachineFields | undefined;
+  /**
+   * Undefined on a witness.
+   * @internal
+   */
+  readonly sessionLimits?: SessionLimits | undefined;
 }
 
 /** A group's opened folder and channel, from which a protocol creates its core. */
@@ -73,12 +78,16 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
   parts: OpenParts<Message, Command, Result, Query, Answer>,
   make: (opened: Opened<Message, Command, Result, Query, Answer>) => Node,
 ): Promise<Node> {
-  const { protocol, options, messages, bootstrap } = parts;
+  const { protocol, options, messages } = parts;
   const checks = new Checks(protocol.errors);
   const limits = checks.limits(options);
   checks.sessions(options.sessions);
   const isMember = options.isMember && checkedIsMember(host, options.isMember, protocol.errors);
-  const isWitness = bootstrap.witness === true;
+  const isWitness = parts.bootstrap.witness === true;
+  const bootstrap = {
+    ...parts.bootstrap,
+    sessionLimits: isWitness ? undefined : sessionLimits(options.sessions),
+  };
   if (!isWitness) checks.stateMachine(options.stateMachine);
   const machine = isWitness ? nothing : options.stateMachine;
   const inMemory = machine.isOnDisk
@@ -119,6 +128,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
         isMember,
         restoresWithoutFields: inMemory?.restoresWithoutFields?.bind(inMemory),
         machineFields: inMemory,
+        sessionLimits: bootstrap.sessionLimits,
       });
     } catch (error) {
       await replica.close();

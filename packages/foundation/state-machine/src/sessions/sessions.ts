@@ -14,6 +14,15 @@ export interface SessionOptions {
   readonly answersMax?: number;
 }
 
+/** Fills in the defaults. */
+export function sessionLimits(options: SessionOptions = {}): Record<keyof SessionOptions, number> {
+  return {
+    sessionTimeoutMs: options.sessionTimeoutMs ?? 3_600_000,
+    sessionsMax: options.sessionsMax ?? 10_000,
+    answersMax: options.answersMax ?? 1_024,
+  };
+}
+
 /** The memory that a stored result takes in addition to its bytes. */
 const answerOverhead = 200;
 
@@ -40,9 +49,10 @@ export class Sessions {
 
   /** With `keepsChanges`, `takeChanges` must be called regularly. */
   constructor(options: SessionOptions = {}, keepsChanges = false) {
-    this.#timeoutMs = options.sessionTimeoutMs ?? 3_600_000;
-    this.#sessionsMax = options.sessionsMax ?? 10_000;
-    this.answersMax = options.answersMax ?? 1_024;
+    const limits = sessionLimits(options);
+    this.#timeoutMs = limits.sessionTimeoutMs;
+    this.#sessionsMax = limits.sessionsMax;
+    this.answersMax = limits.answersMax;
     this.#changes = keepsChanges ? new SessionChanges() : null;
   }
 
