@@ -6,6 +6,7 @@ import { logStart, type Position, sizeOf } from "../core/log.ts";
 import type { Written } from "../core/ordering-core.ts";
 import { Recovery } from "../core/recovery.ts";
 import { type Bootstrap, type Configuration, Entry, JournalRecord, type SnapshotMeta } from "../gen/log.ts";
+import { compareWithLastStart } from "../node/session-limits.ts";
 import { groupsFolder, type LogErrors, type Protocol } from "../protocol.ts";
 import { EntryPlaces, type Place } from "./entry-places.ts";
 import { type Abandon, JournalRepair, type RepairLink } from "./journal-repair.ts";
@@ -138,8 +139,14 @@ export class GroupJournal {
     try {
       if (found.bootstrap) checkBootstrap(found.bootstrap, value, errors);
       else if (sizes.refusalIfNew) throw sizes.refusalIfNew;
+      const hasNewLimits = compareWithLastStart(
+        host,
+        value.group,
+        value.sessionLimits,
+        found.bootstrap?.sessionLimits,
+      );
       // This must be durable before the log sends anything, so that the count is never reused.
-      if (epoch !== undefined || found.bootstrap === undefined)
+      if (epoch !== undefined || found.bootstrap === undefined || hasNewLimits)
         await journal.append([JournalRecord.encode(record).finish()]);
     } catch (error) {
       await journal[Symbol.asyncDispose]();

@@ -394,3 +394,18 @@ for (const [wait, text] of Object.entries({ nothing: "xyz", session: "xyz", vers
     buffer.fill("?");
     t.is((await group.result(Promise.all(calls))).at(-1), text);
   });
+
+test("a member warns once of session limits that differ from its last start's or its leader's", async (t) => {
+  const group = await Group.of("ab");
+  const start = async (sessions) => {
+    await group.restart(group.b, { sessions });
+    await group.write("xy");
+    return group.b.host.said.map((text) => /of its (.*?)\. /.exec(text)[1]);
+  };
+  t.deepEqual(await start({ answersMax: 1_024 }), []);
+  const ofLeader = "leader a: sessionsMax is 5 instead of 10000";
+  t.deepEqual(await start({ sessionsMax: 5 }), ["last start: sessionsMax is 5 instead of 10000", ofLeader]);
+  t.deepEqual(await start({ sessionsMax: 5 }), [ofLeader]);
+  t.deepEqual(group.a.host.said, []);
+  await group.close();
+});
