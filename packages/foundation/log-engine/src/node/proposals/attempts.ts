@@ -1,18 +1,14 @@
-/** Knows the commands of a session that have certainly not taken effect. Any other command may have. */
+/** Knows for which commands of a session only the running call can take effect. For any other command, an earlier call may. */
 export class Attempts {
-  readonly #refusedMax: number;
   /** Commands with one running call, apart from which no call can take effect. */
   readonly #alone: Set<number> = new Set();
-  /** The latest commands whose calls have all ended without an effect. */
-  readonly #refused: Set<number> = new Set();
-
-  constructor(refusedMax: number) {
-    this.#refusedMax = refusedMax;
-  }
+  /** No command with a higher number can take effect, except those in `#alone`. */
+  #highest = 0;
 
   begin(sequence: number, isRetry: boolean): void {
-    if (!isRetry || this.#refused.delete(sequence)) this.#alone.add(sequence);
-    else this.#alone.delete(sequence);
+    if (!isRetry || (sequence > this.#highest && !this.#alone.has(sequence))) this.#alone.add(sequence);
+    // Neither call can deny an effect from now on.
+    else this.end(sequence, true);
   }
 
   /** Whether another call than the running one may take effect, or has taken effect. */
@@ -20,13 +16,8 @@ export class Attempts {
     return !this.#alone.has(sequence);
   }
 
-  /** Notes that no call of the command can take effect. */
-  refuse(sequence: number): void {
-    this.#refused.add(sequence);
-    if (this.#refused.size > this.#refusedMax) this.#refused.delete(this.#refused.values().next().value!);
-  }
-
-  end(sequence: number): void {
+  end(sequence: number, mayCommit: boolean): void {
     this.#alone.delete(sequence);
+    if (mayCommit) this.#highest = Math.max(this.#highest, sequence);
   }
 }

@@ -48,7 +48,7 @@ export class Session<Command, Result> {
   readonly #held: Set<number> = new Set();
   /** The commands after `#answered` that the log has refused. They have no result, so they take no room. */
   readonly #refused: Set<number> = new Set();
-  readonly #attempts: Attempts;
+  readonly #attempts: Attempts = new Attempts();
   /** The numbers of the calls that have failed in this turn. They still count as waiting. */
   readonly #failed: number[] = [];
   readonly #waiting: Waiting<void>;
@@ -59,7 +59,6 @@ export class Session<Command, Result> {
   constructor(id: number, parts: SessionParts<Command, Result>) {
     this.id = id;
     this.#parts = parts;
-    this.#attempts = new Attempts(parts.answersMax);
     this.#waiting = new Waiting(parts.clock);
   }
 
@@ -141,7 +140,6 @@ export class Session<Command, Result> {
       await this.#waiting.wait(sequence, options, timeoutMs, without, bytes);
     } catch (error) {
       this.#held.delete(sequence);
-      this.#attempts.refuse(sequence);
       this.#settle(sequence);
       throw error;
     }
@@ -180,6 +178,7 @@ export class Session<Command, Result> {
     const { clock, limits, timedOut } = this.#parts;
     const began = isRetry ? clock.now() : 0;
     let hasWaited = false;
+    let mayCommit = true;
     const cancel = isRetry
       ? clock.wake(began, () => {
           hasWaited = true;
@@ -192,15 +191,20 @@ export class Session<Command, Result> {
       this.#succeededAt = clock.now();
       return result;
     } catch (error) {
-      if (!saysNoEffect(error) || !this.#attempts.hasOthers(sequence)) throw error;
-      if (error instanceof TimeoutError && error !== options.signal?.reason)
+      if (!saysNoEffect(error)) throw error;
+      const isAborted = error === options.signal?.reason;
+      if (!this.#attempts.hasOthers(sequence)) {
+        mayCommit = isAborted;
+        throw error;
+      }
+      if (error instanceof TimeoutError && !isAborted)
         throw timedOut(options.timeoutMs ?? limits.timeoutMs, true);
       // An immediate refusal stays as it is, or a loop that retries while `mayCommit` is true would block the process.
       if (!hasWaited) throw error;
       throw Object.assign(timedOut(Math.round(clock.now() - began), true), { cause: error });
     } finally {
       cancel?.();
-      this.#attempts.end(sequence);
+      this.#attempts.end(sequence, mayCommit);
       if (this.#unanswered.has(sequence)) this.#leaveLater(sequence);
       this.#release();
     }
@@ -249,7 +253,6 @@ export class Session<Command, Result> {
         if (unknown) throw unknown;
         // A signal's reason says nothing about this command.
         if (this.#attempts.hasOthers(sequence) || error === options.signal?.reason) throw error;
-        this.#attempts.refuse(sequence);
         const isFirstRefusal = error instanceof BusyError && this.#unanswered.get(sequence) === 1;
         if (isFirstRefusal && this.#refused.size < limits.pendingMax) this.#refused.add(sequence);
         // The command has certainly not taken effect. Its number must not hold back later commands.
