@@ -225,7 +225,7 @@ test("a commit quorum that the responding voters cannot reach is refused, and th
     ask("n1", (member) => member.changeMembers({ voters: three, commitQuorum }));
   t.notRegex((await t.throwsAsync(change(4), { name: "MembersChangeError" })).message, /that answer/);
   world.crash("n3");
-  await world.runFor(1_000);
+  await world.runFor(2_000);
   // With a quorum of one, an election needs all voters.
   for (const size of [3, 1]) await t.throwsAsync(change(size), { message: /Voters that answer: n1, n2/ });
   await change(2);
