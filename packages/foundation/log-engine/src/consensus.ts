@@ -211,7 +211,8 @@ export interface Consensus<Command, Result, Query, Answer>
   /**
    * Closes this member and deletes the log's data on its host. Resolves once the deletion is durable. An interrupted deletion
    * continues when the log is opened again. A member that has forgotten its votes must not come back under the same id, so
-   * remove it from the group first. The files of a state machine on disk are not deleted.
+   * remove it from the group first. The files of a state machine on disk are not deleted. If the group was opened again
+   * since, it only warns.
    */
   destroy(): Promise<void>;
   /** The internal state, for invariant checks. */

@@ -29,7 +29,7 @@ export interface SharedChannelParts<Message> {
   /** Sends each message with a payload at once, so that its group learns whether the outbox has taken it. */
   readonly reportsDrops?: boolean;
   /** Called for each message for a group that is not open here. */
-  readonly unknown: (from: NodeId, group: string) => void;
+  readonly unknown: (from: NodeId, group: string, message: Message | undefined) => void;
 }
 
 interface Waiting<Message> {
@@ -176,7 +176,7 @@ export class SharedChannel<Message> implements Disposable {
       if (receiver && message !== undefined) receiver(from, message);
       else if (receiver === undefined) {
         this.#counters.unknown++;
-        this.#parts.unknown(from, group);
+        this.#parts.unknown(from, group, message);
       }
     }
   }

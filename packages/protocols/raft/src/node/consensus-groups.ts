@@ -122,7 +122,8 @@ export interface ConsensusGroupsOptions {
   readonly journalBytesMax?: number;
   /**
    * Called for each message to a group that is not open on this host. The message is dropped, but the sender will repeat it, so
-   * the callback may open the group. The callback should be fast.
+   * the callback may open the group. The callback should be fast. For ten election timeouts after `destroy`, only the founders of
+   * a new group with that name cause a call.
    */
   readonly onUnknownGroup?: (group: string, from: NodeId) => void;
 }
@@ -188,9 +189,12 @@ export async function openConsensusGroups<Body extends MessageBody>(
     protocol,
     messages: protocol.messages,
     weigh: weighMessage,
-    onUnknownGroup: (group, from) => {
+    onUnknownGroup: (group, from, message) => {
       earlier.heard(group);
       laterMembers.heard(group, from);
+      // The other members of a destroyed group would bring it back while they close. A founder begins a new group.
+      const isFromFounder = message?.newborn === true && message.term === 0;
+      if (groups.wasJustDestroyed(group) && !isFromFounder) return;
       guarded("The function given as onUnknownGroup", () => settings.onUnknownGroup(group, from));
     },
     start: async (groupHost, group, groupOptions, open) => {

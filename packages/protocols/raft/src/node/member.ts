@@ -7,7 +7,6 @@ import {
   type ConsensusHandle,
   type ConsensusStatus,
   describeMember,
-  destroyLog,
   type LeaderInspection,
   LogNode,
   linksOf,
@@ -31,6 +30,7 @@ import { CallOptions, eventNames, noteMissingAddresses } from "./call-advice.ts"
 import { ChangeReports } from "./change-reports.ts";
 import type { ConsensusOptions } from "./consensus-options.ts";
 import { coreOptionsOf, isSoleFounder, type SharedParts } from "./core-options.ts";
+import { destroyerOf } from "./destroy-member.ts";
 import { LeaderPlacement, type MemberPlacement, noPlacement, type PlacedMember } from "./leader-placement.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { MemberContact } from "./member-contact.ts";
@@ -93,7 +93,6 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
   #hasReportedLostDisk = false;
-  #isDestroyed = false;
   /** The core of a member that has failed or is closed keeps its last role. */
   #end: "failed" | "closed" | undefined;
 
@@ -132,12 +131,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#calls = calls;
     this.#isWitness = isWitness;
     this.#electionTimeoutMs = electionTimeoutMs;
-    this.#destroy =
-      shared?.destroy ??
-      (async () => {
-        await this[Symbol.asyncDispose]();
-        await destroyLog(host.disk, `${name}/${group}`, epoch);
-      });
+    this.#destroy = destroyerOf(opened, `${name}/${group}`, () => this.close(), shared?.destroy);
     // The epoch begins again if this process has discarded the folder, or has called `beginFrom` after `destroy`.
     const random = nextOpening(host, `${name}/${group}`).random.fork(`${name}/${group}`);
     this.#core = protocol.createCore(coreOptions, random, durable.recovered, clock.now());
@@ -556,11 +550,8 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     }
   }
 
-  async destroy(): Promise<void> {
-    // By now, the name may belong to a new group.
-    if (this.#isDestroyed) return;
-    await this.#destroy();
-    this.#isDestroyed = true;
+  destroy(): Promise<void> {
+    return this.#destroy();
   }
 
   /**

@@ -74,7 +74,11 @@ test("a handle destroys only its own group, and close without a name closes all"
     await groups.close(undefined);
     t.is(await next.propose("x"), 1);
     await next.close();
+    const reopened = await open(groups);
     await next.destroy();
+    t.is(await reopened.propose("x"), 2);
+    await reopened.close();
+    await reopened.destroy();
     t.deepEqual(groups.stored, []);
     await groups.close();
     await t.throwsAsync(open(groups), { name: "StoppedError" });

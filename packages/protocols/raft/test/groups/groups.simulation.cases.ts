@@ -299,6 +299,22 @@ test("a group that is destroyed on all hosts leaves no data, not even snapshots"
   t.is(await ask(world, "n2", (room) => room.members.get("a")!.read("x")), null);
 });
 
+test("the closing members of a destroyed group cause no call of onUnknownGroup, but a new group does", async (t) => {
+  const world = start(7, ["a"]);
+  await world.until(() => rooms(world).length === 3, 5_000);
+  await ask(world, "n1", (room) => room.members.get("a")!.propose({ key: "x", value: 1 }));
+  const heard = () => world.node("n3")!.groups.metrics().unknown_group_total;
+  const [before, { unknown }] = [heard(), world.node("n3")!];
+  unknown.length = 0;
+  await ask(world, "n3", (room) => room.groups.destroy("a"));
+  await ask(world, "n1", (room) => room.members.get("a")!.propose({ key: "x", value: 2 }));
+  for (const id of ["n1", "n2"]) await ask(world, id, (room) => room.groups.destroy("a"));
+  t.true(heard() > before);
+  t.deepEqual(unknown, []);
+  await ask(world, "n1", (room) => room.open("a"));
+  t.true(await world.until(() => unknown.length > 0, 1_000));
+});
+
 test("an interrupted deletion of a group is completed at the next start", async (t) => {
   const world = start(8, ["a"]);
   await world.until(() => rooms(world).length === 3, 5_000);
