@@ -24,10 +24,12 @@ export async function sendWhenRoom<Message>(
   to: NodeId,
   message: Message,
   signal?: AbortSignal,
+  wait: typeof waitForRoom = waitForRoom,
 ): Promise<boolean> {
   for (let waits = 0; !channel.send(to, message); waits++) {
-    if (waits === waitsMax || !(await waitForRoom(channel, to))) return channel.send(to, message);
+    const wasFull = waits < waitsMax && (await wait(channel, to));
     if (signal?.aborted) return false;
+    if (!wasFull) return channel.send(to, message);
   }
   return true;
 }

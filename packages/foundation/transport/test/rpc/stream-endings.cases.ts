@@ -229,3 +229,33 @@ test("a stream arrives through any window, whatever the writer's chunkBytes", as
     t.deepEqual(Buffer.concat(reading.value ?? []), Buffer.from(bytes));
   }
 });
+
+for (const ending of ["silence", "close"])
+  test(`a writer waits for room while its link delivers, and closes its source after ${ending}`, async (t) => {
+    const { network, clock, reader } = open();
+    const link = { deliveredBytes: 0 };
+    const { transport } = network.host("v");
+    const writer = createStreams({ clock, transport: { ...transport, link: () => link } }, limits);
+    let isClosed = false;
+    writer.offer("x", function* () {
+      try {
+        yield new Uint8Array(50);
+      } finally {
+        isClosed = true;
+      }
+    });
+    outcomeOf(reader.fetch("v", "x").next());
+    network.clog();
+    network.deliver({ count: 1 });
+    await settled();
+    for (let i = 0; i < 5; i++) {
+      link.deliveredBytes++;
+      clock.pass(100);
+      await settled();
+    }
+    t.false(isClosed);
+    if (ending === "close") writer[Symbol.dispose]();
+    else clock.pass(100);
+    await settled();
+    t.deepEqual([isClosed, writer.metrics().streamsWritten], [true, 0]);
+  });

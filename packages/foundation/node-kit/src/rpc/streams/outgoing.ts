@@ -1,4 +1,4 @@
-import type { Cancel, Channel, Clock, NodeId } from "@coterie/ports";
+import type { Cancel, Channel, Clock, NodeId, Transport } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { StreamKind, StreamMessage } from "../../gen/stream.ts";
 import type { LateAnswers } from "../../network/late-answers.ts";
@@ -13,6 +13,7 @@ const reportsPerSilence = 3;
 
 export interface OutgoingParts {
   readonly channel: Channel<StreamMessage>;
+  readonly transport: Pick<Transport, "link">;
   readonly clock: Clock;
   readonly to: NodeId;
   readonly id: number;
@@ -26,7 +27,7 @@ export class OutgoingStream {
   readonly #parts: OutgoingParts;
   readonly #abort = new AbortController();
   #credit: number;
-  #creditGrown: (() => void) | undefined;
+  #wake: (() => void) | undefined;
   /** Set while the source works on the piece at this offset. */
   #awaited: { readonly offset: number; ticks: number } | undefined;
   #cancelTick: Cancel | undefined;
@@ -39,14 +40,14 @@ export class OutgoingStream {
   grant(credit: number): void {
     if (credit <= this.#credit) return;
     this.#credit = credit;
-    this.#creditGrown?.();
+    this.#wake?.();
   }
 
   /** The reader has stopped. */
   cancel(): void {
     this.#cancelTick?.();
     withoutContext(() => this.#abort.abort());
-    this.#creditGrown?.();
+    this.#wake?.();
   }
 
   /** Sends the source's bytes, starting at the offset. Never rejects: failures are sent to the reader. */
@@ -64,7 +65,7 @@ export class OutgoingStream {
         for (let i = 0; i < piece.length; ) {
           const length = Math.min(Math.ceil(chunkBytes), piece.length - i);
           const wanted = at + (length <= wholeBytesMax ? length : 1);
-          if (wanted > this.#credit) await this.#moreCredit(wanted);
+          if (wanted > this.#credit) await this.#waitUntil(() => wanted <= this.#credit);
           const data = piece.subarray(i, i + Math.min(length, this.#credit - at));
           if (!(await this.#send({ kind: StreamKind.DATA, offset: at, data }))) return;
           at += data.length;
@@ -111,22 +112,42 @@ export class OutgoingStream {
   #send(fields: Partial<StreamMessage>): Promise<boolean> {
     if (this.#abort.signal.aborted) return Promise.resolve(false);
     const { channel, to, id } = this.#parts;
-    return sendWhenRoom(channel, to, { ...emptyMessage, id, ...fields }, this.#abort.signal);
+    return sendWhenRoom(channel, to, { ...emptyMessage, id, ...fields }, this.#abort.signal, this.#room);
   }
 
-  /** Waits for credit, and ends the stream if the reader grants none for `silenceMs` after the bytes have arrived. */
-  async #moreCredit(wanted: number): Promise<void> {
+  /** Like `waitForRoom`, but it ends with the stream. Other channels may fill the outbox, so any delivery counts as progress. */
+  readonly #room = async (): Promise<boolean> => {
+    const { channel, to, transport } = this.#parts;
+    const room = waitForRoom(channel, to);
+    let isSettled = false;
+    const settle = (): void => {
+      isSettled = true;
+      this.#wake?.();
+    };
+    room.then(settle, settle);
+    let delivered = transport.link?.(to)?.deliveredBytes ?? 0;
+    const hasDelivered = (): boolean => {
+      const before = delivered;
+      delivered = transport.link?.(to)?.deliveredBytes ?? 0;
+      return delivered > before;
+    };
+    await this.#waitUntil(() => isSettled, hasDelivered);
+    return isSettled && room;
+  };
+
+  /** Waits for the reader, and ends the stream after `silenceMs` without progress, unless its bytes are still on their way. */
+  async #waitUntil(isDone: () => boolean, hasProgressed?: () => boolean): Promise<void> {
     const { clock, silenceMs, late, to } = this.#parts;
     const since = clock.now();
-    while (this.#credit < wanted && !this.#abort.signal.aborted) {
+    while (!isDone() && !this.#abort.signal.aborted) {
       let cancel: Cancel = () => {};
       await new Promise<void>((resolve) => {
-        this.#creditGrown = resolve;
+        this.#wake = resolve;
         cancel = clock.wake(clock.now() + silenceMs, () =>
-          late.mayArrive(to, since, silenceMs, clock.now()) ? resolve() : this.cancel(),
+          late.mayArrive(to, since, silenceMs, clock.now()) || hasProgressed?.() ? resolve() : this.cancel(),
         );
       });
-      this.#creditGrown = undefined;
+      this.#wake = undefined;
       cancel();
     }
   }

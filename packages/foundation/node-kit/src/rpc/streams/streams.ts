@@ -116,7 +116,8 @@ export function createStreams(
       );
     }
     const key = `${from} ${id}`;
-    const stream = new OutgoingStream(credit, { channel, clock, to: from, id, chunkBytes, silenceMs, late });
+    const parts = { channel, transport, clock, to: from, id, chunkBytes, silenceMs, late };
+    const stream = new OutgoingStream(credit, parts);
     // The network may have duplicated the request.
     outgoing.get(key)?.cancel();
     outgoing.set(key, stream);
