@@ -11,5 +11,5 @@ export { type DataFormat, formatOf, readFormatMarker } from "./host/folder-forma
 export * from "./monitoring/host-metrics.ts";
 export * from "./monitoring/metrics-text.ts";
 export { LastAnswers } from "./network/dns-fallback.ts";
-export { sendWhenRoom } from "./network/outbox-room.ts";
+export { sendWhenRoom, waitForRoom } from "./network/outbox-room.ts";
 export { backoffOf } from "./retries/backoff.ts";

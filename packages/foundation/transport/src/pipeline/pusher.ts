@@ -1,4 +1,5 @@
 import { type Closable, closable, Fifo, warnOfUnknown } from "@coterie/node-kit";
+import { waitForRoom } from "@coterie/node-kit/internal";
 import { idsOf, requireDependencies, Sending } from "@coterie/node-kit/rpc";
 import { FastWriter } from "@coterie/node-kit/wire";
 import type { AllowUndefined } from "@coterie/options";
@@ -60,6 +61,10 @@ interface Worker {
   /** Changes when the worker restarts, which means that the worker has lost its tasks. */
   readonly incarnation: number;
   credit: number;
+  /** Set from a refused task until the outbox has room, or the worker sends a result or a report. */
+  isBlocked: boolean;
+  /** How many tasks the outbox has refused in a row. */
+  refusals: number;
   leaseEnds: number;
   /** The highest `sequence` that has arrived. Earlier tasks cannot be on their way any more. */
   arrived: number;
@@ -69,6 +74,9 @@ interface Worker {
 }
 
 const empty = PipelineMessage.decode(new Uint8Array(0));
+
+/** A custom channel's `drained` may always seem to wait. After this many refusals, only the worker's messages cause a new try. */
+const refusalsMax = 64;
 
 const lateAdvice =
   ". If that worker still runs, lower its credit or raise leaseMs on both sides: credit times a task's computing time must stay below half of leaseMs";
@@ -98,6 +106,8 @@ export function createPusher<Task>(
   const writer = new FastWriter();
   const workers = new Map<NodeId, Worker>();
   const queue = new Fifo<Job>();
+  /** The workers for whose outboxes this pusher waits. */
+  const awaited = new Set<NodeId>();
   let lastId = 0;
   let sent = 0;
   let cancelCheck: Cancel = () => {};
@@ -109,7 +119,7 @@ export function createPusher<Task>(
     for (const [id, worker] of workers) {
       const load = worker.jobs.size / worker.credit;
       // If the worker has granted no credit, the load is 1 / 0 or 0 / 0, and the comparison is false.
-      if (!(load < bestLoad)) continue;
+      if (!(load < bestLoad) || worker.isBlocked) continue;
       best = [id, worker];
       bestLoad = load;
       if (policy === "fair") break;
@@ -130,16 +140,29 @@ export function createPusher<Task>(
       workers.delete(id);
       workers.set(id, worker);
       const task = { ...empty, kind: PipelineKind.TASK, incarnation, id: job.id, body: job.body };
-      if (job.sending.send(channel, id, task)) continue;
+      if (job.sending.send(channel, id, task)) {
+        worker.refusals = 0;
+        continue;
+      }
       worker.jobs.delete(job.id);
       if (job.sending.excess) {
         job.reject(new TaskFailedError("ERR_TOO_LARGE", `it is ${job.sending.excess}`));
         continue;
       }
-      // The link has no room. The worker gets the next task once it has finished one or has sent its next report.
-      worker.credit = worker.jobs.size;
+      worker.isBlocked = true;
       queue.unshift(job);
+      if (++worker.refusals <= refusalsMax && !awaited.has(id)) void dispatchWhenRoom(id);
     }
+  };
+
+  const dispatchWhenRoom = async (id: NodeId): Promise<void> => {
+    awaited.add(id);
+    const wasFull = await waitForRoom(channel, id).catch(() => false);
+    awaited.delete(id);
+    const worker = workers.get(id);
+    if (closed || !wasFull || worker === undefined) return;
+    worker.isBlocked = false;
+    dispatch();
   };
 
   /** Puts lost tasks at the front of the queue, or fails them if they were sent too often. */
@@ -192,12 +215,15 @@ export function createPusher<Task>(
       const worker = workers.get(from) ?? {
         incarnation: message.incarnation,
         credit: 0,
+        isBlocked: false,
+        refusals: 0,
         leaseEnds: 0,
         arrived: 0,
         resultAt: Number.NEGATIVE_INFINITY,
         jobs: new Map(),
       };
       worker.credit = message.credit;
+      worker.isBlocked = false;
       worker.leaseEnds = clock.now() + leaseMs;
       reconcile(from, worker, message.holding);
       if (message.credit > 0) workers.set(from, worker);
@@ -210,6 +236,7 @@ export function createPusher<Task>(
       const job = worker?.jobs.get(message.id);
       if (worker === undefined || job === undefined) return;
       worker.jobs.delete(message.id);
+      worker.isBlocked = false;
       renew(worker);
       worker.arrived = Math.max(worker.arrived, job.sequence);
       if (message.code === "") job.resolve();

@@ -167,3 +167,14 @@ test("the wait of drain ends with its signal, and with close", async (t) => {
     t.deepEqual([drained.is, network.clock.waiting], ["done", 0]);
   }
 });
+
+test("after a refused task, a worker gets its whole credit as soon as the outbox has room", async (t) => {
+  const { network, begun, pusher, worker } = open();
+  worker("w", 3);
+  await network.calm();
+  network.clog();
+  for (const task of "1234") outcomeOf(pusher.push(task));
+  await network.calm();
+  await network.calm();
+  t.deepEqual(begun, ["w1", "w2", "w3"]);
+});
