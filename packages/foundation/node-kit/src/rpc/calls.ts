@@ -1,5 +1,6 @@
 import type { Cancel, Channel, Clock, Codec, NodeId, QueuedMessage, Wait } from "@coterie/ports";
 import type { LateAnswers } from "../network/late-answers.ts";
+import { sendWhenRoom } from "../network/outbox-room.ts";
 import { onAbort } from "../time/on-abort.ts";
 import {
   CallTimeoutError,
@@ -146,6 +147,7 @@ export class Calls {
   /** How many calls were made, and how many of them have returned a response. */
   made = 0;
   succeeded = 0;
+  #cancelsWaiting = 0;
   #closed = false;
 
   constructor(
@@ -183,8 +185,9 @@ export class Calls {
     if (this.#waiting.size >= this.#max) return Promise.reject(new TooManyCallsError(this.#max));
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const now = this.#clock.now();
-    const waitMs =
-      options?.timeoutMs ?? (options?.silenceMs === undefined ? this.#timeoutMs : progressingMsMax);
+    const waitMs = +(
+      options?.timeoutMs ?? (options?.silenceMs === undefined ? this.#timeoutMs : progressingMsMax)
+    );
     const call: Call = {
       kind: kinds.request,
       incarnation: this.#incarnation,
@@ -296,8 +299,21 @@ export class Calls {
     this.#settle(call);
     if (this.#closed && "isCleanup" in call.called) return true;
     if (call.sending.withdraw()) return false;
-    this.#channel.send(call.to, envelope(kinds.cancel, this.#incarnation, call.id));
+    this.#cancel(call);
     return true;
+  }
+
+  /** A full outbox takes only an urgent cancel. That may overtake a request which has left in part, so a copy follows in order. */
+  #cancel({ to, id }: Call): void {
+    const channel = this.#channel;
+    const cancel = envelope(kinds.cancel, this.#incarnation, id);
+    if (channel.send(to, cancel)) return;
+    if (channel.isTransferring?.(to) && this.#cancelsWaiting < this.#max) {
+      this.#cancelsWaiting++;
+      const done = (): void => void this.#cancelsWaiting--;
+      sendWhenRoom(channel, to, cancel).then(done, done);
+    }
+    channel.send(to, cancel, { urgent: true });
   }
 
   /** Smooths the response time like TCP (RFC 6298). */
@@ -380,7 +396,7 @@ function unanswered({ to, called, waitMs }: Call, reason: string): CallTimeoutEr
 }
 
 function checkAfter(everyMs: number | undefined, now: number): Check | undefined {
-  return everyMs === undefined ? undefined : { everyMs, at: now + everyMs, sentAt: now };
+  return everyMs === undefined ? undefined : { everyMs, at: now + +everyMs, sentAt: now };
 }
 
 /** Rounds up to milliseconds. 0 means no timeout, and is also sent for timeouts that do not fit in 32 bits (49 days). */

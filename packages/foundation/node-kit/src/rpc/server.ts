@@ -205,15 +205,20 @@ export class Server {
     this.#methods.clear();
     this.#answers.close();
     const starting = this.#starting;
-    if (starting)
-      this.#channel.send(this.#startingFrom, envelope(kinds.abandoned, starting.incarnation, starting.id));
+    if (starting) this.#abandon(this.#startingFrom, starting.incarnation, starting.id);
     for (const [from, { incarnation, calls }] of this.#callers)
       for (const [id, runs] of calls) {
-        if (runs.some(isAwaited)) this.#channel.send(from, envelope(kinds.abandoned, incarnation, id));
+        if (runs.some(isAwaited)) this.#abandon(from, incarnation, id);
         for (const serving of runs) serving.abort();
       }
     for (const serving of this.#shared.timed) serving.abort();
     this.#callers.clear();
+  }
+
+  /** A full outbox still has a little room for urgent messages. */
+  #abandon(from: NodeId, incarnation: number, id: number): void {
+    const abandoned = envelope(kinds.abandoned, incarnation, id);
+    if (!this.#channel.send(from, abandoned)) this.#channel.send(from, abandoned, { urgent: true });
   }
 
   #running(from: NodeId, { incarnation, id }: Envelope): Serving[] | undefined {

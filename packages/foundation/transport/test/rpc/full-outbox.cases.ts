@@ -10,6 +10,7 @@ import {
   memoryNetwork,
 } from "@coterie/transport";
 import test from "ava";
+import { HandNetwork } from "../support/hand-network.ts";
 
 const method = { name: "test/Page", request: jsonCodec(), response: jsonCodec() };
 const turn = () => new Promise(setImmediate);
@@ -51,7 +52,7 @@ function pair(t, limits = { outboxBytesMax: 10_000, recordBytesMax: 20_000 }) {
     await clock.pass(ms);
     await turns();
   };
-  return { a, b, link, pass, server, call: (request, how) => client.call("b", method, request, how) };
+  return { a, b, link, pass, client, server, call: (request, how) => client.call("b", method, request, how) };
 }
 
 test("a burst of answers arrives as the handler gave them", async (t) => {
@@ -100,6 +101,40 @@ test("a waiting answer ends with an abort, with its absent caller's timeout, and
   await turns();
   t.deepEqual(outcomes, ["AbortError", "CallTimeoutError", "CallTimeoutError"]);
   t.is(server.metrics().serving, 0);
+});
+
+test("a full outbox lets a cancel pass, and the notice of a closing server", async (t) => {
+  const { server, client, call, link } = pair(t);
+  const signals = [];
+  for (const rpc of [server, client])
+    rpc.serve(method, (_, { signal }) => new Promise(() => signals.push(signal)));
+  const abort = new AbortController();
+  const outcomes = outcomesOf([server.call("a", method, 0, { signal: abort.signal }), call(0)]);
+  await turns();
+  link.isFull = true;
+  abort.abort();
+  server[Symbol.dispose]();
+  await turns();
+  t.deepEqual(outcomes, ["AbortError", "CallTimeoutError"]);
+  t.deepEqual(
+    signals.map(({ aborted }) => aborted),
+    [true, true],
+  );
+});
+
+test("a cancel that overtakes its request is repeated behind it", async (t) => {
+  const network = new HandNetwork(0);
+  const { transport, clock } = network.host("a");
+  const open = (name, codec) => ({ ...transport.open(name, codec), isTransferring: () => true });
+  const client = createRpc({ clock, transport: { id: "a", open } });
+  const signals = [];
+  createRpc(network.host("b")).serve(method, (_, { signal }) => new Promise(() => signals.push(signal)));
+  const abort = new AbortController();
+  outcomesOf([client.call("b", method, 0, { signal: abort.signal })]);
+  network.clog();
+  abort.abort();
+  await network.calm();
+  t.true(signals[0].aborted);
 });
 
 test("a server that stops gracefully refuses a new call, but not the repeat of a running one", async (t) => {

@@ -207,3 +207,17 @@ test("a response counts although the answer to a probe has overtaken it", async 
   await network.calm();
   t.is(await call, "done");
 });
+
+test("a time limit that is given as text counts as its number", async (t) => {
+  for (const option of ["timeoutMs", "silenceMs"]) {
+    const { network, clock, client } = open();
+    clock.pass(0.5);
+    const call = outcomeOf(client.call("s", slow, "", { [option]: "500" }));
+    clock.pass(499);
+    await network.calm();
+    t.is(call.is, "pending");
+    clock.pass(10);
+    await network.calm();
+    t.is(call.error?.name, "CallTimeoutError");
+  }
+});
