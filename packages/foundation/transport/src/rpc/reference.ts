@@ -33,6 +33,9 @@ function release(object: string): CleanupMethod {
   return { name: `${object}/Release`, request: nothing, response: nothing, isCleanup: true };
 }
 
+/** A generated name may have the hash of a method that is served. `exportObject` then tries the next one. */
+const triesMax = 16;
+
 /** The number of exported objects. */
 const exported = new WeakMap<Rpc, number>();
 
@@ -50,20 +53,43 @@ export function exportObject<Service extends ServiceDefinition>(
   service: Service,
   implementation: Implementation<Service>,
 ): ExportedObjectHandle {
+  if (Object.values(service.methods).some(({ name }) => name === "Release"))
+    throw new TypeError(`${service.fullName} has a method Release, which references reserve: rename it`);
+  for (let tries = 1; ; tries++) {
+    try {
+      return exportUnderNextName(rpc, node, service, implementation);
+    } catch (error) {
+      if (tries === triesMax || Object(error).code !== "ERR_METHOD_IN_USE") throw error;
+    }
+  }
+}
+
+function exportUnderNextName<Service extends ServiceDefinition>(
+  rpc: Rpc,
+  node: NodeId,
+  service: Service,
+  implementation: Implementation<Service>,
+): ExportedObjectHandle {
   const count = (exported.get(rpc) ?? 0) + 1;
   exported.set(rpc, count);
   // The name contains the start time, so an old reference never matches an object of a later process. Within one
   // process, the incarnation does that.
   const object = `${service.fullName}#${rpc.life.toString(36)}.${(rpc.incarnation ?? 0).toString(36)}.${count}`;
-  const served = serveService(rpc, service, implementation, object);
+  let served: Disposable | undefined;
   const released = rpc.serve(release(object), () => {
     dispose();
     return undefined;
   });
   const dispose = (): void => {
-    served[Symbol.dispose]();
+    served?.[Symbol.dispose]();
     released[Symbol.dispose]();
   };
+  try {
+    served = serveService(rpc, service, implementation, object);
+  } catch (error) {
+    dispose();
+    throw error;
+  }
   return closable({ reference: { node, object }, [Symbol.dispose]: dispose });
 }
 

@@ -117,3 +117,17 @@ test("a reference of an ended process does not lead to an object of the next pro
   const error = await t.throwsAsync(stale.greet("b"), { instanceOf: RemoteError });
   t.is(error?.remoteCode, "ERR_UNKNOWN_METHOD");
 });
+
+test("an object takes the next name if a method of its name is in use, and Release is reserved", async (t) => {
+  const { a, b } = pair(t);
+  const handlers = { greet: (name: string) => name, leave: (name: string) => name };
+  const stem = exportObject(b, "b", GreeterDefinition, handlers).reference.object.slice(0, -1);
+  for (const name of ["2/Leave", "3/Release"])
+    b.serve({ name: stem + name, request: text, response: text }, () => "other");
+  const { reference } = exportObject(b, "b", GreeterDefinition, handlers);
+  t.is(await followReference(a, GreeterDefinition, reference).leave("Ada"), "Ada");
+  const failed = followReference(a, GreeterDefinition, { node: "b", object: `${stem}2` });
+  await t.throwsAsync(failed.greet("Ada"), { instanceOf: RemoteError });
+  const lock = { fullName: "test.Lock", methods: { leave: method("Release") } };
+  t.throws(() => exportObject(b, "b", lock, handlers), { message: /Release.*rename/ });
+});
