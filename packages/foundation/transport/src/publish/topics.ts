@@ -51,6 +51,8 @@ interface Subscription<Message> {
   readonly number: number;
   readonly prefix: string;
   readonly receiver: (message: Message, publication: Publication) => void;
+  /** Whether the outbox has taken the request for this subscription's retained messages. */
+  isAsked: boolean;
 }
 
 /** This node's subscriptions to one publisher, and the number of the last message that it has received. */
@@ -104,14 +106,20 @@ export function createTopics<Message>(
   let lastNumber = 0;
   let closed = false;
 
-  const ask = (node: NodeId, subscription = 0, topic = "", how: SendOptions = { urgent: true }): void => {
+  const ask = (node: NodeId, subscription = 0, topic = "", how: SendOptions = { urgent: true }): boolean => {
     const prefixes = [...(wanted.get(node)?.prefixes.keys() ?? [])];
-    channel.send(node, { ...empty, kind: PublishKind.SUBSCRIBE, prefixes, subscription, topic }, how);
+    return channel.send(node, { ...empty, kind: PublishKind.SUBSCRIBE, prefixes, subscription, topic }, how);
   };
   // Renewals also restore the subscriptions after a publisher has restarted or a subscription message was lost.
   const renew = (how?: SendOptions): void => {
     awaited.clear();
-    for (const node of wanted.keys()) ask(node, 0, "", how);
+    for (const [node, { subscriptions }] of wanted) {
+      for (const one of subscriptions) {
+        one.isAsked ||= ask(node, one.number, one.prefix, how);
+        if (!one.isAsked) break;
+      }
+      ask(node, 0, "", how);
+    }
     renewsAt = clock.now() + leaseMs / 3;
     cancelRenewal();
     cancelRenewal = clock.wake(renewsAt, () => renew());
@@ -169,10 +177,10 @@ export function createTopics<Message>(
         sequence: 0,
       };
       wanted.set(node, heard);
-      const subscription = { number: ++lastNumber, prefix, receiver };
+      const subscription = { number: ++lastNumber, prefix, receiver, isAsked: false };
       heard.subscriptions.add(subscription);
       heard.prefixes.set(prefix, (heard.prefixes.get(prefix) ?? 0) + 1);
-      ask(node, subscription.number, prefix);
+      subscription.isAsked = ask(node, subscription.number, prefix);
       return {
         [Symbol.dispose]() {
           if (!heard.subscriptions.delete(subscription)) return;

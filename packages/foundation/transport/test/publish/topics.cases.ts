@@ -206,3 +206,21 @@ test("subscribing and unsubscribing do not visit the other subscriptions", async
   await travel();
   t.deepEqual([publisher.publish("0/", "ended"), publisher.publish("1/", "remains")], [0, 1]);
 });
+
+test("a restarted subscriber that subscribes before it connects gets the retained message once", async (t) => {
+  const { network, a, b, clock, publisher, subscriber } = pair(t, { retainedMax: 1 });
+  publisher.publish("a", "kept");
+  subscriber.subscribe("a", "", () => {});
+  await travel();
+  await b[Symbol.asyncDispose]();
+  const transport = network.transport("b");
+  t.teardown(() => transport[Symbol.asyncDispose]());
+  const heard: string[] = [];
+  createTopics({ transport, clock }, text).subscribe("a", "", (message) => heard.push(message));
+  transport.connect("a", a.address);
+  for (let i = 0; i < 2; i++) {
+    clock.pass(5_000);
+    await travel();
+  }
+  t.deepEqual(heard, ["kept"]);
+});
