@@ -53,8 +53,6 @@ export function exportObject<Service extends ServiceDefinition>(
   service: Service,
   implementation: Implementation<Service>,
 ): ExportedObjectHandle {
-  if (Object.values(service.methods).some(({ name }) => name === "Release"))
-    throw new TypeError(`${service.fullName} has a method Release, which references reserve: rename it`);
   for (let tries = 1; ; tries++) {
     try {
       return exportUnderNextName(rpc, node, service, implementation);

@@ -129,5 +129,5 @@ test("an object takes the next name if a method of its name is in use, and Relea
   const failed = followReference(a, GreeterDefinition, { node: "b", object: `${stem}2` });
   await t.throwsAsync(failed.greet("Ada"), { instanceOf: RemoteError });
   const lock = { fullName: "test.Lock", methods: { leave: method("Release") } };
-  t.throws(() => exportObject(b, "b", lock, handlers), { message: /Release.*rename/ });
+  t.throws(() => exportObject(b, "b", lock, handlers), { code: "ERR_METHOD_IN_USE", message: /Release/ });
 });

@@ -314,11 +314,11 @@ test("discover believes only the id that belongs to the key, and finds its own n
   t.is((await discover(sockets, alone, alone.address)).value, "alone");
 });
 
-test("discover reports three failed handshakes in a row, unless it tries several keys", async (t) => {
+test("discover reports three failed handshakes in a row, with each of its keys", async (t) => {
   for (const [known, fails, reports] of [
     [undefined, () => true, 1],
     [undefined, (number) => number % 3 > 0, 0],
-    [securityOf("a"), () => true, 0],
+    [securityOf("a"), () => true, 1],
   ]) {
     const sockets = new HandSockets();
     const a = sockets.node("a", { reconnectMs: 1, security: known });
