@@ -1011,6 +1011,9 @@ importers:
       '@coterie/demo':
         specifier: workspace:*
         version: link:../../apps/cluster
+      '@coterie/test-support':
+        specifier: workspace:*
+        version: link:../../tools/test-support
 
   packages/documents/crdt-codemirror:
     dependencies:

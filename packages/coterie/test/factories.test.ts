@@ -16,6 +16,7 @@ import { divertWarnings } from "@coterie/options";
 import { openSqliteOutbox } from "@coterie/outbox";
 import { stateMachine } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
+import { idle, ManualClock } from "@coterie/test-support/manual-clock";
 import {
   createPusher,
   createRpc,
@@ -30,7 +31,6 @@ import test, { type ExecutionContext } from "ava";
 import { isPlumbing } from "../../../apps/docs/src/plumbing.ts";
 import { entrySources } from "../../../tools/ci/exported-names.ts";
 import { publishedPackages, workspace } from "../../../tools/release/packages.ts";
-import { idle, ManualClock } from "../../../tools/test-support/src/manual-clock.ts";
 import { room, uses } from "./calls.ts";
 import * as exported from "./factories.ts";
 

@@ -43,24 +43,6 @@ test("a command that the protocol has repeated has an unknown outcome if its ses
   await group.close();
 });
 
-test("a session repeats its command as it was proposed, although the caller has reused the bytes", async (t) => {
-  const group = await Group.of("ab");
-  const { node, machine } = group.a;
-  const session = await group.result(node.openSession());
-  machine.commands.encode = (bytes) => bytes;
-  const proposed = [];
-  const propose = node.core.propose.bind(node.core);
-  // The first attempt never reaches the log.
-  node.core.propose = (...all) => (proposed.push(all) === 1 ? -1 : propose(...all));
-  const bytes = Buffer.from('"x"');
-  const call = session.propose(bytes);
-  bytes.write('"y"');
-  node.core.extra.push({ type: "outcome-unknown", ids: [-1] });
-  t.is(await group.result(call), "x");
-  t.is(proposed.length, 2);
-  await group.close();
-});
-
 test("a read waits until its index is applied, and a pause copies the state with its version", async (t) => {
   const group = await Group.of("ab");
   const { node } = group.b;

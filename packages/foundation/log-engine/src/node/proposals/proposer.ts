@@ -6,7 +6,6 @@ import { costOfCall, FairQueue, type QueuedCall, shedReason } from "../../overlo
 import { type Flight, SendWindow } from "../../overload/send-window.ts";
 import { inGroup } from "../../protocol.ts";
 import type { OpenedLog } from "../open.ts";
-import { noteEntry } from "./unknown-outcomes.ts";
 import { WriteTimer } from "./write-times.ts";
 
 /** How often a member looks for lost commands that block its window. */
@@ -267,9 +266,7 @@ export class Proposer<Result> {
       if (!this.#abandoned.has(proposal)) this.timer.add(this.#clock.now() - proposal.since);
       this.#queue.delete(proposal);
       this.#drop(proposal);
-      const error = new this.#opened.protocol.errors.OutcomeUnknownError();
-      noteEntry(error, proposal.data);
-      this.#waiting.refuse(proposal.number, error);
+      this.#waiting.refuse(proposal.number, new this.#opened.protocol.errors.OutcomeUnknownError());
     }
     this.advance();
   }

@@ -5,7 +5,6 @@ import { OptionError, OutcomeUnknownError } from "../../errors.ts";
 import type { Limits, ProposeOptions } from "../../options.ts";
 import { shedReason } from "../../overload/fair-queue.ts";
 import { Attempts } from "./attempts.ts";
-import { commandOf } from "./unknown-outcomes.ts";
 
 interface SessionParts<Command, Result> {
   /** Encodes a command. Throws what the state machine's codec throws. */
@@ -65,7 +64,8 @@ export class Session<Command, Result> {
 
   /**
    * Like the log's `propose`, but tries again if the outcome is unknown because of a snapshot. After an error whose `mayCommit`
-   * is true, pass the command to `retry` with its number, which `sequence` returns right after this call.
+   * is true, pass the command to `retry` with its number, which `sequence` returns right after this call. The codec's
+   * bytes are not copied, so they must stay unchanged until the call has ended.
    */
   async propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
     // A command that cannot be encoded gets no number, because the number would hold back later commands.
@@ -228,8 +228,7 @@ export class Session<Command, Result> {
     for (;;) {
       const once = { session: this.id, sequence, answered: this.#answered };
       try {
-        // The codec may have returned the caller's own bytes, which can have changed since the first attempt.
-        const result = await this.#parts.propose((unknown && commandOf(unknown)) ?? command, {
+        const result = await this.#parts.propose(command, {
           ...options,
           timeoutMs: Math.max(0, this.#renewed(deadline, options) - clock.now()),
           once,
