@@ -22,7 +22,7 @@ const serverCode: readonly RegExp[] = [
   /^transport\/(?!link\/(window|pace)\.)/,
   /\/gen\//,
   /^host\/(?!errors)/,
-  /^log-engine\/(?!errors|consensus-errors|options|overload\/|node\/proposals\/session\.|groups\/failure-detector)/,
+  /^log-engine\/(?!errors|consensus-errors|options|overload\/|node\/proposals\/(session|attempts)\.|groups\/failure-detector)/,
   /^state-machine\/(replica|sessions|simple|snapshot)/,
   /^server-shell\/node\//,
   /^service-blocks\/(marker|members\/|open-group)/,
