@@ -22,6 +22,7 @@ import { refusalIn } from "../outsiders.ts";
 import { silenceMs } from "./channels.ts";
 import { KnownMembers } from "./known-members.ts";
 import { PatientCommands } from "./patient-commands.ts";
+import { isTooLarge, type Place, QueuedCalls } from "./queued-calls.ts";
 
 /** A member without a leader for this long counts as partitioned. If it is the only member, it may be silent for this long. */
 const leaderlessMs = 5_000;
@@ -29,9 +30,11 @@ const leaderlessMs = 5_000;
 const patienceMsMax = 16 * silenceMs;
 /** How long to pause once all members have refused a request. */
 const pauseMs = 100;
+/** With fewer bytes in its queues, a link does not explain why commands are late. */
+const backlogBytes = 16_384;
 
 /** A request to a member. */
-export interface Errand<Request> {
+export interface Errand<Request> extends Pick<Place, "bytes" | "hasReserve"> {
   /** The name of the request in errors, such as `A proposal`. */
   readonly what: string;
   readonly method: Method<Request, ForwardResponse>;
@@ -53,7 +56,7 @@ export class AskedMembers implements Disposable {
   readonly #known: KnownMembers | undefined;
   /** The members in the order in which they are asked. */
   #members: readonly NodeId[];
-  readonly #calls: Rpc;
+  readonly calls: QueuedCalls;
   readonly #question: Errand<unknown>;
   readonly #closed = new AbortController();
   #asked: number;
@@ -71,7 +74,7 @@ export class AskedMembers implements Disposable {
   readonly #open: Set<number> = new Set();
   /** Resumes each command that waits before it is sent, by the number of its request. */
   readonly #held: Map<number, () => void> = new Map();
-  /** After `moveTo`, new commands wait for the open ones, at most until this resolves. */
+  /** After `keepOrder`, new commands wait for the open ones. They check again when this resolves. */
   #holding: Promise<void> | undefined;
   #leader: NodeId | null = null;
   /** When the current member last reported that it knows a leader. */
@@ -88,7 +91,7 @@ export class AskedMembers implements Disposable {
     this.#known =
       group === undefined ? undefined : new KnownMembers(host, group, members, () => this.#reorder());
     this.#members = members;
-    this.#calls = calls;
+    this.calls = new QueuedCalls(host, calls);
     this.#question = question;
     this.#ledAt = host.clock.now();
     // Begins with a random member, so that not all nodes use the first one.
@@ -175,6 +178,7 @@ export class AskedMembers implements Disposable {
     this.#proved = undefined;
     this.#ledAt = this.#host.clock.now();
     this.#moves++;
+    if (from !== this.current) this.calls.withdraw(from);
     if (!isSilent || this.#mayBeSlow()) return;
     this.#patient?.leftAt(from);
     this.#patient = undefined;
@@ -190,16 +194,24 @@ export class AskedMembers implements Disposable {
   /** Switches to a member that has just responded. New commands would overtake those at the previous member, so they wait. */
   moveTo(member: NodeId): void {
     if (member === this.current || !this.has(member)) return;
+    this.keepOrder(this.current);
     this.#turnTo(this.#members.indexOf(member));
     this.#moves++;
-    if (this.#open.size > 0) {
-      const holding: Promise<void> = this.#sleepUntil(this.#host.clock.now() + silenceMs).then(() => {
-        if (this.#holding === holding) this.#holding = undefined;
-        this.#resumeHeld();
-      });
-      this.#holding = holding;
-    }
     this.#onResponse(member);
+  }
+
+  /** Holds new commands back while the open ones at this member make progress. */
+  keepOrder(member: NodeId): void {
+    const { size } = this.#open;
+    if (size === 0) return;
+    const holding: Promise<void> = this.#sleepUntil(this.#host.clock.now() + silenceMs).then(() => {
+      if (this.#holding !== holding) return;
+      this.#holding = undefined;
+      if (!this.closed.aborted && (this.#open.size < size || this.calls.isSendingTo(member, backlogBytes)))
+        this.keepOrder(member);
+      this.#resumeHeld();
+    });
+    this.#holding = holding;
   }
 
   #onResponse(member: NodeId): void {
@@ -305,6 +317,9 @@ export class AskedMembers implements Disposable {
         // All members share the overloaded log. The general code means that only this member cannot serve.
         if (!errand.isQuestion && refusal.code.endsWith("_BUSY") && refusal.code !== "COTERIE_BUSY")
           throw Object.assign(new BusyError(""), { message: refusal.message });
+        // The command has used up its time behind others. At another member, it and later commands would overtake them.
+        if (keepsOrder && refusal.code.endsWith("_TIMEOUT") && response.leader && this.#open.size > 1)
+          throw timedOut(false);
         if (!refusal.elsewhere) throw new MemberRefusedError(member, refusal.code, refusal.message);
         this.moveOn(member, false);
       } catch (error) {
@@ -325,7 +340,7 @@ export class AskedMembers implements Disposable {
           throw timedOut(true);
         }
         // After a lost response, do not switch: other requests may be pending there. The caller of `callCurrent` detects failures.
-        if (hadNoEffect) this.moveOn(member, tooOld === undefined);
+        if (hadNoEffect && !isTooLarge(error)) this.moveOn(member, tooOld === undefined);
         // On slow links, a read through a follower may always take longer than the first timeout.
         else patienceMs = Math.min(2 * patienceMs, patienceMsMax);
       } finally {
@@ -345,7 +360,7 @@ export class AskedMembers implements Disposable {
     // The member's handler may choose its wait by this limit, so it is only as long as the link requires.
     const limitMs = allowingForLinks(transport, [member], this.#patience.ms, 2);
     const limits = this.#questionLimits(Number.POSITIVE_INFINITY, limitMs);
-    const response = await this.#calls
+    const response = await this.calls
       .call(member, method, request, { ...limits, signal: this.closed })
       .catch((error: unknown) => {
         const { silentMs = Number.POSITIVE_INFINITY } = transport.link?.(member) ?? {};
@@ -365,7 +380,7 @@ export class AskedMembers implements Disposable {
 
   #call(
     member: NodeId,
-    { method, request, stamp, isQuestion, endsAtSilence }: Errand<unknown>,
+    { method, request, stamp, isQuestion, endsAtSilence, isUrgent, bytes, hasReserve }: Errand<unknown>,
     limits: CallOptions,
     signal: AbortSignal | undefined,
   ): Promise<ForwardResponse> {
@@ -374,7 +389,8 @@ export class AskedMembers implements Disposable {
     const ended = waits ? this.#patient!.ended : this.#left.signal;
     // Combine the signals only if necessary, because this takes longer than the rest of the call.
     const either = signal ? AbortSignal.any([ended, signal]) : ended;
-    return this.#calls.call(member, method, stamp?.(request) ?? request, { ...limits, signal: either });
+    const place = { keepsOrder: !isQuestion && !isUrgent, bytes, hasReserve };
+    return this.calls.call(member, method, stamp?.(request) ?? request, { ...limits, signal: either }, place);
   }
 
   [Symbol.dispose](): void {

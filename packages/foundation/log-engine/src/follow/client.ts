@@ -9,6 +9,8 @@ type Within = Wait & {
   readonly timeoutMs: number;
   /** @internal */
   readonly endsAtSilence?: boolean | undefined;
+  /** @internal */
+  readonly isUrgent?: boolean | undefined;
 };
 
 /** Checks whether the member responds. */
@@ -50,8 +52,8 @@ export class LogClient implements Disposable {
   }
 
   /**
-   * Sends a command to a member. The command takes effect at most once. Throws `TimeoutError`, `MemberRefusedError`,
-   * `StoppedError`, or the signal's reason.
+   * Sends a command to a member. The command takes effect at most once. Throws `TimeoutError`, `BusyError`,
+   * `MemberRefusedError`, `StoppedError`, or the signal's reason.
    */
   order(command: Uint8Array, within: Within): Promise<Uint8Array> {
     return this.#send(inGroup("A proposal", this.#group), command, false, within);
@@ -65,7 +67,18 @@ export class LogClient implements Disposable {
   async #send(what: string, asked: Uint8Array, isQuestion: boolean, within: Within): Promise<Uint8Array> {
     const method = isQuestion ? methods.ask : methods.order;
     const request = { question: asked, since: this.#seen };
-    const errand = { what, method, request, isQuestion, endsAtSilence: within.endsAtSilence };
+    const { endsAtSilence, isUrgent } = within;
+    const bytes = isQuestion ? undefined : asked.length;
+    const errand = {
+      what,
+      method,
+      request,
+      isQuestion,
+      endsAtSilence,
+      isUrgent,
+      hasReserve: isUrgent,
+      bytes,
+    };
     const { result, index } = await this.#members.send(errand, within);
     this.#seen = Math.max(this.#seen, index);
     return result;

@@ -4,10 +4,12 @@ import {
   closable,
   concatBytes,
   Deadline,
+  errorText,
   type Host,
   isNodeId,
   type NodeId,
   type OptionTable,
+  sleep,
   type Wait,
   Waiting,
 } from "@coterie/host";
@@ -30,7 +32,7 @@ import { Checks } from "../options.ts";
 import { refusalIn } from "../outsiders.ts";
 import { inGroup } from "../protocol.ts";
 import type { LogStatus, ReplicatedLog } from "../replicated-log.ts";
-import { reportFailure, warnOfFields } from "../warn.ts";
+import { reportFailure, warnOfFields, warnOfMachine } from "../warn.ts";
 import { AskedMembers, type Errand } from "./asked-members.ts";
 import {
   copyStream,
@@ -42,6 +44,7 @@ import {
   openFollowChannels,
   silenceMs,
 } from "./channels.ts";
+import { inOnePiece } from "./in-one-piece.ts";
 import { LeaderFinder } from "./leader-finder.ts";
 import { RenewedCalls } from "./renewed-calls.ts";
 
@@ -79,6 +82,9 @@ export type FollowedLog<Command, Result, Query, Answer> = Omit<
 
 /** An index, and the history that it belongs to, if that is known. */
 type Position = Pick<ForwardResponse, "index" | "history">;
+
+/** After an error of `restore`, the pause before the next copy doubles from the first value to the second value. */
+const restorePauseMs = [100, 5_000] as const;
 
 /** Requests the log's commit index. */
 const question: Errand<unknown> = { what: "A read", method: methods.forward, request: {}, isQuestion: true };
@@ -162,12 +168,14 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
    */
   async #follow(): Promise<void> {
     const { closed } = this.#members;
+    let failedRestores = 0;
     for (let refusals = 0; !closed.aborted; ) {
       const member = this.#members.current;
       try {
         if (this.#applied === undefined) await this.#copyFrom(member);
         else await this.#resumeAt(member, this.#applied);
         refusals = 0;
+        failedRestores = 0;
       } catch (error) {
         if (closed.aborted) return;
         this.#confirmedBy = undefined;
@@ -177,12 +185,32 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
         }
         const refusal = refusalIn(error, member);
         if (refusal) this.#behind.refuseAll(() => refusal);
-        const isSilent = ![RemoteError, StreamFailedError, BehindError].some((kind) => error instanceof kind);
-        this.#members.moveOn(member, isSilent);
+        const lacksCopy = [StreamFailedError, BehindError, RestoreError].some(
+          (kind) => error instanceof kind,
+        );
+        // Such a member still completes the commands that it has.
+        if (lacksCopy && member === this.#members.current) this.#members.keepOrder(member);
+        this.#members.moveOn(member, !lacksCopy && !(error instanceof RemoteError));
+        if (error instanceof RestoreError) {
+          await this.#afterFailedRestore(error, failedRestores++);
+          continue;
+        }
         this.#members.missed(++refusals);
         await this.#members.pause(refusals);
       }
     }
+  }
+
+  /** Warns of the first error in a row, and then ever more rarely. Pauses, because each attempt costs a member a copy. */
+  async #afterFailedRestore({ cause }: RestoreError, earlier: number): Promise<void> {
+    if (Number.isInteger(Math.log2(earlier + 1) / 4))
+      warnOfMachine(
+        this.#host,
+        `The state machine of group ${this.#group} threw in restore on the follower ${this.#host.id}. Reads wait while the follower tries again. Check that it has the members' state machine. ${errorText(cause, "stack")}`,
+      );
+    if (earlier === 0) return;
+    const ms = Math.min(restorePauseMs[0] * 2 ** (earlier - 1), restorePauseMs[1]);
+    await sleep(this.#host.clock, ms, this.#members.closed).catch(() => {});
   }
 
   /** Replaces the state with a copy of the member's state. */
@@ -230,12 +258,25 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     if (length > 0) this.#checkHistory(member, FollowedHistory.decode(await take(length)));
     // This member may lag behind the previous one. Its snapshot must not undo changes that callers have already read here.
     if (index < this.#reached) throw new BehindError(`${member} is behind`);
-    const chunks = async function* (): AsyncIterable<Uint8Array> {
-      yield rest;
-      yield* pieces;
+    let transferError: unknown;
+    const received = async function* (): AsyncIterable<Uint8Array> {
+      try {
+        if (rest.length > 0) yield rest;
+        yield* pieces;
+      } catch (error) {
+        transferError = error;
+        throw error;
+      }
     };
+    const chunks = inTurns(this.#host.clock, received());
     await this.#gate.lock();
-    await this.#machine.restore(inTurns(this.#host.clock, chunks()));
+    try {
+      await this.#machine.restore(this.#machine.restoresInPieces ? chunks : inOnePiece(chunks));
+    } catch (cause) {
+      throw transferError ?? new RestoreError("restore threw", { cause });
+    }
+    // The state machine may have caught the error.
+    if (transferError) throw transferError;
     this.#counts.copies++;
     this.#gate.unlock();
     this.#reach(index);
@@ -311,7 +352,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   }
 
   #newsOf(member: NodeId, after: number): Promise<FollowResponse> {
-    return this.#channels.calls.call(
+    return this.#members.calls.call(
       member,
       methods.follow,
       { after, membersVersion: this.#members.membersVersion, machineVersion: this.#machine.version ?? 0 },
@@ -382,6 +423,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
 
   async propose(command: Command, options: ProposeOptions = {}): Promise<Result> {
     const { timeoutMs = this.#timeoutMs, signal } = options;
+    if (options.once)
+      throw new OptionError("A follower has no sessions, so it cannot honor once. Propose on a member.");
     const deadline = new Deadline(this.#host.clock, { timeoutMs }).at;
     this.#counts.proposals++;
     // The codec may return the caller's own bytes, which can change while the command waits for a member.
@@ -389,8 +432,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const { isRenewed } = options.timeLimit ?? {};
     const wait = { signal, timeoutMs };
     // A renewal must reach another member before its lease ends.
-    const isUrgent = this.#machine.urgencyOf?.(command) === "first";
-    const traits = { isUrgent, endsAtSilence: options.endsAtSilence || isUrgent };
+    const urgency = this.#machine.urgencyOf?.(command);
+    const isUrgent = urgency === "first";
+    const endsAtSilence = options.endsAtSilence || isUrgent;
+    const traits = { isUrgent, endsAtSilence, hasReserve: urgency !== undefined, bytes: bytes.length };
     const send = (within: Wait & { readonly timeoutMs: number }): Promise<ForwardResponse> =>
       this.#forward("A proposal", { command: bytes, signalMs: signal && 0 }, within, traits);
     const answer = isRenewed ? this.#renewed.run(send, bytes.length, wait) : send(wait);
@@ -427,7 +472,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     what: string,
     request: ForwardRequest,
     wait: Wait & { readonly timeoutMs: number },
-    traits?: Pick<Errand<unknown>, "endsAtSilence" | "isUrgent">,
+    traits?: Pick<Errand<unknown>, "endsAtSilence" | "isUrgent" | "hasReserve" | "bytes">,
   ): Promise<ForwardResponse> {
     const isQuestion = request.command === undefined;
     return this.#members.send(
@@ -479,6 +524,9 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
 
 /** The member's state is older than this node's. The member still completes the requests that it has. */
 class BehindError extends Error {}
+
+/** The state machine threw an error in `restore`. The next copy may succeed. */
+class RestoreError extends Error {}
 
 /** The state machine threw an error. It will also throw on every member. */
 class StateError extends Error {}

@@ -23,6 +23,7 @@ import {
   type ForwardRequest,
   type ForwardResponse,
   type Refusal,
+  type RequestNumber,
 } from "../gen/follow.ts";
 import { linksOf } from "../links.ts";
 import type { LogOptions } from "../options.ts";
@@ -40,6 +41,7 @@ import {
   openFollowChannels,
 } from "./channels.ts";
 import { Departure } from "./departure.ts";
+import { Duplicates } from "./duplicates.ts";
 import { type Copy, Feed, pageBytesMax } from "./feed.ts";
 import { FollowerVersions } from "./follower-versions.ts";
 import { renewedMsMax } from "./renewed-calls.ts";
@@ -170,12 +172,23 @@ function serveFollowers<Command, Result, Query, Answer>(
     return { commands: [], upTo: after, forgotten: false, leader: leader() };
   };
 
+  const duplicates = new Duplicates();
+  const demandNew = (from: NodeId, number: RequestNumber | undefined): void => {
+    if (number && duplicates.has(from, number))
+      throw new TimeoutError("This command has arrived before, and its result is no longer stored.", {
+        mayCommit: true,
+      });
+  };
+
   /** Returns the result of a request, or the reason for its failure. */
   const answer = async (
     call: IncomingCall,
+    number: RequestNumber | undefined,
     work: (wait: Within) => Promise<Uint8Array>,
   ): Promise<ForwardResponse> => {
     try {
+      // This comes first: a refused command may go to another member, and a duplicate must not be sent there.
+      demandNew(call.from, number);
       departure.admit(call.from);
       // A removed member would never learn the result.
       if (followers.isDraining || (log.status() as Partial<ConsensusStatus>).isRemoved)
@@ -250,10 +263,10 @@ function serveFollowers<Command, Result, Query, Answer>(
   };
 
   const forward = (
-    { command, signalMs, history: followed }: ForwardRequest,
+    { command, signalMs, history: followed, number }: ForwardRequest,
     call: IncomingCall,
   ): Promise<ForwardResponse> =>
-    answer(call, async ({ timeoutMs }) => {
+    answer(call, number, async ({ timeoutMs }) => {
       demandMember(call.from);
       const relation = followed && compareHistories(followed, log.history);
       if (relation === "earlier" || relation === "rival")
@@ -320,8 +333,8 @@ function serveFollowers<Command, Result, Query, Answer>(
   if (clientHandler !== undefined) {
     const order = calls.serve(
       methods.order,
-      ({ question = nothing }: AskRequest, call) =>
-        answer(call, async (wait) => {
+      ({ question = nothing, number }: AskRequest, call) =>
+        answer(call, number, async (wait) => {
           demandRoom();
           departure.open++;
           try {
@@ -333,7 +346,7 @@ function serveFollowers<Command, Result, Query, Answer>(
       { once: true },
     );
     const ask = calls.serve(methods.ask, async ({ question, since, membersVersion }: AskRequest, call) => {
-      const response = await answer(call, async (wait) => {
+      const response = await answer(call, undefined, async (wait) => {
         if (question === undefined) return barrier(wait);
         demandState();
         await caughtUp(since, call.deadline);

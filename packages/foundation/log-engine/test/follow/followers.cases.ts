@@ -24,6 +24,11 @@ function hostOf(disk = memoryDisk()) {
     fail: tell,
   };
 }
+/** An rpc that takes every call. */
+function rpcOf(call) {
+  let calls = 0;
+  return { call: (...given) => ++calls && call(...given), metrics: () => ({ calls }) };
+}
 const membersOf = (version, voters, learners = "") => ({
   version,
   voters: [...voters].map((id) => ({ id, address: `tcp://${id}` })),
@@ -49,7 +54,7 @@ test("a request goes to another member only if it certainly had no effect, or is
         if (to === "a" && method === "" && answer instanceof Error) throw answer;
         return to === "a" && method === "" ? answer : {};
       };
-      const members = new AskedMembers(host, ["a", "b"], { call }, { method: "?", isQuestion: true });
+      const members = new AskedMembers(host, ["a", "b"], rpcOf(call), { method: "?", isQuestion: true });
       const sent = outcomeOf(members.send({ what: "It", method: "", isQuestion }, { timeoutMs: 250 }));
       await host.clock.pass(250);
       const effect = sent.error ? ` ${sent.error.mayCommit === true}` : "";
@@ -64,7 +69,7 @@ test("a request gets through on links that are slower than the first timeout of 
     if (timeoutMs < 2_000) throw new Error("timed out");
     return {};
   };
-  const members = new AskedMembers(host, ["a", "b"], { call }, { isQuestion: true });
+  const members = new AskedMembers(host, ["a", "b"], rpcOf(call), { isQuestion: true });
   const sent = outcomeOf(members.send({ isQuestion: false }, { timeoutMs: 10_000 }));
   await host.clock.pass(1_000);
   t.deepEqual([sent.is, timeouts.slice(0, 3)], ["done", [750, 1_500, 3_000]]);
@@ -76,7 +81,7 @@ test("a node pauses once all members have refused, and gives up pending requests
     signals.push(signal);
     return refusal({ elsewhere: true });
   };
-  const members = new AskedMembers(host, ["a", "b", "c"], { call });
+  const members = new AskedMembers(host, ["a", "b", "c"], rpcOf(call));
   const sent = outcomeOf(members.send({ isQuestion: true }, { timeoutMs: 1_000 }));
   await host.clock.pass(100);
   t.deepEqual([signals.length, signals[0].aborted], [6, false]);
@@ -200,7 +205,7 @@ function follower(changes = {}) {
     }
   }
   const options = { group: "g", members: ["a", "b"], stateMachine };
-  self.log = followLog(host, options, { calls: { call }, copies: { fetch } });
+  self.log = followLog(host, options, { calls: rpcOf(call), copies: { fetch } });
   self.answer = (value, ms = 0) => {
     self.request.resolve(value);
     return host.clock.pass(ms);
@@ -215,6 +220,16 @@ test("a follower copies the bytes of a command that waits for a member", async (
   node.committed = 5;
   await node.answer([5, 1], 10);
   t.deepEqual(await Promise.all([node.log.propose(2), node.log.propose(3)]), [2, 3]);
+});
+
+test("each command that is sent through an rpc has the next number", async (t) => {
+  const [host, numbers] = [hostOf(), []];
+  const rpc = rpcOf(async (_to, _method, { number }) => numbers.push(number?.sequence) && {});
+  for (let i = 0; i < 2; i++) {
+    using members = new AskedMembers(host, ["a"], rpc, { request: {}, isQuestion: true });
+    await members.send({ request: {}, bytes: 0 }, { timeoutMs: 100 });
+  }
+  t.deepEqual(numbers, [undefined, 1, undefined, 2]);
 });
 
 test("a follower takes a copy without a history from a member of 1.0.0", async (t) => {
@@ -272,6 +287,35 @@ test("a follower closes the stream of a copy that is too old, or that its state 
   t.deepEqual([node.asked.slice(0, 4).join(), node.streams], ["copy of a,copy of b,b after 5,copy of b", 0]);
 });
 
+test("a follower restores in one piece by default, warns of an error in restore, and tries again", async (t) => {
+  for (const restoresInPieces of [false, true]) {
+    const [pieces, errors] = [[], [new Error("bug"), new Error("bug")]];
+    const node = follower({
+      restoresInPieces,
+      async restore(chunks) {
+        if (errors.length > 0) throw errors.pop();
+        for await (const chunk of chunks) pieces.push(chunk.join(""));
+      },
+    });
+    for (let i = 0; i < 3; i++) await node.answer([5, 1, 2], 100);
+    t.deepEqual([pieces, node.log.status().appliedIndex], [restoresInPieces ? ["1", "2"] : ["12"], 5]);
+    t.is(node.host.said.length, 1);
+    t.regex(node.host.said[0], /threw in restore.*bug/);
+  }
+});
+
+test("a follower refuses once", async (t) => {
+  const once = { session: 1, sequence: 1, answered: 0 };
+  t.is(
+    (
+      await follower()
+        .log.propose(1, { once })
+        .catch((error) => error)
+    ).name,
+    "OptionError",
+  );
+});
+
 test("a follower applies commands with their position, and fails its host if its state machine throws", async (t) => {
   const [positions, bug] = [[], new Error("bug")];
   const node = follower({
@@ -304,7 +348,7 @@ test("a command waits for a silent member, while later ones go to the next", asy
       if (method !== "lost") void resumed.promise.then(resolve);
       signal.addEventListener("abort", reject);
     });
-  const members = new AskedMembers(host, ["a", "b"], { call }, { method: "?", isQuestion: true });
+  const members = new AskedMembers(host, ["a", "b"], rpcOf(call), { method: "?", isQuestion: true });
   const send = (errand, timeoutMs = 10_000) => outcomeOf(members.send(errand, { timeoutMs }));
   const [write, lost] = [send({}), send({ method: "lost" })];
   const [renewal, unlimited] = [send({ endsAtSilence: true }), send({}, Number.POSITIVE_INFINITY)];
@@ -337,7 +381,7 @@ test("a command stops waiting for a silent member that refuses connections, or a
       new Promise((resolve, reject) =>
         method === "?" ? resolve({}) : signal.addEventListener("abort", reject),
       );
-    const members = new AskedMembers(host, ["a", "b"], { call }, { method: "?", isQuestion: true });
+    const members = new AskedMembers(host, ["a", "b"], rpcOf(call), { method: "?", isQuestion: true });
     const sent = outcomeOf(members.send({}, { timeoutMs: 120_000 }));
     await host.clock.pass(0);
     for (const step of steps.split(" ")) {
@@ -359,12 +403,12 @@ function askedByHand() {
   const call = (to, method) =>
     new Promise((resolve) => {
       if (method !== "?") sent.push(`${method}${to}`);
-      open.push(() => resolve({}));
+      open.push(resolve);
     });
-  const members = new AskedMembers(host, ["a", "b"], { call }, { method: "?", isQuestion: true });
+  const members = new AskedMembers(host, ["a", "b"], rpcOf(call), { method: "?", isQuestion: true });
   const send = (method, wait) => outcomeOf(members.send({ method }, { timeoutMs: 10_000, ...wait }));
-  const answer = (index) => {
-    open[index]();
+  const answer = (index, response = {}) => {
+    open[index](response);
     return host.clock.pass(0);
   };
   return { clock: host.clock, members, sent, send, answer };
@@ -402,6 +446,76 @@ test("forwarded order: after a move to the leader, commands wait up to 750 ms fo
   }
 });
 
+test("forwarded order: after a move to the leader, commands wait as long as the previous member answers", async (t) => {
+  const { clock, members, sent, send, answer } = askedByHand();
+  for (const name of "12") send(name);
+  await answer(0);
+  members.moveTo("b");
+  send("3");
+  await answer(2);
+  await clock.pass(1_000);
+  t.is(sent.join(), "1a,2a");
+  await answer(3);
+  t.is(sent.join(), "1a,2a,3b");
+});
+
+test("forwarded order: a command that times out behind others goes to no other member", async (t) => {
+  const { members, sent, send, answer } = askedByHand();
+  const [, late] = [send("1"), send("2")];
+  await answer(0);
+  await answer(3, { leader: "a", ...refusal({ code: "RAFT_TIMEOUT", elsewhere: true }) });
+  t.deepEqual([sent.join(), members.current, late.error?.mayCommit], ["1a,2a", "a", false]);
+});
+
+/** Members whose outboxes take `room` calls. `sent` lists the commands, each with its member. */
+function askedWithOutbox() {
+  const [host, link] = [hostOf(), { queuedBytes: 1, silentMs: 0 }];
+  const self = { clock: host.clock, link, room: { a: 1, b: 100 }, sent: [] };
+  host.transport.link = () => link;
+  let calls = 0;
+  const call = (to, method) => {
+    if (method !== "?" && self.room[to]-- <= 0) return Promise.reject(new UnreachableError(to, method));
+    calls++;
+    if (method !== "?") self.sent.push(`${method}${to}`);
+    return Promise.resolve({});
+  };
+  const rpc = { call, metrics: () => ({ calls }) };
+  const members = new AskedMembers(host, ["a", "b"], rpc, { method: "?", isQuestion: true });
+  self.send = (method, wait, traits) =>
+    outcomeOf(members.send({ method, bytes: 1, ...traits }, { timeoutMs: 10_000, ...wait }));
+  return self;
+}
+
+test("forwarded order: commands wait for a full outbox with their timeouts and signals, and urgent ones go first", async (t) => {
+  const { clock, room, sent, send } = askedWithOutbox();
+  const aborted = new AbortController();
+  for (const name of "12") send(name);
+  const ended = [send("x", { timeoutMs: 100 }), send("y", { signal: aborted.signal })];
+  send("3", {}, { bytes: 2 ** 26 - 10 });
+  ended.push(send("z", {}, { bytes: 20 }));
+  await clock.pass(0);
+  send("4", {}, { bytes: 20, hasReserve: true });
+  send("!", {}, { isUrgent: true, hasReserve: true });
+  aborted.abort();
+  await clock.pass(1_000);
+  t.deepEqual(
+    [ended.map(({ is }) => is).join(), ended[0].error.mayCommit],
+    ["TimeoutError,AbortError,BusyError", false],
+  );
+  room.a = 100;
+  await clock.pass(10);
+  t.deepEqual([sent.join(), clock.alarms.size <= 1], ["1a,!a,2a,3a,4a", true]);
+});
+
+test("forwarded order: commands that wait for the outbox of a silent member go to the next", async (t) => {
+  const { clock, link, sent, send } = askedWithOutbox();
+  for (const name of "1234") send(name);
+  await clock.pass(10);
+  link.silentMs = 750;
+  await clock.pass(300);
+  t.is(sent.sort().join(), "1a,2b,3b,4b");
+});
+
 test("forwarded order: urgent commands wait for no others, and no command waits for them or for a silent member", async (t) => {
   for (const first of ["ordinary", "urgent", "at a silent member"]) {
     const { members, sent, send, answer } = askedByHand();
@@ -433,7 +547,7 @@ test("the only member may be silent for five seconds before its pending renewals
     new Promise((resolve, reject) =>
       method === "?" ? resolve({}) : signal.addEventListener("abort", reject),
     );
-  const members = new AskedMembers(host, ["a"], { call }, { method: "?", isQuestion: true });
+  const members = new AskedMembers(host, ["a"], rpcOf(call), { method: "?", isQuestion: true });
   const send = () => outcomeOf(members.send({ endsAtSilence: true }, { timeoutMs: 60_000 }));
   const sent = send();
   const afterSilence = async (ms) => {

@@ -142,3 +142,16 @@ test("a follower with a full disk sends writes to another member, and still serv
   status.leader = host.id;
   t.deepEqual(await codes(), ["done", "done", "done", "done"]);
 });
+
+test("a member executes a numbered command once, in whatever order its copies arrive", async (t) => {
+  for (const method of ["Forward", "Order"]) {
+    const { clock, log, call } = await member();
+    log.propose = async () => 1;
+    const send = (sequence, incarnation = 1) =>
+      call(method, { command: [], number: { incarnation, sequence } });
+    const calls = [...[2, 6, 2, 4, 4, 3, 5, 1, 1, 6].map((sequence) => send(sequence)), send(1, 2)];
+    await clock.pass(0);
+    const outcomes = calls.map(({ value: { result, refusal } }) => (refusal?.mayCommit ? "-" : result));
+    t.is(outcomes.join(""), "11-1-111--1");
+  }
+});
