@@ -279,6 +279,8 @@ export class AskedMembers implements Disposable {
     let tooOld: Error | undefined;
     let refusals = 0;
     let patienceMs = silenceMs;
+    let mayBypass = errand.isUrgent;
+    let bypass: NodeId | undefined;
     for (;;) {
       signal?.throwIfAborted();
       if (this.closed.aborted) throw new StoppedError(false);
@@ -291,9 +293,16 @@ export class AskedMembers implements Disposable {
         await this.#hold(number, endsWithin(clock, this.#holding, wait));
         continue;
       }
-      const member = this.current;
+      // An urgent command cannot overtake the bytes in a full outbox, so it takes the link to another member.
+      if (mayBypass && this.calls.isFull(this.current)) {
+        mayBypass = false;
+        bypass = await this.#otherMember(leftMs, signal);
+        continue;
+      }
+      const member = bypass ?? this.current;
       // A lost request must not be repeated if it may have changed something. So the member first gets a read-only request.
-      const isProved = errand.isQuestion || this.#proved === member;
+      const isProved = errand.isQuestion || this.#proved === member || bypass !== undefined;
+      bypass = undefined;
       // A read-only request is given up after a short silence, because it can be repeated.
       const sent = (isProved ? errand : this.#question) as Errand<unknown>;
       if (keepsOrder && isProved) this.#open.add(number);
@@ -348,6 +357,18 @@ export class AskedMembers implements Disposable {
       }
       await this.pause(member === this.current ? 0 : ++refusals, begun + timeoutMs, signal);
     }
+  }
+
+  /** Returns the first member besides the current one that answers a question, or undefined. */
+  #otherMember(leftMs: number, signal: AbortSignal | undefined): Promise<NodeId | undefined> {
+    const others = this.#members.filter((member) => member !== this.current);
+    const timeoutMs = Math.min(leftMs / 2, allowingForLinks(this.#host.transport, others, silenceMs, 2));
+    const answers = others.map(async (member) => {
+      const { refusal } = await this.#call(member, this.#question, { timeoutMs }, signal);
+      if (refusal) throw new Error(refusal.message);
+      return member;
+    });
+    return Promise.any(answers).catch(() => undefined);
   }
 
   /** Returns the member's response. Throws if the member refuses or is silent, and leaves it to the caller to switch. */

@@ -65,7 +65,7 @@ export class QueuedCalls {
     options: CallOptions,
     place: Place = {},
   ): Promise<Response> {
-    const isBehind = place.keepsOrder && this.#queues.has(to);
+    const isBehind = place.keepsOrder && this.isFull(to);
     const attempt = isBehind
       ? undefined
       : this.#attempt(to, method, request, options, place.bytes !== undefined);
@@ -184,6 +184,11 @@ export class QueuedCalls {
     if (queue.first.size + queue.ordered.size > 0) return;
     queue.cancelTimer?.();
     this.#queues.delete(to);
+  }
+
+  /** Whether calls wait for this member. */
+  isFull(to: NodeId): boolean {
+    return this.#queues.has(to);
   }
 
   /** Whether the link to a member has at least `bytesMin` to carry, and is not silent. */

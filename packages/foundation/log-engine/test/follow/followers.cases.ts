@@ -468,7 +468,7 @@ test("forwarded order: a command that times out behind others goes to no other m
 });
 
 /** Members whose outboxes take `room` calls. `sent` lists the commands, each with its member. */
-function askedWithOutbox() {
+function askedWithOutbox(ids = ["a", "b"]) {
   const [host, link] = [hostOf(), { queuedBytes: 1, silentMs: 0 }];
   const self = { clock: host.clock, link, room: { a: 1, b: 100 }, sent: [] };
   host.transport.link = () => link;
@@ -480,14 +480,14 @@ function askedWithOutbox() {
     return Promise.resolve({});
   };
   const rpc = { call, metrics: () => ({ calls }) };
-  const members = new AskedMembers(host, ["a", "b"], rpc, { method: "?", isQuestion: true });
+  const members = new AskedMembers(host, ids, rpc, { method: "?", isQuestion: true });
   self.send = (method, wait, traits) =>
     outcomeOf(members.send({ method, bytes: 1, ...traits }, { timeoutMs: 10_000, ...wait }));
   return self;
 }
 
 test("forwarded order: commands wait for a full outbox with their timeouts and signals, and urgent ones go first", async (t) => {
-  const { clock, room, sent, send } = askedWithOutbox();
+  const { clock, room, sent, send } = askedWithOutbox(["a"]);
   const aborted = new AbortController();
   for (const name of "12") send(name);
   const ended = [send("x", { timeoutMs: 100 }), send("y", { signal: aborted.signal })];
@@ -505,6 +505,17 @@ test("forwarded order: commands wait for a full outbox with their timeouts and s
   room.a = 100;
   await clock.pass(10);
   t.deepEqual([sent.join(), clock.alarms.size <= 1], ["1a,!a,2a,3a,4a", true]);
+});
+
+test("forwarded order: only an urgent command goes to another member while the outbox is full", async (t) => {
+  const { clock, sent, send } = askedWithOutbox();
+  for (const name of "12") send(name);
+  await clock.pass(0);
+  send("!", {}, { isUrgent: true });
+  await clock.pass(0);
+  send("3");
+  await clock.pass(10);
+  t.is(sent.join(), "1a,!b");
 });
 
 test("forwarded order: commands that wait for the outbox of a silent member go to the next", async (t) => {
