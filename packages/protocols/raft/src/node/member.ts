@@ -10,7 +10,6 @@ import {
   destroyLog,
   type LeaderInspection,
   LogNode,
-  linksOf,
   type Member,
   type MembersChange,
   majority,
@@ -51,6 +50,7 @@ import {
   restoredFolderWarning,
 } from "./operator-warnings.ts";
 import { shownIds } from "./shown-ids.ts";
+import { stepAside } from "./step-aside.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
 
 export interface MemberParts {
@@ -92,6 +92,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   /** The nodes from before a recovery or from another history that the operator was warned of. */
   readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
+  #hasReportedLeading = false;
   #hasReportedLostDisk = false;
   #isDestroyed = false;
   /** The core of a member that has failed or is closed keeps its last role. */
@@ -219,7 +220,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
           this.#membership.refuseAll(() => error(true));
           this.#voterCalls.refuseAll(() => error(true));
           // The log is undefined if the host had failed before.
-          if (host.failed.aborted || this.#log.failure !== null) this.#onFailed();
+          if (host.failed.aborted || this.#log.failure !== null) this.#onEnd("failed");
         },
       },
     );
@@ -410,10 +411,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     return isOutdated ? { ...inspection, role: "follower", leader: null } : inspection;
   }
 
-  #onFailed(): void {
+  #onEnd(end: "failed" | "closed"): void {
     if (this.#end !== undefined) return;
-    this.#end = "failed";
-    this.#events.emit("role", { role: "follower", term: this.inspect().term, leader: null });
+    this.#end = end;
+    if (end === "failed" || this.#hasReportedLeading)
+      this.#events.emit("role", { role: "follower", term: this.inspect().term, leader: null });
   }
 
   pause(): Pause {
@@ -509,6 +511,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#changes.leader(leader, term);
     this.#removal.update();
     this.#contact.leads(role === "leader" ? term : undefined);
+    this.#hasReportedLeading = role === "leader";
     this.#events.emit("role", { role, term, leader });
   }
 
@@ -563,32 +566,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#isDestroyed = true;
   }
 
-  /**
-   * A leader that is being closed transfers the leadership first. Entries that only this leader and a witness have acknowledged
-   * are on no other full member until the successor has received them.
-   */
   async #stepAside(): Promise<void> {
     if (this.inspect().role !== "leader") return;
-    const [links, now] = [linksOf(this.#host.transport), this.#host.clock.now()];
-    const limits = this.inspect().members.voters.map((id) =>
-      links.timeoutMs(id, this.#electionTimeoutMs, now),
-    );
-    const endAt = now + Math.max(...limits);
-    const tried: NodeId[] = [];
-    const choose = (): NodeId | undefined => this.#core.spreadSuccessor(tried, this.#host.clock.now());
-    // A voter that has just died still seems to answer.
-    for (let to = choose(); ; ) {
-      try {
-        return await this.#transfer(to, {}, Math.max(0, endAt - this.#host.clock.now()));
-      } catch (error) {
-        // Without a successor, the group elects a leader as after a crash.
-        const { reason } = error as { readonly reason?: string };
-        if (to === undefined || (reason !== "unreachable" && reason !== "refused")) return;
-        tried.push(to);
-        to = choose();
-        if (to === undefined) return;
-      }
-    }
+    await stepAside(this.#host, this.#core, this.#electionTimeoutMs, (to, ms) => this.#transfer(to, {}, ms));
   }
 
   close(): Promise<void> {
@@ -598,7 +578,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#log.close(async () => {
       await this.#stepAside();
-      this.#end ??= "closed";
+      this.#onEnd("closed");
     });
     // The last transfer began after the member had stopped, and its timer is still set.
     this.#transfers.refuseAll(() => new this.#protocol.errors.StoppedError(false));

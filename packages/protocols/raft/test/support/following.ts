@@ -37,13 +37,17 @@ export function testFollowing(name, create) {
     }
   });
 
-  test.serial(`${name}: a closed leader does not lead, and emits no event for that`, async (t) => {
-    const g = await founded(create, { nodes: 1 });
-    const roles = [];
-    g.world.node("n1").on("role", (event) => roles.push(event));
-    await g.run("n1", (member) => member.close());
-    t.deepEqual([roles, g.status("n1").role], [[], "follower"]);
-  });
+  test.serial(
+    `${name}: a leader that closes without a successor reports that it no longer leads`,
+    async (t) => {
+      const g = await founded(create, { nodes: 1 });
+      const roles = [];
+      g.world.node("n1").on("role", (event) => roles.push(event));
+      await g.run("n1", (member) => member.close());
+      const { role, term } = g.status("n1");
+      t.deepEqual([roles, role], [[{ role: "follower", term, leader: null }], "follower"]);
+    },
+  );
 
   test.serial(`${name}: the leader reports a member that falls silent, and its return`, async (t) => {
     const g = await grown("contact");
