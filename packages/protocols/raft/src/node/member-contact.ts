@@ -28,6 +28,8 @@ export class MemberContact {
   readonly #parts: MemberContactParts;
   /** The silent members, each with the time of its last answer. */
   readonly #silent: Map<NodeId, number | undefined> = new Map();
+  /** The members that this leader has reported in its term. An earlier leader may have reported any other one as silent. */
+  readonly #reported: Set<NodeId> = new Set();
   /** The term that this member leads. */
   #term: number | undefined;
   #cancel: Cancel | undefined;
@@ -52,6 +54,7 @@ export class MemberContact {
     if (term === this.#term || this.#isStopped) return;
     this.#term = term;
     this.#silent.clear();
+    this.#reported.clear();
     this.#cancel?.();
     this.#cancel = undefined;
     this.checkSoon();
@@ -88,18 +91,27 @@ export class MemberContact {
   #check(): void {
     const { core, host } = this.#parts;
     const others = this.#others();
-    for (const id of this.#silent.keys()) if (!others.includes(id)) this.#silent.delete(id);
-    for (const member of others) {
+    const all = others.length > 0 ? [...others, host.id] : [];
+    for (const id of this.#reported) {
+      if (all.includes(id)) continue;
+      this.#reported.delete(id);
+      this.#silent.delete(id);
+    }
+    for (const member of all) {
       // A listener may have closed the member.
       if (this.#term === undefined || core.inspection.role !== "leader") return;
-      const { answeredAt, isSilent } = core.contact(member, host.clock.now());
+      const now = host.clock.now();
+      const { answeredAt, isSilent } =
+        member === host.id ? { answeredAt: now, isSilent: false } : core.contact(member, now);
+      const isAwaited = this.#silent.has(member) || !this.#reported.has(member);
       if (isSilent && !this.#silent.has(member)) {
         this.#silent.set(member, answeredAt);
         this.#logSilence(member, answeredAt !== undefined);
-      } else if (!isSilent && this.#silent.has(member) && answeredAt !== this.#silent.get(member)) {
+      } else if (!isSilent && isAwaited && answeredAt !== this.#silent.get(member)) {
         this.#silent.delete(member);
         this.#logReturn(member);
       } else continue;
+      this.#reported.add(member);
       this.#parts.changed({ member, answers: !isSilent });
     }
   }

@@ -78,6 +78,16 @@ export function testFollowing(name, create) {
     );
   });
 
+  test.serial(`${name}: a new leader reports once who answers, including itself`, async (t) => {
+    const g = await grown("contact", { nodes: 4 });
+    g.world.crash("n4");
+    await g.world.runFor(3_000);
+    await g.run("n1", (member) => member.transferLeadership("n2"));
+    await g.world.runFor(3_000);
+    const reports = g.events.n2.map(({ member, answers }) => `${member} ${answers}`);
+    t.deepEqual(reports.sort(), ["n1 true", "n2 true", "n3 true", "n4 false"]);
+  });
+
   test.serial(`${name}: applied tells of commands, and a stale read in its listener sees them`, async (t) => {
     const g = await grown("applied");
     const seen = [];
