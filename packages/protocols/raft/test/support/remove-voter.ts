@@ -102,6 +102,27 @@ export function testRemoveVoter(name, create) {
     },
   );
 
+  test.serial(`removeVoter, ${name}: in a busy group, waits while the gap shrinks [slow]`, async (t) => {
+    for (const [bytesPerMs, ending] of [
+      [100, /^done/],
+      [50, /no progress.*n3 has not caught up/],
+    ]) {
+      const g = await grown();
+      const write = async () => {
+        t.is(await g.run("n1", (member) => member.propose("x".repeat(14_000), { timeoutMs: 2_000 })), "done");
+        await g.world.runFor(200);
+      };
+      g.world.network.remodel(["n1", "n3"], { bytesPerMs });
+      g.world.crash("n3");
+      for (let i = 0; i < 50; i++) await write();
+      g.world.start("n3");
+      for (let i = 0; i < 10; i++) await write();
+      const call = g.begin("n1", (member) => member.removeVoter("n2"));
+      for (let i = 0; i < 300 && call.ending === undefined; i++) await write();
+      t.regex(String(call.ending), ending);
+    }
+  });
+
   test.serial(`remove, ${name}: warns if the remaining voters stop the writes [slow]`, async (t) => {
     const g = await withLateVoter();
     t.is(await g.run("n1", (member) => member.remove("n2", { timeoutMs: 100_000 })), "done");

@@ -46,6 +46,12 @@ export class CatchUp {
 
   /** Whether the learner has come closer since the last call. A learner that is slower than the writes eventually has not. */
   hasAdvanced(now: number): boolean {
+    const before = this.#match;
+    return this.hasGained(now) || (this.#match > before && before < this.#goal);
+  }
+
+  /** Whether the member receives a snapshot, or its gap is smaller than ever. */
+  hasGained(now: number): boolean {
     const { commitIndex, matchIndex } = this.#core.inspection;
     if (this.#receivesSnapshot(now)) {
       this.#goal = commitIndex;
@@ -56,7 +62,7 @@ export class CatchUp {
     this.#match = matchIndex(this.#id);
     if (this.#match <= before) return false;
     const gap = Math.max(0, commitIndex - this.#match);
-    const isCloser = before < this.#goal || gap < this.#gapMin;
+    const isCloser = gap < this.#gapMin;
     this.#gapMin = Math.min(this.#gapMin, gap);
     return isCloser;
   }

@@ -12,8 +12,11 @@ export class Removal {
   /** A quorum must respond to a later heartbeat round. Otherwise a newer leader may have added the node before the call. */
   readonly #staleRound: number;
   readonly #catchUps: Map<NodeId, CatchUp> = new Map();
-  /** The commit index at the call, which a quorum of the remaining voters must reach. */
-  #index: number | undefined;
+  /**
+   * A quorum of the remaining voters must reach this commit index within an election timeout. After a longer wait, the writes
+   * since then would be a new backlog.
+   */
+  #goal: { readonly index: number; readonly endsAt: number } | undefined;
   #advances = 0;
 
   constructor(parts: MembershipParts) {
@@ -59,7 +62,7 @@ export class Removal {
 
   /** Undefined unless the remaining voters could commit only after some of them have caught up. */
   #awaitLate(voters: readonly Member[]): Outcome | undefined {
-    const { core, clock } = this.#parts;
+    const { core, clock, timeoutFor } = this.#parts;
     const { inspection } = core;
     const { commitIndex, log, term, members } = inspection;
     const { commitQuorum } = members;
@@ -67,14 +70,17 @@ export class Removal {
     if (!core.reach({ voters, commitQuorum }, clock.now()).isEnough) return undefined;
     // A new leader does not know the commit index yet.
     if (log.term(commitIndex) !== term) return changing;
-    this.#index ??= commitIndex;
-    const late = neededLateVoters(inspection, voters, commitQuorum, this.#index);
+    if (this.#goal === undefined || clock.now() > this.#goal.endsAt) {
+      const timeoutMs = Math.max(...voters.map(({ id }) => timeoutFor(id)));
+      this.#goal = { index: commitIndex, endsAt: clock.now() + timeoutMs };
+    }
+    const late = neededLateVoters(inspection, voters, commitQuorum, this.#goal.index);
     if (late.length === 0) return undefined;
     for (const id of late) {
       if (!this.#catchUps.has(id)) this.#catchUps.set(id, new CatchUp(core, id));
-      if (this.#catchUps.get(id)!.hasAdvanced(clock.now())) this.#advances++;
+      if (this.#catchUps.get(id)!.hasGained(clock.now())) this.#advances++;
     }
-    const state = describeLate(inspection, late, this.#index);
+    const state = describeLate(inspection, late, this.#goal.index);
     return { text: `${state} The removal would stop all writes until then. Wait, or pass \`force: true\`.` };
   }
 }
