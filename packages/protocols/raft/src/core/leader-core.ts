@@ -17,6 +17,7 @@ import {
   restartElectionTimer,
   waitsForLeader,
 } from "./election/election-timeout.ts";
+import { type OtherPriorities, otherPrioritiesOf } from "./election/founders-priorities.ts";
 import {
   advanceTransfer,
   beginTransfer,
@@ -187,6 +188,10 @@ export abstract class LeaderCore<
       isPoorLeader: this.s.options.successors?.isPoorLeader,
       matchIndex: (member) => progress.get(member)?.match ?? 0,
     };
+  }
+
+  get otherPriorities(): OtherPriorities | undefined {
+    return otherPrioritiesOf(this.s);
   }
 
   get deadline(): number {
@@ -458,7 +463,9 @@ export abstract class LeaderCore<
   }
 
   applied(index: number): void {
-    if (index >= this.s.lastApplied.index) this.s.applying = false;
+    if (index < this.s.lastApplied.index) return;
+    this.s.applying = false;
+    this.s.appliedBefore = undefined;
   }
 
   fetched(effect: FetchEffect, entries: Entry[], now: number): void {

@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { reachedByQuorum } from "@coterie/log-engine";
 import type { HeartbeatResponse } from "../gen/leader.ts";
+import { isStillApplying } from "./election/backlog.ts";
 import { promiseEnd, restartElectionTimer } from "./election/election-timeout.ts";
 import { holdsEverything, nextHeartbeat, sendHeartbeats } from "./heartbeats.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "./replication-state.ts";
@@ -125,7 +126,8 @@ function mayRest(s: ReplicationState): boolean {
   if (commit !== log.lastIndex || s.lastApplied.index !== commit || commit < s.termStart) return false;
   if (members.isJoint || s.handover !== null || !s.proposals.isIdle || !s.reads.isIdle) return false;
   for (const [peer, progress] of s.progress)
-    if (!quiescence.lost.has(peer) && !holdsEverything(s, progress)) return false;
+    if (!quiescence.lost.has(peer) && (!holdsEverything(s, progress) || isStillApplying(s, peer)))
+      return false;
   return true;
 }
 

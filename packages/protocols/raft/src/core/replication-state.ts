@@ -27,6 +27,7 @@ import {
   type TimeoutNow,
   type TransferRefused,
 } from "../gen/leader.ts";
+import type { OtherPriorities } from "./election/founders-priorities.ts";
 import type { LeaderOptions } from "./leader-options.ts";
 import { beginsFromCopy, DiskIdentity, type KnownIdentity, newIdentity } from "./lost-disks/disk-identity.ts";
 import { GroupIdentity, noMembers } from "./membership/group-identity.ts";
@@ -230,6 +231,10 @@ export abstract class ReplicationState {
   isInUse?: boolean;
   /** Whether the state machine is still applying the last slice. */
   applying = false;
+  /** While a slice is being applied: the index before it. */
+  appliedBefore?: number | undefined = undefined;
+  /** On a voter with a priority: the index that it is applying up to, and since when. See backlog.ts. */
+  applyGoal?: { readonly index: number; readonly since: number } | undefined = undefined;
   /** Reads the entries to apply. */
   readonly reader: LogReader;
 
@@ -265,6 +270,8 @@ export abstract class ReplicationState {
   transfer = false;
   /** The term of the last leader that asked this node to campaign. */
   transferTerm?: number | undefined = undefined;
+  /** Set once a leader with other priorities has asked this node to campaign. */
+  otherPriorities?: OtherPriorities | undefined = undefined;
   /** Whether a call of `campaign` waits for the end of this node's promise. */
   wantsToCampaign?: boolean = false;
 

@@ -9,6 +9,8 @@ export interface MemberContactParts {
   readonly electionTimeoutMs: number;
   readonly core: Pick<LeaderCore<MessageBody, never>, "inspection" | "contact">;
   readonly changed: (event: ConsensusEvents["contact"]) => void;
+  /** Called at each check, before any change is reported. */
+  readonly checks: () => void;
 }
 
 /** What a host has logged about another one, and when one of its groups last found that host silent. */
@@ -79,6 +81,7 @@ export class MemberContact {
     const { host, electionTimeoutMs } = this.#parts;
     this.#cancel = host.clock.wake(nextInstant(host.clock.now(), electionTimeoutMs / 2), () => {
       this.#cancel = undefined;
+      this.#parts.checks();
       this.#check();
     });
   }

@@ -52,6 +52,7 @@ import {
 import { shownIds } from "./shown-ids.ts";
 import { stepAside } from "./step-aside.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
+import { VoterWarnings } from "./voter-warnings.ts";
 
 export interface MemberParts {
   readonly shared: SharedParts | undefined;
@@ -81,6 +82,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
   readonly #electionsWarning: ElectionsWarning;
+  readonly #voterWarnings: VoterWarnings;
   readonly #changes: ChangeReports;
   readonly #placement: MemberPlacement;
   readonly #placed: PlacedMember;
@@ -175,6 +177,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       stepAside: () => this.#stepAside(),
     });
     this.#electionsWarning = new ElectionsWarning(host, group);
+    this.#voterWarnings = new VoterWarnings(host, group, this.#core, electionTimeoutMs);
     this.#changes = new ChangeReports(host, group, this.inspect().members.voters);
     this.#removal = new RemovalNotice({ group, clock, electionTimeoutMs, inspect: () => this.inspect() });
     this.#contact = new MemberContact({
@@ -183,6 +186,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       electionTimeoutMs,
       core: this.#core,
       changed: (event) => this.#events.emit("contact", event),
+      checks: () => this.#voterWarnings.checkVoters(),
     });
     // A host with many groups would repeat the warning for each group.
     if (host.warn && coreOptions.quiescence === null)
@@ -211,6 +215,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         handOver: () => void this.#stepAside(),
         stopped: (error) => {
           this.#noLeaderWarning?.stop();
+          this.#voterWarnings.stop();
           this.#health.stop();
           this.#removal.stop();
           this.#contact.stop();
@@ -509,6 +514,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       this.#host.settle?.(this.inspect().members.voters);
     }
     this.#changes.leader(leader, term);
+    this.#voterWarnings.roleChanged();
     this.#removal.update();
     this.#contact.leads(role === "leader" ? term : undefined);
     this.#hasReportedLeading = role === "leader";

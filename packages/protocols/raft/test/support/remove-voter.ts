@@ -112,7 +112,7 @@ export function testRemoveVoter(name, create) {
         t.is(await g.run("n1", (member) => member.propose("x".repeat(14_000), { timeoutMs: 2_000 })), "done");
         await g.world.runFor(200);
       };
-      g.world.network.remodel(["n1", "n3"], { bytesPerMs });
+      for (const id of ["n1", "n2"]) g.world.network.remodel([id, "n3"], { bytesPerMs });
       g.world.crash("n3");
       for (let i = 0; i < 50; i++) await write();
       g.world.start("n3");

@@ -1,15 +1,18 @@
 import { isOnlyVoter } from "../membership/first-members.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { electionMs, isOverdue, timeoutFor } from "../timeouts.ts";
+import { forgoesPriority } from "./backlog.ts";
 
 /**
  * Draws a new random election timeout each time the timer restarts, so that candidates seldom compete (§5.2). A member with a
  * lower priority waits half a timeout longer for each member that should campaign before it, but at most one timeout longer. So
- * a low priority delays a campaign but never prevents it.
+ * a low priority delays a campaign but never prevents it. A preferred member that is far behind in applying goes last.
  */
 export function restartElectionTimer(s: ReplicationState): void {
   const ms = electionMs(s);
-  const standBack = Math.min(s.members.prioritiesAbove(s.id) + turnsBefore(s), 2) / 2;
+  const standBack = forgoesPriority(s)
+    ? 3 / 2
+    : Math.min(s.members.prioritiesAbove(s.id) + turnsBefore(s), 2) / 2;
   s.electionDeadline = s.now + ms * (1 + s.random.float() * randomRange(s) + standBack);
   if (s.leader !== null) s.electionDeadline += timeoutFor(s, s.leader) - ms;
 }

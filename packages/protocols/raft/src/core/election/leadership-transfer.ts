@@ -3,6 +3,7 @@ import { hash } from "../quiescence-state.ts";
 import type { Progress } from "../replication/progress.ts";
 import type { HandoverFailure, ReplicationState } from "../replication-state.ts";
 import { roundTripTo } from "../timeouts.ts";
+import { isFarBehind } from "./backlog.ts";
 
 // Transfer of the leadership (thesis §3.10): new proposals wait until the successor has received its missing entries. Then the
 // leader asks the successor to campaign.
@@ -62,8 +63,10 @@ export function spreadSuccessor(s: ReplicationState, except: readonly NodeId[]):
   const isReady = ([peer, progress]: [NodeId, Progress]): boolean =>
     mayLead(s, peer) && answers(s, peer) && !isPoorLeader(s, peer) && isUpToDate(s, peer, progress);
   const ready = [...s.progress].flatMap((one) => (isReady(one) && !except.includes(one[0]) ? [one[0]] : []));
-  const priority = Math.max(...ready.map((peer) => s.members.priority(peer)));
-  const preferred = ready.filter((peer) => s.members.priority(peer) === priority);
+  const rank = (peer: NodeId): number =>
+    isFarBehind(s, peer) ? Number.NEGATIVE_INFINITY : s.members.priority(peer);
+  const highest = Math.max(...ready.map(rank));
+  const preferred = ready.filter((peer) => rank(peer) === highest);
   const nearMs = Math.min(...preferred.map((peer) => roundTripTo(s, peer))) + similarMs;
   const weigh = (peer: NodeId): number => hash(`${peer}/${group}`);
   return preferred.filter((peer) => roundTripTo(s, peer) <= nearMs).sort((a, b) => weigh(a) - weigh(b))[0];

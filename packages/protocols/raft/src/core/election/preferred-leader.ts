@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { noteActivity } from "../quiescence.ts";
 import type { ReplicationState } from "../replication-state.ts";
+import { isFarBehind } from "./backlog.ts";
 import { answers, beginTransfer, isPoorLeader, mayLead } from "./leadership-transfer.ts";
 
 // A leader hands over to a voter with a higher priority. An active leader looks for one whenever it checks its quorum. A quiet
@@ -56,7 +57,7 @@ function preferred(s: ReplicationState): NodeId | null {
   let best: NodeId | null = null;
   for (const [peer, { state, match }] of s.progress) {
     if (s.members.priority(peer) <= s.members.priority(best ?? s.id)) continue;
-    const isReady = state === "replicate" && match >= s.commit && mayLead(s, peer);
+    const isReady = state === "replicate" && match >= s.commit && mayLead(s, peer) && !isFarBehind(s, peer);
     const rests = s.quiescence.quiet && s.options.successors?.wasDrained?.(peer);
     if (isReady && answers(s, peer) && !isPoorLeader(s, peer) && !rests) best = peer;
   }

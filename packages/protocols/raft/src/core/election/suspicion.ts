@@ -5,6 +5,7 @@ import { mayCampaign } from "../leadership.ts";
 import { noteActivity } from "../quiescence.ts";
 import { hash } from "../quiescence-state.ts";
 import type { ReplicationState } from "../replication-state.ts";
+import { forgoesPriority } from "./backlog.ts";
 
 // A refused connection is a hint that the leader's process has ended. A follower with this hint suspects its leader:
 //
@@ -36,7 +37,7 @@ export function suspect(s: ReplicationState, peer: NodeId): boolean {
   const turnMs = s.options.electionTimeoutMs * turnShare;
   const order = candidates(s, peer);
   const freeAt = Math.max(s.now, s.loyalUntil, s.promisedUntil ?? s.now);
-  const campaignAt = freeAt + turnMs * (1 + order.indexOf(s.id));
+  const campaignAt = freeAt + turnMs * (1 + (forgoesPriority(s) ? order.length : order.indexOf(s.id)));
   s.suspicion = { leader: peer, term: s.term, order, campaignAt, pauseMs: turnMs * order.length };
   return true;
 }

@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { Configuration, EntryKind, type Member, Members, tally } from "@coterie/log-engine";
+import { otherPrioritiesOf } from "../election/founders-priorities.ts";
 import { askToCampaign, successor } from "../election/leadership-transfer.ts";
 import { commitTermFor } from "../heartbeats.ts";
 import { appendOwn, becomeFollower } from "../leadership.ts";
@@ -55,7 +56,8 @@ export function changeMembers(s: ReplicationState, wanted: WantedMembers): numbe
     ...(commitQuorum > 0 ? { commitQuorum } : {}),
     firstMembers: configuration.firstMembers,
   };
-  if (same(configuration, target)) return "unchanged";
+  // Only an entry can replace the priorities of the other founders.
+  if (same(configuration, target) && otherPrioritiesOf(s) === undefined) return "unchanged";
   const { explicitLeave = false } = wanted;
   if (!explicitLeave && isOneStep(s.members, target)) return append(s, target);
   const { voters: outgoing, commitQuorum: outgoingCommitQuorum } = configuration;

@@ -1,4 +1,5 @@
 import { EntryKind } from "@coterie/log-engine";
+import { noteSlice } from "../election/backlog.ts";
 import type { ReplicationState } from "../replication-state.ts";
 
 /** The size of a slice in bytes. Entries are applied in slices, so that other work can run in between. */
@@ -19,6 +20,7 @@ export function applyCommitted(s: ReplicationState): void {
   const entries = s.reader.read(s, from, last, Math.min(s.options.messageBytesMax, sliceBytesMax));
   if (entries === undefined) return;
   s.applying = true;
+  noteSlice(s, to);
   if (from === 1 && s.group?.committed(entries[0]!, s.members)) s.persistence.stateNoted?.();
   s.isInUse ||= entries.some(({ kind }) => kind === EntryKind.COMMAND);
   const { index, term, time } = entries.at(-1)!;

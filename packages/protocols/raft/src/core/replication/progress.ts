@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { LogReader } from "@coterie/log-engine";
+import type { Backlog } from "../election/backlog.ts";
 
 /** An outstanding request to a follower. */
 interface InFlight {
@@ -40,6 +41,8 @@ export class Progress {
    * quorum. Undefined before the follower's first message.
    */
   isUnconfirmed?: boolean;
+  /** How far a voter with a priority has applied its log. Undefined until it has answered a heartbeat. */
+  backlog?: Backlog | undefined;
   /** In the state `probe`: whether a request is outstanding. */
   probing = false;
   /** The latest heartbeat round that was sent before the last request. */
