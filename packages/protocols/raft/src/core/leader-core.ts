@@ -10,14 +10,18 @@ import type {
   SnapshotOrigin,
   StoredEffect,
 } from "@coterie/log-engine";
-import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse } from "../gen/leader.ts";
+import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse, TimeoutNow } from "../gen/leader.ts";
 import {
   postponedCampaignAt,
   promiseEnd,
   restartElectionTimer,
   waitsForLeader,
 } from "./election/election-timeout.ts";
-import { type OtherPriorities, otherPrioritiesOf } from "./election/founders-priorities.ts";
+import {
+  comparePriorities,
+  type OtherPriorities,
+  otherPrioritiesOf,
+} from "./election/founders-priorities.ts";
 import {
   advanceTransfer,
   beginTransfer,
@@ -306,6 +310,7 @@ export abstract class LeaderCore<
       case "timeoutNow":
         if (s.role !== "follower" && s.role !== "pre-candidate") return;
         s.transferTerm = s.term;
+        comparePriorities(s, from, (body.value as TimeoutNow).priorities);
         return this.takeOver(from);
       case "transferRefused":
         return onTransferRefused(s, from);

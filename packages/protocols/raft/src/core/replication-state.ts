@@ -43,12 +43,12 @@ export type LeaderBody =
   | { $case: "appendRequest"; value: AppendRequest }
   | { $case: "appendResponse"; value: AppendResponse }
   | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm" | "noLease"> }
-  | { $case: "heartbeatResponse"; value: Omit<HeartbeatResponse, "suspects"> }
+  | { $case: "heartbeatResponse"; value: Omit<HeartbeatResponse, "suspects" | "applied"> }
   | { $case: "proposeRequest"; value: Omit<ProposeRequest, "process"> }
   | { $case: "proposeResponse"; value: Omit<ProposeResponse, "process"> }
   | { $case: "readRequest"; value: Omit<ReadRequest, "admission"> }
   | { $case: "readResponse"; value: Omit<ReadResponse, "admission"> }
-  | { $case: "timeoutNow"; value: TimeoutNow }
+  | { $case: "timeoutNow"; value: Omit<TimeoutNow, "priorities"> }
   | { $case: "transferRefused"; value: TransferRefused }
   | { $case: "greeting"; value: Pick<Greeting, "mark" | "firstMembers"> }
   | {

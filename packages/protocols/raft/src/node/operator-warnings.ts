@@ -171,6 +171,7 @@ export function otherOptionsWarning(
         return set === voter.set && weight === voter.weight;
       }),
     priorities: ({ voters }) =>
+      (options.voters.length === 0 && Object.keys(priorities ?? {}).length === 0) ||
       voters.every((voter) => (priorities?.[voter.id] ?? 0) === (voter.priority ?? 0)),
   };
   if (now.voters.length === 0 && witness !== undefined && witness !== id)

@@ -11,9 +11,15 @@ const counting = stateMachine({ initial: { total: 0 }, apply: (state) => ++state
 async function hosts(
   count,
   prioritiesOf = () => ({}),
-  { wrap = (host) => host, farMs = 0, options = {} } = {},
+  {
+    wrap = (host) => host,
+    farMs = 0,
+    options = {},
+    machineOf = () => counting,
+    votersOf = (_, ids) => ids,
+  } = {},
 ) {
-  const [elected, lines] = [[], []];
+  const [elected, lines, warnings] = [[], [], []];
   const world = new World({
     seed: 1,
     nodes: 3,
@@ -23,13 +29,19 @@ async function hosts(
         meanMs: 0.05,
       },
     }),
-    async start(host, voters) {
+    async start(host, ids) {
+      const voters = votersOf(host.id, ids);
+      host.warn = (text) => warnings.push(`${host.id}: ${text}`);
       host.info = (_, { event, peer }) =>
         event.startsWith("member-") && lines.push(`${host.id} ${event} ${peer}`);
       const groups = await createRaftGroups(wrap(host), options);
       const open = async (_, at) => {
-        const priorities = prioritiesOf(at);
-        const member = await groups.open(`shard-${at}`, { voters, priorities, stateMachine: counting });
+        const priorities = voters.length > 0 ? prioritiesOf(at, host.id) : {};
+        const member = await groups.open(`shard-${at}`, {
+          voters,
+          priorities,
+          stateMachine: machineOf(host),
+        });
         member.on("role", ({ role }) => role === "leader" && elected.push({ id: host.id, at: world.now }));
         return member;
       };
@@ -44,7 +56,7 @@ async function hosts(
     await world.call(id, ({ groups }) => groups.close());
     world.crash(id, "kill");
   };
-  return { world, elected, lines, statusOf, leading, close };
+  return { world, elected, lines, warnings, statusOf, leading, close };
 }
 
 const inThirds = (at) => ({ [`n${1 + (at % 3)}`]: 1 });
@@ -143,4 +155,61 @@ test.serial("a group that is in use does not wait behind idle ones [slow]", asyn
   }
   t.is(world.node("n1").members[waiting].status().role, "leader");
   t.true(leading()[0] > 5 && leading()[0] < 50, `${leading()}`);
+});
+
+for (const event of ["stays", "closes", "crashes", "transfers"])
+  test.serial(`a priority waits for a host that applies its log, while the leader ${event}`, async (t) => {
+    let replay = Promise.withResolvers();
+    replay.resolve();
+    const machineOf = ({ id }) =>
+      stateMachine({ initial: {}, apply: () => (id === "n1" ? replay.promise.then(() => 0) : 0) });
+    const votersOf = (_, ids) => (isFirst ? ids : []);
+    let isFirst = true;
+    const { world, warnings, statusOf, leading, close } = await hosts(1, () => ({ n1: 2, n2: 1 }), {
+      machineOf,
+      votersOf,
+    });
+    await world.call("n1", ({ members }) => members[0].propose(null));
+    await world.runFor(2_000);
+    await close("n1");
+    [isFirst, replay] = [false, Promise.withResolvers()];
+    world.start("n1");
+    await world.runFor(8_000);
+    t.deepEqual(leading(), [0, 1, 0]);
+    if (event === "closes") await close("n2");
+    if (event === "crashes") world.crash("n2", "kill");
+    if (event === "transfers") await world.call("n2", ({ members }) => members[0].transferLeadership("n1"));
+    await world.runFor(4_000);
+    t.is(leading().indexOf(1), { stays: 1, closes: 2, crashes: 2, transfers: 0 }[event]);
+    world.on("n1", () => replay.resolve());
+    await world.runFor(4_000);
+    t.deepEqual([leading(), statusOf("n1").quiet], [[1, 0, 0], 1]);
+    t.notRegex(warnings.join(), /priorities/);
+  });
+
+test.serial("each host warns once of unequal priorities, and changeMembers ends the moves", async (t) => {
+  const next = { n1: "n2", n2: "n3", n3: "n1" };
+  const { world, elected, warnings } = await hosts(2, (_, id) => ({ [next[id]]: 2, [id]: 1 }));
+  await world.runFor(40_000);
+  t.deepEqual(warnings.map((text) => /^(n.).*priorities.*changeMembers/.exec(text)?.[1]).sort(), world.ids);
+  for (const at of [0, 1]) {
+    const leader = () => world.ids.find((id) => world.node(id).members[at].status().role === "leader");
+    await world.until(leader, 1_000);
+    const priorities = { n1: 0, n2: 0, n3: 0, [leader()]: 1, [next[leader()]]: 2 };
+    await world.call(leader(), ({ members }) => members[at].changeMembers({ voters: world.ids, priorities }));
+  }
+  await world.runFor(15_000);
+  elected.length = 0;
+  await world.runFor(15_000);
+  t.deepEqual(elected, []);
+});
+
+test.serial("a host warns once of a voter that does not count in its groups", async (t) => {
+  const votersOf = (id, ids) => (id === "n3" ? [] : ids);
+  const { world, warnings } = await hosts(3, () => ({ n1: 1 }), { votersOf });
+  await world.runFor(30_000);
+  t.is(warnings.length, 1);
+  t.regex(warnings[0], /^n1: n3 is a voter.*does not count.*addVoter\("n3"\)/);
+  await world.call("n1", ({ members }) => members[0].addVoter("n3"));
+  t.false(world.node("n3").members[0].inspect().isUnconfirmed);
 });

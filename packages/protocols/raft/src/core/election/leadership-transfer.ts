@@ -4,6 +4,7 @@ import type { Progress } from "../replication/progress.ts";
 import type { HandoverFailure, ReplicationState } from "../replication-state.ts";
 import { roundTripTo } from "../timeouts.ts";
 import { isFarBehind } from "./backlog.ts";
+import { prioritiesFor } from "./founders-priorities.ts";
 
 // Transfer of the leadership (thesis §3.10): new proposals wait until the successor has received its missing entries. Then the
 // leader asks the successor to campaign.
@@ -141,7 +142,7 @@ function abortTransfer(s: ReplicationState, reason: HandoverFailure): void {
  */
 export function askToCampaign(s: ReplicationState, to: NodeId): void {
   s.reads.lease.revoke();
-  s.send(to, { $case: "timeoutNow", value: {} });
+  s.send(to, { $case: "timeoutNow", value: prioritiesFor(s, to) });
 }
 
 /**

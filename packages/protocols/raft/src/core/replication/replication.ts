@@ -1,6 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { type Entry, EntryKind, firstEntryHeadBytes, reachedByQuorum, sizeOf } from "@coterie/log-engine";
 import type { AppendRequest, AppendResponse, Heartbeat, HeartbeatResponse } from "../../gen/leader.ts";
+import { backlogReport, noteBacklog } from "../election/backlog.ts";
 import { firstMembersFor, sendHeartbeat } from "../heartbeats.ts";
 import { resetProgress } from "../leadership.ts";
 import { isUnconfirmed } from "../lost-disks/disk-identity.ts";
@@ -190,6 +191,8 @@ export function onHeartbeatResponse(s: ReplicationState, from: NodeId, response:
   if (s.role !== "leader") return;
   if (progress === undefined) return void s.probed.set(from, s.now);
   noteContact(s, progress, response.round);
+  // The round 0 answers no heartbeat. A quiet leader has all reports, so a further one is late.
+  if (response.round > 0 && !s.quiescence.quiet) noteBacklog(s, from, response.applied);
   restAnswered(s, from, response);
   s.freshness.received(s, from, response);
   // The follower has responded to a heartbeat that was sent after the last request, so that request or its response may be
@@ -373,6 +376,6 @@ export function onHeartbeat(s: ReplicationState, from: NodeId, heartbeat: Heartb
   if (round <= s.answered.round && s.answered.term === s.term && rest !== true) return;
   s.answered = { term: s.term, round };
   const resting = rest === true ? restIfIdle(s, from, leaderCommit) : {};
-  const value = { round, stamp: s.freshness.stamp(s.now), ...resting };
+  const value = { round, stamp: s.freshness.stamp(s.now), ...resting, ...backlogReport(s) };
   s.send(from, { $case: "heartbeatResponse", value });
 }
