@@ -10,13 +10,18 @@ import type {
   SnapshotOrigin,
   StoredEffect,
 } from "@coterie/log-engine";
-import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse } from "../gen/leader.ts";
+import type { Greeting, GreetingAnswer, Heartbeat, HeartbeatResponse, TimeoutNow } from "../gen/leader.ts";
 import {
   postponedCampaignAt,
   promiseEnd,
   restartElectionTimer,
   waitsForLeader,
 } from "./election/election-timeout.ts";
+import {
+  comparePriorities,
+  type OtherPriorities,
+  otherPrioritiesOf,
+} from "./election/founders-priorities.ts";
 import {
   advanceTransfer,
   beginTransfer,
@@ -189,6 +194,10 @@ export abstract class LeaderCore<
     };
   }
 
+  get otherPriorities(): OtherPriorities | undefined {
+    return otherPrioritiesOf(this.s);
+  }
+
   get deadline(): number {
     const { s } = this;
     const own = Math.min(
@@ -301,6 +310,7 @@ export abstract class LeaderCore<
       case "timeoutNow":
         if (s.role !== "follower" && s.role !== "pre-candidate") return;
         s.transferTerm = s.term;
+        comparePriorities(s, from, (body.value as TimeoutNow).priorities);
         return this.takeOver(from);
       case "transferRefused":
         return onTransferRefused(s, from);
@@ -458,7 +468,9 @@ export abstract class LeaderCore<
   }
 
   applied(index: number): void {
-    if (index >= this.s.lastApplied.index) this.s.applying = false;
+    if (index < this.s.lastApplied.index) return;
+    this.s.applying = false;
+    this.s.appliedBefore = undefined;
   }
 
   fetched(effect: FetchEffect, entries: Entry[], now: number): void {

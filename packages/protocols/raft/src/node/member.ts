@@ -9,7 +9,6 @@ import {
   describeMember,
   type LeaderInspection,
   LogNode,
-  linksOf,
   type Member,
   type MembersChange,
   majority,
@@ -51,7 +50,9 @@ import {
   restoredFolderWarning,
 } from "./operator-warnings.ts";
 import { shownIds } from "./shown-ids.ts";
+import { stepAside } from "./step-aside.ts";
 import { withUrgentMessages } from "./urgent-messages.ts";
+import { VoterWarnings } from "./voter-warnings.ts";
 
 export interface MemberParts {
   readonly shared: SharedParts | undefined;
@@ -81,6 +82,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   readonly #transfers: LeadershipTransfers;
   readonly #noLeaderWarning: NoLeaderWarning | undefined;
   readonly #electionsWarning: ElectionsWarning;
+  readonly #voterWarnings: VoterWarnings;
   readonly #changes: ChangeReports;
   readonly #placement: MemberPlacement;
   readonly #placed: PlacedMember;
@@ -92,6 +94,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   /** The nodes from before a recovery or from another history that the operator was warned of. */
   readonly #oldNodes: Set<NodeId> = new Set();
   #elections = 0;
+  #hasReportedLeading = false;
   #hasReportedLostDisk = false;
   /** The core of a member that has failed or is closed keeps its last role. */
   #end: "failed" | "closed" | undefined;
@@ -168,6 +171,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       stepAside: () => this.#stepAside(),
     });
     this.#electionsWarning = new ElectionsWarning(host, group);
+    this.#voterWarnings = new VoterWarnings(host, group, this.#core, electionTimeoutMs);
     this.#changes = new ChangeReports(host, group, this.inspect().members.voters);
     this.#removal = new RemovalNotice({ group, clock, electionTimeoutMs, inspect: () => this.inspect() });
     this.#contact = new MemberContact({
@@ -176,6 +180,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       electionTimeoutMs,
       core: this.#core,
       changed: (event) => this.#events.emit("contact", event),
+      checks: () => this.#voterWarnings.checkVoters(),
     });
     // A host with many groups would repeat the warning for each group.
     if (host.warn && coreOptions.quiescence === null)
@@ -204,6 +209,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         handOver: () => void this.#stepAside(),
         stopped: (error) => {
           this.#noLeaderWarning?.stop();
+          this.#voterWarnings.stop();
           this.#health.stop();
           this.#removal.stop();
           this.#contact.stop();
@@ -213,7 +219,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
           this.#membership.refuseAll(() => error(true));
           this.#voterCalls.refuseAll(() => error(true));
           // The log is undefined if the host had failed before.
-          if (host.failed.aborted || this.#log.failure !== null) this.#onFailed();
+          if (host.failed.aborted || this.#log.failure !== null) this.#onEnd("failed");
         },
       },
     );
@@ -404,10 +410,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     return isOutdated ? { ...inspection, role: "follower", leader: null } : inspection;
   }
 
-  #onFailed(): void {
+  #onEnd(end: "failed" | "closed"): void {
     if (this.#end !== undefined) return;
-    this.#end = "failed";
-    this.#events.emit("role", { role: "follower", term: this.inspect().term, leader: null });
+    this.#end = end;
+    if (end === "failed" || this.#hasReportedLeading)
+      this.#events.emit("role", { role: "follower", term: this.inspect().term, leader: null });
   }
 
   pause(): Pause {
@@ -501,8 +508,10 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       this.#host.settle?.(this.inspect().members.voters);
     }
     this.#changes.leader(leader, term);
+    this.#voterWarnings.roleChanged();
     this.#removal.update();
     this.#contact.leads(role === "leader" ? term : undefined);
+    this.#hasReportedLeading = role === "leader";
     this.#events.emit("role", { role, term, leader });
   }
 
@@ -554,32 +563,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     return this.#destroy();
   }
 
-  /**
-   * A leader that is being closed transfers the leadership first. Entries that only this leader and a witness have acknowledged
-   * are on no other full member until the successor has received them.
-   */
   async #stepAside(): Promise<void> {
     if (this.inspect().role !== "leader") return;
-    const [links, now] = [linksOf(this.#host.transport), this.#host.clock.now()];
-    const limits = this.inspect().members.voters.map((id) =>
-      links.timeoutMs(id, this.#electionTimeoutMs, now),
-    );
-    const endAt = now + Math.max(...limits);
-    const tried: NodeId[] = [];
-    const choose = (): NodeId | undefined => this.#core.spreadSuccessor(tried, this.#host.clock.now());
-    // A voter that has just died still seems to answer.
-    for (let to = choose(); ; ) {
-      try {
-        return await this.#transfer(to, {}, Math.max(0, endAt - this.#host.clock.now()));
-      } catch (error) {
-        // Without a successor, the group elects a leader as after a crash.
-        const { reason } = error as { readonly reason?: string };
-        if (to === undefined || (reason !== "unreachable" && reason !== "refused")) return;
-        tried.push(to);
-        to = choose();
-        if (to === undefined) return;
-      }
-    }
+    await stepAside(this.#host, this.#core, this.#electionTimeoutMs, (to, ms) => this.#transfer(to, {}, ms));
   }
 
   close(): Promise<void> {
@@ -589,7 +575,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#log.close(async () => {
       await this.#stepAside();
-      this.#end ??= "closed";
+      this.#onEnd("closed");
     });
     // The last transfer began after the member had stopped, and its timer is still set.
     this.#transfers.refuseAll(() => new this.#protocol.errors.StoppedError(false));

@@ -37,13 +37,17 @@ export function testFollowing(name, create) {
     }
   });
 
-  test.serial(`${name}: a closed leader does not lead, and emits no event for that`, async (t) => {
-    const g = await founded(create, { nodes: 1 });
-    const roles = [];
-    g.world.node("n1").on("role", (event) => roles.push(event));
-    await g.run("n1", (member) => member.close());
-    t.deepEqual([roles, g.status("n1").role], [[], "follower"]);
-  });
+  test.serial(
+    `${name}: a leader that closes without a successor reports that it no longer leads`,
+    async (t) => {
+      const g = await founded(create, { nodes: 1 });
+      const roles = [];
+      g.world.node("n1").on("role", (event) => roles.push(event));
+      await g.run("n1", (member) => member.close());
+      const { role, term } = g.status("n1");
+      t.deepEqual([roles, role], [[{ role: "follower", term, leader: null }], "follower"]);
+    },
+  );
 
   test.serial(`${name}: the leader reports a member that falls silent, and its return`, async (t) => {
     const g = await grown("contact");
@@ -72,6 +76,16 @@ export function testFollowing(name, create) {
       lines.map(({ event, peer }) => `${event} ${peer}`),
       ["member-silent n3", "member-answers n3"],
     );
+  });
+
+  test.serial(`${name}: a new leader reports once who answers, including itself`, async (t) => {
+    const g = await grown("contact", { nodes: 4 });
+    g.world.crash("n4");
+    await g.world.runFor(3_000);
+    await g.run("n1", (member) => member.transferLeadership("n2"));
+    await g.world.runFor(3_000);
+    const reports = g.events.n2.map(({ member, answers }) => `${member} ${answers}`);
+    t.deepEqual(reports.sort(), ["n1 true", "n2 true", "n3 true", "n4 false"]);
   });
 
   test.serial(`${name}: applied tells of commands, and a stale read in its listener sees them`, async (t) => {
