@@ -125,9 +125,9 @@ export interface ConsensusEvents extends LogEvents {
    * of any quorum until `addVoter` makes it a voter again. Without a listener, the error is printed.
    */
   "lost-disk": { readonly member: NodeId; readonly error: Error };
-  /** On the leader: a member has fallen silent, or answers again. */
+  /** On the leader: a member has fallen silent, or answers again. A new leader reports each member that answers. */
   contact: { readonly member: NodeId; readonly answers: boolean };
-  /** The role, term or leader of this member has changed. A member that fails becomes a follower without a leader. */
+  /** The role, term or leader of this member has changed. A member that fails, or closes while it leads, becomes a follower without a leader. */
   role: { readonly role: Role; readonly term: number; readonly leader: NodeId | null };
   /** The members have changed, or are about to (`isJoint`), according to this member's log. */
   members: {

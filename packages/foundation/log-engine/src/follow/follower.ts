@@ -14,7 +14,7 @@ import {
   Waiting,
 } from "@coterie/host";
 import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
-import { atOnce, commandBytes } from "@coterie/state-machine/internal";
+import { atOnce, commandBytes, inOnePiece } from "@coterie/state-machine/internal";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { compareHistories, type History, hasRecovery } from "../core/history.ts";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
@@ -44,7 +44,6 @@ import {
   openFollowChannels,
   silenceMs,
 } from "./channels.ts";
-import { inOnePiece } from "./in-one-piece.ts";
 import { LeaderFinder } from "./leader-finder.ts";
 import { RenewedCalls } from "./renewed-calls.ts";
 

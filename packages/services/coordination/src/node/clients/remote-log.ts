@@ -32,7 +32,8 @@ export class RemoteLog implements CoordinationLog, LongPoll {
     { timeoutMs = this.#timeoutMs, signal, endsAtSilence }: ProposeOptions = {},
   ): Promise<Result> {
     this.#counts.proposals++;
-    const within = { timeoutMs, signal, endsAtSilence: endsAtSilence || urgencyOf(command) === "first" };
+    const isUrgent = urgencyOf(command) === "first";
+    const within = { timeoutMs, signal, endsAtSilence: endsAtSilence || isUrgent, isUrgent };
     return codecs.result.decode(await this.#client.order(codecs.command.encode(command), within));
   }
 
