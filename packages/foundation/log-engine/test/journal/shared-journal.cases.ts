@@ -182,6 +182,37 @@ test("a share reads its records from any position, between those of other groups
   t.deepEqual((await share.read(positions[10]!, 1))!.records.map(text), ["a10"]);
 });
 
+test("a share reads only its own records from the disk, and finds damage in each of them", async (t) => {
+  const room = await Room.open();
+  await room.openShare("a");
+  await room.openShare("b");
+  const words = Array.from({ length: 12 }, (_, i) => `word ${i}.`);
+  for (const word of words) {
+    await room.append("a", word);
+    await room.append("b", long("b"), long("b"));
+  }
+  await room.restart();
+  await room.openShare("a");
+  const { disk } = room.host;
+  const open = disk.open.bind(disk);
+  let [readBytes, damaged] = [0, "none"];
+  disk.open = async (path, how) => {
+    const file = await open(path, how);
+    const read = file.read.bind(file);
+    file.read = async (...range) => {
+      const found = await read(...range);
+      readBytes += found.length;
+      const at = Buffer.from(found).indexOf(damaged);
+      if (at >= 0) found[at] ^= 1;
+      return found;
+    };
+    return file;
+  };
+  t.deepEqual((await room.share("a").read(1, 1_000))!.records.map(text), words);
+  t.true(readBytes < 1_000, `${readBytes} bytes were read`);
+  for (damaged of words) await t.throwsAsync(room.share("a").read(1, 1_000), { name: "JournalCorruptError" });
+});
+
 test("a group that seldom writes does not keep the records of others on disk", async (t) => {
   const room = await Room.open();
   for (const group of ["slow", "busy", "closed"]) await room.openShare(group);
@@ -295,7 +326,7 @@ test("writers are held back while a compaction is slow, and it reads no dead rec
 test("a group opens with more records than a function can take as arguments", (t) => {
   const part = new Part("g");
   for (let sequence = 1; sequence <= 600_000; sequence++)
-    part.found({ records: [], sequence, reopened: 0 }, 8 * sequence);
+    part.found({ records: [], sequence, reopened: 0 }, 8 * sequence, 4);
   part.settle();
   t.deepEqual([part.first, part.next, part.position(600_000)], [1, 600_001, 4_800_000]);
 });

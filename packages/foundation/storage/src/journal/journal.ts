@@ -4,7 +4,7 @@ import { GroupCommitter } from "./group-commit/committer.ts";
 import { type JournalOptions, journalSettings } from "./options.ts";
 import { recover } from "./recovery/recovery.ts";
 import { demandExtent, ExtentFile, readExtent } from "./segments/extent.ts";
-import type { Excerpt } from "./segments/read.ts";
+import type { Excerpt, RecordPlace } from "./segments/read.ts";
 import { createSegment, findSegments, type Segment } from "./segments/segment.ts";
 import { openAsOnlyWriter } from "./single-writer.ts";
 
@@ -40,6 +40,12 @@ export interface Journal extends AsyncDisposable {
    * Rejects with `JournalCorruptError` when durable bytes have changed, `JournalClosedError`, and `DiskError`.
    */
   read(position: number, bytesMax: number): Promise<Excerpt | undefined>;
+  /**
+   * Reads single durable records, and skips those between them. Returns the first record, and perhaps those that follow it in
+   * `places`. Returns `undefined` if the first was trimmed. Rejects like `read`. Every journal from `openJournal` has this method.
+   * @internal
+   */
+  pick?(places: readonly RecordPlace[]): Promise<readonly Uint8Array[] | undefined>;
   /**
    * Removes the segments that end at or before `position`. To keep an older record, append it again and await that append
    * first. The removal is durable when the call resolves. The current segment is always kept. Rejects with `InvalidOptionError`

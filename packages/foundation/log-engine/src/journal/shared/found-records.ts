@@ -8,15 +8,17 @@ const heldBytesMax = 32 * 2 ** 20;
 export class FoundRecords {
   readonly #sequences: number[] = [];
   readonly #positions: number[] = [];
+  readonly #lengths: number[] = [];
   /** The contents, and the offset after each record; null once a record was not held. */
   #held: { bytes: Uint8Array; readonly ends: number[] } | null = { bytes: new Uint8Array(), ends: [] };
   /** The valid records in the order of their numbers, as indexes into the arrays. */
   #valid: Int32Array = new Int32Array();
 
   /** Adds a record in the journal's order. Copies its bytes, if they are given. */
-  add(sequence: number, position: number, bytes: Uint8Array | undefined): void {
+  add(sequence: number, position: number, length: number, bytes: Uint8Array | undefined): void {
     this.#sequences.push(sequence);
     this.#positions.push(position);
+    this.#lengths.push(length);
     const held = this.#held;
     if (held === null) return;
     const at = held.ends.at(-1) ?? 0;
@@ -35,9 +37,13 @@ export class FoundRecords {
 
   /**
    * Finds the valid records: the unbroken run up to the highest number, without the record `voided` unless it is the last. Of
-   * a record that was moved, the latest copy counts. Returns the first number and the positions.
+   * a record that was moved, the latest copy counts. Returns the first number, the positions and the lengths.
    */
-  settle(voided: number): { readonly first: number; readonly positions: number[] } {
+  settle(voided: number): {
+    readonly first: number;
+    readonly positions: number[];
+    readonly lengths: number[];
+  } {
     const sequences = this.#sequences;
     const count = sequences.length;
     const last = sequences.reduce((highest, sequence) => Math.max(highest, sequence));
@@ -48,8 +54,12 @@ export class FoundRecords {
     while (first > lowest && slots[first - 1 - lowest]! >= 0 && first - 1 !== voided) first--;
     this.#valid = slots.subarray(first - lowest);
     const positions: number[] = [];
-    for (let i = 0; i < this.#valid.length; i++) positions.push(this.#positions[this.#valid[i]!]!);
-    return { first, positions };
+    const lengths: number[] = [];
+    for (const i of this.#valid) {
+      positions.push(this.#positions[i]!);
+      lengths.push(this.#lengths[i]!);
+    }
+    return { first, positions, lengths };
   }
 
   get isHeld(): boolean {

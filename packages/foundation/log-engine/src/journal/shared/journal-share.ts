@@ -8,6 +8,8 @@ import type { Part } from "./part.ts";
 const readBytes = 262_144;
 /** Each step costs several turns of the event loop. So a caller that asks for much gets steps up to this size. */
 const readBytesMax = 4 * 2 ** 20;
+/** Each record of a step may need a read of its own. */
+const readRecordsMax = 1_024;
 /** The overhead of a record. */
 const overheadBytes = 8;
 
@@ -64,9 +66,12 @@ export class JournalShare implements Journal {
   async replay(replay: Replay): Promise<void> {
     const found = this.#part.takeFound();
     if (found === undefined) {
-      for await (const { sequence, records } of this.#records(this.start))
-        for (const record of records) replay(record, sequence);
-      return;
+      for (let next = this.start; ; ) {
+        const step = await this.#step(next, readBytes);
+        if (step.length === 0) return;
+        for (const { sequence, records } of step) for (const record of records) replay(record, sequence);
+        next += step.length;
+      }
     }
     const { clock } = this.#parts;
     let unpaused = 0;
@@ -105,43 +110,43 @@ export class JournalShare implements Journal {
   async read(position: number, bytesMax: number): Promise<Excerpt | undefined> {
     if (position < this.start) return undefined;
     const read: Uint8Array[] = [];
-    let bytes = 0;
+    let room = bytesMax;
     let next = position;
-    const stepBytes = Math.max(readBytes, Math.min(bytesMax, readBytesMax));
-    for await (const { sequence, records } of this.#records(position, stepBytes)) {
-      const size = records.reduce((sum, record) => sum + record.length, 0);
-      if (read.length > 0 && bytes + size > bytesMax) break;
-      read.push(...records);
-      bytes += size;
-      next = sequence + 1;
+    while (read.length === 0 || this.#part.length(next) <= room) {
+      const step = await this.#step(next, Math.min(room, readBytesMax));
+      if (step.length === 0) break;
+      for (const { records } of step) {
+        for (const record of records) read.push(record);
+        room -= this.#part.length(next++);
+      }
     }
     // Undefined if the journal was trimmed during the read.
     return next === position && position < this.start ? undefined : { records: read, next };
   }
 
-  /** The group's records from a number on. The journal has records of other groups in between. */
-  async *#records(
-    from: number,
-    stepBytes: number = readBytes,
-  ): AsyncIterable<{ sequence: number; records: readonly Uint8Array[] }> {
-    let next = from;
-    while (next < this.#part.durable) {
-      const position = this.#part.position(next);
-      if (position === undefined) return;
-      const excerpt = await this.#journal.read(position, stepBytes);
-      const from = next;
-      for (const bytes of excerpt?.records ?? []) {
-        const { group, sequence, records } = SharedRecord.decode(bytes);
-        if (group !== this.#part.group || sequence !== next) continue;
-        yield { sequence, records };
-        next++;
-      }
-      // If the record was moved or trimmed during the read, look up its new position. Otherwise the journal is damaged.
-      if (next === from && this.#part.position(next) === position)
-        throw new this.#parts.errors.GroupStateError(
-          `Record ${next} of group ${this.#part.group} is not where it was written.`,
-        );
+  /**
+   * Reads the record with the number `from`, and some later ones that fit in `bytesMax`. Skips the records of other groups.
+   * Returns none if that record is trimmed or not durable.
+   */
+  async #step(from: number, bytesMax: number): Promise<SharedRecord[]> {
+    const part = this.#part;
+    const places: { position: number; length: number }[] = [];
+    const end = Math.min(part.durable, from + readRecordsMax);
+    for (let next = from, bytes = 0; next < end; next++) {
+      const [position, length] = [part.position(next), part.length(next)];
+      bytes += length;
+      if (position === undefined || (next > from && bytes > bytesMax)) break;
+      places.push({ position, length });
     }
+    if (places.length === 0) return [];
+    const step = ((await this.#journal.pick!(places)) ?? []).map((bytes) => SharedRecord.decode(bytes));
+    const isOwn = step.every(({ group, sequence }, i) => group === part.group && sequence === from + i);
+    if (step.length > 0 && isOwn) return step;
+    // If the record was moved or trimmed during the read, look up its new position. Otherwise the journal is damaged.
+    if (part.position(from) !== places[0]!.position) return this.#step(from, bytesMax);
+    throw new this.#parts.errors.GroupStateError(
+      `Record ${from} of group ${part.group} is not where it was written.`,
+    );
   }
 
   async trim(position: number): Promise<void> {

@@ -11,6 +11,8 @@ export class Part {
   #first = 1;
   /** The positions of the first needed record and all later records. */
   #positions: number[] = [];
+  /** The lengths of the same records. */
+  #lengths: number[] = [];
   /** All records before this number are durable. */
   #durable = 1;
   /** The number of the record that voids all earlier records; 0 if there is none. */
@@ -72,6 +74,7 @@ export class Part {
   found(
     { sequence, records, destroyed, reopened }: SharedRecord,
     position: number,
+    length: number,
     bytes?: Uint8Array,
   ): void {
     // The record with the highest number has the current count. Older records may follow it, because they were moved.
@@ -83,22 +86,23 @@ export class Part {
       this.#destroyedAt = sequence;
     }
     this.#found ??= new FoundRecords();
-    this.#found.add(sequence, position, bytes);
+    this.#found.add(sequence, position, length, bytes);
   }
 
   /** Called at the end of startup. Only the unbroken run of records up to the highest number is valid. */
   settle(): void {
     const found = this.#found;
     if (found === null) return;
-    const { first, positions } = found.settle(this.#destroyedAt);
-    this.#restart(first, positions);
+    const { first, positions, lengths } = found.settle(this.#destroyedAt);
+    this.#restart(first, positions, lengths);
     this.#durable = this.next;
     if (this.isDestroyed || !found.isHeld) this.#found = null;
   }
 
-  #restart(first: number, positions: number[]): void {
+  #restart(first: number, positions: number[], lengths: number[]): void {
     this.#first = first;
     this.#positions = positions;
+    this.#lengths = lengths;
   }
 
   /** Returns the records found at startup, in order. Undefined on later calls, and if they must be read from the journal. */
@@ -113,12 +117,13 @@ export class Part {
     // The record that voided the old group does not belong to the new group.
     if (this.isDestroyed) this.trim(this.next);
     this.#positions.push(nowhere);
+    this.#lengths.push(0);
     return this.next - 1;
   }
 
   /** Voids all records before the record with the returned number. */
   destroy(): number {
-    this.#restart(this.next, [nowhere]);
+    this.#restart(this.next, [nowhere], [0]);
     this.#destroyedAt = this.#first;
     this.#found = null;
     return this.#first;
@@ -131,14 +136,21 @@ export class Part {
   }
 
   /** Called when a record is durable at `position`. */
-  placed(sequence: number, position: number): void {
+  placed(sequence: number, position: number, length: number): void {
     this.#durable = Math.max(this.#durable, sequence + 1);
-    if (sequence >= this.#first && sequence < this.next) this.#positions[sequence - this.#first] = position;
+    if (sequence < this.#first || sequence >= this.next) return;
+    this.#positions[sequence - this.#first] = position;
+    this.#lengths[sequence - this.#first] = length;
   }
 
   /** The position of a needed record; undefined for other records. */
   position(sequence: number): number | undefined {
     return this.#positions[sequence - this.#first];
+  }
+
+  /** The length of a needed record that is durable; 0 for other records. */
+  length(sequence: number): number {
+    return this.#lengths[sequence - this.#first] ?? 0;
   }
 
   /** Whether a record is needed and its latest copy lies between `from` and `to`. */
@@ -151,6 +163,6 @@ export class Part {
   trim(sequence: number): void {
     const count = Math.min(sequence, this.next) - this.#first;
     if (count <= 0) return;
-    this.#restart(this.#first + count, this.#positions.slice(count));
+    this.#restart(this.#first + count, this.#positions.slice(count), this.#lengths.slice(count));
   }
 }

@@ -126,7 +126,12 @@ export class SharedJournal implements AsyncDisposable {
       replay: (bytes, position) => {
         held += bytes.length;
         const record = SharedRecord.decode(bytes);
-        partOf(parts, record.group).found(record, position, held <= foundBytesMax ? bytes : undefined);
+        partOf(parts, record.group).found(
+          record,
+          position,
+          bytes.length,
+          held <= foundBytesMax ? bytes : undefined,
+        );
       },
     });
     const isReopened = openedIn.get(host.disk) === host.epoch;
@@ -234,7 +239,9 @@ export class SharedJournal implements AsyncDisposable {
   ): Promise<number> {
     const { group } = part;
     const record: SharedRecord = { group, sequence, records: records as Uint8Array[], destroyed, reopened };
-    part.placed(sequence, await this.#journal.append(this.#writer.encode([record])));
+    const encoded = this.#writer.encode([record]);
+    const { length } = encoded[0]!;
+    part.placed(sequence, await this.#journal.append(encoded), length);
     if (this.#journal.end >= this.#tidyAt) this.#beginTidying();
     return sequence;
   }
@@ -387,7 +394,7 @@ export class SharedJournal implements AsyncDisposable {
     const { part, sequence } = owner;
     this.#counters.moved++;
     this.#counters.movedBytes += bytes.length;
-    part.placed(sequence, await this.#journal.append([bytes]));
+    part.placed(sequence, await this.#journal.append([bytes]), bytes.length);
   }
 
   /** Ends the repairs. Call it before the members stop, because a repair would then need their damaged records. */

@@ -12,7 +12,7 @@ import { encodeMark, frameBytes, identityHash, recordHeaderBytes, segmentHeaderB
 import type { JournalSettings } from "../options.ts";
 import type { Tail } from "../recovery/recovery.ts";
 import type { ExtentFile } from "../segments/extent.ts";
-import type { Excerpt } from "../segments/read.ts";
+import type { Excerpt, RecordPlace } from "../segments/read.ts";
 import type { Segment } from "../segments/segment.ts";
 import { Segments } from "../segments/segments.ts";
 import type { FolderWriter } from "../single-writer.ts";
@@ -157,6 +157,11 @@ export class GroupCommitter implements FolderWriter {
       // An empty last segment must not be skipped, because the next records go there.
       at = Math.min(excerpt.next, end);
     }
+  }
+
+  async pick(places: readonly RecordPlace[]): Promise<Uint8Array[] | undefined> {
+    if (this.#closing) throw new JournalClosedError();
+    return places.length === 0 ? [] : this.#segments.pick(places);
   }
 
   async *verify(): AsyncIterable<number> {

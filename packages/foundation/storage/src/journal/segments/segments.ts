@@ -10,7 +10,7 @@ import {
 import { identityHash, segmentHeaderBytes } from "../format.ts";
 import type { JournalSettings } from "../options.ts";
 import type { ExtentFile } from "./extent.ts";
-import { type Excerpt, readExcerpt } from "./read.ts";
+import { type Excerpt, type RecordPlace, readExcerpt, readPlaces } from "./read.ts";
 import { createSegment, endOf, inspectSegment, type Segment, type UsedSegment } from "./segment.ts";
 
 /** How much `verify` reads in one step. */
@@ -71,6 +71,16 @@ export class Segments {
     const from = Math.max(position, segment.base + segmentHeaderBytes);
     if (from >= segment.end) return { records: [], next: endOf(segment) };
     return this.#unlessTrimmed(segment, readExcerpt(this.#disk, segment, this.#identity, from, bytesMax));
+  }
+
+  /** Reads the first of these records, and those after it as long as they lie in the same segment. */
+  async pick(places: readonly RecordPlace[]): Promise<Uint8Array[] | undefined> {
+    const segment = this.#used.findLast(({ base }) => base <= places[0]!.position);
+    if (segment === undefined) return undefined;
+    const count = places.findIndex(({ position }) => position < segment.base || position >= segment.end);
+    if (count === 0) return [];
+    const within = count < 0 ? places : places.slice(0, count);
+    return this.#unlessTrimmed(segment, readPlaces(this.#disk, segment, this.#identity, within));
   }
 
   /** Checks the segments up to position `end`. Yields the number of bytes that each step has read. */
