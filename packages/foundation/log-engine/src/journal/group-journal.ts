@@ -236,7 +236,11 @@ export class GroupJournal {
     for (let room = bytesMax; room > 0 && from + entries.length <= to; ) {
       const place = this.#placeOf(from + entries.length);
       if (place === undefined) break;
-      const excerpt = await this.#journal.read(place.position, room);
+      // Each group reads its first entry alone at each start. A full read would get a short log twice.
+      const excerpt = await this.#journal.read(
+        place.position,
+        to === 1 ? Math.min(room, firstReadBytes) : room,
+      );
       if (excerpt === undefined || excerpt.records.length === 0) break;
       const last = Math.min(to, place.last);
       for (const record of excerpt.records) {
@@ -305,6 +309,7 @@ export class GroupJournal {
 /** A generous limit for the overhead of an entry's record, in addition to the command. Configurations are also records. */
 const recordOverheadBytes = 8_192;
 const pageBytes = 4096;
+const firstReadBytes = 1_024;
 
 /** A segment must have room for two of the largest records. */
 export function segmentBytesFor({
