@@ -66,6 +66,8 @@ export class GroupCommitter implements FolderWriter {
   #isBroken = false;
   readonly #closed: () => void;
   #closing: Promise<void> | undefined;
+  /** The last four calls of `pick`. A new call waits for the oldest, because each may begin a thousand reads. */
+  readonly #picks: Promise<void>[] = new Array(4).fill(Promise.resolve());
   readonly #counts = { appends: 0, records: 0, bytes: 0 };
 
   /** Continues a journal after its tail. `files` are open for the tail's segment; `closed` is called when they are closed. */
@@ -159,9 +161,14 @@ export class GroupCommitter implements FolderWriter {
     }
   }
 
-  async pick(places: readonly RecordPlace[]): Promise<Uint8Array[] | undefined> {
-    if (this.#closing) throw new JournalClosedError();
-    return places.length === 0 ? [] : this.#segments.pick(places);
+  pick(places: readonly RecordPlace[]): Promise<Uint8Array[] | undefined> {
+    const picked = this.#picks.shift()!.then(() => {
+      if (this.#closing) throw new JournalClosedError();
+      return places.length === 0 ? [] : this.#segments.pick(places);
+    });
+    const ended = (): void => {};
+    this.#picks.push(picked.then(ended, ended));
+    return picked;
   }
 
   async *verify(): AsyncIterable<number> {
