@@ -12,7 +12,7 @@ import { encodeMark, frameBytes, identityHash, recordHeaderBytes, segmentHeaderB
 import type { JournalSettings } from "../options.ts";
 import type { Tail } from "../recovery/recovery.ts";
 import type { ExtentFile } from "../segments/extent.ts";
-import type { Excerpt } from "../segments/read.ts";
+import type { Excerpt, RecordPlace } from "../segments/read.ts";
 import type { Segment } from "../segments/segment.ts";
 import { Segments } from "../segments/segments.ts";
 import type { FolderWriter } from "../single-writer.ts";
@@ -66,6 +66,8 @@ export class GroupCommitter implements FolderWriter {
   #isBroken = false;
   readonly #closed: () => void;
   #closing: Promise<void> | undefined;
+  /** The last four calls of `pick`. A new call waits for the oldest, because each may begin a thousand reads. */
+  readonly #picks: Promise<void>[] = new Array(4).fill(Promise.resolve());
   readonly #counts = { appends: 0, records: 0, bytes: 0 };
 
   /** Continues a journal after its tail. `files` are open for the tail's segment; `closed` is called when they are closed. */
@@ -157,6 +159,16 @@ export class GroupCommitter implements FolderWriter {
       // An empty last segment must not be skipped, because the next records go there.
       at = Math.min(excerpt.next, end);
     }
+  }
+
+  pick(places: readonly RecordPlace[]): Promise<Uint8Array[] | undefined> {
+    const picked = this.#picks.shift()!.then(() => {
+      if (this.#closing) throw new JournalClosedError();
+      return places.length === 0 ? [] : this.#segments.pick(places);
+    });
+    const ended = (): void => {};
+    this.#picks.push(picked.then(ended, ended));
+    return picked;
   }
 
   async *verify(): AsyncIterable<number> {
