@@ -22,7 +22,7 @@ export function compareWithLastStart(
   const text = differences(own, last);
   if (text)
     host.warn?.(
-      `The session limits of ${host.id} in group "${group}" differ from those of its last start: ${text}. ${advice}`,
+      `The session limits of ${host.id} in group "${group}" differ from those of its last start: ${text}. If you have just restored them, ignore this. ${advice}`,
     );
   return text !== undefined || (own !== undefined && last === undefined);
 }

@@ -122,8 +122,8 @@ export interface ConsensusGroupsOptions {
   readonly journalBytesMax?: number;
   /**
    * Called for each message to a group that is not open on this host. The message is dropped, but the sender will repeat it, so
-   * the callback may open the group. The callback should be fast. For ten election timeouts after `destroy`, only the founders of
-   * a new group with that name cause a call.
+   * the callback may open the group. The callback should be fast. For six election timeouts after `destroy`, it is called only if
+   * several voters found that group again.
    */
   readonly onUnknownGroup?: (group: string, from: NodeId) => void;
 }
