@@ -1,15 +1,15 @@
-import type { Host } from "@coterie/host";
-import { type CounterCall, counters, type Suite } from "@coterie/simulation";
-import { stateMachine } from "@coterie/state-machine";
-import { access, counting, type Log, procedures, votersAt } from "@coterie/test-support/calm/log";
-import { calmSuite } from "@coterie/test-support/calm/suite";
-import { createZab } from "../src/index.ts";
+import { followLog, openFollowed } from "@coterie/log-engine";
+import type { Suite } from "@coterie/simulation";
+import { json, stateMachine } from "@coterie/state-machine";
+import { type Call, calmLogSuite, type Node } from "@coterie/test-support/calm/logs/suite";
+import { createZab, createZabGroups } from "../src/index.ts";
 
-/** Zab with its default settings grows, shrinks and restarts, without faults. */
-export const suite: Suite<Log, CounterCall> = calmSuite<Host, Log, CounterCall>({
-  ...procedures,
-  name: "zab-calm",
-  open: (host, change) =>
-    createZab(host, { group: "counter", voters: votersAt(change), stateMachine: stateMachine(counting) }),
-  workload: counters(access),
+/** Zab grows, shrinks and restarts under wide use: bursts, busy sessions, a follower, and many groups. */
+export const suite: Suite<Node, Call> = calmLogSuite("zab-calm", {
+  create: createZab,
+  createGroups: createZabGroups,
+  openFollowed,
+  followLog,
+  stateMachine,
+  json,
 });

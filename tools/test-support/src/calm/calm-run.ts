@@ -65,6 +65,10 @@ export class CalmRun<Host, Node, Call> {
     return this.#changes.at(-1)?.members ?? [];
   }
 
+  get use(): Use {
+    return this.#use;
+  }
+
   open(host: Host): Node | Promise<Node> {
     return this.#program.open(host, this.#changes.at(-1)!, () => this.#members, this.#use);
   }
@@ -120,13 +124,19 @@ export class CalmRun<Host, Node, Call> {
       serving: this.#serving,
       members: () => this.#members,
       wait: (ms) => this.#wait(ms),
+      begin: (id, draw) => this.#call(id, draw(this.history.length)),
       call: async (id, draw) => {
         const first = this.history.length;
         const calls = draw(first);
-        const made = (): Operation<Call>[] => this.history.slice(first, first + calls.length);
+        const end = first + calls.length;
+        let open = first;
+        const haveEnded = (): boolean => {
+          while (open < end && this.history[open]!.completedAt !== undefined) open++;
+          return open === end;
+        };
         this.#call(id, calls);
-        await this.#world.until(() => made().every(({ completedAt }) => completedAt !== undefined), settleMs);
-        return made();
+        await this.#world.until(haveEnded, settleMs);
+        return this.history.slice(first, end);
       },
       stop: async (ids) => {
         for (const id of ids) this.#serving.delete(id);

@@ -20,10 +20,18 @@ export interface World<Node> {
   start(id: string): void;
   crash(id: string, kind: "process"): void;
   jump(id: string, byMs: number): void;
+  pause(id: string): void;
+  resume(id: string): void;
+  partition(...groups: readonly (readonly string[])[]): () => void;
   at(atMs: number, act: () => void): void;
   on(id: string, act: (node: Node) => void): void;
   call(id: string, act: (node: Node) => unknown): Promise<unknown>;
   until(condition: () => boolean, withinMs: number): Promise<boolean>;
+}
+
+export interface Links {
+  readonly duplicate?: number;
+  readonly bytesPerMs?: number;
 }
 
 export interface Stage<Node> {
@@ -109,6 +117,8 @@ export interface Scene<Node, Call> {
   readonly serving: Set<string>;
   members(): readonly string[];
   wait(ms: number): Promise<unknown>;
+  /** Makes calls in one turn of a node, and does not wait for them. */
+  begin(id: string, calls: (firstIndex: number) => readonly Call[]): void;
   /** Makes calls in one turn of a node, and waits until they have ended. */
   call(id: string, calls: (firstIndex: number) => readonly Call[]): Promise<readonly Operation<Call>[]>;
   /** Closes nodes. They stay members, until a `restart` or a `shrink` names them. */
@@ -140,6 +150,8 @@ export interface Program<Host, Node, Call> {
   readonly dimensions?: Dimensions;
   /** Machines that never become members. Only an episode starts them. */
   readonly outsiders?: readonly string[];
+  /** How all links differ from the simulator's default. */
+  network?(use: Use): Links;
   /** Whether all members start together, and the operator's own changes are only restarts. */
   hasFixedMembers?(use: Use): boolean;
   /** The episodes of a world, in their order. Each follows a drawn change. */

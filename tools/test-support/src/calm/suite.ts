@@ -27,7 +27,10 @@ export function calmSuite<Host, Node, Call>(program: Program<Host, Node, Call>) 
       const run = new CalmRun(program);
       return {
         machines: program.outsiders ?? [],
-        world: { start: (host: Host) => run.open(host) },
+        world: {
+          start: (host: Host) => run.open(host),
+          ...(program.network && { network: () => program.network!(run.use) }),
+        },
         history: run.history,
         run: (stage: Stage<Node>) => run.run(stage),
       };
