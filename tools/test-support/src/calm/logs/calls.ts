@@ -41,6 +41,8 @@ export class Calls implements Workload<Node, Call> {
   readonly #open: Set<Call> = new Set();
   /** The calls that were under way while a member was cut off or paused. */
   readonly inOutage: Set<Call> = new Set();
+  /** The calls with a short timeout of their own. */
+  readonly impatient: Set<Call> = new Set();
   #hasOutage = false;
 
   set hasOutage(value: boolean) {
@@ -59,6 +61,7 @@ export class Calls implements Workload<Node, Call> {
 
   async perform(node: Node, call: Call, wait: object): Promise<unknown> {
     this.#open.add(call);
+    if (call.timeoutMs || "timeoutMs" in wait) this.impatient.add(call);
     if (this.#hasOutage) this.inOutage.add(call);
     try {
       return await this.#perform(node, call, wait);

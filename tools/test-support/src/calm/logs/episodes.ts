@@ -14,7 +14,7 @@ export function episodesOf(calls: Calls, { traits = {} }: Use): Episode<Node, Ca
     .filter(Boolean)
     .map((episode) => async (scene) => {
       await scene.wait(recoveryMs);
-      await (episode as typeof follow)(scene, calls);
+      await (episode as typeof loseMember)(scene, calls);
     });
 }
 
@@ -74,7 +74,11 @@ async function follow(scene: At): Promise<void> {
   world.start(follower);
   await world.call(follower, () => {});
   scene.serving.add(follower);
-  await scene.wait(pick(scene, [0, 2_000]));
+  // Without this read, the first burst comes before the follower has a state.
+  if (use.traits!.machine || pick(scene, [false, true])) {
+    const [read] = await scene.call(follower, (id) => [{ op: "count", group, id }]);
+    if (read!.outcome !== "ok") return;
+  }
   await burst();
   await scene.wait(2_000);
   await scene.drawChange();

@@ -34,11 +34,13 @@ export interface Host {
 
 /** The product's functions. This project cannot import them, because their packages depend on it. */
 export interface Product {
-  create(host: any, options: any): Promise<any>;
-  createGroups(host: any): Promise<AsyncDisposable & { open(group: string, options: any): Promise<any> }>;
-  openFollowed(host: any, open: any, options: any): Promise<{ log: any; followers: Followers }>;
-  followLog(host: any, options: any): any;
-  stateMachine(definition: any): unknown;
+  create(host: Host, options: object): Promise<object>;
+  createGroups(
+    host: Host,
+  ): Promise<AsyncDisposable & { open(group: string, options: object): Promise<object> }>;
+  openFollowed(host: Host, open: unknown, options: object): Promise<{ log: object; followers: Followers }>;
+  followLog(host: Host, options: object): object;
+  stateMachine(definition: object): unknown;
   json(): Codec;
 }
 
@@ -122,11 +124,11 @@ export async function openNode(product: Product, host: Host, change: Change, use
   }));
   const closeAll = (logs: readonly Log[]) => Promise.all(logs.map((log) => log[Symbol.asyncDispose]()));
   if (host.id === follower) {
-    const logs = named.map((one) => product.followLog(host, { ...one, members: change.members }));
+    const logs = named.map((one) => product.followLog(host, { ...one, members: change.members }) as Log);
     return { host, logs, sessions: new Map(), close: () => closeAll(logs) };
   }
   const groups = traits.groups ? await product.createGroups(host) : undefined;
-  const open = (_: Host, { group, ...options }: Options): Promise<Log> =>
+  const open = (_: Host, { group, ...options }: Options): Promise<object> =>
     groups ? groups.open(group as string, options) : product.create(host, { group, ...options });
   // Only the first start names the voters.
   const voters = change.kind === "start" ? change.members : [];
@@ -135,7 +137,7 @@ export async function openNode(product: Product, host: Host, change: Change, use
     named.map(async (one, i) => {
       const priorities = traits.priorities && voters.length > 0 && { [voters[i % voters.length]!]: 1 };
       const options = { ...use.options, ...one, voters, ...(priorities ? { priorities } : {}) };
-      if (!traits.follower) return open(host, options);
+      if (!traits.follower) return (await open(host, options)) as Log;
       const { log, followers } = await product.openFollowed(host, open, options);
       served.push(followers);
       return log as Log;

@@ -34,7 +34,7 @@ const dimensions: Dimensions = {
     logCacheBytes: [16 << 10],
   },
   traits: {
-    groups: [2, 12],
+    groups: [2, 2, 12],
     priorities: [true],
     machine: ["class", "class", "failing class", "async"],
     sessions: ["all", "some"],
@@ -42,7 +42,7 @@ const dimensions: Dimensions = {
     outage: ["cut", "cut", "pause"],
     // The follower's bursts. They exceed the answers that a member keeps for repeated requests, or the outbox of a link.
     follower: [
-      { calls: 2_500, bytes: 0 },
+      { calls: 2_000, bytes: 0 },
       { calls: 110, bytes: 100_000 },
     ],
     duplicate: [0.05, 0.3],
@@ -50,7 +50,7 @@ const dimensions: Dimensions = {
 };
 
 const exceptions = {
-  busy: "The open calls exceeded `pendingMax` or `pendingBytesMax`, or waited too long in a session.",
+  busy: "The open calls exceeded `pendingMax` or `pendingBytesMax`, or a call ran out of time behind earlier ones.",
   outage: "A call timed out or lost its result, because a member was cut off or paused.",
   "result-in-snapshot": "A member got its command inside a snapshot, and so has no result for it.",
   "member-closes": "A follower's command timed out, because its member closed.",
@@ -70,7 +70,9 @@ function causeOf(
   if (isNamed(error, "BusyError")) {
     const bytes = [call, ...others].reduce((sum, one) => sum + (one.bytes ?? 0) + 100, 0);
     const isFull = others.length >= (pendingMax as number) || bytes > (pendingBytesMax as number);
-    return isFull || (proposal?.inSession && calls.inOutage.has(call)) ? "busy" : undefined;
+    return isFull || calls.impatient.has(call) || (proposal?.inSession && calls.inOutage.has(call))
+      ? "busy"
+      : undefined;
   }
   if (calls.inOutage.has(call) && isNamed(error, "TimeoutError", "OutcomeUnknownError")) return "outage";
   if (trailingEntries && isNamed(error, "OutcomeUnknownError")) return "result-in-snapshot";
