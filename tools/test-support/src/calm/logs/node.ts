@@ -116,7 +116,14 @@ function machineOf(product: Product, { id }: Host, { traits = {} }: Use): unknow
   return product.stateMachine({ ...listing, initial: { ids: [] }, apply });
 }
 
-export async function openNode(product: Product, host: Host, change: Change, use: Use): Promise<Node> {
+/** `founders` has the first voters of each host and group, until that member has applied an entry. */
+export async function openNode(
+  product: Product,
+  host: Host,
+  change: Change,
+  use: Use,
+  founders: Map<string, readonly string[]>,
+): Promise<Node> {
   const { traits = {} } = use;
   const named = Array.from({ length: groupsOf(use) }, (_, i) => ({
     group: `list-${i}`,
@@ -130,11 +137,11 @@ export async function openNode(product: Product, host: Host, change: Change, use
   const groups = traits.groups ? await product.createGroups(host) : undefined;
   const open = (_: Host, { group, ...options }: Options): Promise<object> =>
     groups ? groups.open(group as string, options) : product.create(host, { group, ...options });
-  // Only the first start names the voters.
-  const voters = change.kind === "start" ? change.members : [];
   const served: Followers[] = [];
   const logs = await Promise.all(
     named.map(async (one, i) => {
+      if (change.kind === "start") founders.set(`${host.id}/${i}`, change.members);
+      const voters = founders.get(`${host.id}/${i}`) ?? [];
       const priorities = traits.priorities && voters.length > 0 && { [voters[i % voters.length]!]: 1 };
       const options = { ...use.options, ...one, voters, ...(priorities ? { priorities } : {}) };
       if (!traits.follower) return (await open(host, options)) as Log;
@@ -144,6 +151,8 @@ export async function openNode(product: Product, host: Host, change: Change, use
     }),
   );
   const close = async (): Promise<unknown> => {
+    for (const [i, log] of logs.entries())
+      if (log.metrics().applied_index! > 0) founders.delete(`${host.id}/${i}`);
     await Promise.all(served.map((followers) => followers.drain?.()));
     for (const followers of served) followers[Symbol.dispose]();
     return groups ? groups[Symbol.asyncDispose]() : closeAll(logs);

@@ -95,6 +95,7 @@ function measure({ host, logs }: Node): Record<string, number> {
 
 function programOf(name: string, product: Product): Program<Host, Node, Call> {
   const calls = new Calls();
+  const founders = new Map<string, readonly string[]>();
   return {
     name,
     dimensions,
@@ -105,7 +106,7 @@ function programOf(name: string, product: Product): Program<Host, Node, Call> {
     episodes: (use) => episodesOf(calls, use),
     open(host, change, _, use) {
       calls.use = use;
-      return openNode(product, host, change, use);
+      return openNode(product, host, change, use, founders);
     },
     close: (node) => node.close(),
     isLeader: ({ logs }) => logs.some((log) => log.status().role === "leader"),
