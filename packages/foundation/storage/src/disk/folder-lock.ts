@@ -26,12 +26,12 @@ export async function lockFolder(
   const socket = await lockSocketNames(folder, directory);
   try {
     const file = await lockFileIn(folder, directory, () => lost(new FolderInUseError(directory)));
-    return {
-      async [Symbol.asyncDispose]() {
-        file?.[Symbol.dispose]();
-        await socket[Symbol.asyncDispose]();
-      },
+    let released: Promise<void> | undefined;
+    const release = async (): Promise<void> => {
+      file?.[Symbol.dispose]();
+      await socket[Symbol.asyncDispose]();
     };
+    return { [Symbol.asyncDispose]: () => (released ??= release()) };
   } catch (error) {
     await socket[Symbol.asyncDispose]();
     throw error;

@@ -94,6 +94,8 @@ export function testSecondGroup(name, create, createGroups, beginFrom) {
     world.start("n1");
     await world.runFor(4_000);
     for (const id of all) await world.call(id, ({ groups }) => groups.destroy("g"));
+    // A last heartbeat of the old group may still be on its way.
+    await world.runFor(10);
     await open("n1", ["n1"]);
     t.is(await world.call("n1", ({ member }) => member.propose("new", { timeoutMs: 300 })), 1);
   });

@@ -21,8 +21,8 @@ function tap({ id, transport }, change) {
 }
 
 /** The others have compacted the entries that n3 lacks. `steps` lists what the disks do from then on. */
-async function behind({ keys = 20, network } = {}) {
-  const scene = { steps: [], chunks: [] };
+async function behind({ keys = 20, network, change } = {}) {
+  const scene = { steps: [], chunks: [], change };
   const world = new World({
     ...{ seed: 1, nodes: 3, network },
     machines: { health: true, stateFiles: { commitBytes: 100_000, checkpointBytes: 100_000 } },
@@ -82,8 +82,7 @@ test.serial("a file is sent once and written once, with no room for a second cop
 });
 
 test.serial("a member of an earlier release gets the checksum in advance", async (t) => {
-  using scene = await behind();
-  scene.change = (message) => ({ ...message, takesLiveCopy: undefined });
+  using scene = await behind({ change: (message) => ({ ...message, takesLiveCopy: undefined }) });
   await scene.check();
   t.true(scene.did(storesCopy));
   t.false(scene.chunks.some(({ finalSum }) => finalSum));
