@@ -27,7 +27,7 @@ async function hasGroup(disk: Disk, folder: string, group: string): Promise<bool
   const part = new Part(group);
   const replay = (bytes: Uint8Array, position: number): void => {
     const record = SharedRecord.decode(bytes);
-    if (record.group === group) part.found(record, position);
+    if (record.group === group) part.found(record, position, bytes.length);
   };
   await peekJournal(disk, { folder, identity: folder, replay });
   part.settle();
