@@ -7,7 +7,8 @@ import { lacksDescriptor, withDescriptor } from "./descriptors.ts";
 import { DiskWatch, type OnStall } from "./disk-watch.ts";
 import { makeFolder, syncNames, syncPathTo } from "./folders.ts";
 import { checkCase, onceUnused } from "./other-systems.ts";
-import { FileSystem } from "./threads/file-system.ts";
+import { FileSystem, type Read } from "./threads/file-system.ts";
+import { callBytesMax } from "./threads/thread.ts";
 
 /**
  * Writes up to this size run on the calling thread: they only copy into the page cache, which is faster than a switch to
@@ -69,6 +70,8 @@ class RealFile implements DiskFile {
   readonly #watch: DiskWatch;
   /** Calls take effect in order. Each of these functions starts a call that waits for the previous call. */
   readonly #waiting: (() => void)[] = [];
+  /** The last waiting call, if it is a batch of reads. */
+  #lastReads: { readonly reads: Read[]; readonly counts: Promise<number[]>; bytes: number } | undefined;
   #isBusy = false;
   #closing: Promise<void> | undefined;
 
@@ -85,12 +88,31 @@ class RealFile implements DiskFile {
   }
 
   read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
+    if (this.#isBusy && into?.length === length && Number.isSafeInteger(position) && position >= 0)
+      return this.#readTogether({ position, into });
     return this.#inOrder("read", async () => {
       const bytes = into?.subarray(0, length) ?? new Uint8Array(length);
       if (bytes.length < length) throw new RangeError(`the buffer is shorter than ${length} bytes`);
       const filled = await this.#system.read(this.#fd, position, bytes);
       return filled === length ? bytes : bytes.subarray(0, filled);
     });
+  }
+
+  /** Reads that wait directly behind each other share one call, because a handover to a thread costs more than a short read. */
+  #readTogether(read: Read): Promise<Uint8Array> {
+    const { into } = read;
+    let batch = this.#lastReads;
+    if (batch === undefined || batch.bytes + into.length > callBytesMax) {
+      const reads: Read[] = [];
+      const counts = this.#inOrder("read", () => {
+        if (this.#lastReads?.reads === reads) this.#lastReads = undefined;
+        return this.#system.readEach(this.#fd, reads);
+      });
+      batch = this.#lastReads = { reads, counts, bytes: 0 };
+    }
+    batch.bytes += into.length;
+    const i = batch.reads.push(read) - 1;
+    return batch.counts.then((counts) => (counts[i] === into.length ? into : into.subarray(0, counts[i])));
   }
 
   readNow(position: number, length: number): Uint8Array {
@@ -176,6 +198,7 @@ class RealFile implements DiskFile {
   /** Calls `start` once all earlier calls have ended. The started call must end with `#startNext`. */
   #enqueue(call: string, start: () => void): void {
     if (this.#closing) throw new DiskError(`${call} failed: ${this.path} is closed`);
+    this.#lastReads = undefined;
     if (this.#isBusy) return void this.#waiting.push(start);
     this.#isBusy = true;
     start();

@@ -355,3 +355,18 @@ test.serial("a second close waits until the file is closed", (t) =>
     t.true(isSynced);
   }),
 );
+
+test.serial("reads that wait together share a call, and keep their order with writes", (t) =>
+  folder(async (root) => {
+    await using file = await fileDisk(root).open("file", { create: true });
+    await file.write(0, [Uint8Array.of(0, 1, 2, 3, 4)]);
+    const single = mock.method(FileSystem.prototype, "read");
+    const read = async (position: number) => [...(await file.read(position, 2, new Uint8Array(2)))].join("");
+    const before = [0, 3, 1, 4].map(read);
+    const writing = file.write(1, [Uint8Array.of(9)]);
+    const found = await Promise.all([...before, ...[0, 1].map(read)]).finally(() => single.mock.restore());
+    await writing;
+    t.deepEqual(found, ["01", "34", "12", "4", "09", "92"]);
+    t.is(single.mock.callCount(), 2, "only the first read and the short one");
+  }),
+);

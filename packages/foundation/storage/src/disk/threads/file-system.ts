@@ -5,6 +5,12 @@ import { callBytesMax, isNode, type Request } from "./thread.ts";
 
 type Status = Pick<Stats, "mode" | "size">;
 
+/** A place in a file, and the buffer for its bytes. */
+export interface Read {
+  readonly position: number;
+  readonly into: Uint8Array;
+}
+
 /** The functions of `node:fs` that disks use. */
 interface Calls {
   fdatasync(fd: number): void;
@@ -38,6 +44,7 @@ function isReplaced(name: string): boolean {
 }
 
 function inNodesPool({ name, args, bytes }: Request): Promise<unknown> {
+  if (name === "readEach") return Promise.resolve([]);
   if (name === "statfs") return fs.promises.statfs(args[0] as string);
   if (name === "realpath") return fs.promises.realpath(args[0] as string);
   const all = bytes ? [args[0], bytes, 0, bytes.length, args[1]] : args;
@@ -82,6 +89,24 @@ export class FileSystem {
     for (let count = -1; filled < into.length && count !== 0; filled += count)
       count = await this.#run("read", [fd, position + filled], into.subarray(filled, filled + callBytesMax));
     return filled;
+  }
+
+  /** Like several calls of `read`, with one handover to a thread. Together, several reads must fit in `callBytesMax`. */
+  async readEach(fd: number, reads: readonly Read[]): Promise<number[]> {
+    if (reads.length === 1) return [await this.read(fd, reads[0]!.position, reads[0]!.into)];
+    const [positions, lengths] = [
+      reads.map(({ position }) => position),
+      reads.map(({ into }) => into.length),
+    ];
+    const bytes = new Uint8Array(lengths.reduce((sum, length) => sum + length, 0));
+    const counts = await this.#run<number[]>("readEach", [fd, positions, lengths], bytes);
+    for (let i = 0, at = 0; i < reads.length; at += lengths[i++]!) {
+      const { position, into } = reads[i]!;
+      if (counts[i] === into.length) into.set(bytes.subarray(at, at + into.length));
+      // The read was short, or there is no thread.
+      else counts[i] = await this.read(fd, position, into);
+    }
+    return counts;
   }
 
   async write(fd: number, position: number, bytes: Uint8Array): Promise<void> {

@@ -3,10 +3,10 @@ import { Worker } from "node:worker_threads";
 /** The most bytes that one call reads or writes. */
 export const callBytesMax: number = 2 ** 20;
 
-/** A function of `node:fs` without the suffix `Sync`, or `script`, whose first argument is the text of a function. */
+/** A function of `node:fs` without the suffix `Sync`, `readEach`, or `script`, whose first argument is the text of a function. */
 export interface Request {
   readonly name: string;
-  /** `read` and `write` take a descriptor and a position. */
+  /** `read` and `write` take a descriptor and a position. `readEach` takes a descriptor, positions and lengths. */
   readonly args: readonly unknown[];
   /** What `write` writes, or where `read` reads to. */
   readonly bytes?: Uint8Array | undefined;
@@ -33,8 +33,13 @@ const program = `
   const { parentPort, receiveMessageOnPort, workerData: { cells, shared } } = process.getBuiltinModule("node:worker_threads");
   const fs = process.getBuiltinModule("node:fs");
   const failure = (error) => ({ error: { ...error, code: error.code, message: error.message } });
+  function readEach(fd, positions, lengths) {
+    let at = 0;
+    return lengths.map((length, i) => fs.readSync(fd, shared, (at += length) - length, length, positions[i]));
+  }
   function answer([name, args, length]) {
     try {
+      if (name === "readEach") return { value: readEach(...args) };
       if (name === "script") return { value: process.getBuiltinModule("node:vm").runInThisContext(args[0])(...args.slice(1)) };
       if (name === "realpath") return { value: fs.realpathSync.native(...args) };
       return { value: fs[name + "Sync"](...(length === undefined ? args : [args[0], shared, 0, length, args[1]])) };
@@ -130,7 +135,9 @@ export class DiskThread {
 
   #receive({ value, error }: Reply): void {
     if (error) return this.#finish(Object.assign(new Error(error.message), error));
-    if (this.#request?.name === "read") this.#request.bytes!.set(this.#shared.subarray(0, value as number));
+    const { name, bytes } = this.#request ?? {};
+    if (name === "read") bytes!.set(this.#shared.subarray(0, value as number));
+    if (name === "readEach") bytes!.set(this.#shared.subarray(0, bytes!.length));
     this.#finish(undefined, value);
   }
 
