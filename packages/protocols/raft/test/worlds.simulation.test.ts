@@ -16,6 +16,7 @@ import "./recovery/old-nodes.simulation.cases.ts";
 import "./recovery/other-histories.simulation.cases.ts";
 import "./snapshots/back-pressure.simulation.cases.ts";
 import "./state-machines/conversion.simulation.cases.ts";
+import "./state-machines/followers.simulation.cases.ts";
 import "./snapshots/file-transfer.simulation.cases.ts";
 import "./state-machines/on-disk.simulation.cases.ts";
 import "./node/operations.simulation.cases.ts";

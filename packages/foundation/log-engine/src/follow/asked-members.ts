@@ -355,7 +355,9 @@ export class AskedMembers implements Disposable {
       } finally {
         if (this.#open.delete(number)) this.#resumeHeld();
       }
-      await this.pause(member === this.current ? 0 : ++refusals, begun + timeoutMs, signal);
+      const paused = this.pause(member === this.current ? 0 : ++refusals, begun + timeoutMs, signal);
+      // A command that was not sent keeps its turn, because a later command's question may get the first answer.
+      await (isProved ? paused : this.#hold(number, paused));
     }
   }
 

@@ -4,7 +4,7 @@ import type { RequestNumber } from "../gen/follow.ts";
 
 const sendersMax = 4_096;
 /** Beyond this, the oldest gap counts as seen. */
-const gapsMax = 256;
+const gapsMax = 8_192;
 
 /** The numbers belong to the rpc, because several followers may use one rpc in turn. */
 const lastNumbers: WeakMap<Rpc, number> = new WeakMap();

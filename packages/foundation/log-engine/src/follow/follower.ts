@@ -257,6 +257,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     if (length > 0) this.#checkHistory(member, FollowedHistory.decode(await take(length)));
     // This member may lag behind the previous one. Its snapshot must not undo changes that callers have already read here.
     if (index < this.#reached) throw new BehindError(`${member} is behind`);
+    // The member refuses this request if the copy needs a later version of the state machine.
+    if (index > 0) await this.#newsOf(member, index - 1);
     let transferError: unknown;
     const received = async function* (): AsyncIterable<Uint8Array> {
       try {

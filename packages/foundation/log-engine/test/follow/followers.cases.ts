@@ -189,8 +189,11 @@ function follower(changes = {}) {
     },
     ...changes,
   };
+  // While a copy arrives, a request only lets the member check the version.
   const call = async (to, { name }, { after, command }) =>
-    name === "Follow" ? ask(`${to} after ${after}`) : { index: self.committed, result: command, leader: "" };
+    name === "Follow" && self.streams === 0
+      ? ask(`${to} after ${after}`)
+      : { index: self.committed, result: command, leader: "" };
   async function* fetch(from, stream) {
     const [index, ...state] = await ask(`copy of ${from}`);
     self.streams++;
