@@ -166,6 +166,27 @@ for (const isOnDisk of [false, true]) {
     await group.agree("xYzzz");
   });
 
+  test(`a member with a state ${where} knows the required version after a restart`, async (t) => {
+    const group = await Group.of("a", { isOnDisk });
+    await group.write("X");
+    await group.restart(group.a);
+    await group.clock.pass(60);
+    t.is(group.a.node.status().requiredVersion, 1);
+  });
+
+  test(`a member with a state ${where} refuses a rollback after a snapshot of a later version`, async (t) => {
+    const group = await Group.of("abc", { isOnDisk, snapshotEntries: 4 });
+    group.mark();
+    await group.write("x");
+    group.cut.add("c");
+    await group.write("Yz");
+    group.cut.clear();
+    t.is(await group.result(group.c.node.read(null)), "xYz");
+    await group.clock.pass(50);
+    group.c.machine.version = 0;
+    await t.throwsAsync(group.restart(group.c), { name: "NewerDataError" });
+  });
+
   test(`a member with a state ${where} refuses a snapshot that its version cannot read`, async (t) => {
     const group = await withLaggard("Xyz");
     group.c.machine.version = 0;

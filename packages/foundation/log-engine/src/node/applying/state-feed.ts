@@ -133,6 +133,7 @@ export class StateFeed<Message, Command, Result, Query, Answer> {
       ? undefined
       : tooOld(options.group, replica.readsVersion, snapshot.meta.version);
     if (refusal) return fail(refusal);
+    durable.required.raise(snapshot.meta.version ?? 0);
     this.#passedIndex = snapshot.meta.index;
     this.#slice = none;
     if (repair.isActive) return repair.replaced(snapshot);
