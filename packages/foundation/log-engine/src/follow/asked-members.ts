@@ -16,10 +16,10 @@ import {
   type Rpc,
   UnreachableError,
 } from "@coterie/transport";
-import { BusyError, MemberRefusedError, StoppedError, TimeoutError } from "../errors.ts";
+import { BusyError, MemberRefusedError, MembersBehindError, StoppedError, TimeoutError } from "../errors.ts";
 import type { CurrentMembers, ForwardResponse } from "../gen/follow.ts";
 import { refusalIn } from "../outsiders.ts";
-import { silenceMs } from "./channels.ts";
+import { commandTooNew, silenceMs } from "./channels.ts";
 import { KnownMembers } from "./known-members.ts";
 import { PatientCommands } from "./patient-commands.ts";
 import { isTooLarge, type Place, QueuedCalls } from "./queued-calls.ts";
@@ -322,6 +322,7 @@ export class AskedMembers implements Disposable {
         if (refusal === undefined) return response;
         if (refusal.code === "STATE_MACHINE_RESULT_NOT_KEPT")
           throw Object.assign(new ResultNotKeptError(), { message: refusal.message });
+        if (refusal.code === commandTooNew) throw new MembersBehindError(0, [member], refusal.message);
         if (refusal.mayCommit) throw timedOut(true);
         // All members share the overloaded log. The general code means that only this member cannot serve.
         if (!errand.isQuestion && refusal.code.endsWith("_BUSY") && refusal.code !== "COTERIE_BUSY")
@@ -334,7 +335,7 @@ export class AskedMembers implements Disposable {
       } catch (error) {
         signal?.throwIfAborted();
         if (
-          [TimeoutError, BusyError, MemberRefusedError, ResultNotKeptError].some(
+          [TimeoutError, BusyError, MemberRefusedError, MembersBehindError, ResultNotKeptError].some(
             (kind) => error instanceof kind,
           )
         )

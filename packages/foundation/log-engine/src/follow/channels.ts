@@ -64,3 +64,6 @@ export function openFollowChannels(
     },
   };
 }
+
+/** The code of a refusal whose command is newer than the member. The follower throws `MembersBehindError` for it. */
+export const commandTooNew = "COMMAND_TOO_NEW";

@@ -14,7 +14,7 @@ import {
   Waiting,
 } from "@coterie/host";
 import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
-import { atOnce, commandBytes, inOnePiece } from "@coterie/state-machine/internal";
+import { atOnce, checkedVersion, commandBytes, inOnePiece } from "@coterie/state-machine/internal";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { compareHistories, type History, hasRecovery } from "../core/history.ts";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
@@ -428,6 +428,8 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#counts.proposals++;
     // The codec may return the caller's own bytes, which can change while the command waits for a member.
     const bytes = new Uint8Array(commandBytes(this.#machine.commands, command, OptionError));
+    const commandVersion =
+      Number(checkedVersion(this.#machine.versionOf?.(command), OptionError)) || undefined;
     const { isRenewed } = options.timeLimit ?? {};
     const wait = { signal, timeoutMs };
     // A renewal must reach another member before its lease ends.
@@ -436,7 +438,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const endsAtSilence = options.endsAtSilence || isUrgent;
     const traits = { isUrgent, endsAtSilence, hasReserve: urgency !== undefined, bytes: bytes.length };
     const send = (within: Wait & { readonly timeoutMs: number }): Promise<ForwardResponse> =>
-      this.#forward("A proposal", { command: bytes, signalMs: signal && 0 }, within, traits);
+      this.#forward("A proposal", { command: bytes, signalMs: signal && 0, commandVersion }, within, traits);
     const answer = isRenewed ? this.#renewed.run(send, bytes.length, wait) : send(wait);
     const { result, index, leader } = await answer;
     this.#leaderFinder.answered(this.#members.current, leader);

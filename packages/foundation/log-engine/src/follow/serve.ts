@@ -14,7 +14,7 @@ import type { IncomingCall } from "@coterie/transport";
 import type { ConsensusStatus } from "../consensus.ts";
 import { compareHistories, type History } from "../core/history.ts";
 import type { Members } from "../core/members.ts";
-import { WitnessError } from "../errors.ts";
+import { MembersBehindError, WitnessError } from "../errors.ts";
 import {
   type AskRequest,
   type CurrentMembers,
@@ -31,6 +31,7 @@ import { OutsiderError } from "../outsiders.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { SnapshotFailures } from "../snapshots/failures.ts";
 import {
+  commandTooNew,
   copyStream,
   type FollowChannels,
   heartbeatMs,
@@ -263,7 +264,7 @@ function serveFollowers<Command, Result, Query, Answer>(
   };
 
   const forward = (
-    { command, signalMs, history: followed, number }: ForwardRequest,
+    { command, commandVersion = 0, signalMs, history: followed, number }: ForwardRequest,
     call: IncomingCall,
   ): Promise<ForwardResponse> =>
     answer(call, number, async ({ timeoutMs }) => {
@@ -271,6 +272,9 @@ function serveFollowers<Command, Result, Query, Answer>(
       const relation = followed && compareHistories(followed, log.history);
       if (relation === "earlier" || relation === "rival")
         throw new BusyError("This member lacks the recovery that the caller follows.");
+      // This member's own `versionOf` cannot recognize a command of a later version.
+      if (commandVersion > (feed.machine.readsVersion ?? 0))
+        throw Object.assign(new MembersBehindError(commandVersion, [host.id]), { code: commandTooNew });
       const result =
         command === undefined
           ? await barrier({ timeoutMs })

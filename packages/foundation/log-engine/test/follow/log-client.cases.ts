@@ -105,3 +105,12 @@ test("a follower with an older state machine holds back newer commands", async (
   const { error } = await hosts.outcome(members.a.log.propose("X", { timeoutMs: 200 }));
   t.like(error, { name: "MembersBehindError", members: ["b"] });
 });
+
+test("a member refuses a follower's command of a version that it does not know", async (t) => {
+  const { hosts } = await scene();
+  const stateMachine = Object.assign(new Text(), { version: 2, versionOf: (text) => (text === "!" ? 2 : 1) });
+  const follower = followLog(hosts.host("f"), { group: "g", members: ["b"], stateMachine });
+  const { error } = await hosts.outcome(follower.propose("!"));
+  t.like(error, { name: "MembersBehindError", members: ["b"], mayCommit: false });
+  t.is(await hosts.result(follower.propose("X")), "X");
+});
