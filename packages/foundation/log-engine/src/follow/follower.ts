@@ -15,7 +15,7 @@ import {
 } from "@coterie/host";
 import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
 import { atOnce, checkedVersion, commandBytes, inOnePiece } from "@coterie/state-machine/internal";
-import { RemoteError, StreamFailedError } from "@coterie/transport";
+import { CallTimeoutError, RemoteError, StreamFailedError } from "@coterie/transport";
 import { compareHistories, type History, hasRecovery } from "../core/history.ts";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
 import {
@@ -257,8 +257,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     if (length > 0) this.#checkHistory(member, FollowedHistory.decode(await take(length)));
     // This member may lag behind the previous one. Its snapshot must not undo changes that callers have already read here.
     if (index < this.#reached) throw new BehindError(`${member} is behind`);
-    // The member refuses this request if the copy needs a later version of the state machine.
-    if (index > 0) await this.#newsOf(member, index - 1);
+    if (index > 0) await this.#checkVersion(member, index);
     let transferError: unknown;
     const received = async function* (): AsyncIterable<Uint8Array> {
       try {
@@ -281,6 +280,29 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#counts.copies++;
     this.#gate.unlock();
     this.#reach(index);
+  }
+
+  /** The member refuses news if its state needs a later version. Its answer may wait behind the copy, so this asks again. */
+  async #checkVersion(member: NodeId, index: number): Promise<void> {
+    for (let asks = 1; ; asks++)
+      try {
+        return void (await this.#newsOf(member, index - 1));
+      } catch (error) {
+        const { silentMs = 0 } = this.#host.transport.link?.(member) ?? {};
+        const mayAnswer = error instanceof CallTimeoutError && silentMs < versionSilenceMs;
+        if (!mayAnswer || asks === versionAsksMax) throw error;
+      }
+  }
+
+  /** A `versionOf` may rely on the defaults of decoding. The member then checks the command alone. */
+  #versionOf(command: Command): number | undefined {
+    let version: number | undefined;
+    try {
+      version = this.#machine.versionOf?.(command);
+    } catch {
+      return undefined;
+    }
+    return Number(checkedVersion(version, OptionError)) || undefined;
   }
 
   /** Applies the commands after this index. If the member no longer has them, requests a copy of the state instead. */
@@ -430,8 +452,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     this.#counts.proposals++;
     // The codec may return the caller's own bytes, which can change while the command waits for a member.
     const bytes = new Uint8Array(commandBytes(this.#machine.commands, command, OptionError));
-    const commandVersion =
-      Number(checkedVersion(this.#machine.versionOf?.(command), OptionError)) || undefined;
+    const commandVersion = this.#versionOf(command);
     const { isRenewed } = options.timeLimit ?? {};
     const wait = { signal, timeoutMs };
     // A renewal must reach another member before its lease ends.
@@ -524,6 +545,9 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     await this.#members.stored();
   }
 }
+
+/** A member that is sending a copy gets this many requests for the version, unless it has been silent for this long. */
+const [versionAsksMax, versionSilenceMs] = [40, 5_000];
 
 /** The member's state is older than this node's. The member still completes the requests that it has. */
 class BehindError extends Error {}

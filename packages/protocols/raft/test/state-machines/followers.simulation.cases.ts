@@ -53,3 +53,27 @@ test("a follower that was rolled back does not copy a state of a later version",
   await t.throwsAsync(read(), { name: "TimeoutError" });
   t.regex(world.warnings[0].text, /Node f cannot follow .* version 1/);
 });
+
+test("a follower on a thin link needs one copy, although the check of its version waits behind it", async (t) => {
+  const world = new World({
+    seed: 1,
+    nodes: ["a", "f"],
+    network: { bytesPerMs: 20 },
+    async start(host) {
+      const machine = stateMachine({
+        initial: { text: "" },
+        apply: (state, text) => void Object.assign(state, { text }),
+        query: ({ text }) => text.length,
+      });
+      const options = { group: "g", stateMachine: machine };
+      if (host.id === "f") return { follow: () => followLog(host, { ...options, members: ["a"] }) };
+      return openFollowed(host, createRaft, { ...options, voters: ["a"] });
+    },
+  });
+  await world.call("a", ({ log }) => log.propose("x".repeat(100_000)));
+  const found = await world.call("f", async ({ follow }) => {
+    const log = follow();
+    return [await log.read(null), log.metrics().moves_total];
+  });
+  t.deepEqual(found, [100_000, 0]);
+});
