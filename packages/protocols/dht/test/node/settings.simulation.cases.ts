@@ -124,3 +124,17 @@ test("a former owner does not acknowledge a write for owners that are full", asy
   const reads = await world.call("n4", (table) => Promise.all(stored.map((key) => table.get(key))));
   t.deepEqual([...new Set(reads.map(({ value }) => value))], [1]);
 });
+
+test("a deletion succeeds although a full replica refuses the node's next put", async (t) => {
+  const start = (host, members) => createDht(host, { members, bytesMax: host.id === "n2" ? 1 : 2 ** 20 });
+  const world = new World({ seed: 1, nodes: 2, start, network: { reorder: 0.5 } });
+  await world.runFor(2_000);
+  const keys = Array.from({ length: 40 }, (_, i) => `k${i}`);
+  const calls = await world.call("n2", (table) =>
+    Promise.all(keys.map((key) => Promise.allSettled([table.delete(key), table.put(key, 1)]))),
+  );
+  t.deepEqual(
+    [...new Set(calls.map((both) => both.map(({ status }) => status).join()))],
+    ["fulfilled,rejected"],
+  );
+});

@@ -146,7 +146,8 @@ export class ClientCalls {
     const later = [...open, ...(failed ? [failed] : [])].filter((other) => other.number > number);
     // A later call's entry may hide an acknowledged one, and may never reach a quorum by itself.
     const stored = later.find((other) => compareStamps(stampOf(other.entry!), follows) === 0);
-    if (stored) return stored.entry!;
+    // A deletion completes no value, because a full replica would refuse that.
+    if (stored && (stored.entry!.deleted || !entry!.deleted)) return stored.entry!;
     const redated = entryOf(key, entry!, this.#after(follows));
     for (const other of later) other.follows = laterOf(other.follows, redated.stamp);
     return redated;
