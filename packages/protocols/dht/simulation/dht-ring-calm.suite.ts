@@ -15,8 +15,10 @@ function areTwoOwners({ leavers, members }: Departure): boolean {
 }
 
 /** A table on a Chord ring, without faults: `npm run simulate -- dht-ring-calm`. */
-export const suite: Suite<Node, Call> = calmTableSuite<Node>(() =>
-  overlayProgram({
+export const suite: Suite<Node, Call> = calmTableSuite<Node>(() => ({
+  // In the worst case, all new nodes join one gap, and each stabilization links one of them.
+  joinMsPerNode: 1_000,
+  ...overlayProgram({
     name: "dht-ring-calm",
     permanent: 5,
     dimensions: { members: [8, 12, 16], starts: [300, 1_000] },
@@ -35,4 +37,4 @@ export const suite: Suite<Node, Call> = calmTableSuite<Node>(() =>
     // The ring stabilizes and refreshes a finger each second. A round compares three arcs with the nearby nodes.
     idleBytesMax: ({ repairIntervalMs }) => 1_000 + 3_000 / (repairIntervalMs / 1_000),
   }),
-);
+}));

@@ -18,6 +18,8 @@ export const brieflyMs = 5_000;
 export interface TableProgram<Node> extends Omit<Program<Host, Node, Call>, "workload"> {
   /** Whether a change moves keys to other nodes. Default: all but restarts do. */
   movesKeys?(change: Change, ending: Ending<Node, Call>): boolean;
+  /** How much longer a join lasts for each node that starts with it. Default: 0. */
+  readonly joinMsPerNode?: number;
 }
 
 /** A calm suite with the workload and the judge of all tables. `create` runs for each world, so its result may have state. */
@@ -33,7 +35,10 @@ export function calmTableSuite<Node extends TableNode>(create: () => TableProgra
       },
       judgeEnding(ending) {
         const moves = ending.changes.filter((change) => movesKeys(change, ending));
-        const mayBeOld = (call: Operation<Call>): boolean => changesNear(moves, call, brieflyMs).length > 0;
+        const joinMs = ({ kind, nodes }: Change): number =>
+          kind === "grow" ? nodes.length * (program.joinMsPerNode ?? 0) : 0;
+        const mayBeOld = (call: Operation<Call>): boolean =>
+          moves.some((move) => changesNear([move], call, brieflyMs + joinMs(move)).length > 0);
         return judgeReads(ending, mayBeOld) ?? program.judgeEnding?.(ending);
       },
     });
