@@ -17,11 +17,7 @@ import {
   restartElectionTimer,
   waitsForLeader,
 } from "./election/election-timeout.ts";
-import {
-  comparePriorities,
-  type OtherPriorities,
-  otherPrioritiesOf,
-} from "./election/founders-priorities.ts";
+import { comparePriorities, otherPrioritiesOf } from "./election/founders-priorities.ts";
 import {
   advanceTransfer,
   beginTransfer,
@@ -84,7 +80,13 @@ import {
   replicate,
   takeDeferred,
 } from "./replication/replication.ts";
-import type { LeaderBody, LeaderEffect, LeaderMessage, ReplicationState } from "./replication-state.ts";
+import type {
+  LeaderBody,
+  LeaderEffect,
+  LeaderMessage,
+  OtherPriorities,
+  ReplicationState,
+} from "./replication-state.ts";
 import { compactLog, dropEntries } from "./snapshots/compaction.ts";
 import { acceptsSnapshot, installSnapshot, snapshotSent } from "./snapshots/snapshot-transfer.ts";
 import { timeoutFor } from "./timeouts.ts";

@@ -27,7 +27,6 @@ import {
   type TimeoutNow,
   type TransferRefused,
 } from "../gen/leader.ts";
-import type { OtherPriorities } from "./election/founders-priorities.ts";
 import type { LeaderOptions } from "./leader-options.ts";
 import { beginsFromCopy, DiskIdentity, type KnownIdentity, newIdentity } from "./lost-disks/disk-identity.ts";
 import { GroupIdentity, noMembers } from "./membership/group-identity.ts";
@@ -37,6 +36,13 @@ import { Freshness } from "./reads/freshness.ts";
 import { Reads } from "./reads/pending-reads.ts";
 import { CommitNotices } from "./replication/commit-notices.ts";
 import { Progress } from "./replication/progress.ts";
+
+/** Priorities that differ between this member and `leader`. */
+export interface OtherPriorities {
+  readonly leader: NodeId;
+  readonly here: string;
+  readonly there: string;
+}
 
 /** The messages between a leader and its followers. Fields that only the core itself uses are not part of this public type. */
 export type LeaderBody =

@@ -1,19 +1,10 @@
 import type { NodeId } from "@coterie/host";
+import type { Backlog } from "../replication/progress.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { timeoutFor } from "../timeouts.ts";
 
 // A leader answers no call until it has applied its log. So a priority favours no voter that is far behind in applying, as after
 // a restart. A favoured voter names its applied index in each heartbeat response. Other voters have no advantage to lose.
-
-/** What a leader knows about a favoured voter's state machine. */
-export interface Backlog {
-  readonly applied: number;
-  /** The voter has not applied, within an election timeout, what the leader had applied before. */
-  readonly isFar: boolean;
-  /** The index that the voter must apply next, and by when. */
-  readonly goal: number;
-  readonly endsAt: number;
-}
 
 /** For a voter of an earlier release, which names no index. */
 const unreported: Backlog = { applied: Number.POSITIVE_INFINITY, isFar: false, goal: 0, endsAt: 0 };

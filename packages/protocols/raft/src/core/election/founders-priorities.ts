@@ -1,15 +1,8 @@
 import type { NodeId } from "@coterie/host";
-import type { ReplicationState } from "../replication-state.ts";
+import type { OtherPriorities, ReplicationState } from "../replication-state.ts";
 
 // Until the members first change, each founder has the priorities from its own options. If those differ, the founders may take
 // the leadership from each other for ever. So a leader names its priorities when it hands over to a voter that it prefers.
-
-/** Priorities that differ between this member and `leader`. */
-export interface OtherPriorities {
-  readonly leader: NodeId;
-  readonly here: string;
-  readonly there: string;
-}
 
 function describe({ members }: ReplicationState): string {
   const ids = members.voters.filter((id) => members.priority(id) !== 0).sort();

@@ -1,6 +1,15 @@
 import type { NodeId } from "@coterie/host";
 import { LogReader } from "@coterie/log-engine";
-import type { Backlog } from "../election/backlog.ts";
+
+/** What a leader knows about a favoured voter's state machine. */
+export interface Backlog {
+  readonly applied: number;
+  /** The voter has not applied, within an election timeout, what the leader had applied before. */
+  readonly isFar: boolean;
+  /** The index that the voter must apply next, and by when. */
+  readonly goal: number;
+  readonly endsAt: number;
+}
 
 /** An outstanding request to a follower. */
 interface InFlight {
