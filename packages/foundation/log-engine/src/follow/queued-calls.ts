@@ -54,7 +54,7 @@ export class QueuedCalls {
   constructor(host: Host, rpc: Rpc) {
     this.#host = host;
     this.#rpc = rpc;
-    this.#waiting = new Waiting(host.clock);
+    this.#waiting = new Waiting(host.clock, true);
   }
 
   /** Like `Rpc.call`. Also rejects with `BusyError`, and with a `CallTimeoutError` without `mayCommit` if the wait is ended. */

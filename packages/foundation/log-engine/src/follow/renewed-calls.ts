@@ -18,7 +18,7 @@ export class RenewedCalls<Result> {
 
   constructor(clock: Clock, timedOut: (timeoutMs: number) => Error) {
     this.#clock = clock;
-    this.#waiting = new Waiting(clock);
+    this.#waiting = new Waiting(clock, true);
     this.#timedOut = timedOut;
   }
 

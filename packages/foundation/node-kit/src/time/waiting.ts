@@ -38,14 +38,20 @@ const wakeEveryMs = 1;
  */
 export class Waiting<Answer> {
   readonly #clock: Clock;
+  readonly #cancelsWhenEmpty: boolean;
   /** The earlier tables of a map keep their values until a full collection. So a box is emptied when its wait ends. */
   readonly #waiters: Map<number, { waiter: Waiter<Answer> | undefined }> = new Map();
   #bytes = 0;
   #wakeAt = Number.POSITIVE_INFINITY;
   #cancelWake: Cancel = () => {};
 
-  constructor(clock: Clock) {
+  /**
+   * The wake-up outlasts the last caller, so that the next one needs no new timer, and `refuseAll` ends it. With
+   * `cancelsWhenEmpty`, it ends with the last caller. That suits an owner whose callers rarely wait.
+   */
+  constructor(clock: Clock, cancelsWhenEmpty: boolean = false) {
     this.#clock = clock;
+    this.#cancelsWhenEmpty = cancelsWhenEmpty;
   }
 
   get size(): number {
@@ -119,7 +125,13 @@ export class Waiting<Answer> {
     this.#waiters.delete(id);
     this.#bytes -= waiter.bytes;
     waiter.ignoreSignal?.();
+    if (this.#cancelsWhenEmpty && this.#waiters.size === 0) this.#endWake();
     return waiter;
+  }
+
+  #endWake(): void {
+    this.#cancelWake();
+    this.#wakeAt = Number.POSITIVE_INFINITY;
   }
 
   /** Resolves the wait of the caller with this id, if it is still waiting. */
@@ -139,8 +151,7 @@ export class Waiting<Answer> {
 
   /** Rejects all waits, when the node stops. */
   refuseAll(error: () => Error): void {
-    this.#cancelWake();
-    this.#wakeAt = Number.POSITIVE_INFINITY;
+    this.#endWake();
     for (const id of [...this.#waiters.keys()]) this.refuse(id, error());
   }
 }

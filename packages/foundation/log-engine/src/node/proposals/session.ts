@@ -58,7 +58,7 @@ export class Session<Command, Result> {
   constructor(id: number, parts: SessionParts<Command, Result>) {
     this.id = id;
     this.#parts = parts;
-    this.#waiting = new Waiting(parts.clock);
+    this.#waiting = new Waiting(parts.clock, true);
   }
 
   /**
