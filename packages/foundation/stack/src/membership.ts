@@ -16,7 +16,7 @@ export async function join(pieces: Pieces, wait: Wait): Promise<void> {
   await parts.settled(wait);
   if (!roster.hasData) checkNothingHasBegun(pieces, isInformed);
   await groups.join(sources, wait);
-  for (const { name, onJoin } of parts.all) {
+  for (const { name, onJoin } of parts.running) {
     // An app of 1.0.0 does not tell its parts, so this node tries it. An empty folder needs it unless another source has told.
     const possible = sources.filter((peer) => census.runsPart(peer, name) !== false);
     const known = possible.filter((peer) => census.runsPart(peer, name));
@@ -28,18 +28,39 @@ export async function join(pieces: Pieces, wait: Wait): Promise<void> {
         return catchUp(known, wait);
       });
   }
-  if (!roster.hasData) warnOfAbsentGroups(pieces, `${id} does not get its data`);
+  if (!roster.hasData) {
+    await checkNoOldGroupHasFailed(pieces, sources);
+    warnOfAbsentGroups(pieces, `${id} does not get its data`);
+  }
   await roster.setHasData();
   await roster.advance(id, "member");
   await roster.confirm(wait);
 }
 
-/** After a rollback, a group misses the changes of members. */
+/** A group that has begun without this folder may need its vote before the operator replaces the next one. */
+async function checkNoOldGroupHasFailed(
+  { link, founding, census, parts }: Pieces,
+  sources: readonly NodeId[],
+): Promise<void> {
+  for (const { name, names, failed } of parts.all)
+    for (const group of failed ? names : [])
+      if (
+        sources.some((peer) => census.runsGroup(peer, group)) &&
+        (await founding.foundersOf(group))?.isFounder === false
+      )
+        throw new MembershipError(
+          `${link.host.id} cannot get the data of group "${group}", because part "${name}" has failed: ${errorText(failed?.error)}`,
+          { cause: failed?.error },
+        );
+}
+
+/** After a rollback or the failure of its part, a group misses the changes of members. */
 function warnOfAbsentGroups({ link, founding, parts }: Pieces, consequence: string): void {
+  const { groups, all } = parts;
   for (const [group] of founding.lists("chosen"))
-    if (!parts.groups.includes(group))
+    if (!groups.includes(group))
       link.host.warn?.(
-        `This release lacks group "${group}", so ${consequence}. Run the release with that group on all nodes before you change another member, or the group may lose its majority.`,
+        `${all.some(({ names }) => names.includes(group)) ? "A part has failed with" : "This release lacks"} group "${group}", so ${consequence}. Run the release with that group on all nodes before you change another member, or the group may lose its majority.`,
       );
 }
 
@@ -72,15 +93,16 @@ export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<vo
   await roster.advance(id, "leaving");
   copies = await roster.confirm(wait);
   await checkFoundersRemain(pieces, id, [...copies.keys()], wait);
-  for (const { name, onRemove } of parts.all)
+  for (const { name, onRemove } of parts.running)
     if (copies.has(id) && census.runsPart(id, name) !== false)
       for (const fetch of onRemove) await fetch(id, wait);
   // A group may begin meanwhile. No list is chosen without this node, so the last check misses none.
-  for (let count = -1; count < groups.all.length; ) {
-    count = groups.all.length;
+  let handled: ReadonlySet<string>;
+  do {
+    handled = new Set(groups.names);
     await groups.remove(id, wait);
     await checkFoundersRemain(pieces, id, [], wait);
-  }
+  } while (groups.names.some((name) => !handled.has(name)));
   warnOfAbsentGroups(pieces, `${id} stays its voter`);
   await roster.advance(id, "removed");
   await roster.confirm(wait);

@@ -1,4 +1,4 @@
-import { type NodeId, OptionError, type Wait, within } from "@coterie/host";
+import { errorText, fieldsOfError, type NodeId, OptionError, type Wait, within } from "@coterie/host";
 import { MembershipError } from "./errors.ts";
 import type { Founders, Founding } from "./groups/founding.ts";
 import type { Group } from "./groups/open-groups.ts";
@@ -11,7 +11,7 @@ import type { Roster } from "./roster/roster.ts";
  */
 export interface Part {
   readonly roster: Roster;
-  /** Aborts when the stack begins to close. */
+  /** Aborts when the stack begins to close, or when the function throws. */
   readonly signal: AbortSignal;
   /** The roster's peers, without those whose release lacks this part. You can pass this function on. */
   readonly peers: () => NodeId[];
@@ -37,6 +37,8 @@ export interface PartsContext {
   readonly founding: Founding;
   readonly runsPart: (peer: NodeId, part: string) => boolean | undefined;
   readonly opened: (name: string, group: Group) => void;
+  /** Called when a part has failed, with the groups that it has asked for. */
+  readonly failed: (groups: readonly string[]) => void;
   /** Called when a part begins to wait for a group. */
   readonly waits: (group: string) => void;
 }
@@ -46,7 +48,14 @@ export interface OpeningPart {
   readonly name: string;
   /** Set once the function has returned. */
   opened?: { readonly value: unknown };
+  /** Set if the function has thrown while the stack was not closing. */
+  failed?: { readonly error: unknown };
   hasEnded: boolean;
+  readonly stopping: AbortController;
+  /** The names that the part has passed to `group` and `founders`. */
+  readonly names: string[];
+  /** The groups that the stack must close. Undefined once it has begun to close them. */
+  groups: Group[] | undefined;
   /** The groups whose founders the function waits for. */
   readonly awaited: Set<string>;
   readonly onJoin: Parameters<Part["onJoin"]>[0][];
@@ -56,16 +65,45 @@ export interface OpeningPart {
 /** How long a join or a removal waits for a part that is opening, unless its caller says otherwise. */
 const openMs = 30_000;
 
-/** Opens a node's parts. A part that waits for a new group holds up neither the other parts nor the node. */
+async function dispose(value: unknown): Promise<void> {
+  const handle = value as Partial<AsyncDisposable & Disposable> | null | undefined;
+  await (handle?.[Symbol.asyncDispose] ?? handle?.[Symbol.dispose])?.call(handle);
+}
+
+/** Disposes of the values in reverse order, each once. Throws the first error at the end. */
+async function disposeAll(values: readonly unknown[]): Promise<void> {
+  const failures: unknown[] = [];
+  for (const value of new Set(values.toReversed()))
+    await dispose(value).catch((error: unknown) => failures.push(error));
+  if (failures.length > 0) throw failures[0];
+}
+
+function takeGroups(part: OpeningPart): Group[] {
+  const { groups = [] } = part;
+  part.groups = undefined;
+  return groups;
+}
+
+/** Opens a node's parts. A part that waits for a new group, or fails after that, holds up neither the other parts nor the node. */
 export class Parts implements AsyncDisposable {
   readonly all: OpeningPart[] = [];
-  /** The groups that the parts have asked for. */
-  readonly groups: string[] = [];
+  readonly #claimed: Set<string> = new Set();
+  #hasStarted = false;
   readonly #context: PartsContext;
   #changed: PromiseWithResolvers<void> = Promise.withResolvers();
 
   constructor(context: PartsContext) {
     this.#context = context;
+  }
+
+  /** The parts that have not failed. To the other nodes, a failed part looks like one that this release lacks. */
+  get running(): OpeningPart[] {
+    return this.all.filter(({ failed }) => failed === undefined);
+  }
+
+  /** The groups that the running parts have asked for. */
+  get groups(): string[] {
+    return this.running.flatMap(({ names }) => names);
   }
 
   /** Called when a list was chosen, and when the stack closes. */
@@ -74,27 +112,57 @@ export class Parts implements AsyncDisposable {
     this.#changed = Promise.withResolvers();
   }
 
-  /** Resolves once the part is open or waits for a group. An error after that fails the host. */
-  async open(name: string, open: (part: Part) => unknown): Promise<void> {
-    const { host, closed } = this.#context.link;
-    const part: OpeningPart = { name, hasEnded: false, awaited: new Set(), onJoin: [], onRemove: [] };
-    this.all.push(part);
-    const opening = (async (): Promise<void> => {
-      try {
-        part.opened = { value: await open(this.#viewOf(part)) };
-      } finally {
-        part.hasEnded = true;
-        this.wake();
-      }
-    })();
-    await Promise.race([opening, this.#settled(part)]);
-    if (part.hasEnded) return opening;
-    opening.catch((error: Error) => closed.aborted || host.fail(error));
+  /** Resolves once each part is open or waits for a group. Until then, the error of any part fails the start. */
+  async start(functions: Readonly<Record<string, (part: Part) => unknown>>): Promise<void> {
+    for (const [name, open] of Object.entries(functions)) {
+      const part: OpeningPart = {
+        name,
+        hasEnded: false,
+        stopping: new AbortController(),
+        names: [],
+        groups: [],
+        awaited: new Set(),
+        onJoin: [],
+        onRemove: [],
+      };
+      this.all.push(part);
+      void this.#open(part, open);
+      await this.#settled(part);
+      for (const { failed } of this.all) if (failed) throw failed.error;
+    }
+    this.#hasStarted = true;
+  }
+
+  async #open(part: OpeningPart, open: (part: Part) => unknown): Promise<void> {
+    try {
+      part.opened = { value: await open(this.#viewOf(part)) };
+    } catch (error) {
+      if (!this.#context.link.closed.aborted) await this.#fail(part, error);
+    }
+    part.hasEnded = true;
+    this.wake();
+  }
+
+  /** The function may have closed some of its groups already, so none of them can stay in use. */
+  async #fail(part: OpeningPart, error: unknown): Promise<void> {
+    const { link, failed } = this.#context;
+    const { host } = link;
+    part.failed = { error };
+    part.stopping.abort(error);
+    if (!this.#hasStarted) return;
+    host.warn?.(
+      `Part "${part.name}" has failed on ${host.id}, and the other parts keep running. Correct or roll back the release before you restart a node or change a member: ${errorText(error)}`,
+      { part: part.name, ...fieldsOfError(error) },
+    );
+    failed(part.names);
+    await disposeAll(takeGroups(part)).catch((cause: unknown) =>
+      host.warn?.(`A group of part "${part.name}" has failed to close: ${errorText(cause)}`),
+    );
   }
 
   /** Resolves once each part is open, or waits for a group whose list is unknown. */
   async settled({ signal, timeoutMs = openMs }: Wait): Promise<void> {
-    for (const part of this.all) {
+    for (const part of this.running) {
       const timedOut = (): Error =>
         new MembershipError(
           `Part "${part.name}" is still opening. Its function must not wait for other nodes.`,
@@ -112,25 +180,31 @@ export class Parts implements AsyncDisposable {
   }
 
   get awaited(): string[] {
-    return this.all.flatMap((part) => this.awaitedBy(part));
+    return this.running.flatMap((part) => this.awaitedBy(part));
   }
 
   #viewOf(part: OpeningPart): Part {
-    const { link, roster, founding, runsPart, opened } = this.#context;
+    const { roster, founding, runsPart, opened } = this.#context;
+    const { signal } = part.stopping;
     return {
       roster,
-      signal: link.closed,
+      signal,
       peers: () => roster.peers().filter((peer) => runsPart(peer, part.name) !== false),
       founders: async (name) => {
-        this.#claim(name);
+        this.#claim(part, name);
         if (await founding.isInherited(name)) await founding.inherit(name);
         return this.#foundersOf(part, name);
       },
       group: async (name, open) => {
-        this.#claim(name);
+        this.#claim(part, name);
         const isInherited = await founding.isInherited(name);
         const group = await open(isInherited ? [] : await this.#votersOf(part, name));
         if (isInherited) await this.#inherit(name, group);
+        if (part.groups === undefined) {
+          await dispose(group);
+          throw signal.reason;
+        }
+        part.groups.push(group);
         opened(name, group);
         return group;
       },
@@ -139,16 +213,18 @@ export class Parts implements AsyncDisposable {
     };
   }
 
-  #claim(name: string): void {
-    if (this.groups.includes(name))
+  #claim(part: OpeningPart, name: string): void {
+    part.stopping.signal.throwIfAborted();
+    if (this.#claimed.has(name))
       throw new OptionError(`The stack has a group "${name}" already. Use another name.`);
-    this.groups.push(name);
+    this.#claimed.add(name);
+    part.names.push(name);
   }
 
   /** An app of 1.0.0 has also opened groups that nobody founded. The protocol refuses to found a group in such a folder. */
-  async #inherit(name: string, group: Group & Partial<AsyncDisposable>): Promise<void> {
+  async #inherit(name: string, group: Group): Promise<void> {
     if (group.status().voters.length > 0) return this.#context.founding.inherit(name);
-    await group[Symbol.asyncDispose]?.();
+    await dispose(group);
     throw new MembershipError(
       `An earlier release has opened group "${name}" on this node, but has never received its members or data. Move the group's folder, such as raft/${name}, out of the node's folder, and start the node again.`,
     );
@@ -161,9 +237,9 @@ export class Parts implements AsyncDisposable {
   }
 
   async #foundersOf(part: OpeningPart, name: string): Promise<Founders> {
-    const { link, founding, waits } = this.#context;
+    const { founding, waits } = this.#context;
     for (;;) {
-      link.closed.throwIfAborted();
+      part.stopping.signal.throwIfAborted();
       const changed = this.#changed.promise;
       const founders = await founding.foundersOf(name);
       if (founders !== undefined) return founders;
@@ -176,19 +252,11 @@ export class Parts implements AsyncDisposable {
     }
   }
 
-  /** Closes the parts in reverse order. The stack's signal must have aborted. */
+  /** Closes the parts in reverse order, and then their groups. The stack's signal must have aborted. */
   async [Symbol.asyncDispose](): Promise<void> {
+    for (const { stopping } of this.all) stopping.abort(this.#context.link.closed.reason);
     this.wake();
     while (!this.all.every(({ hasEnded }) => hasEnded)) await this.#changed.promise;
-    const failures: unknown[] = [];
-    for (const { opened } of this.all.toReversed()) {
-      const value = opened?.value as Partial<AsyncDisposable & Disposable> | null | undefined;
-      try {
-        await (value?.[Symbol.asyncDispose] ?? value?.[Symbol.dispose])?.call(value);
-      } catch (error) {
-        failures.push(error);
-      }
-    }
-    if (failures.length > 0) throw failures[0];
+    await disposeAll([...this.all.flatMap(takeGroups), ...this.all.map(({ opened }) => opened?.value)]);
   }
 }

@@ -62,8 +62,7 @@ export async function createStack<Parts>(host: Host, options: StackOptions<Parts
     const { upkeep, opened, ...rest } = await assemble(link, roster);
     pieces = rest;
     served.push(roster.serve(), ...serve(pieces, upkeep, opened.promise));
-    for (const [name, open] of Object.entries(options.parts as StackOptions["parts"]))
-      await pieces.parts.open(name, open);
+    await pieces.parts.start(options.parts as StackOptions["parts"]);
     opened.resolve();
     upkeep.run().catch(() => {});
     return closable({ ...viewOf<Parts>(pieces), [Symbol.asyncDispose]: () => (closed ??= close()) });
@@ -83,7 +82,7 @@ async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
     announce();
   });
   const census: Census = new Census(link, roster, founding, () => ({
-    parts: parts.all.map(({ name }) => name),
+    parts: parts.running.map(({ name }) => name),
     groups: parts.groups,
   }));
   const groups = new OpenGroups(link, roster, founding, census);
@@ -94,6 +93,10 @@ async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
     runsPart: (peer, part) => census.runsPart(peer, part),
     opened(name, group) {
       groups.add(name, group);
+      announce();
+    },
+    failed(names) {
+      groups.drop(names);
       announce();
     },
     waits(group) {
@@ -146,6 +149,7 @@ function viewOf<Parts>(pieces: Pieces): Omit<Stack<Parts>, "close" | typeof Symb
       enumerable: true,
       get(): unknown {
         if (part.opened !== undefined) return part.opened.value;
+        if (part.failed !== undefined) throw part.failed.error;
         const group = pieces.parts.awaitedBy(part)[0];
         throw new NotBegunError(
           group ?? [...part.awaited].at(-1)!,

@@ -61,6 +61,10 @@ export class OpenGroups implements Groups {
     this.#open.set(name, group);
   }
 
+  drop(names: readonly string[]): void {
+    for (const name of names) this.#open.delete(name);
+  }
+
   /** A new group does not count until it has worked here, and none counts during a rollout or a rollback. */
   #required(): Group[] {
     const counts = (name: string): boolean =>
