@@ -3,7 +3,8 @@ import { classSharer, type NodeId } from "@coterie/host";
 const share = /* @__PURE__ */ classSharer("stack", "STACK_");
 
 /**
- * A part of the stack needs a group that has not begun, because the nodes in `missing` do not run it or do not answer.
+ * A part of the stack needs `group`, which has not begun, because the nodes in `missing` do not run it or do not answer.
+ * If `missing` is empty, the part is still opening or catching up.
  * - May have happened: no
  * - What to do: Start these nodes with the release that has the group, or remove them. The group then begins by itself.
  */
@@ -11,6 +12,7 @@ export class NotBegunError extends Error {
   readonly code = "STACK_NOT_BEGUN";
   override readonly name = "NotBegunError";
   readonly mayCommit = false;
+  readonly group: string;
   readonly missing: readonly NodeId[];
 
   constructor(group: string, missing: readonly NodeId[]) {
@@ -19,6 +21,7 @@ export class NotBegunError extends Error {
         ? `Group "${group}" is beginning. Try again in a moment.`
         : `Group "${group}" begins once all nodes run it. It waits for ${missing.join(", ")}: start these nodes with this release, or remove them.`,
     );
+    this.group = group;
     this.missing = missing;
   }
 
@@ -28,11 +31,18 @@ export class NotBegunError extends Error {
 /**
  * This node cannot join, remove another node or take work now. The message says why.
  * - May have happened: yes
- * - What to do: Correct the cause, and repeat the call. A join or a removal continues where it has stopped.
+ * - What to do: Unless `isFinal` says that this node was removed, correct the cause, and repeat the call. A join or a removal continues where it has stopped.
  */
 export class MembershipError extends Error {
   readonly code = "STACK_MEMBERSHIP";
   override readonly name = "MembershipError";
+  /** Whether this node was removed, so that no repetition can succeed. */
+  readonly isFinal: boolean;
+
+  constructor(message?: string, options?: ErrorOptions & { readonly isFinal?: boolean }) {
+    super(message, options);
+    this.isFinal = options?.isFinal ?? false;
+  }
 
   static readonly shared?: unknown = /* @__PURE__ */ share(MembershipError, "Membership");
 }

@@ -1,40 +1,168 @@
 // Joining and removal. Both can be repeated after any failure.
-import { errorText, type NodeId, type Wait } from "@coterie/host";
+import { errorText, type NodeId, sleep, type Wait } from "@coterie/host";
 import { MembershipError, NotBegunError } from "./errors.ts";
+import { quickCall } from "./methods.ts";
+import type { OpeningPart } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";
+import type { Copy } from "./roster/copy.ts";
 
-export async function join(pieces: Pieces, wait: Wait): Promise<void> {
-  const { link, roster, census, groups, parts } = pieces;
+const retryMs = 1_000;
+/** How many different reasons a repeated task remembers as logged. */
+const reasonsMax = 16;
+
+/** A node whose removal has only begun is not refused for good: it must keep running, because the groups may need its vote. */
+export function checkNotRemoved({ link, roster }: Pieces): void {
   const { id } = link.host;
-  if (roster.stateOf(id) === "removed") roster.checkStays(id);
-  const copies = await roster.confirm(wait);
-  roster.checkStays(id);
-  const sources = roster.members().filter((peer) => copies.get(peer)?.hasData);
-  if (!roster.hasData && sources.length === 0) throw new MembershipError("No node with the data answers.");
-  const told = await census.ask([...copies.keys()], wait.signal);
-  const isInformed = sources.some((peer) => told.includes(peer));
-  await parts.settled(wait);
-  if (!roster.hasData) checkNothingHasBegun(pieces, isInformed);
-  await groups.join(sources, wait);
-  for (const { name, onJoin } of parts.running) {
-    // An app of 1.0.0 does not tell its parts, so this node tries it. An empty folder needs it unless another source has told.
-    const possible = sources.filter((peer) => census.runsPart(peer, name) !== false);
-    const known = possible.filter((peer) => census.runsPart(peer, name));
-    const mayDoWithout = known.length < possible.length && (roster.hasData || isInformed);
-    for (const catchUp of onJoin)
-      await catchUp(possible, wait).catch((error: unknown) => {
-        if (!mayDoWithout || wait.signal?.aborted) throw error;
-        link.host.warn?.(`Part "${name}" catches up without the nodes that may lack it: ${errorText(error)}`);
-        return catchUp(known, wait);
-      });
+  if (roster.stateOf(id) === "removed") throw new MembershipError(`${id} was removed.`, { isFinal: true });
+}
+
+export function checkStays(pieces: Pieces): void {
+  checkNotRemoved(pieces);
+  pieces.roster.checkStays(pieces.link.host.id);
+}
+
+/** Repeats `attempt` until it succeeds, a signal aborts, or this node stops or is removed. Logs each new reason after `text`. */
+async function repeat(
+  pieces: Pieces,
+  text: string,
+  attempt: (wait: Wait) => Promise<void>,
+  own?: AbortSignal,
+): Promise<void> {
+  const { host, closed } = pieces.link;
+  const signal = AbortSignal.any([closed, host.failed, ...(own ? [own] : [])]);
+  for (let logged: string[] = []; ; await sleep(host.clock, retryMs, signal)) {
+    try {
+      return await attempt({ signal });
+    } catch (error) {
+      signal.throwIfAborted();
+      checkNotRemoved(pieces);
+      const reason = errorText(error);
+      if (logged.includes(reason)) continue;
+      logged = [reason, ...logged].slice(0, reasonsMax);
+      host.warn?.(`${text}: ${reason}`);
+    }
   }
+}
+
+export function join(pieces: Pieces, wait: Wait): Promise<void> {
+  if (wait.timeoutMs !== Number.POSITIVE_INFINITY) return joinOnce(pieces, wait);
+  const text = `${pieces.link.host.id} has not joined yet`;
+  return repeat(pieces, text, (limited) => joinOnce(pieces, limited), wait.signal);
+}
+
+async function joinOnce(pieces: Pieces, wait: Wait): Promise<void> {
+  const { link, roster, groups, parts } = pieces;
+  const { id } = link.host;
+  checkNotRemoved(pieces);
+  const copies = await roster.confirm(wait);
+  checkStays(pieces);
+  const sources = await sourcesAmong(pieces, copies, wait);
+  await parts.settled(wait);
+  if (!roster.hasData) checkNothingHasBegun(pieces, sources.isInformed);
+  await checkEnoughFounders(pieces, copies, wait);
+  await groups.join(sources.ids, wait);
+  // A part that waits for a group catches up once it opens. Only an empty folder cannot put off the rest of that part's data.
+  for (const part of parts.running)
+    if (!part.opened && !roster.hasData) await catchUp(pieces, part, sources, wait);
+  // A part may open during any step. Once this loop has ended, it catches up by itself.
+  const due = (): OpeningPart[] => parts.running.filter(({ opened, isBehind }) => opened && !isBehind);
+  for (const done = new Set<OpeningPart>(); ; ) {
+    const part = due().find((one) => !done.has(one));
+    if (part === undefined) break;
+    await catchUp(pieces, part, sources, wait);
+    done.add(part);
+  }
+  parts.haveCaughtUp = true;
   if (!roster.hasData) {
-    await checkNoOldGroupHasFailed(pieces, sources);
+    await checkNoOldGroupHasFailed(pieces, sources.ids);
     warnOfAbsentGroups(pieces, `${id} does not get its data`);
   }
   await roster.setHasData();
   await roster.advance(id, "member");
   await roster.confirm(wait);
+}
+
+/** The members that answer and have their data. */
+interface Sources {
+  readonly ids: readonly NodeId[];
+  /** Whether one of them has told its facts. */
+  readonly isInformed: boolean;
+}
+
+async function sourcesAmong(
+  { roster, census }: Pieces,
+  copies: ReadonlyMap<NodeId, Copy>,
+  wait: Wait,
+): Promise<Sources> {
+  const ids = roster.members().filter((peer) => copies.get(peer)?.hasData);
+  if (!roster.hasData && ids.length === 0) throw new MembershipError("No node with the data answers.");
+  const told = await census.ask([...copies.keys()], wait.signal);
+  return { ids, isInformed: ids.some((peer) => told.includes(peer)) };
+}
+
+async function catchUp(
+  { link, roster, census }: Pieces,
+  part: OpeningPart,
+  { ids, isInformed }: Sources,
+  wait: Wait,
+): Promise<void> {
+  // An app of 1.0.0 does not tell its parts, so this node tries it. An empty folder needs it unless another source has told.
+  const possible = ids.filter((peer) => census.runsPart(peer, part.name) !== false);
+  const known = possible.filter((peer) => census.runsPart(peer, part.name));
+  const mayDoWithout = known.length < possible.length && (roster.hasData || isInformed);
+  for (const hook of part.onJoin) {
+    if (part.failed) return;
+    await hook(possible, wait).catch((error: unknown) => {
+      if (!mayDoWithout || wait.signal?.aborted) throw error;
+      link.host.warn?.(
+        `Part "${part.name}" catches up without the nodes that may lack it: ${errorText(error)}`,
+      );
+      return hook(known, wait);
+    });
+  }
+}
+
+/** For a part that has opened too late for `join`. */
+export function catchUpLate(pieces: Pieces, part: OpeningPart): Promise<void> {
+  return repeat(pieces, `Part "${part.name}" has not caught up yet`, async (wait) => {
+    const sources = await sourcesAmong(pieces, await pieces.roster.confirm(wait), wait);
+    await catchUp(pieces, part, sources, wait);
+  });
+}
+
+/** Whether this folder has founded groups with the cluster, and none has ever had a leader. */
+export function awaitsFirstLeader({ roster, founding, groups }: Pieces): boolean {
+  return (
+    roster.isFounder && groups.names.some((name) => founding.isOfFirstStart(name)) && !groups.mayHaveVoted
+  );
+}
+
+/**
+ * The first groups begin only if a majority of the founders' folders have founded the cluster. Founding again would harm a cluster
+ * that has ever worked, so each other member must have no data, or must say that it has never voted.
+ */
+export async function checkEnoughFounders(
+  pieces: Pieces,
+  copies: ReadonlyMap<NodeId, Copy>,
+  wait: Wait,
+): Promise<void> {
+  const { link, roster } = pieces;
+  const { host, rpc, methods, closed } = link;
+  const { founders } = roster;
+  const isEmpty = (id: NodeId): boolean => copies.get(id)?.hasData === false;
+  const empty = founders.filter(isEmpty);
+  if (2 * empty.length < founders.length || !awaitsFirstLeader(pieces)) return;
+  if (founders.some((id) => roster.stateOf(id) !== "member")) return;
+  const hasNeverVoted = (peer: NodeId): Promise<boolean> =>
+    rpc.call(peer, methods.begun, null, { signal: wait.signal ?? closed, ...quickCall }).then(
+      ({ mayHaveVoted }) => !mayHaveVoted,
+      () => false,
+    );
+  const others = roster.members().filter((id) => id !== host.id && !isEmpty(id));
+  if ((await Promise.all(others.map(hasNeverVoted))).includes(false)) return;
+  throw new MembershipError(
+    `Too few folders are founders: a majority of ${founders.join(", ")} must start with founds: true, but ${empty.join(", ")} did not. If this cluster is new, stop all nodes. Then start each with an empty folder and founds: true.`,
+  );
 }
 
 /** A group that has begun without this folder may need its vote before the operator replaces the next one. */
@@ -80,7 +208,7 @@ export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<vo
   const { host } = link;
   // Nothing changes unless most of the remaining members answer.
   let copies = await roster.confirm(wait, id);
-  roster.checkStays(host.id);
+  checkStays(pieces);
   if (id === host.id) throw new MembershipError(`Another node must remove ${id}.`);
   if (roster.stateOf(id) === undefined)
     throw new MembershipError(

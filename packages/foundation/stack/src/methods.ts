@@ -4,6 +4,14 @@ import { jsonCodec, type Method } from "@coterie/transport";
 import type { Facts, Proposal, Standing } from "./groups/records.ts";
 import type { Copy } from "./roster/copy.ts";
 
+/** What a folder knows of the groups that have begun. */
+export interface Begun extends Pick<Facts, "founders" | "chosen"> {
+  /** Whether the folder has data, and knows the outcome of each list that it has accepted. */
+  readonly isComplete: boolean;
+  /** False only if the node has opened its parts, and none of its groups has ever had a leader. */
+  readonly mayHaveVoted: boolean;
+}
+
 export interface Methods {
   /** Sends a roster, or null, and returns the peer's merged copy. */
   readonly roster: Method<Copy | null, Copy>;
@@ -14,6 +22,8 @@ export interface Methods {
   readonly compare: Method<number, boolean>;
   readonly facts: Method<Facts, Facts>;
   readonly found: Method<Proposal, Standing>;
+  /** Unlike `facts`, it tells nothing about the caller's release. Coterie 1.1.0 does not serve it. */
+  readonly begun: Method<null, Begun>;
 }
 
 export function methodsOf(app: string): Methods {
@@ -29,6 +39,7 @@ export function methodsOf(app: string): Methods {
     compare: method("Compare"),
     facts: method("Facts"),
     found: method("Found"),
+    begun: method("BegunGroups"),
   };
 }
 

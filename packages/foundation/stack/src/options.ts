@@ -14,7 +14,7 @@ export interface StackOptions<Parts = Record<string, unknown>> {
   readonly founds: boolean;
   /** A function that opens each part. The parts open in this order. Keep their names in later releases. */
   readonly parts: { readonly [Name in keyof Parts]: (part: Part) => Parts[Name] | Promise<Parts[Name]> };
-  /** Ends the wait of an empty folder for its first peer. */
+  /** Ends the wait of an empty folder for its peers. */
   readonly signal?: AbortSignal | undefined;
   /** Called once if this node finds that it was removed. After a restart, that is before `createStack` resolves. */
   readonly onRemoved?: (() => void) | undefined;
@@ -24,7 +24,7 @@ const isObject = (value: unknown): value is object => typeof value === "object" 
 const areAll = (value: unknown, type: string): boolean =>
   isObject(value) && Object.values(value).every((one) => typeof one === type);
 
-const table: OptionTable<Omit<StackOptions, "signal">> = {
+export const stackTable: OptionTable<StackOptions> = {
   name: { is: [(name) => typeof name === "string" && name !== "", "be a name"] },
   rpc: { is: [(rpc) => isObject(rpc) && "serve" in rpc, "be the result of createRpc"] },
   addresses: {
@@ -32,11 +32,15 @@ const table: OptionTable<Omit<StackOptions, "signal">> = {
   },
   founds: { oneOf: [true, false] },
   parts: { is: [(parts) => areAll(parts, "function"), "map names to functions"] },
+  signal: {
+    default: null as never,
+    is: [(signal) => signal === null || (isObject(signal) && "aborted" in signal), "be an AbortSignal"],
+  },
   onRemoved: { default: () => {} },
 };
 
 /** Throws `OptionError`. */
-export function checkOptions(id: NodeId, { signal: _signal, ...options }: StackOptions): void {
-  const { addresses } = chooseOptions("createStack", options, table);
+export function checkOptions(id: NodeId, options: StackOptions): void {
+  const { addresses } = chooseOptions("createStack", options, stackTable);
   if (!Object.hasOwn(addresses, id)) throw new OptionError(`addresses must include this node, ${id}.`);
 }

@@ -16,8 +16,9 @@ export interface Part {
   /** The roster's peers, without those whose release lacks this part. You can pass this function on. */
   readonly peers: () => NodeId[];
   /**
-   * Opens a group whose voters follow the roster. `open` must pass `voters` to the protocol. In a running cluster, a new group
-   * waits here until all nodes run it. Throws `OptionError` if the stack has this name already, and `StoppedError`.
+   * Opens a group whose voters follow the roster, and closes it with the stack. `open` must pass `voters` to the protocol. In a
+   * running cluster, a new group waits here until all nodes run it. Await it in the part's function: a later group is not kept in
+   * step with the roster. Throws `OptionError` if the stack has this name already, and the reason of `signal`.
    */
   group<Opened extends Group>(
     name: string,
@@ -25,7 +26,10 @@ export interface Part {
   ): Promise<Opened>;
   /** Like `group`, for a protocol whose members never change, such as a synod. */
   founders(name: string): Promise<Founders>;
-  /** `catchUp` runs in each `join`. `sources` are the members that answer, have their data, and run this part. */
+  /**
+   * `catchUp` runs in each `join`. If the part opens too late for that, it is repeated until it succeeds, and only then can
+   * the part be read. `sources` are the members that answer, have their data, and run this part.
+   */
   onJoin(catchUp: (sources: readonly NodeId[], wait: Wait) => Promise<unknown>): void;
   /** `fetch` runs before this node removes another one that answers and runs this part. */
   onRemove(fetch: (id: NodeId, wait: Wait) => Promise<unknown>): void;
@@ -37,6 +41,8 @@ export interface PartsContext {
   readonly founding: Founding;
   readonly runsPart: (peer: NodeId, part: string) => boolean | undefined;
   readonly opened: (name: string, group: Group) => void;
+  /** Runs the `onJoin` of a part that has opened too late for `join`. Rejects only when the node stops. */
+  readonly catchUp: (part: OpeningPart) => Promise<void>;
   /** Called when a part has failed, with the groups that it has asked for. */
   readonly failed: (groups: readonly string[]) => void;
   /** Called when a part begins to wait for a group. */
@@ -51,6 +57,10 @@ export interface OpeningPart {
   /** Set if the function has thrown while the stack was not closing. */
   failed?: { readonly error: unknown };
   hasEnded: boolean;
+  /** Set while the part has opened too late for `join`, and its `onJoin` has not succeeded. */
+  isBehind?: boolean;
+  /** The calls of `group` and `founders` that have not ended, by their names. */
+  readonly calls: Map<string, Promise<unknown>>;
   readonly stopping: AbortController;
   /** The names that the part has passed to `group` and `founders`. */
   readonly names: string[];
@@ -87,8 +97,12 @@ function takeGroups(part: OpeningPart): Group[] {
 /** Opens a node's parts. A part that waits for a new group, or fails after that, holds up neither the other parts nor the node. */
 export class Parts implements AsyncDisposable {
   readonly all: OpeningPart[] = [];
+  /** Set once a `join` has run the `onJoin` of all open parts. */
+  haveCaughtUp = false;
+  readonly #waiters: Set<() => void> = new Set();
   readonly #claimed: Set<string> = new Set();
-  #hasStarted = false;
+  /** Set once `start` has resolved. */
+  hasStarted = false;
   readonly #context: PartsContext;
   #changed: PromiseWithResolvers<void> = Promise.withResolvers();
 
@@ -106,10 +120,23 @@ export class Parts implements AsyncDisposable {
     return this.running.flatMap(({ names }) => names);
   }
 
-  /** Called when a list was chosen, and when the stack closes. */
+  /** Called when a list was chosen, when the roster or a part changes, and when the stack closes. */
   wake(): void {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
+    for (const check of this.#waiters) check();
+  }
+
+  /** Resolves once `isMet` returns true, which is checked at each `wake`. */
+  async until(isMet: () => boolean, wait: Wait, timedOut: () => unknown): Promise<void> {
+    const met = Promise.withResolvers<void>();
+    const check = (): void => void (isMet() && met.resolve());
+    this.#waiters.add(check);
+    try {
+      await within(this.#context.link.host.clock, met.promise, wait, timedOut);
+    } finally {
+      this.#waiters.delete(check);
+    }
   }
 
   /** Resolves once each part is open or waits for a group. Until then, the error of any part fails the start. */
@@ -120,6 +147,7 @@ export class Parts implements AsyncDisposable {
         hasEnded: false,
         stopping: new AbortController(),
         names: [],
+        calls: new Map(),
         groups: [],
         awaited: new Set(),
         onJoin: [],
@@ -130,17 +158,35 @@ export class Parts implements AsyncDisposable {
       await this.#settled(part);
       for (const { failed } of this.all) if (failed) throw failed.error;
     }
-    this.#hasStarted = true;
+    this.hasStarted = true;
   }
 
   async #open(part: OpeningPart, open: (part: Part) => unknown): Promise<void> {
     try {
       part.opened = { value: await open(this.#viewOf(part)) };
+      for (const name of part.calls.keys()) this.#warnOfLate(part, name);
+      if (this.haveCaughtUp && part.onJoin.length > 0) this.#catchUp(part).catch(() => {});
     } catch (error) {
       if (!this.#context.link.closed.aborted) await this.#fail(part, error);
     }
     part.hasEnded = true;
     this.wake();
+  }
+
+  async #catchUp(part: OpeningPart): Promise<void> {
+    part.isBehind = true;
+    await this.#context.catchUp(part);
+    part.isBehind = false;
+    this.wake();
+  }
+
+  #warnOfLate(part: OpeningPart, group: string): void {
+    const { host, closed } = this.#context.link;
+    if (closed.aborted) return;
+    host.warn?.(
+      `Group "${group}" is not kept in step with the roster, because it opens after the function of part "${part.name}" has returned. A node can be ready before it votes there, so a change of members may cost the group its majority. Await the group in that function.`,
+      { group, part: part.name },
+    );
   }
 
   /** The function may have closed some of its groups already, so none of them can stay in use. */
@@ -149,7 +195,9 @@ export class Parts implements AsyncDisposable {
     const { host } = link;
     part.failed = { error };
     part.stopping.abort(error);
-    if (!this.#hasStarted) return;
+    // The function may have thrown before it has awaited these calls, which now reject.
+    for (const call of part.calls.values()) call.catch(() => {});
+    if (!this.hasStarted) return;
     host.warn?.(
       `Part "${part.name}" has failed on ${host.id}, and the other parts keep running. Correct or roll back the release before you restart a node or change a member: ${errorText(error)}`,
       { part: part.name, ...fieldsOfError(error) },
@@ -190,35 +238,41 @@ export class Parts implements AsyncDisposable {
       roster,
       signal,
       peers: () => roster.peers().filter((peer) => runsPart(peer, part.name) !== false),
-      founders: async (name) => {
-        this.#claim(part, name);
-        if (await founding.isInherited(name)) await founding.inherit(name);
-        return this.#foundersOf(part, name);
-      },
-      group: async (name, open) => {
-        this.#claim(part, name);
-        const isInherited = await founding.isInherited(name);
-        const group = await open(isInherited ? [] : await this.#votersOf(part, name));
-        if (isInherited) await this.#inherit(name, group);
-        if (part.groups === undefined) {
-          await dispose(group);
-          throw signal.reason;
-        }
-        part.groups.push(group);
-        opened(name, group);
-        return group;
-      },
+      founders: (name) =>
+        this.#call(part, name, async () => {
+          if (await founding.isInherited(name)) await founding.inherit(name);
+          return this.#foundersOf(part, name);
+        }),
+      group: (name, open) =>
+        this.#call(part, name, async () => {
+          const isInherited = await founding.isInherited(name);
+          const group = await open(isInherited ? [] : await this.#votersOf(part, name));
+          if (isInherited) await this.#inherit(name, group);
+          if (part.groups === undefined) {
+            await dispose(group);
+            throw signal.reason;
+          }
+          part.groups.push(group);
+          if (part.failed === undefined) opened(name, group);
+          return group;
+        }),
       onJoin: (catchUp) => void part.onJoin.push(catchUp),
       onRemove: (fetch) => void part.onRemove.push(fetch),
     };
   }
 
-  #claim(part: OpeningPart, name: string): void {
-    part.stopping.signal.throwIfAborted();
+  /** Claims the name for `work`. */
+  #call<Result>(part: OpeningPart, name: string, work: () => Promise<Result>): Promise<Result> {
+    const { signal } = part.stopping;
+    if (signal.aborted) return Promise.reject(signal.reason);
     if (this.#claimed.has(name))
-      throw new OptionError(`The stack has a group "${name}" already. Use another name.`);
+      return Promise.reject(new OptionError(`The stack has a group "${name}" already. Use another name.`));
     this.#claimed.add(name);
     part.names.push(name);
+    if (part.opened !== undefined) this.#warnOfLate(part, name);
+    const call = work().finally(() => part.calls.delete(name));
+    part.calls.set(name, call);
+    return call;
   }
 
   /** An app of 1.0.0 has also opened groups that nobody founded. The protocol refuses to found a group in such a folder. */

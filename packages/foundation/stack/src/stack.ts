@@ -3,6 +3,7 @@ import {
   closable,
   type Host,
   type NodeId,
+  OptionError,
   requireHost,
   StoppedError,
   type Wait,
@@ -12,10 +13,18 @@ import { Census } from "./groups/census.ts";
 import { Founding } from "./groups/founding.ts";
 import { type Groups, OpenGroups } from "./groups/open-groups.ts";
 import type { Link } from "./link.ts";
-import { join, remove } from "./membership.ts";
-import { methodsOf } from "./methods.ts";
+import {
+  awaitsFirstLeader,
+  catchUpLate,
+  checkEnoughFounders,
+  checkNotRemoved,
+  checkStays,
+  join,
+  remove,
+} from "./membership.ts";
+import { type Begun, methodsOf } from "./methods.ts";
 import { checkOptions, type StackOptions } from "./options.ts";
-import { Parts } from "./parts.ts";
+import { type OpeningPart, Parts } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";
 import { type Roster, StoredRoster } from "./roster/roster.ts";
 import { Upkeep } from "./upkeep.ts";
@@ -24,11 +33,21 @@ import { Upkeep } from "./upkeep.ts";
 export interface Stack<Parts> extends AsyncDisposable, Closable {
   readonly roster: Roster;
   readonly groups: Groups;
-  /** What the function of each part has returned. Reading a part that still waits for a group throws `NotBegunError`. */
+  /**
+   * What the function of each part has returned. Reading a part throws `NotBegunError` while it waits for a new group or catches up
+   * after that. If its function has thrown, reading it throws that error.
+   */
   readonly parts: Readonly<Parts>;
   /**
-   * Brings this node up to date, even with a new id, an empty folder or a new address. Call it at each start, and repeat it until
-   * it resolves. `timeoutMs` limits each step. Throws `MembershipError`, `NotBegunError`, and the errors of the parts.
+   * Resolves with a part once it can be read. By default, it has no time limit. Throws the error of the part's function,
+   * `NotBegunError` after `timeoutMs`, `MembershipError` if this node was removed, `OptionError`, `StoppedError`, or the signal's reason.
+   */
+  waitFor<Name extends keyof Parts>(name: Name, wait?: Wait): Promise<Parts[Name]>;
+  /**
+   * Brings this node up to date, even with a new id, an empty folder or a new address. Call it at each start. `timeoutMs` limits each
+   * step. Throws `MembershipError`, `NotBegunError`, and the errors of the parts: then repeat it. With `timeoutMs: Infinity`, it
+   * repeats itself with the default limits, and logs each new reason. It then throws only a `MembershipError` with `isFinal`, the
+   * signal's reason, `StoppedError`, or the host's failure.
    */
   join(wait?: Wait): Promise<void>;
   /** Removes another node for good, whether it runs or not. You can repeat it, also on another member. Throws like `join`. */
@@ -62,6 +81,9 @@ export async function createStack<Parts>(host: Host, options: StackOptions<Parts
     const { upkeep, opened, ...rest } = await assemble(link, roster);
     pieces = rest;
     served.push(roster.serve(), ...serve(pieces, upkeep, opened.promise));
+    // Otherwise, an empty folder would take each old group for a new one.
+    if (!roster.hasData)
+      await pieces.census.fetchLists(AbortSignal.any([closing.signal, options.signal ?? closing.signal]));
     await pieces.parts.start(options.parts as StackOptions["parts"]);
     opened.resolve();
     upkeep.run().catch(() => {});
@@ -95,6 +117,7 @@ async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
       groups.add(name, group);
       announce();
     },
+    catchUp: (part) => catchUpLate(pieces, part),
     failed(names) {
       groups.drop(names);
       announce();
@@ -109,16 +132,24 @@ async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
       announce();
     },
   });
-  const pieces = { link, roster, founding, census, groups, parts };
+  roster.onChange(() => parts.wake());
+  const pieces: Pieces = { link, roster, founding, census, groups, parts };
   const upkeep: Upkeep = new Upkeep(pieces);
   return { ...pieces, upkeep, opened };
 }
 
 /** A node answers only once it has opened its parts. Until then, it would seem to lack the later ones. */
 function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposable[] {
-  const { link, census, founding, groups } = pieces;
+  const { link, roster, census, founding, groups, parts } = pieces;
   const { rpc, methods } = link;
   return [
+    // Stored lists do not depend on the parts, so an empty folder need not wait for a slow start.
+    rpc.serve(methods.begun, async (): Promise<Begun> => {
+      if (roster.isFounding) await opened;
+      const { founders, chosen, accepted } = census.facts;
+      const isComplete = roster.hasData && accepted.length === 0;
+      return { founders, chosen, isComplete, mayHaveVoted: !parts.hasStarted || groups.mayHaveVoted };
+    }),
     rpc.serve(methods.compare, (digest, { from }) => opened.then(() => digest === upkeep.digestFor(from))),
     rpc.serve(methods.facts, async (facts, { from }) => {
       await opened;
@@ -133,39 +164,58 @@ function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposabl
     }),
     rpc.serve(
       methods.admit,
-      (names, { from, signal }) => opened.then(() => groups.admit(from, names, { signal })),
+      async (names, { from, signal }) => {
+        await opened;
+        // Only a founder can tell why the groups never begin, so the caller learns it here.
+        if (awaitsFirstLeader(pieces))
+          await checkEnoughFounders(pieces, await roster.confirm({ signal }), { signal });
+        await groups.admit(from, names, { signal });
+      },
       { once: true },
     ),
     rpc.serve(methods.remove, (id, { signal }) => opened.then(() => remove(pieces, id, { signal }))),
   ];
 }
 
+const isReadable = ({ opened, isBehind }: OpeningPart): boolean => opened !== undefined && !isBehind;
+
+function whyUnreadable({ parts, census }: Pieces, part: OpeningPart): unknown {
+  if (part.failed !== undefined) return part.failed.error;
+  const [group] = parts.awaitedBy(part);
+  return group === undefined ? new NotBegunError([...part.awaited].at(-1)!, []) : census.notBegun(group);
+}
+
+function read(pieces: Pieces, part: OpeningPart): unknown {
+  if (isReadable(part)) return part.opened!.value;
+  throw whyUnreadable(pieces, part);
+}
+
+async function waitFor(pieces: Pieces, name: string, wait: Wait): Promise<unknown> {
+  const { link, roster, parts } = pieces;
+  const { host, closed } = link;
+  const part = parts.all.find((one) => one.name === name);
+  if (part === undefined) throw new OptionError(`The stack has no part "${name}".`);
+  const signal = AbortSignal.any([closed, host.failed, wait.signal ?? closed]);
+  const isDecided = (): boolean =>
+    isReadable(part) || part.failed !== undefined || roster.stateOf(host.id) === "removed";
+  signal.throwIfAborted();
+  if (!isDecided()) await parts.until(isDecided, { ...wait, signal }, () => whyUnreadable(pieces, part));
+  if (!isReadable(part) && part.failed === undefined) checkNotRemoved(pieces);
+  return read(pieces, part);
+}
+
 function viewOf<Parts>(pieces: Pieces): Omit<Stack<Parts>, "close" | typeof Symbol.asyncDispose> {
-  const { link, roster, census, groups } = pieces;
+  const { link, roster, groups } = pieces;
   const { host, closed } = link;
   const parts = {} as Parts;
   for (const part of pieces.parts.all)
-    Object.defineProperty(parts, part.name, {
-      enumerable: true,
-      get(): unknown {
-        if (part.opened !== undefined) return part.opened.value;
-        if (part.failed !== undefined) throw part.failed.error;
-        const group = pieces.parts.awaitedBy(part)[0];
-        throw new NotBegunError(
-          group ?? [...part.awaited].at(-1)!,
-          group === undefined ? [] : census.missingFor(group),
-        );
-      },
-    });
+    Object.defineProperty(parts, part.name, { enumerable: true, get: () => read(pieces, part) });
   let hasJoined = false;
-  const checkStays = (): void => {
-    closed.throwIfAborted();
-    roster.checkStays(host.id);
-  };
   return {
     roster,
     groups,
     parts,
+    waitFor: (name, wait = {}) => waitFor(pieces, String(name), wait) as Promise<Parts[typeof name]>,
     async join(wait = {}) {
       closed.throwIfAborted();
       await join(pieces, wait);
@@ -176,10 +226,12 @@ function viewOf<Parts>(pieces: Pieces): Omit<Stack<Parts>, "close" | typeof Symb
       await remove(pieces, id, wait);
     },
     async checkReady(wait) {
-      checkStays();
+      closed.throwIfAborted();
+      checkStays(pieces);
       if (!hasJoined) throw new MembershipError(`${host.id} has not joined yet.`);
       await groups.checkReady(wait);
-      checkStays();
+      closed.throwIfAborted();
+      checkStays(pieces);
       if (host.health?.problems.length) throw new MembershipError(host.health.problems.join("\n"));
     },
   };

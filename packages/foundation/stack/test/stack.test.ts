@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { OptionError } from "@coterie/host";
+import { OptionError, sleep, withHost } from "@coterie/host";
 import { simulatedAddress, World } from "@coterie/simulation";
 import { openAtomicFile } from "@coterie/storage";
 import { createRpc } from "@coterie/transport";
@@ -53,7 +53,7 @@ test("a new group names the nodes that lack it, and begins with the members of t
   t.deepEqual(world.node("n4").parts.first, { ids: founders, isFounder: false });
   t.like(
     t.throws(() => world.node("n1").parts.second, { instanceOf: NotBegunError }),
-    { code: "STACK_NOT_BEGUN", missing: ["n2", "n3"], mayCommit: false },
+    { code: "STACK_NOT_BEGUN", group: "second", missing: ["n2", "n3"], mayCommit: false },
   );
   for (const id of ["n2", "n3"]) {
     upgraded.add(id);
@@ -86,6 +86,8 @@ test("a node that was removed while it was down learns it, and cannot join", asy
   await world.call("n1", (stack) => stack.remove("n3"));
   t.deepEqual(world.node("n2").roster.members(), ["n1", "n2"]);
   await t.throwsAsync(restart("n3"), { instanceOf: MembershipError, message: "n3 was removed." });
+  for (const call of [(stack) => stack.join({ timeoutMs: Infinity }), (stack) => stack.checkReady()])
+    t.like(await t.throwsAsync(world.call("n3", call)), { code: "STACK_MEMBERSHIP", isFinal: true });
   t.deepEqual([...removed], ["n3"]);
 });
 
@@ -183,4 +185,214 @@ test("a caller that changes the list of founders does not change the roster", as
   const { roster } = world.node("n1");
   roster.founders.reverse();
   t.deepEqual(roster.founders, founders);
+});
+
+/** A group that does nothing. */
+function fakeGroup(status = {}) {
+  const call = async () => {
+    if (group.closings > 0) throw new Error("The group is closed.");
+  };
+  const group = {
+    closings: 0,
+    on() {},
+    addVoter: call,
+    removeVoter: call,
+    barrier: call,
+    status: () => ({ leader: "n1", voters: [...founders, "n4"], learners: [], ...status }),
+    [Symbol.dispose]: () => group.closings++,
+  };
+  return group;
+}
+
+const withGroup =
+  (name, group = fakeGroup()) =>
+  (part) =>
+    part.group(name, async () => group);
+const base = () => ({ first: withGroup("first") });
+
+/** Starts the founders with `base`. `start` restarts a node with the parts that `release` returns for its host. */
+async function program(first = base, founding = founders) {
+  const releases = new Map(founders.map((id) => [id, first]));
+  // The world lists each text only once.
+  const warnings = [];
+  const world = new World({
+    seed: 1,
+    nodes: 4,
+    async start(simulated) {
+      const host = withHost(simulated, { warn: (text) => warnings.push(`${simulated.id}: ${text}`) });
+      if (!releases.has(host.id)) return {};
+      return createStack(host, {
+        name: "app",
+        rpc: createRpc(host),
+        addresses: Object.fromEntries([...founders, host.id].map((id) => [id, simulatedAddress(id)])),
+        founds: founding.includes(host.id),
+        parts: releases.get(host.id)(host),
+      });
+    },
+  });
+  const start = async (id, release) => {
+    releases.set(id, release);
+    world.crash(id, "kill");
+    world.start(id);
+    await world.runFor(1_000);
+  };
+  const join = (id, wait) => world.call(id, (stack) => stack.join(wait));
+  const roll = async (release) => {
+    for (const id of founders) await start(id, release).then(() => join(id));
+    await world.runFor(1_000);
+  };
+  const warned = (pattern) => warnings.filter((text) => pattern.test(text)).length;
+  await world.runFor(1_000);
+  return { world, start, join, roll, warned };
+}
+
+test("a part that fails after the start stops alone, with its groups and hooks", async (t) => {
+  const { world, join, roll, warned } = await program();
+  const [error, seen] = [new Error("A setting is missing."), {}];
+  await roll(({ id }) => ({
+    ...base(),
+    async second(part) {
+      seen[id] = { part, group: await withGroup("second")(part) };
+      if (id === "n2") return;
+      part.onJoin(() => Promise.reject(error));
+      part.onRemove(() => Promise.reject(error));
+      // This call rejects once the part has failed.
+      void part.founders("third");
+      throw error;
+    },
+  }));
+  t.deepEqual(world.failures, []);
+  t.is(warned(/Part "second" has failed on n1.*A setting is missing/), 1);
+  t.throws(() => world.node("n1").parts.second, { is: error });
+  await t.throwsAsync(
+    world.call("n1", (stack) => stack.waitFor("second")),
+    { is: error },
+  );
+  t.deepEqual([seen.n1.group.closings, seen.n1.part.signal.aborted], [1, true]);
+  t.deepEqual([seen.n2.group.closings, seen.n2.part.peers()], [0, []]);
+  await join("n1");
+  await world.call("n1", (stack) => stack.checkReady());
+  await world.call("n1", (stack) => stack.remove("n2"));
+  await world.call("n1", (stack) => stack.close());
+  t.is(seen.n1.group.closings, 1);
+});
+
+test("a part that fails while a later one opens fails the start", async (t) => {
+  const { world, start } = await program();
+  const group = fakeGroup();
+  await start("n1", (host) => ({
+    first: withGroup("first", group),
+    second: (part) =>
+      Promise.race([part.founders("second"), sleep(host.clock, 100)]).then(() =>
+        Promise.reject(new Error("early")),
+      ),
+    third: () => sleep(host.clock, 200),
+  }));
+  t.regex(String(world.failures[0].error), /early/);
+  t.is(group.closings, 1);
+});
+
+test("close disposes of the results, and then of each group once", async (t) => {
+  const { world, start } = await program();
+  const [hidden, returned, waiting] = [fakeGroup(), fakeGroup(), fakeGroup()];
+  const named = (groups) => () => ({
+    hidden: (part) =>
+      withGroup("a", groups[0])(part).then(() => ({ [Symbol.dispose]: () => t.is(groups[0].closings, 0) })),
+    returned: withGroup("b", groups[1]),
+    waiting: (part) =>
+      withGroup("c", groups[2])(part).then(() => groups[2] === waiting && part.founders("new")),
+  });
+  for (const id of ["n2", "n3"]) await start(id, named([fakeGroup(), fakeGroup(), fakeGroup()]));
+  await start("n1", named([hidden, returned, waiting]));
+  await world.runFor(1_000);
+  await world.call("n1", (stack) => stack.close());
+  t.deepEqual([hidden.closings, returned.closings, waiting.closings], [1, 1, 1]);
+});
+
+test("an empty folder opens its parts in order, and a dead peer delays no start", async (t) => {
+  const { world, start } = await program();
+  world.crash("n2", "kill");
+  for (const id of ["n4", "n1"]) {
+    const order = [];
+    await start(id, () => ({
+      first: (part) => withGroup("first")(part).then(() => order.push("first")),
+      second: () => order.push("second"),
+    }));
+    t.deepEqual(order, ["first", "second"]);
+    t.deepEqual({ ...world.node(id).parts }, { first: 1, second: 2 });
+  }
+});
+
+test("a new part is withheld until its onJoin succeeds, and can be awaited", async (t) => {
+  const { world, start, join, warned } = await program();
+  let isBroken = true;
+  const release = () => ({
+    ...base(),
+    async second(part) {
+      part.onJoin(async () => {
+        if (isBroken) throw new Error("No prices.");
+        result.isLoaded = true;
+      });
+      await withGroup("second")(part);
+      const result = { isLoaded: false };
+      return result;
+    },
+  });
+  const waitFor = (name, wait) => world.call("n1", (stack) => stack.waitFor(name, wait));
+  await start("n1", release).then(() => join("n1"));
+  t.like(await t.throwsAsync(waitFor("second", { timeoutMs: 100 })), {
+    group: "second",
+    missing: ["n2", "n3"],
+  });
+  await t.throwsAsync(waitFor("other"), { instanceOf: OptionError });
+  for (const id of ["n2", "n3"]) await start(id, release);
+  await world.runFor(5_000);
+  t.throws(() => world.node("n1").parts.second, { instanceOf: NotBegunError });
+  t.is(warned(/n1: Part "second" has not caught up yet: No prices/), 1);
+  await world.call("n1", (stack) => stack.checkReady());
+  isBroken = false;
+  t.deepEqual(await waitFor("second"), { isLoaded: true });
+});
+
+test("a group that opens after its part's function causes a warning, and closes with the stack", async (t) => {
+  const { world, warned } = await program(() => ({
+    ...base(),
+    late: (part) => part,
+    unawaited: (part) => void withGroup("unawaited")(part),
+  }));
+  const group = await world.call("n1", (stack) => withGroup("late")(stack.parts.late));
+  const counts = ["first", "late", "unawaited"].map((name) =>
+    warned(RegExp(`"${name}" is not kept in step`)),
+  );
+  t.deepEqual(counts, [0, 1, 3]);
+  await world.call("n1", (stack) => stack.close());
+  t.is(group.closings, 1);
+});
+
+test("a join without a time limit repeats, logs each new reason, and ends with the stack", async (t) => {
+  const reasons = ["one", "one", "two", "one"];
+  const { world, join, warned } = await program(() => ({
+    only: (part) =>
+      part.onJoin(async (_, { timeoutMs }) => {
+        t.is(timeoutMs, undefined);
+        if (reasons.length > 0) throw new Error(reasons.shift());
+      }),
+  }));
+  await join("n1", { timeoutMs: Infinity });
+  t.deepEqual([reasons, warned(/n1 has not joined yet/)], [[], 2]);
+  for (const id of ["n2", "n3"]) world.crash(id, "kill");
+  const closed = world.call("n1", (stack) =>
+    Promise.all([stack.join({ timeoutMs: Infinity }), stack.close()]),
+  );
+  await t.throwsAsync(closed, { name: "StoppedError" });
+});
+
+test("all nodes say that too few folders are founders, unless a group has had a leader", async (t) => {
+  const status = { leader: null, lastIndex: 0 };
+  const { world, join } = await program(() => ({ first: withGroup("first", fakeGroup(status)) }), ["n1"]);
+  await world.runFor(3_000);
+  for (const id of ["n1", "n2"])
+    await t.throwsAsync(join(id), { message: /Too few folders are founders.*but n2, n3 did not/ });
+  status.lastIndex = 1;
+  await t.notThrowsAsync(join("n1"));
 });

@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { MembershipError } from "../errors.ts";
+import { MembershipError, NotBegunError } from "../errors.ts";
 import type { Link } from "../link.ts";
 import { isUnserved, quickCall } from "../methods.ts";
 import type { StoredRoster } from "../roster/roster.ts";
@@ -7,6 +7,9 @@ import type { Founding } from "./founding.ts";
 import type { Facts, List } from "./records.ts";
 
 type Release = Pick<Facts, "parts" | "groups">;
+
+/** How long an empty folder waits for the lists. Without them, its parts open once a peer has told its facts. */
+const listsMs = 5_000;
 
 /** Knows which parts and groups the other nodes run. Nodes tell each other at each start, and when their digests differ. */
 export class Census {
@@ -64,6 +67,20 @@ export class Census {
     return (await Promise.all(peers.map(askOne))).flat();
   }
 
+  /** For an empty folder, before it opens its parts. Waits for one complete answer, or else until all calls have ended. */
+  async fetchLists(signal: AbortSignal): Promise<void> {
+    const { rpc, methods } = this.#link;
+    const fetch = async (peer: NodeId): Promise<void> => {
+      const begun = await rpc.call(peer, methods.begun, null, { signal, ...quickCall, timeoutMs: listsMs });
+      this.#roster.checkFounders(peer, begun.founders);
+      this.checkSender(peer);
+      await Promise.all(begun.chosen.map(([group, list]) => this.#founding.learn(group, list)));
+      if (!begun.isComplete) throw new MembershipError(`${peer} may not know all groups.`);
+    };
+    await Promise.any(this.#roster.peers().map(fetch)).catch(() => {});
+    signal.throwIfAborted();
+  }
+
   /** Undefined unless the peer has said so. */
   runsPart(peer: NodeId, part: string): boolean | undefined {
     return this.#peers.get(peer)?.parts.includes(part);
@@ -78,6 +95,13 @@ export class Census {
   /** The peers that keep a group from beginning. */
   missingFor(group: string): NodeId[] {
     return this.#roster.peers().filter((peer) => this.#silent.has(peer) || !this.runsGroup(peer, group));
+  }
+
+  /** An empty folder may not know yet that the group has begun, so it blames no peer before its first call to that peer has ended. */
+  notBegun(group: string): NotBegunError {
+    const isKnown = (peer: NodeId): boolean =>
+      this.#roster.hasData || this.#peers.has(peer) || this.#silent.has(peer);
+    return new NotBegunError(group, this.missingFor(group).filter(isKnown));
   }
 
   /** The lists that some node has accepted, for groups whose chosen list this node does not know. Such a group may have begun. */

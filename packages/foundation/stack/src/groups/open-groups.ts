@@ -73,6 +73,20 @@ export class OpenGroups implements Groups {
     return [...this.#open].flatMap(([name, group]) => (counts(name) ? [group] : []));
   }
 
+  /** Whether any group may have had a leader here. `hasVoted` is stored up to a round late, so the logs count too. */
+  get mayHaveVoted(): boolean {
+    const hasWorked = (group: Group): boolean => {
+      const { leader, lastIndex = 0 } = group.status() as ReturnType<Group["status"]> & {
+        lastIndex?: number;
+      };
+      return leader !== null || lastIndex > 0;
+    };
+    return (
+      this.all.some(hasWorked) ||
+      this.#founding.lists("chosen").some(([name]) => this.#founding.standingOf(name).hasVoted)
+    );
+  }
+
   #votes(group: Group): boolean {
     const { voters, lostDiskSeenBy } = group.status();
     return voters.includes(this.#link.host.id) && lostDiskSeenBy === undefined;
