@@ -396,3 +396,25 @@ test("all nodes say that too few folders are founders, unless a group has had a 
   status.lastIndex = 1;
   await t.notThrowsAsync(join("n1"));
 });
+
+test("a group that begins while an empty folder joins still gets its voters after a restart", async (t) => {
+  const { world, start } = await program();
+  const [given, added] = [[], Promise.withResolvers()];
+  const release = ({ id }) => ({
+    first: withGroup("first", { ...fakeGroup(), addVoter: async () => id === "n4" && added.promise }),
+    second: (part) =>
+      part.group("second", async (voters) => {
+        if (id === "n4") given.push(voters);
+        return fakeGroup({ leader: null });
+      }),
+  });
+  await start("n4", release);
+  let joined;
+  world.on("n4", (stack) => (joined = stack.join({ timeoutMs: Infinity })));
+  await world.runFor(1_000);
+  for (const id of founders) await start(id, release);
+  added.resolve();
+  await world.call("n4", () => joined);
+  await start("n4", release);
+  t.deepEqual(given, [world.ids, world.ids]);
+});

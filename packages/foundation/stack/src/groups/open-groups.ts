@@ -102,10 +102,13 @@ export class OpenGroups implements Groups {
   /** Resolves once this node's vote counts, also after a new address. An empty folder first asks `sources` to add it. */
   async join(sources: readonly NodeId[], wait: Wait): Promise<void> {
     const isEmpty = !this.#roster.hasData;
-    if (isEmpty) await this.#askForVotes(this.names, sources, wait);
-    const groups = isEmpty ? this.all : this.#required();
+    // A group may begin during these calls. This node has not voted there, and `reconcile` takes care of it.
+    const { names } = this;
+    if (isEmpty) await this.#askForVotes(names, sources, wait);
+    const groups = isEmpty ? names.flatMap((name) => this.#open.get(name) ?? []) : this.#required();
     await Promise.all(groups.map((group) => group.addVoter(this.#link.host.id, undefined, wait)));
-    if (isEmpty) await Promise.all(this.names.map((name) => this.#founding.update(name, { hasVoted: true })));
+    const voted = isEmpty ? names.filter((name) => this.#open.has(name)) : [];
+    await Promise.all(voted.map((name) => this.#founding.update(name, { hasVoted: true })));
   }
 
   /** Only a member of a group can add a node. */
