@@ -409,7 +409,7 @@ test("a group that begins while an empty folder joins still gets its voters afte
       }),
   });
   await start("n4", release);
-  let joined;
+  let joined: Promise<void> | undefined;
   world.on("n4", (stack) => (joined = stack.join({ timeoutMs: Infinity })));
   await world.runFor(1_000);
   for (const id of founders) await start(id, release);
