@@ -61,12 +61,30 @@ export class OpenGroups implements Groups {
     this.#open.set(name, group);
   }
 
+  drop(names: readonly string[]): void {
+    for (const name of names) this.#open.delete(name);
+  }
+
   /** A new group does not count until it has worked here, and none counts during a rollout or a rollback. */
   #required(): Group[] {
     const counts = (name: string): boolean =>
       (this.#founding.isOfFirstStart(name) || this.#founding.standingOf(name).hasVoted === true) &&
       this.#roster.peers().every((peer) => this.#census.runsGroup(peer, name) !== false);
     return [...this.#open].flatMap(([name, group]) => (counts(name) ? [group] : []));
+  }
+
+  /** Whether any group may have had a leader here. `hasVoted` is stored up to a round late, so the logs count too. */
+  get mayHaveVoted(): boolean {
+    const hasWorked = (group: Group): boolean => {
+      const { leader, lastIndex = 0 } = group.status() as ReturnType<Group["status"]> & {
+        lastIndex?: number;
+      };
+      return leader !== null || lastIndex > 0;
+    };
+    return (
+      this.all.some(hasWorked) ||
+      this.#founding.lists("chosen").some(([name]) => this.#founding.standingOf(name).hasVoted)
+    );
   }
 
   #votes(group: Group): boolean {
@@ -84,10 +102,13 @@ export class OpenGroups implements Groups {
   /** Resolves once this node's vote counts, also after a new address. An empty folder first asks `sources` to add it. */
   async join(sources: readonly NodeId[], wait: Wait): Promise<void> {
     const isEmpty = !this.#roster.hasData;
-    if (isEmpty) await this.#askForVotes(this.names, sources, wait);
-    const groups = isEmpty ? this.all : this.#required();
+    // A group may begin during these calls. This node has not voted there, and `reconcile` takes care of it.
+    const { names } = this;
+    if (isEmpty) await this.#askForVotes(names, sources, wait);
+    const groups = isEmpty ? names.flatMap((name) => this.#open.get(name) ?? []) : this.#required();
     await Promise.all(groups.map((group) => group.addVoter(this.#link.host.id, undefined, wait)));
-    if (isEmpty) await Promise.all(this.names.map((name) => this.#founding.update(name, { hasVoted: true })));
+    const voted = isEmpty ? names.filter((name) => this.#open.has(name)) : [];
+    await Promise.all(voted.map((name) => this.#founding.update(name, { hasVoted: true })));
   }
 
   /** Only a member of a group can add a node. */
