@@ -9,7 +9,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "replacement-founds",
     "lets a replaced folder act as the founder with its id",
-    "groups/founding.ts",
+    "groups/founding-rule.ts",
     "own.mark === mark",
     "true",
   ),
@@ -24,8 +24,8 @@ export const planted: readonly PlantedBug[] = [
     "founds-with-todays-members",
     "founds a new group with the members that a node knows when it starts",
     "groups/founding.ts",
-    "const beginsCluster = isFounding && isUnchanged;",
-    "if (!this.#standings.has(group)) await this.learn(group, this.#roster.members().map((id) => ({ id })));\nconst beginsCluster = false;",
+    "if (beginsWithCluster(this.#standings.get(group), start))",
+    "if (!this.#standings.has(group)) await this.learn(group, this.#roster.members().map((id) => ({ id })));\nif (false)",
   ),
   bug(
     "removed-voter-stays",

@@ -1,11 +1,20 @@
-// The nodes agree once on each group's list of founders. Only the listed folders begin the group. See INTERNALS.md.
+// The nodes agree once on each group's list of founders. This file stores and sends what founding-rule.ts decides.
 import { type NodeId, processIdOf } from "@coterie/host";
 import { type JsonFile, openJsonFile } from "../json-file.ts";
 import { hasOpened } from "../legacy/generated-apps.ts";
 import type { Link } from "../link.ts";
 import { quickCall } from "../methods.ts";
 import type { StoredRoster } from "../roster/roster.ts";
-import type { Ballot, List, Proposal, Standing } from "./records.ts";
+import {
+  afterProposal,
+  beginsWithCluster,
+  hasAgreed,
+  isFirst,
+  isListed,
+  listToPropose,
+  shouldLearn,
+} from "./founding-rule.ts";
+import type { List, Proposal, Standing } from "./records.ts";
 
 /** The first voters of a group, or the acceptors of a synod. They are the same on all nodes, for ever. */
 export interface Founders {
@@ -15,12 +24,6 @@ export interface Founders {
 }
 
 type Stored = readonly (readonly [group: string, Standing])[];
-
-const compare = (one: Ballot, other: Ballot): number =>
-  one.count - other.count || Number(one.by > other.by) - Number(one.by < other.by);
-
-/** Whether a list names the cluster's founders. Its group has begun with the cluster. */
-const isFirst = (list: List): boolean => list[0]!.mark === undefined;
 
 export class Founding {
   readonly #link: Link;
@@ -63,6 +66,11 @@ export class Founding {
   /** Resolves once the change is durable. */
   update(group: string, change: Standing): Promise<void> {
     this.#standings.set(group, { ...this.standingOf(group), ...change });
+    return this.#whenDurable();
+  }
+
+  /** Resolves once all changes so far are durable. It writes only if there is a new one. */
+  #whenDurable(): Promise<void> {
     return this.#file.store([...this.#standings]);
   }
 
@@ -83,41 +91,27 @@ export class Founding {
 
   /** Returns the founders once their list is durable here. Undefined if this folder knows no chosen list. */
   async foundersOf(group: string): Promise<Founders | undefined> {
-    const { host } = this.#link;
-    const { founders, isFounding } = this.#roster;
-    const isUnchanged = this.#roster
-      .nodes()
-      .every(({ id, state }) => founders.includes(id) && state === "member");
-    const beginsCluster = isFounding && isUnchanged;
-    // A folder without a promise has taken part in no agreement, so none can have chosen another list.
-    if (beginsCluster && !this.#standings.has(group)) await this.learn(group, this.#firstList);
+    const { founders, isFounding, isFounder: hasFoundedCluster } = this.#roster;
+    const start = { isFounding, founders, nodes: this.#roster.nodes() };
+    if (beginsWithCluster(this.#standings.get(group), start)) await this.learn(group, this.#firstList);
     const { chosen, mark } = this.standingOf(group);
     if (chosen === undefined) return undefined;
-    await this.update(group, {});
-    const own = chosen.find(({ id }) => id === host.id);
-    const isFounder = own !== undefined && (isFirst(chosen) ? this.#roster.isFounder : own.mark === mark);
+    await this.#whenDurable();
+    const isFounder = isListed(chosen, { id: this.#link.host.id, mark, hasFoundedCluster });
     return { ids: chosen.map(({ id }) => id), isFounder };
   }
 
   /** Stores a list that another node knows to be chosen. */
   async learn(group: string, list: List): Promise<void> {
-    const { chosen, accepted } = this.standingOf(group);
-    // An emptied node that founds the cluster again by mistake claims every group for the first start.
-    if (chosen !== undefined || (accepted !== undefined && isFirst(list))) return;
+    if (!shouldLearn(this.standingOf(group), list)) return;
     await this.update(group, { chosen: list });
     this.#onChosen();
   }
 
   /** The acceptor's side. The answer shows whether it has agreed. */
-  async answer({ group, ballot, list }: Proposal): Promise<Standing> {
-    const { chosen, promised = ballot, mark = processIdOf(this.#link.host) } = this.standingOf(group);
-    const agrees = chosen === undefined && compare(ballot, promised) >= 0;
-    const written = this.update(
-      group,
-      agrees ? { mark, promised: ballot, ...(list && { accepted: { ballot, list } }) } : {},
-    );
-    const standing = this.standingOf(group);
-    await written;
+  async answer(proposal: Proposal): Promise<Standing> {
+    const standing = afterProposal(this.standingOf(proposal.group), proposal, processIdOf(this.#link.host));
+    await this.update(proposal.group, standing);
     return standing;
   }
 
@@ -128,14 +122,11 @@ export class Founding {
     const ballot = { count: ++this.#count, by: `${host.id}.${processIdOf(host)}` };
     const promises = await this.#ask(nodes, { group, ballot });
     if (promises === undefined) return;
-    const accepted = promises
-      .flatMap((one) => one.accepted ?? [])
-      .sort((a, b) => compare(b.ballot, a.ballot));
-    const fresh = nodes
-      .map((id, at) => ({ id, mark: promises[at]!.mark! }))
-      .filter(({ id }) => this.#roster.stays(id));
-    const list = accepted[0]?.list ?? fresh;
-    if (list.length > 0 && (await this.#ask(nodes, { group, ballot, list }))) await this.learn(group, list);
+    const list = listToPropose(
+      nodes.map((id, at) => ({ id, standing: promises[at]!, stays: this.#roster.stays(id) })),
+    );
+    if (list !== undefined && (await this.#ask(nodes, { group, ballot, list })))
+      await this.learn(group, list);
   }
 
   /** Returns the answers if all nodes have agreed. Rejects if one does not answer. */
@@ -148,8 +139,6 @@ export class Founding {
       if (chosen !== undefined) await this.learn(proposal.group, chosen);
       this.#count = Math.max(this.#count, promised?.count ?? 0);
     }
-    const agrees = ({ chosen, promised }: Standing): boolean =>
-      !chosen && compare(promised!, proposal.ballot) === 0;
-    return answers.every(agrees) ? answers : undefined;
+    return answers.every((answer) => hasAgreed(answer, proposal.ballot)) ? answers : undefined;
   }
 }
