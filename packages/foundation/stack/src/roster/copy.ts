@@ -18,6 +18,11 @@ export interface Copy {
   readonly isFounder: boolean;
   /** Whether this folder has founded the cluster, or has received its data. */
   hasData: boolean;
+  /**
+   * For each node, a count that rises with each new address. Releases up to 1.1.0 ignore it. It is no field of `Entry`, because
+   * they would show it in `roster.nodes()`.
+   */
+  moves?: readonly (readonly [NodeId, count: number])[];
 }
 
 export function foundingCopy(addresses: Readonly<Record<NodeId, string>>): Copy {
@@ -26,12 +31,41 @@ export function foundingCopy(addresses: Readonly<Record<NodeId, string>>): Copy 
   return { founders, nodes, isFounder: true, hasData: true };
 }
 
-/** Merges the entries that the node `from` has sent. Only a node itself can change its address. */
-export function mergeEntries({ nodes }: Copy, from: NodeId, entries: readonly Entry[]): void {
-  for (const entry of entries) {
-    const known = nodes.find(({ id }) => id === entry.id);
-    if (known === undefined) nodes.push({ ...entry });
-    else if (states.indexOf(entry.state) > states.indexOf(known.state)) known.state = entry.state;
-    if (known !== undefined && entry.id === from) known.address = entry.address;
+/** What a merge takes from another copy. */
+export type Sent = Pick<Copy, "founders" | "nodes" | "moves">;
+
+/** One copy's word on where a node is. Without a count, `moves` is 0. */
+interface Location {
+  readonly address: string;
+  readonly moves: number;
+}
+
+/** A node's own word always wins. Its count overtakes the other one, because an empty or restored folder may count too few moves. */
+function overtake(own: Location, other: Location): Location {
+  const moves = Math.max(1, own.moves, other.moves + Number(other.address !== own.address));
+  return { address: own.address, moves };
+}
+
+/** An address without a count never wins. A tie needs one winner everywhere: if that is the wrong one, its node overtakes it. */
+function later(known: Location, told: Location): Location {
+  const winsTie = told.moves === known.moves && told.moves > 0 && told.address > known.address;
+  return told.moves > known.moves || winsTie ? told : known;
+}
+
+/** Merges what the node `from` has sent into the copy of the node `self`. */
+export function mergeEntries(own: Copy, self: NodeId, from: NodeId, sent: Sent): void {
+  const [ownMoves, sentMoves] = [new Map(own.moves), new Map(sent.moves)];
+  for (const entry of sent.nodes) {
+    const { id } = entry;
+    if (!own.nodes.some((node) => node.id === id)) own.nodes.push({ ...entry });
+    const kept = own.nodes.find((node) => node.id === id)!;
+    if (states.indexOf(entry.state) > states.indexOf(kept.state)) kept.state = entry.state;
+    const known = { address: kept.address, moves: ownMoves.get(id) ?? 0 };
+    const told = { address: entry.address, moves: sentMoves.get(id) ?? 0 };
+    const { address, moves } =
+      id === from ? overtake(told, known) : id === self ? overtake(known, told) : later(known, told);
+    kept.address = address;
+    if (moves > 0) ownMoves.set(id, moves);
   }
+  own.moves = [...ownMoves];
 }

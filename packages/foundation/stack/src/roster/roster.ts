@@ -1,9 +1,9 @@
-import { errorText, type NodeId, sleep, type Wait } from "@coterie/host";
+import { errorText, guarded, type NodeId, sleep, type Wait } from "@coterie/host";
 import { MembershipError } from "../errors.ts";
 import { type JsonFile, openJsonFile } from "../json-file.ts";
 import type { Link } from "../link.ts";
 import { quickCall } from "../methods.ts";
-import { type Copy, type Entry, foundingCopy, mergeEntries, type NodeState } from "./copy.ts";
+import { type Copy, type Entry, foundingCopy, mergeEntries, type NodeState, type Sent } from "./copy.ts";
 
 export interface RosterNode {
   readonly id: NodeId;
@@ -22,7 +22,7 @@ export interface Roster {
   members(): NodeId[];
   /** All other nodes, unless they are removed. You can pass this function on. */
   readonly peers: () => NodeId[];
-  /** Calls `listener` after each change. Returns a function that removes it. */
+  /** Calls `listener` after each change. Its errors become process warnings. Returns a function that removes it. */
   onChange(listener: () => void): () => void;
   /** Throws `MembershipError` if the node's removal has begun. */
   checkStays(id: NodeId): void;
@@ -138,10 +138,14 @@ export class StoredRoster implements Roster {
     return this.#save();
   }
 
-  /** What two nodes agree on once they have exchanged their copies. They may still know different addresses of others. */
+  /** What two nodes agree on once they have exchanged their copies. They may still differ in addresses without a count. */
   summaryFor(pair: readonly NodeId[]): string[] {
+    const moves = new Map(this.#own.moves);
     return this.#own.nodes
-      .map(({ id, state, address }) => `${id} ${state} ${pair.includes(id) && address}`)
+      .map(
+        ({ id, state, address }) =>
+          `${id} ${state} ${moves.get(id)} ${(moves.has(id) || pair.includes(id)) && address}`,
+      )
       .sort();
   }
 
@@ -175,9 +179,9 @@ export class StoredRoster implements Roster {
     );
   }
 
-  #merge(from: NodeId, { founders, nodes }: Pick<Copy, "founders" | "nodes">): Promise<void> {
-    this.checkFounders(from, founders);
-    mergeEntries(this.#own, from, nodes);
+  #merge(from: NodeId, sent: Sent): Promise<void> {
+    this.checkFounders(from, sent.founders);
+    mergeEntries(this.#own, this.#link.host.id, from, sent);
     return this.#save();
   }
 
@@ -193,15 +197,17 @@ export class StoredRoster implements Roster {
   async #save(): Promise<void> {
     const { host } = this.#link;
     const written = this.#file.store(this.#own);
-    if (JSON.stringify(this.#own) === this.#announced) return written;
-    this.#announced = JSON.stringify(this.#own);
+    const visible = JSON.stringify({ ...this.#own, moves: undefined });
+    if (visible === this.#announced) return written;
+    this.#announced = visible;
     // A configured address wins over a suggested one.
     for (const id of this.peers()) host.transport.suggest?.(id, this.#entryOf(id)!.address);
-    for (const listener of [...this.#listeners]) if (this.#listeners.has(listener)) listener();
+    for (const listener of [...this.#listeners])
+      if (this.#listeners.has(listener)) guarded("A listener of the roster", listener);
     await written;
     if (this.stateOf(host.id) !== "removed" || this.#hasToldRemoval) return;
     this.#hasToldRemoval = true;
-    this.#options.onRemoved?.();
+    guarded("onRemoved", () => this.#options.onRemoved?.());
   }
 }
 
