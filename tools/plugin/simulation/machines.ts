@@ -5,6 +5,7 @@ import { type Operation, type Stage, simulatedAddress } from "@coterie/simulatio
 import { createStack, type Founders, type Part, type Stack } from "@coterie/stack";
 import { stateMachine } from "@coterie/state-machine";
 import { createRpc } from "@coterie/transport";
+import { withAddresses } from "./addresses.ts";
 
 type Counter = RaftHandle<null, number, null, number>;
 
@@ -22,6 +23,8 @@ export interface Machine {
   founds: boolean;
   /** A replaced folder gets a new object. */
   folder: object;
+  /** Set once it has left its first address. */
+  address?: string;
   /** Set once a removal has succeeded. */
   isRemoved?: boolean;
 }
@@ -70,19 +73,35 @@ export class Machines {
     return [...this.all].flatMap(([id, { isRemoved }]) => (isRemoved ? [] : [id]));
   }
 
-  async start(host: Host): Promise<StackNode> {
+  /** The first machine. It never moves, and the others are configured with its present address. */
+  get seed(): NodeId {
+    return this.ids[0]!;
+  }
+
+  readonly addressOf = (id: NodeId): string => this.all.get(id)?.address ?? simulatedAddress(id);
+
+  /** Only the seed knows where the others have moved. Without that, it could not replace its folder. */
+  #addressesFor(self: NodeId, listed: readonly NodeId[]): Record<NodeId, string> {
+    const isKnown = (id: NodeId): boolean => id === self || id === this.seed || self === this.seed;
+    return Object.fromEntries(
+      listed.map((id) => [id, isKnown(id) ? this.addressOf(id) : simulatedAddress(id)]),
+    );
+  }
+
+  async start(simulated: Host): Promise<StackNode> {
     const node: StackNode = { counters: new Map() };
-    const machine = this.all.get(host.id);
+    const machine = this.all.get(simulated.id);
     if (machine === undefined) return node;
     const { release, founds, isRemoved } = machine;
+    const addresses = this.#addressesFor(simulated.id, founds ? founders : [simulated.id, ...this.ids]);
+    const host = withAddresses(simulated, addresses, this.addressOf);
     const added = Object.entries<readonly string[]>(Object.assign({}, ...releases.slice(0, release + 1)));
     const open = (names: readonly string[]) => (part: Part) => this.#open(host, part, names, node);
-    const listed = founds ? founders : [host.id, ...this.ids];
     let hasLeft = false;
     const stack = await createStack(host, {
       name: "app",
       rpc: createRpc(host),
-      addresses: Object.fromEntries(listed.map((id) => [id, simulatedAddress(id)])),
+      addresses,
       founds,
       parts: Object.fromEntries(added.map(([name, groups]) => [name, open(groups)])),
       onRemoved: () => (hasLeft = true),

@@ -1,7 +1,7 @@
 // The fault model. The operator ships and rolls back releases at any time, also while the members change. It changes one member at
-// a time, once the others are ready, and never gives up a majority of the folders of a group that has begun.
+// a time, once the others are ready, and never gives up a majority of the folders of a group that has begun. It moves several nodes at once.
 import type { NodeId, Random } from "@coterie/host";
-import { pick } from "@coterie/simulation";
+import { pick, simulatedAddress } from "@coterie/simulation";
 import { lastRelease, type Machines, type StackNode } from "./machines.ts";
 
 export class Operator {
@@ -106,7 +106,24 @@ export class Operator {
     const id = pick(random, ids);
     if (ids.length < 3 || !(await this.#mayChange(id)) || !this.#machines.canSpare(id)) return;
     all.get(id)!.folder = {};
+    if (id !== this.#machines.seed && random.float() < 0.5) this.#giveAddress(id, random);
     this.deploy(id, "replace");
+  }
+
+  #giveAddress(id: NodeId, random: Random): void {
+    this.#machines.all.get(id)!.address = `${simulatedAddress(id)}.${random.between(1, 1_000_000)}`;
+  }
+
+  /** Restarts some nodes at the same moment, at new addresses. They must find each other through the seed. */
+  move(random: Random): void {
+    const { ids, seed, stage } = this.#machines;
+    if (this.leaving === seed) return;
+    const moving = ids.filter((id) => id !== seed && random.float() < 0.8);
+    if (moving.length > 1) stage.count("move together");
+    for (const id of moving) {
+      this.#giveAddress(id, random);
+      this.deploy(id, "move");
+    }
   }
 
   async remove(random: Random): Promise<void> {

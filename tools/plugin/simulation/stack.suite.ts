@@ -14,6 +14,7 @@ const mix = [
   "replace",
   "replace",
   "revive",
+  "move",
 ] as const;
 
 interface Step {
@@ -25,7 +26,7 @@ interface Step {
 /** By the list of nodes, which all processes of a world share. */
 const clusters = new WeakMap<readonly NodeId[], Machines>();
 
-/** `@coterie/stack` with Raft, while an operator changes its members and its release. See operator.ts. */
+/** `@coterie/stack` with Raft, while an operator changes its members, their addresses and its release. See operator.ts. */
 export const suite: Suite<StackNode, Step> = {
   name: "stack",
   nodes: 6,
@@ -83,7 +84,7 @@ async function run(machines: Machines, plan: Plan<Step>): Promise<void> {
   else await recover(machines, operator, plan.livenessMs);
 }
 
-/** Once the faults end, and all nodes run the last release, all must be ready, vote in each group, and write there. */
+/** Once the faults end, and all nodes run the last release, all must be ready, know each address, vote in each group, and write there. */
 async function recover(machines: Machines, operator: Operator, withinMs: number): Promise<void> {
   const { stage } = machines;
   const { world } = stage;
@@ -111,6 +112,9 @@ async function whyNotWhole(
     why ??= await operator.ask(id, async ({ stack, counters }) => {
       if (stack.parts.second === undefined || stack.parts.third === undefined)
         throw new Error("a part is missing");
+      for (const node of stack.roster.nodes())
+        if (node.state !== "removed" && node.address !== machines.addressOf(node.id))
+          throw new Error(`${node.id} has moved to ${machines.addressOf(node.id)}, not ${node.address}`);
       for (const [group, counter] of counters) {
         const { voters, learners } = counter.status();
         if (voters.join() !== expected || learners.length > 0)

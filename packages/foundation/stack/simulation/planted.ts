@@ -41,4 +41,11 @@ export const planted: readonly PlantedBug[] = [
     "  checkStays(id: NodeId): void {\n",
     "  checkStays(id: NodeId): void {\n    return;\n",
   ),
+  bug(
+    "address-only-from-its-owner",
+    "takes no address from a third node",
+    "roster/copy.ts",
+    "told.moves > known.moves || winsTie",
+    "false",
+  ),
 ];
