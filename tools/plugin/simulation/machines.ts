@@ -1,5 +1,5 @@
 // The machines of one simulated cluster, the releases of its app, and the checks of what they do.
-import { type Host, type NodeId, sleep } from "@coterie/host";
+import { type Host, type NodeId, sleep, withHost } from "@coterie/host";
 import { createRaft, type RaftHandle } from "@coterie/raft";
 import { type Operation, type Stage, simulatedAddress } from "@coterie/simulation";
 import { createStack, type Founders, type Part, type Stack } from "@coterie/stack";
@@ -18,8 +18,12 @@ const releases: readonly Readonly<Record<string, readonly string[]>>[] = [
 export const lastRelease: number = releases.length - 1;
 export const founders: readonly NodeId[] = ["n1", "n2", "n3"];
 
+/** Where the function of a release's newest part throws: once the nodes have agreed on its synod, or once its groups are open. */
+export type Fault = "before its groups" | "after its groups";
+
 export interface Machine {
   release: number;
+  fault?: Fault | undefined;
   founds: boolean;
   /** A replaced folder gets a new object. */
   folder: object;
@@ -29,10 +33,13 @@ export interface Machine {
   isRemoved?: boolean;
 }
 
-/** A process. It has no stack while its machine is unused, or after it has learned of its removal. */
+/** A process. It has no stack while its machine is unused, after a failed start, or after it has learned of its removal. */
 export interface StackNode {
   stack?: Stack<Record<string, unknown>>;
   readonly counters: Map<string, Counter>;
+  hasJoined: boolean;
+  /** The part whose function has thrown. */
+  failure: { readonly part: string; readonly error: Error; isLogged: boolean } | undefined;
 }
 
 /** What the checks know of one group. */
@@ -89,31 +96,45 @@ export class Machines {
   }
 
   async start(simulated: Host): Promise<StackNode> {
-    const node: StackNode = { counters: new Map() };
+    const node: StackNode = { counters: new Map(), hasJoined: false, failure: undefined };
     const machine = this.all.get(simulated.id);
     if (machine === undefined) return node;
-    const { release, founds, isRemoved } = machine;
+    const { release, fault, founds, isRemoved } = machine;
     const addresses = this.#addressesFor(simulated.id, founds ? founders : [simulated.id, ...this.ids]);
-    const host = withAddresses(simulated, addresses, this.addressOf);
+    const warn: Host["warn"] = (text, fields) => {
+      if (node.failure && text.includes(node.failure.error.message)) node.failure.isLogged = true;
+      simulated.warn?.(text, fields);
+    };
+    const host = withHost(withAddresses(simulated, addresses, this.addressOf), { warn });
     const added = Object.entries<readonly string[]>(Object.assign({}, ...releases.slice(0, release + 1)));
-    const open = (names: readonly string[]) => (part: Part) => this.#open(host, part, names, node);
+    const open = (name: string, groups: readonly string[]) => (part: Part) =>
+      this.#open(host, part, groups, node, (place) => {
+        if (place !== fault || name !== added.at(-1)![0]) return;
+        node.failure = { part: name, error: new Error(`a bug ${place}`), isLogged: false };
+        throw node.failure.error;
+      });
     let hasLeft = false;
     const stack = await createStack(host, {
       name: "app",
       rpc: createRpc(host),
       addresses,
       founds,
-      parts: Object.fromEntries(added.map(([name, groups]) => [name, open(groups)])),
+      parts: Object.fromEntries(added.map(([name, groups]) => [name, open(name, groups)])),
       onRemoved: () => (hasLeft = true),
-    });
+    }).catch((error: unknown) => (error === node.failure?.error ? undefined : Promise.reject(error)));
+    if (stack === undefined) {
+      this.stage.count("part fails the start");
+      return node;
+    }
     node.stack = stack;
     void (async () => {
-      for (let hasJoined = false; !hasLeft; await sleep(host.clock, 1_000)) {
-        hasJoined ||= await stack.join().then(
+      for (; !hasLeft; await sleep(host.clock, 1_000)) {
+        node.hasJoined ||= await stack.join().then(
           () => true,
           () => false,
         );
-        if (hasJoined && isRemoved) this.stage.violate("removed node returns", `${host.id} has joined again`);
+        if (node.hasJoined && isRemoved)
+          this.stage.violate("removed node returns", `${host.id} has joined again`);
       }
       delete node.stack;
       node.counters.clear();
@@ -122,11 +143,31 @@ export class Machines {
     return node;
   }
 
-  async #open(host: Host, part: Part, names: readonly string[], node: StackNode): Promise<AsyncDisposable> {
+  /** A node must log the error of its part, and reading the part must throw that error. The runner checks that the host lives on. */
+  checkFailure(id: NodeId, { stack, failure }: StackNode): void {
+    if (stack === undefined || failure === undefined) return;
+    if (!failure.isLogged)
+      this.stage.violate("silent part", `${id} has not logged the error of ${failure.part}`);
+    try {
+      void stack.parts[failure.part];
+    } catch (error) {
+      if (error === failure.error) return;
+    }
+    this.stage.violate("silent part", `reading ${failure.part} on ${id} does not throw its error`);
+  }
+
+  async #open(
+    host: Host,
+    part: Part,
+    names: readonly string[],
+    node: StackNode,
+    reach: (place: Fault) => void,
+  ): Promise<AsyncDisposable> {
     await using opening = new AsyncDisposableStack();
     const { folder } = this.all.get(host.id)!;
     const opened: [string, Counter][] = [];
     this.#noteFounders(`${names[0]} as a synod`, host.id, folder, await part.founders(`synod-${names[0]}`));
+    reach("before its groups");
     for (const group of names) {
       const counter = await part.group(group, (voters) => {
         if (voters.length > 0) this.#noteFounders(group, host.id, folder, { ids: voters, isFounder: true });
@@ -134,6 +175,7 @@ export class Machines {
       });
       opened.push([group, opening.use(counter)]);
     }
+    reach("after its groups");
     for (const [group, counter] of opened) node.counters.set(group, counter);
     return opening.move();
   }

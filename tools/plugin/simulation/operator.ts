@@ -1,12 +1,15 @@
 // The fault model. The operator ships and rolls back releases at any time, also while the members change. It changes one member at
-// a time, once the others are ready, and never gives up a majority of the folders of a group that has begun. It moves several nodes at once.
+// a time, once the others are ready, and never gives up a majority of the folders of a group that has begun.
+// It moves several nodes at once, and ships releases whose new part throws.
 import type { NodeId, Random } from "@coterie/host";
 import { pick, simulatedAddress } from "@coterie/simulation";
-import { lastRelease, type Machines, type StackNode } from "./machines.ts";
+import { type Fault, lastRelease, type Machines, type StackNode } from "./machines.ts";
 
 export class Operator {
   /** The release that new processes get. */
   release = 0;
+  /** The bug in that release, if it has one. */
+  fault: Fault | undefined;
   /** The node whose removal has begun and not finished. */
   leaving: NodeId | undefined;
   readonly #machines: Machines;
@@ -58,33 +61,49 @@ export class Operator {
   /** Starts a node again, with the current release. */
   deploy(id: NodeId, what = "deploy"): void {
     const { stage, all } = this.#machines;
-    all.get(id)!.release = this.release;
+    Object.assign(all.get(id)!, { release: this.release, fault: this.fault });
     stage.count(what);
-    stage.world.trace?.add({ what: "note", node: id, text: `${what}, with release ${this.release}` });
+    stage.world.trace?.add({
+      what: "note",
+      node: id,
+      text: `${what}, with ${this.fault ? "faulty " : ""}release ${this.release}`,
+    });
     stage.world.crash(id, "process");
     if (what === "replace") stage.world.wipe(id);
     stage.world.start(id);
   }
 
+  /** The nodes that run another release or build than the current one. */
+  get outdated(): NodeId[] {
+    const { all, ids } = this.#machines;
+    return ids.filter((id) => all.get(id)!.release !== this.release || all.get(id)!.fault !== this.fault);
+  }
+
   /** Moves some or all nodes to the current release. */
   async roll(random: Random): Promise<void> {
-    const { all, ids } = this.#machines;
     const [stops, waits] = [random.float() < 0.4, random.float() < 0.5];
-    for (const id of ids.filter((one) => all.get(one)!.release !== this.release)) {
+    for (const id of this.outdated) {
       this.deploy(id);
       if (waits) await this.becomeReady([id], 5_000);
       if (stops && random.float() < 0.5) return;
     }
   }
 
+  /** Ships the correction of a faulty release, or else the next release, which may be faulty. */
   ship(random: Random): Promise<void> {
-    this.release = Math.min(lastRelease, this.release + 1);
+    const isNext = this.fault === undefined && this.release < lastRelease;
+    if (isNext) this.release++;
+    this.fault =
+      isNext && random.float() < 0.4
+        ? pick(random, ["before its groups", "after its groups"] as const)
+        : undefined;
     return this.roll(random);
   }
 
   rollBack(random: Random): Promise<void> {
     if (this.release > 0) this.#machines.stage.count("rollback");
     this.release = Math.max(0, this.release - 1);
+    this.fault = undefined;
     return this.roll(random);
   }
 

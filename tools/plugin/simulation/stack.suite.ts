@@ -67,8 +67,9 @@ async function run(machines: Machines, plan: Plan<Step>): Promise<void> {
   const write = (): void => {
     const id = pick(load, machines.ids);
     machines.observe();
-    world.on(id, ({ counters }) => {
-      for (const [group, counter] of counters) void machines.write(id, group, counter);
+    world.on(id, (node) => {
+      machines.checkFailure(id, node);
+      for (const [group, counter] of node.counters) void machines.write(id, group, counter);
     });
     world.at(world.now + 400, write);
   };
@@ -90,15 +91,48 @@ async function recover(machines: Machines, operator: Operator, withinMs: number)
   const { world } = stage;
   const random = world.random.fork("recovery");
   stage.heal(world.ids);
-  operator.release = lastRelease;
-  for (const id of machines.ids) if (machines.all.get(id)!.release !== lastRelease) operator.deploy(id);
+  await serveBesideFailure(machines, operator, withinMs);
+  [operator.release, operator.fault] = [lastRelease, undefined];
+  for (const id of operator.outdated) operator.deploy(id);
+  await demand(operator, machines, withinMs, () => {
+    for (const id of machines.ids) world.start(id);
+    return whyNotWhole(machines, operator, random);
+  });
+}
+
+/** Reports a violation unless `whyNot` finds nothing in time. */
+async function demand(
+  operator: Operator,
+  { stage }: Machines,
+  withinMs: number,
+  whyNot: () => Promise<string | undefined>,
+): Promise<void> {
+  const { world } = stage;
   let why: string | undefined;
   for (const endMs = world.now + withinMs; world.now < endMs && !stage.stop(); await operator.rest(1_000)) {
-    for (const id of machines.ids) world.start(id);
-    why = await whyNotWhole(machines, operator, random);
+    why = await whyNot();
     if (why === undefined) return;
   }
   if (!stage.stop()) stage.violate("no progress", why!);
+}
+
+/** If all nodes have joined and run, a part that has failed must not keep them from being ready, or from writing to the first group. */
+async function serveBesideFailure(machines: Machines, operator: Operator, withinMs: number): Promise<void> {
+  const { stage, ids } = machines;
+  if (operator.fault === undefined || operator.leaving !== undefined) return;
+  // The new group may begin only now.
+  await operator.rest(5_000);
+  const nodes = ids.map((id) => stage.world.node(id));
+  if (!nodes.every((node) => node?.hasJoined) || !nodes.some((node) => node?.failure)) return;
+  stage.count("part fails in a running cluster");
+  await demand(operator, machines, withinMs, async () => {
+    let why = await operator.whyUnready(ids);
+    for (const id of ids)
+      why ??= await operator.ask(id, async ({ counters }) => {
+        if (!(await machines.write(id, "a", counters.get("a")!))) throw new Error("a takes no write");
+      });
+    return why;
+  });
 }
 
 async function whyNotWhole(

@@ -1,11 +1,18 @@
 import { simulate } from "@coterie/simulation";
-import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../simulation/stack.suite.ts";
 
-test("a stack survives changes of its members and releases under faults [slow]", async (t) => {
-  for (let seed = 1; seed <= depth(5); seed++) {
+test("a stack survives changes of its members, addresses and releases under faults", async (t) => {
+  const report = await simulate({ ...suite, seed: 1 });
+  t.true(report.ok, report.story);
+});
+
+test("the stack's suite reaches nodes that move together, and a faulty part before and after the start [slow]", async (t) => {
+  const missing = new Set(["move together", "part fails the start", "part fails in a running cluster"]);
+  for (let seed = 1; seed <= 5 || (missing.size > 0 && seed <= 100); seed++) {
     const report = await simulate({ ...suite, seed });
     t.true(report.ok, report.story);
+    for (const fault of report.faults.keys()) missing.delete(fault);
   }
+  t.deepEqual([...missing], []);
 });

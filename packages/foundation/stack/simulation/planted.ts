@@ -48,4 +48,11 @@ export const planted: readonly PlantedBug[] = [
     "told.moves > known.moves || winsTie",
     "false",
   ),
+  bug(
+    "faulty-part-stops-the-node",
+    "fails the host if a part throws after the start",
+    "parts.ts",
+    "part.failed = { error };",
+    "part.failed = { error };\nif (this.#hasStarted) this.#context.link.host.fail(error as Error);",
+  ),
 ];
