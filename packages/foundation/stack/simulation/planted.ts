@@ -37,9 +37,9 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "removal-is-not-final",
     "lets a removed node join again",
-    "roster/roster.ts",
-    "  checkStays(id: NodeId): void {\n",
-    "  checkStays(id: NodeId): void {\n    return;\n",
+    "roster/copy.ts",
+    "kept.state = entry.state;",
+    'kept.state = entry.state;\nif (id === from && kept.state === "removed") kept.state = "member";',
   ),
   bug(
     "address-only-from-its-owner",
