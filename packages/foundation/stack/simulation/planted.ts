@@ -53,6 +53,6 @@ export const planted: readonly PlantedBug[] = [
     "fails the host if a part throws after the start",
     "parts.ts",
     "part.failed = { error };",
-    "part.failed = { error };\nif (this.#hasStarted) this.#context.link.host.fail(error as Error);",
+    "part.failed = { error };\nif (this.hasStarted) this.#context.link.host.fail(error as Error);",
   ),
 ];
