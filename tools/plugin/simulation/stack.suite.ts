@@ -14,6 +14,7 @@ const mix = [
   "replace",
   "replace",
   "revive",
+  "move",
 ] as const;
 
 interface Step {
@@ -25,7 +26,7 @@ interface Step {
 /** By the list of nodes, which all processes of a world share. */
 const clusters = new WeakMap<readonly NodeId[], Machines>();
 
-/** `@coterie/stack` with Raft, while an operator changes its members and its release. See operator.ts. */
+/** `@coterie/stack` with Raft, while an operator changes its members, their addresses and its release. See operator.ts. */
 export const suite: Suite<StackNode, Step> = {
   name: "stack",
   nodes: 6,
@@ -66,8 +67,9 @@ async function run(machines: Machines, plan: Plan<Step>): Promise<void> {
   const write = (): void => {
     const id = pick(load, machines.ids);
     machines.observe();
-    world.on(id, ({ counters }) => {
-      for (const [group, counter] of counters) void machines.write(id, group, counter);
+    world.on(id, (node) => {
+      machines.checkFailure(id, node);
+      for (const [group, counter] of node.counters) void machines.write(id, group, counter);
     });
     world.at(world.now + 400, write);
   };
@@ -83,21 +85,54 @@ async function run(machines: Machines, plan: Plan<Step>): Promise<void> {
   else await recover(machines, operator, plan.livenessMs);
 }
 
-/** Once the faults end, and all nodes run the last release, all must be ready, vote in each group, and write there. */
+/** Once the faults end, and all nodes run the last release, all must be ready, know each address, vote in each group, and write there. */
 async function recover(machines: Machines, operator: Operator, withinMs: number): Promise<void> {
   const { stage } = machines;
   const { world } = stage;
   const random = world.random.fork("recovery");
   stage.heal(world.ids);
-  operator.release = lastRelease;
-  for (const id of machines.ids) if (machines.all.get(id)!.release !== lastRelease) operator.deploy(id);
+  await serveBesideFailure(machines, operator, withinMs);
+  [operator.release, operator.fault] = [lastRelease, undefined];
+  for (const id of operator.outdated) operator.deploy(id);
+  await demand(operator, machines, withinMs, () => {
+    for (const id of machines.ids) world.start(id);
+    return whyNotWhole(machines, operator, random);
+  });
+}
+
+/** Reports a violation unless `whyNot` finds nothing in time. */
+async function demand(
+  operator: Operator,
+  { stage }: Machines,
+  withinMs: number,
+  whyNot: () => Promise<string | undefined>,
+): Promise<void> {
+  const { world } = stage;
   let why: string | undefined;
   for (const endMs = world.now + withinMs; world.now < endMs && !stage.stop(); await operator.rest(1_000)) {
-    for (const id of machines.ids) world.start(id);
-    why = await whyNotWhole(machines, operator, random);
+    why = await whyNot();
     if (why === undefined) return;
   }
   if (!stage.stop()) stage.violate("no progress", why!);
+}
+
+/** If all nodes have joined and run, a part that has failed must not keep them from being ready, or from writing to the first group. */
+async function serveBesideFailure(machines: Machines, operator: Operator, withinMs: number): Promise<void> {
+  const { stage, ids } = machines;
+  if (operator.fault === undefined || operator.leaving !== undefined) return;
+  // The new group may begin only now.
+  await operator.rest(5_000);
+  const nodes = ids.map((id) => stage.world.node(id));
+  if (!nodes.every((node) => node?.hasJoined) || !nodes.some((node) => node?.failure)) return;
+  stage.count("part fails in a running cluster");
+  await demand(operator, machines, withinMs, async () => {
+    let why = await operator.whyUnready(ids);
+    for (const id of ids)
+      why ??= await operator.ask(id, async ({ counters }) => {
+        if (!(await machines.write(id, "a", counters.get("a")!))) throw new Error("a takes no write");
+      });
+    return why;
+  });
 }
 
 async function whyNotWhole(
@@ -111,6 +146,9 @@ async function whyNotWhole(
     why ??= await operator.ask(id, async ({ stack, counters }) => {
       if (stack.parts.second === undefined || stack.parts.third === undefined)
         throw new Error("a part is missing");
+      for (const node of stack.roster.nodes())
+        if (node.state !== "removed" && node.address !== machines.addressOf(node.id))
+          throw new Error(`${node.id} has moved to ${machines.addressOf(node.id)}, not ${node.address}`);
       for (const [group, counter] of counters) {
         const { voters, learners } = counter.status();
         if (voters.join() !== expected || learners.length > 0)

@@ -9,7 +9,7 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "replacement-founds",
     "lets a replaced folder act as the founder with its id",
-    "groups/founding.ts",
+    "groups/founding-rule.ts",
     "own.mark === mark",
     "true",
   ),
@@ -24,8 +24,8 @@ export const planted: readonly PlantedBug[] = [
     "founds-with-todays-members",
     "founds a new group with the members that a node knows when it starts",
     "groups/founding.ts",
-    "const beginsCluster = isFounding && isUnchanged;",
-    "if (!this.#standings.has(group)) await this.learn(group, this.#roster.members().map((id) => ({ id })));\nconst beginsCluster = false;",
+    "if (beginsWithCluster(this.#standings.get(group), start))",
+    "if (!this.#standings.has(group)) await this.learn(group, this.#roster.members().map((id) => ({ id })));\nif (false)",
   ),
   bug(
     "removed-voter-stays",
@@ -37,8 +37,22 @@ export const planted: readonly PlantedBug[] = [
   bug(
     "removal-is-not-final",
     "lets a removed node join again",
-    "roster/roster.ts",
-    "  checkStays(id: NodeId): void {\n",
-    "  checkStays(id: NodeId): void {\n    return;\n",
+    "roster/copy.ts",
+    "kept.state = entry.state;",
+    'kept.state = entry.state;\nif (id === from && kept.state === "removed") kept.state = "member";',
+  ),
+  bug(
+    "address-only-from-its-owner",
+    "takes no address from a third node",
+    "roster/copy.ts",
+    "told.moves > known.moves || winsTie",
+    "false",
+  ),
+  bug(
+    "faulty-part-stops-the-node",
+    "fails the host if a part throws after the start",
+    "parts.ts",
+    "part.failed = { error };",
+    "part.failed = { error };\nif (this.hasStarted) this.#context.link.host.fail(error as Error);",
   ),
 ];
