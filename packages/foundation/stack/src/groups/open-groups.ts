@@ -149,8 +149,10 @@ export class OpenGroups implements Groups {
     const voteless: string[] = [];
     for (const [name, group] of this.#open) {
       const { leader, voters, learners } = group.status();
+      // A member applies only durable entries. Until it has one, its protocol demands the voters of its first start.
+      const hasEntry = (group.status() as { appliedIndex?: number }).appliedIndex !== 0;
       if (!this.#votes(group)) voteless.push(name);
-      else if (leader !== null) await this.#founding.update(name, { hasVoted: true });
+      else if (leader !== null && hasEntry) await this.#founding.update(name, { hasVoted: true });
       const removed = [...voters, ...learners].find((id) => this.#roster.stateOf(id) === "removed");
       if (leader === host.id && removed !== undefined) await group.removeVoter(removed, { signal });
     }
