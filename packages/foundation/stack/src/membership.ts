@@ -13,12 +13,7 @@ const reasonsMax = 16;
 /** A node whose removal has only begun is not refused for good: it must keep running, because the groups may need its vote. */
 export function checkNotRemoved({ link, roster }: Pieces): void {
   const { id } = link.host;
-  if (roster.stateOf(id) === "removed") throw new MembershipError(`${id} was removed.`, { isFinal: true });
-}
-
-export function checkStays(pieces: Pieces): void {
-  checkNotRemoved(pieces);
-  pieces.roster.checkStays(pieces.link.host.id);
+  if (roster.stateOf(id) === "removed") roster.checkStays(id);
 }
 
 /** Repeats `attempt` until it succeeds, a signal aborts, or this node stops or is removed. Logs each new reason after `text`. */
@@ -55,7 +50,7 @@ async function joinOnce(pieces: Pieces, wait: Wait): Promise<void> {
   const { id } = link.host;
   checkNotRemoved(pieces);
   const copies = await roster.confirm(wait);
-  checkStays(pieces);
+  roster.checkStays(id);
   const sources = await sourcesAmong(pieces, copies, wait);
   await parts.settled(wait);
   if (!roster.hasData) checkNothingHasBegun(pieces, sources.isInformed);
@@ -208,7 +203,7 @@ export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<vo
   const { host } = link;
   // Nothing changes unless most of the remaining members answer.
   let copies = await roster.confirm(wait, id);
-  checkStays(pieces);
+  roster.checkStays(host.id);
   if (id === host.id) throw new MembershipError(`Another node must remove ${id}.`);
   if (roster.stateOf(id) === undefined)
     throw new MembershipError(

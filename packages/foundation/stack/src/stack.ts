@@ -18,7 +18,6 @@ import {
   catchUpLate,
   checkEnoughFounders,
   checkNotRemoved,
-  checkStays,
   join,
   remove,
 } from "./membership.ts";
@@ -227,11 +226,11 @@ function viewOf<Parts>(pieces: Pieces): Omit<Stack<Parts>, "close" | typeof Symb
     },
     async checkReady(wait) {
       closed.throwIfAborted();
-      checkStays(pieces);
+      roster.checkStays(host.id);
       if (!hasJoined) throw new MembershipError(`${host.id} has not joined yet.`);
       await groups.checkReady(wait);
       closed.throwIfAborted();
-      checkStays(pieces);
+      roster.checkStays(host.id);
       if (host.health?.problems.length) throw new MembershipError(host.health.problems.join("\n"));
     },
   };

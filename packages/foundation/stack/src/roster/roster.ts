@@ -124,7 +124,8 @@ export class StoredRoster implements Roster {
   }
 
   checkStays(id: NodeId): void {
-    if (this.stateOf(id) === "removed") throw new MembershipError(`${id} was removed.`);
+    if (this.stateOf(id) === "removed")
+      throw new MembershipError(`${id} was removed.`, { isFinal: id === this.#link.host.id });
     if (!this.stays(id))
       throw new MembershipError(`${id} is being removed. If that has failed, repeat the removal.`);
   }
