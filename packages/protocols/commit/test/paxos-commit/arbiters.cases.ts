@@ -137,3 +137,41 @@ test("Paxos Commit: a coordinator that was paused beyond its time counts no acce
   };
   t.deepEqual([4_999, 5_000].map(commitsAt), [true, false]);
 });
+
+/** The first leader numbers of an acceptor that is outbid again and again. */
+function numbersOf(name: string, list: string): number[] {
+  const core = node(name, { termination: "paxos", acceptors: [...list] });
+  core.receive("b", message(id(1), { $case: "settle", value: true }), 0);
+  return Array.from({ length: 4 }, () => {
+    const { number } = sent(core.drain()).findLast(({ kind }) => kind.$case === "elect").kind.value;
+    const value = { elected: number + 1, attempt: 0, commit: false };
+    core.receive("w", message(id(1), { $case: "standing", value }), 0);
+    core.advance(core.deadline);
+    return number;
+  });
+}
+
+test("acceptors share no leader number in any order, nor with 1.1.0 in the same order", (t) => {
+  const owners = new Map();
+  for (const list of ["xyz", "xzy", "yxz", "yzx", "zxy", "zyx"])
+    for (const name of list)
+      for (const number of numbersOf(name, list)) {
+        t.is(owners.get(number) ?? name, name);
+        owners.set(number, name);
+        t.is(list[(number - 2) % 3], name, "the owner of this number in 1.1.0");
+      }
+});
+
+test("an acceptor promises a number to only one leader, also after a restart", (t) => {
+  const elect = (core, from, number) => {
+    core.receive(from, message(id(1), { $case: "elect", value: { number, members: acceptors } }), 1);
+    return sent(afterWrites(core.drain()))[0].kind.value.elected;
+  };
+  const x = node("x", { termination: "paxos", acceptors });
+  t.deepEqual([elect(x, "y", 5), elect(x, "y", 5), elect(x, "z", 5)], [5, 5, 6]);
+  t.deepEqual([elect(x, "y", 13), elect(x, "z", 4)], [13, 14], "z would count a refusal that names 13");
+  const standing = { elected: 5, attempt: 0, commit: false };
+  const memberships = [{ transaction: id(1), members: acceptors, standing, decided: false }];
+  const restarted = node("x", { termination: "paxos", acceptors, memberships });
+  t.deepEqual([elect(restarted, "z", 5), elect(restarted, "z", 14)], [6, 14]);
+});

@@ -179,12 +179,12 @@ test("a leader that hears of a higher number uses a higher one of its own, after
   core.advance(99);
   t.deepEqual(core.drain(), []);
   core.advance(100);
-  t.deepEqual(show(core.drain()), ["a elect 9", "b elect 9", "c elect 9"]);
-  core.receive("a", message(id, standing(9)), 101);
+  t.deepEqual(show(core.drain()), ["a elect 12", "b elect 12", "c elect 12"]);
+  core.receive("a", message(id, standing(12)), 101);
   core.advance(299);
   t.deepEqual(core.drain(), [], "a leader that was outbid waits twice as long");
   core.advance(300);
-  t.deepEqual(show(core.drain()), ["b elect 9", "c elect 9"], "only those that have not answered");
+  t.deepEqual(show(core.drain()), ["b elect 12", "c elect 12"], "only those that have not answered");
 });
 
 test("a coordinator that has led before its last vote arrived does not use that number again", (t) => {
