@@ -40,7 +40,7 @@ export interface CoordinatorOptions {
    * - `skeen-synchronous`: three-phase commit as originally described, which is NOT SAFE UNDER PARTITIONS.
    */
   readonly termination?: Termination;
-  /** Paxos Commit: the nodes that decide. 2F + 1 acceptors tolerate F failures. Must be the same on all nodes. */
+  /** Paxos Commit: the nodes that decide. 2F + 1 acceptors tolerate F failures. All nodes must list the same ones, in any order. */
   readonly acceptors?: readonly NodeId[];
   /** Opens the replicated log: `createRaft`, or another function that returns a `ReplicatedLog`. */
   readonly log?: OpenDecisionLog;

@@ -15,6 +15,7 @@ import { Message } from "../gen/commit.ts";
 import { type CoordinatorOptions, chooseCoordinatorOptions } from "../options.ts";
 import { warnIfRestored } from "../participants/replicated/restored-warning.ts";
 import { takeoversOf } from "../participants/takeover/takeover.ts";
+import { AcceptorLists } from "./acceptor-lists.ts";
 import type { Coordinator } from "./coordinator.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { CoordinatorNode } from "./coordinator-node.ts";
@@ -75,6 +76,7 @@ export async function createCoordinator(
   const names = [...participants.map(({ name }) => name), subordinateName];
   warnOfRemoved(host, names, [...log.commits.values()]);
   const partners = new Partners(host);
+  const lists = new AcceptorLists(host, acceptors, log.memberships.values());
   const core = new CommitCore(
     {
       node: host.id,
@@ -110,7 +112,7 @@ export async function createCoordinator(
   );
   const node: CoordinatorNode = new CoordinatorNode(host, chosen, {
     core,
-    channel: partners.watching(channel),
+    channel: partners.watching(lists.watching(channel)),
     log,
     incarnation,
     decisionLog,

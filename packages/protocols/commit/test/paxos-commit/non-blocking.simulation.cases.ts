@@ -126,3 +126,25 @@ test("Paxos Commit: the other acceptors decide while the coordinator's disk hang
   await world.runFor(100);
   t.deepEqual(world.node("n2")!.coordinator.inDoubt(), []);
 });
+
+test("Paxos Commit: an acceptor warns once of a list with other nodes, but not of another order", async (t) => {
+  for (const [list, count] of [
+    [["n3", "n1", "n2"], 0],
+    [["n3", "n1", "n4"], 1],
+  ] as const) {
+    const warnings: string[] = [];
+    const start = (host) =>
+      startMember(Object.assign(host, { warn: (text) => warnings.push(text) }), {
+        termination: "paxos",
+        acceptors: host.id === "n3" ? list : ["n1", "n2", "n3"],
+      });
+    using world = new World<Member>({ seed: 1, nodes: 3, start });
+    await world.runFor(100);
+    const outcome = await world.call("n1", ({ coordinator }) =>
+      coordinator.transaction((tx) => Promise.all(["n1", "n2"].map((id) => tx.on(storeAt(id)).put("x", 1)))),
+    );
+    t.is(outcome.status, "committed");
+    t.is(warnings.length, count);
+    for (const text of warnings) t.regex(text, /^Node n3 has the acceptors \[n3, n1, n4\], but node n\d has/);
+  }
+});

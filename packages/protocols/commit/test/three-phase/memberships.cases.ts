@@ -116,3 +116,17 @@ test("a coordinator presumes no abort if the participant may have discarded its 
   t.false(decisionFor(1_000, []), "the participant is the only one");
   t.false(decisionFor(1_000, undefined, "coordinator"));
 });
+
+test("a participant remembers that its transaction has no quorum, although it has discarded records of that age", (t) => {
+  const transaction = transactionId({ node: "a", log: "log", startedAt: 1_000, serial: 1 });
+  const participants = ["b", "c"].map((node) => ({ node, name: "store" }));
+  const b = node("b", { termination: "quorum", horizon: 1_000 });
+  b.participants.work("store", transaction, 100, 0);
+  const value = { operations: 1, incarnation: 1, participants, members: [] };
+  b.receive("a", message(transaction, { $case: "prepare", value }), 0);
+  b.drain();
+  b.participants.prepared("store", transaction, "yes", 0);
+  const a = node("a", { termination: "quorum", firstSerial: 2 });
+  a.receive("b", b.drain()[0].message, 0);
+  t.deepEqual(sent(a.drain()), [{ to: "b", kind: { $case: "decision", value: false } }]);
+});

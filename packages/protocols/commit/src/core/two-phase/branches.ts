@@ -14,6 +14,8 @@ export interface Branch {
   peers: readonly Site[];
   /** Whether `recover` has named the peers. Some participants do not store them. */
   hasStoredPeers?: boolean;
+  /** Whether `prepare` has named no deciding nodes. It is not kept over a restart. */
+  hasNoQuorum?: boolean;
   /** The incarnation of each participant that carried out its operations, by `siteKey`. It is not kept over a restart. */
   incarnations?: ReadonlyMap<string, number>;
   /** Whether the participant has given the work up on its own, without a vote or a decision. */

@@ -38,7 +38,8 @@ export class ParticipantMessages {
   }
 
   /** Whether this node may have had a record of the transaction's quorum, and has lost or discarded it. */
-  #mayHaveLostQuorum({ transaction, peers, hasStoredPeers, recovered }: Branch): boolean {
+  #mayHaveLostQuorum({ transaction, peers, hasStoredPeers, hasNoQuorum, recovered }: Branch): boolean {
+    if (hasNoQuorum) return false;
     const mayBeLost = recovered && predatesLog(this.#age, transaction);
     if (!mayBeLost && !this.#arbiters.mayHaveDiscarded(transaction)) return false;
     const nodes = [this.#node, originOf(transaction)?.node ?? this.#node, ...peers.map(({ node }) => node)];
@@ -53,9 +54,9 @@ export class ParticipantMessages {
   }
 
   /** Paxos Commit: the vote goes directly to the acceptors, which saves the hop through the coordinator. */
-  #sendToAcceptors(name: string, transaction: TransactionId, value: Vote): void {
-    for (const to of this.#arbiters.membersOf(transaction))
-      this.send(to, name, transaction, { $case: "vote", value });
+  #sendToAcceptors(name: string, transaction: TransactionId, vote: Omit<Vote, "members">): void {
+    const value: Vote = { ...vote, members: [...this.#arbiters.membersOf(transaction)] };
+    for (const to of value.members) this.send(to, name, transaction, { $case: "vote", value });
   }
 
   refuse(name: string, transaction: TransactionId, reason: string): void {

@@ -237,9 +237,10 @@ export class ParticipantsCore {
     const here = siteKey({ node: this.#options.node, name });
     branch.peers = participants.filter((site) => siteKey(site) !== here);
     branch.incarnations = new Map(participants.map((site, i) => [siteKey(site), incarnations[i] ?? 0]));
+    branch.hasNoQuorum = members.length === 0;
     const task: Task = { type: "prepare", transaction, participants: branch.peers };
     // The deciding nodes must still be known after a crash, so they are stored before the vote unless the id names them.
-    if (members.length === 0 || arbiterOf(transaction) !== undefined) this.#task(name, task);
+    if (branch.hasNoQuorum || arbiterOf(transaction) !== undefined) this.#task(name, task);
     else this.#options.arbiters.join(transaction, members, [{ type: "task", name, task }]);
   }
 
