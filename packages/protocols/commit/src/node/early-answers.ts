@@ -2,6 +2,7 @@ import type { Host } from "@coterie/host";
 import { getOrCreate } from "../core/maps.ts";
 import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
 import { keyValueSession, warnOfJsonLoss } from "../participants/key-values/key-value-session.ts";
+import { Store } from "../participants/key-values/store.ts";
 import type { Participant, Target } from "../participants/participant.ts";
 import { postgresSession } from "../participants/postgres/postgres-session.ts";
 import { reporterOf } from "../participants/waits.ts";
@@ -144,7 +145,9 @@ export class EarlyAnswers {
         ...Promise.withResolvers<void>(),
         databases: new Set<Database>(),
       }));
-      site.databases.add(this.#destinationOf(target, operation).database);
+      const { database, local } = this.#destinationOf(target, operation);
+      // A store's own locks delay exactly the operations that must see the commit.
+      if (!(local instanceof Store)) site.databases.add(database);
       return operate(target, operation);
     };
   }

@@ -154,3 +154,15 @@ test("delayed operations keep their order, and the values that they had at their
     t.deepEqual(store.peek("x"), { n: 2 });
   }
 });
+
+test("at a store of its own node, a transaction waits only for the locks of an early answer", async (t) => {
+  using cluster = await unlockedDatabases();
+  const { world, run } = cluster;
+  const { store, host } = world.node("n1");
+  const commit = store.commit.bind(store);
+  store.commit = (id) => slowly(host).then(() => commit(id));
+  await run((tx) => Promise.all([tx.on(store).put("x", 1), tx.on(at("n3"))(1)]), decided);
+  t.like(await run((tx) => tx.on(store).get("other")), { status: "committed" });
+  t.is(store.peek("x"), undefined);
+  t.like(await run((tx) => tx.on(store).get("x")), { status: "committed", result: 1 });
+});
