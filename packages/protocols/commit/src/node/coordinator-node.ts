@@ -41,7 +41,7 @@ import { LogQuestions } from "./log-questions.ts";
 import { Operations } from "./operations.ts";
 import { Retries } from "./retries/retries.ts";
 import { type Operate, RunningTransaction, type WorkFunction } from "./running-transaction.ts";
-import { Subordinate } from "./subordinate.ts";
+import { Subordinate, subordinateName } from "./subordinate.ts";
 import { isConflict, TaskRunner } from "./task-runner.ts";
 import { Totals } from "./totals.ts";
 
@@ -347,6 +347,8 @@ export class CoordinatorNode implements Coordinator {
       case "forced":
         return this.#core.participants.forced(effect.name, effect.transaction);
       case "damage":
+        // A gateway only passes on the damage that the participant's own node has reported.
+        if (effect.name === subordinateName && !effect.isForced) return;
         this.#totals.count("damage");
         // The task runner has warned of lost changes.
         if (effect.isForced) this.#doubts.contradicted(effect.transaction, effect.name, effect.commit);

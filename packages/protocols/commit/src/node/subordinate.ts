@@ -1,8 +1,8 @@
 import { isError, type NodeId, OptionError } from "@coterie/host";
 import type { Ending } from "../core/outcome.ts";
-import { originOf, type TransactionId } from "../core/transaction-id.ts";
+import { originOf, siteKey, type TransactionId } from "../core/transaction-id.ts";
 import type { CoordinatorCore } from "../core/two-phase/coordinator-core.ts";
-import { EndedError } from "../errors.ts";
+import { EndedError, LostError } from "../errors.ts";
 import type { Commit } from "../gen/commit.ts";
 import { beforeVoteOf, withBeforeVote } from "../participants/before-vote.ts";
 import type { Participant, Perform, Promised, Target } from "../participants/participant.ts";
@@ -146,9 +146,12 @@ export class Subordinate implements Participant<unknown> {
     const followed = this.#wait(id);
     const goesOn = this.#parts.core.conclude(id, commit, new EndedError(superior), this.#parts.now());
     this.#parts.touch();
-    if (goesOn) await followed;
-    this.#waiters.delete(id);
-    this.#localOf.delete(superior);
+    try {
+      if (goesOn) await followed;
+    } finally {
+      this.#waiters.delete(id);
+      this.#localOf.delete(superior);
+    }
   }
 
   #wait(id: TransactionId): Promise<"yes" | "read-only"> {
@@ -174,7 +177,9 @@ export class Subordinate implements Participant<unknown> {
       waiter?.reject(
         Object.assign(new Error(isError(error) ? error.message : status, { cause: error }), code),
       );
-    } else waiter?.resolve("yes");
+    } else if (ending.status === "committed" && ending.heuristic.length > 0)
+      waiter?.reject(new LostError(id, ending.heuristic.map(siteKey).join(", ")));
+    else waiter?.resolve("yes");
     this.#waiters.delete(id);
     return this.#open.delete(id);
   }

@@ -1,7 +1,8 @@
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { type Member, type MemberOptions, startMember, storeAt } from "../../simulation/member.ts";
-import { type Outcome, type Transaction, via } from "../../src/index.ts";
+import { LostError, type Outcome, type Transaction, via } from "../../src/index.ts";
+import { at, unlockedDatabases } from "../support/unlocked-databases.ts";
 
 const nodes = ["root", "west", "east", "leaf1", "leaf2"];
 
@@ -104,4 +105,16 @@ test("a crash of any coordinator of a tree at any step leads to the same outcome
     for (const id of nodes) t.is(world.node(id)!.coordinator.metrics().in_doubt, 0, `${id} after ${point}`);
     t.deepEqual(world.failures, []);
   }
+});
+
+test("the outcome lists a gateway behind which a participant has lost its changes", async (t) => {
+  using cluster = await unlockedDatabases();
+  const { world, run, before } = cluster;
+  before["n3/a commit"] = () => Promise.reject(new LostError("it", "a"));
+  const outcome = await run((tx) => tx.on(via("n2", via("n3", at("n3"))))(1));
+  t.like(outcome, { status: "committed", unfinished: [], heuristic: [{ node: "n2", name: "~" }] });
+  t.deepEqual(
+    ["n1", "n2", "n3"].map((id) => world.node(id).coordinator.metrics().damage_total),
+    [0, 0, 1],
+  );
 });
