@@ -227,6 +227,7 @@ onPostgres("a deferred trigger's error is the reason of a failed commit, whateve
     const participant = await recovered(database);
     await participant.perform(id(1), { text: add });
     await t.throwsAsync(participant.commitAlone(id(1)), { code });
+    t.false(database.sent.join().includes("txid_status"), "the role may lack this privilege");
     t.is(await database.scalar("SELECT n FROM ballot FOR UPDATE"), 0);
   }
 });
