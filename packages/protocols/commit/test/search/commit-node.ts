@@ -56,8 +56,10 @@ export class CommitNode extends SearchedNode {
     const { log, starts, setup } = this;
     const { termination, acceptors, voters = "" } = setup;
     this.done = 0;
+    const list = termination === "paxos" ? [...acceptors] : [];
+    if (setup.listsItselfFirst) list.sort((a, b) => Number(b === this.id) - Number(a === this.id));
     const options = {
-      ...{ termination, acceptors: termination === "paxos" ? [...acceptors] : [], voters: [...voters] },
+      ...{ termination, acceptors: list, voters: [...voters] },
       ...{ promises: [...log.promises.values()], heuristics: [...log.heuristics.values()] },
       shared: new Set(this.recoversAgain ? ["store"] : []),
       ...{ log: log.name, createdAt: log.createdAt, hasCommitted: (id) => log.hasCommitted(id) },

@@ -21,6 +21,7 @@ function draw(draws) {
   const isOperated = termination === "replicated" || sites === "a" || draws.chance(0.25);
   const setup = {
     ...(termination === "paxos" && { acceptors: draws.nodes(nodes, draws.pick([1, 3, 3, 3])) }),
+    ...(termination === "paxos" && { listsItselfFirst: sites.length % 2 === 0 }),
     ...(termination === "replicated" && { voters: draws.pick(nodes) }),
     ...(termination === "coordinator" && isOperated && draws.some({ superior: "superior" })),
     ...(draws.chance(0.15) && { shared: draws.pick(sites) }),
