@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { DatabaseSync } from "node:sqlite";
+import { constants, DatabaseSync } from "node:sqlite";
 import { setTimeout } from "node:timers/promises";
 import { temporaryFolder, until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
@@ -642,8 +642,185 @@ test("a commit fails if a full disk rolls the transaction back just before it", 
 
 test("a transaction commits although its id cannot be stored", async (t) => {
   const { database, participant, query, rows } = await open(t, "CREATE TABLE x (id INTEGER PRIMARY KEY)");
-  database.exec("DROP TABLE coterie_commits");
   await query(1, "INSERT INTO x VALUES (1)");
+  database.exec("DROP TABLE coterie_commits");
   await participant.commitAlone!(id(1));
   t.deepEqual(rows("SELECT id FROM x"), [[1]]);
+});
+
+/** Opens participants with connections of their own to one file, as processes do. Their clock skips each pause. */
+function sharedFile(
+  t: ExecutionContext,
+  schema = "CREATE TABLE x (id INTEGER PRIMARY KEY, n); INSERT INTO x VALUES (1, 0)",
+) {
+  const file = `file:/${crypto.randomUUID()}?vfs=memdb`;
+  const connect = (options = {}) => {
+    const database = new DatabaseSync(file, options);
+    t.teardown(() => database.close());
+    return database;
+  };
+  const admin = connect();
+  admin.exec(schema);
+  const warnings: string[] = [];
+  const start = async (node: string, name = "shop", database = connect()) => {
+    let now = 0;
+    const wake = (at: number, act: () => void) => {
+      const timer = setImmediate(() => {
+        now = at + 100;
+        act();
+      });
+      return () => clearImmediate(timer);
+    };
+    const clock = { now: () => now, wall: Date.now, wake };
+    const participant = sqlite({ name, database });
+    const found = await participant.recover({ id: node, clock, warn: (text) => warnings.push(text) });
+    const query = (serial: number, text = "UPDATE x SET n = n + 1") =>
+      participant.perform(id(serial), { text });
+    return { database, participant, query, found: found.map(({ transaction }) => transaction) };
+  };
+  const rows = (text = "SELECT n FROM x") => admin.prepare(text).all().flatMap(Object.values);
+  return { admin, connect, start, rows, warnings };
+}
+
+test("a prepared transaction locks the file for other processes, whose error names it", async (t) => {
+  for (const name of ["shop", "other"]) {
+    const { start, rows } = sharedFile(t);
+    const a = await start("a");
+    await a.query(1);
+    await a.participant.prepare(id(1), []);
+    const b = await start("b", name);
+    t.deepEqual(b.found, []);
+    const message = new RegExp(`${id(1)}.*start node a .* participant shop`);
+    await t.throwsAsync(b.query(2, "SELECT n FROM x"), { code: "COMMIT_CONFLICT", message });
+    await b.participant.abort(id(2));
+    const c = await start("c", name);
+    const waiting = c.query(3);
+    await new Promise(setImmediate);
+    await a.participant.commit(id(1));
+    await waiting;
+    await c.participant.commitAlone!(id(3));
+    t.deepEqual(rows(), [2]);
+  }
+});
+
+/** Calls `act` once, just before the connection executes this statement for the given time. */
+function before(database: DatabaseSync, statement: string, act: () => void, time = 1): void {
+  const exec = database.exec.bind(database);
+  database.exec = (sql) => {
+    if (sql === statement && --time === 0) act();
+    exec(sql);
+  };
+}
+
+test("a write between a transaction's work and its vote is a conflict", async (t) => {
+  for (const time of [1, 2])
+    for (const write of ["UPDATE x SET n = 5", "ALTER TABLE x RENAME TO y", "BEGIN IMMEDIATE"]) {
+      const { admin, start, rows } = sharedFile(t);
+      const { database, participant, query } = await start("a");
+      await query(1);
+      before(database, "BEGIN IMMEDIATE", () => admin.exec(write), time);
+      await t.throwsAsync(participant.prepare(id(1), []), { code: "COMMIT_CONFLICT" }, write);
+      t.deepEqual(rows("SELECT id FROM coterie_promises"), []);
+    }
+});
+
+test("a vote of 1.1.0 locks the file only until some process has finished it, and is applied once", async (t) => {
+  const { admin, start, rows } = sharedFile(t);
+  const a = await start("a");
+  await a.query(1);
+  await a.participant.prepare(id(1), [{ node: "c", name: "shop" }]);
+  admin.exec("DELETE FROM coterie_last_vote");
+  const [b, c] = [await start("b"), await start("c")];
+  t.deepEqual([b.found, c.found], [[id(1)], []]);
+  await t.throwsAsync(b.query(2), { code: "COMMIT_CONFLICT", message: new RegExp(id(1)) });
+  await b.participant.abort(id(2));
+  const starting = start("d");
+  await new Promise(setImmediate);
+  before(a.database, "BEGIN IMMEDIATE", () => admin.exec("DELETE FROM coterie_promises; UPDATE x SET n = 5"));
+  await a.participant.commit(id(1));
+  t.deepEqual((await starting).found, []);
+  await b.query(3);
+  await b.participant.commitAlone!(id(3));
+  t.deepEqual(rows(), [6]);
+});
+
+test("a vote belongs to the node that has stored it, and not to its coordinator", async (t) => {
+  const { start } = sharedFile(t);
+  const { participant, query } = await start("b");
+  await query(1);
+  await participant.prepare(id(1), []);
+  t.deepEqual([(await start("a")).found, (await start("b")).found], [[], [id(1)]]);
+});
+
+test("a one-phase commit keeps its id when a participant of another node has the same name", async (t) => {
+  const { start, rows } = sharedFile(t);
+  for (const [serial, node] of ["a", "b"].entries()) {
+    const { participant, query } = await start(node);
+    await query(serial);
+    await participant.commitAlone!(id(serial));
+  }
+  t.deepEqual(rows("SELECT id FROM coterie_commits"), [id(0), id(1)]);
+});
+
+test("a commit is rejected until its tables fit again, and other migrations do no harm", async (t) => {
+  const columns = "id INTEGER PRIMARY KEY, n INTEGER, fax TEXT";
+  const rebuild = (to: string) =>
+    `CREATE TABLE y (${to}); INSERT INTO y (id, n) SELECT id, n FROM x; DROP TABLE x; ALTER TABLE y RENAME TO x`;
+  const migrations = {
+    "ALTER TABLE x DROP fax": "always",
+    "ALTER TABLE x RENAME TO old": "always",
+    [rebuild("id INTEGER, n INTEGER, fax TEXT, PRIMARY KEY (id, n)")]: "always",
+    [rebuild("id INTEGER, n INTEGER, fax TEXT, shop, PRIMARY KEY (id, shop)")]: "always",
+    [rebuild("id INTEGER PRIMARY KEY, n INTEGER CHECK (n < 1), fax TEXT")]: "always",
+    [rebuild("id INTEGER PRIMARY KEY, fax TEXT, n INTEGER")]: "with columns",
+    [rebuild("id INTEGER PRIMARY KEY, n TEXT, fax TEXT")]: "with columns",
+    "ALTER TABLE x DROP fax; ALTER TABLE x ADD email TEXT": "with columns",
+    [rebuild("id INTEGER PRIMARY KEY, N BIGINT, fax VARCHAR(9)")]: "never",
+    "ALTER TABLE x ADD email TEXT; DROP TABLE untouched": "never",
+  };
+  for (const [migration, harms] of Object.entries(migrations))
+    for (const hasColumns of harms === "with columns" ? [true] : [true, false]) {
+      const { admin, start, rows } = sharedFile(
+        t,
+        `CREATE TABLE x (${columns}); INSERT INTO x VALUES (1, 0, NULL); CREATE TABLE untouched (id PRIMARY KEY);
+         CREATE TABLE "größe" (a, b, c, twice AS (2 * a), PRIMARY KEY (b, a))`,
+      );
+      const first = await start("a");
+      await first.query(1, `INSERT INTO "größe" VALUES (1.5, '${"T".repeat(200)}', x'5400'), (2, '', NULL)`);
+      await first.query(1);
+      await first.participant.prepare(id(1), []);
+      admin.exec(hasColumns ? migration : `${migration}; DROP TABLE coterie_last_vote`);
+      const { participant } = hasColumns && harms === "always" ? first : await start("a");
+      if (harms !== "never") {
+        await t.throwsAsync(participant.commit(id(1)), { message: /(table|or) x\b/ }, migration);
+        t.deepEqual(rows(`SELECT id FROM coterie_promises UNION ALL SELECT a FROM "größe"`), [id(1)]);
+        admin.exec(migration.endsWith("old") ? "ALTER TABLE old RENAME TO x" : rebuild(columns));
+      }
+      await participant.commit(id(1));
+      t.deepEqual(rows(`SELECT n FROM x UNION ALL SELECT count(*) FROM "größe"`), [1, 2], migration);
+    }
+});
+
+test("a file that is locked at the start gets its tables with the first transaction", async (t) => {
+  const { participant, query, rows, reader } = await whileRead(t, "CREATE TABLE x (id INTEGER PRIMARY KEY)");
+  reader.exec("DROP TABLE coterie_commits; BEGIN IMMEDIATE");
+  await participant.recover(diskHost());
+  reader.exec("COMMIT");
+  await query(1, "INSERT INTO x VALUES (1)");
+  await participant.commitAlone!(id(1));
+  t.deepEqual(rows("SELECT id FROM coterie_commits"), [[id(1)]]);
+});
+
+test("a participant that may not create further tables still prepares, with a warning", async (t) => {
+  const { connect, start, rows, warnings } = sharedFile(t);
+  const database = connect();
+  database.setAuthorizer((_, table) =>
+    table === "coterie_last_vote" ? constants.SQLITE_DENY : constants.SQLITE_OK,
+  );
+  const { participant, query } = await start("a", "shop", database);
+  await query(1);
+  await participant.prepare(id(1), []);
+  await participant.commit(id(1));
+  t.deepEqual(rows(), [1]);
+  t.regex(warnings.join(), /authorizer/);
 });

@@ -1,3 +1,4 @@
+import { changedTables } from "./changed-tables.ts";
 import { quoted } from "./require-primary-keys.ts";
 import type { SqliteDatabase } from "./sqlite-database.ts";
 
@@ -25,26 +26,46 @@ export function breaksForeignKeys(database: SqliteDatabase): boolean {
   return broken;
 }
 
+/** Calls `act` in a new SQLite transaction, and rolls back if it fails. Otherwise, `act` must end the transaction. */
+export function inTransaction(
+  database: SqliteDatabase,
+  kind: "DEFERRED" | "IMMEDIATE",
+  act: () => void,
+): void {
+  database.exec(`BEGIN ${kind}`);
+  try {
+    act();
+  } catch (error) {
+    rollBack(database);
+    throw error;
+  }
+}
+
 /**
- * Applies the recorded changes, then calls `rest` in the same SQLite transaction. If `rest` or a change fails, nothing is
- * changed. The changes include the effects of triggers and foreign keys, so neither runs again.
+ * Calls `first`, applies the recorded changes, and calls `rest`, all in one SQLite transaction. If `first` returns false or a step
+ * fails, nothing is changed. The changes include the effects of triggers and foreign keys, so neither runs again.
  */
-export function replayChanges(database: SqliteDatabase, changes: Uint8Array, rest: () => void): void {
+export function replayChanges(
+  database: SqliteDatabase,
+  changes: Uint8Array,
+  first: () => boolean,
+  rest: () => void,
+): void {
   const [{ foreign_keys: hasForeignKeys }] = database.prepare("PRAGMA foreign_keys").all();
   // SQLite ignores this setting inside a transaction.
   database.exec("PRAGMA foreign_keys = OFF");
   try {
-    database.exec("BEGIN IMMEDIATE");
-    try {
+    inTransaction(database, "IMMEDIATE", () => {
+      if (!first()) return rollBack(database);
       withoutTriggers(database, () => {
-        if (!database.applyChangeset(changes, { onConflict }))
-          throw new Error("a row breaks a constraint, perhaps because another program writes this database");
+        if (database.applyChangeset(changes, { onConflict })) return;
+        const tables = [...changedTables(changes).keys()].join(" or ");
+        throw new Error(
+          `a row breaks a constraint of ${tables}, perhaps after a migration or because another program writes this database`,
+        );
       });
       rest();
-    } catch (error) {
-      rollBack(database);
-      throw error;
-    }
+    });
   } finally {
     database.exec(`PRAGMA foreign_keys = ${hasForeignKeys}`);
   }
@@ -61,17 +82,19 @@ export function tablesThatDropRows(database: SqliteDatabase): string[] {
 
 /**
  * Applies the changes and rolls them back. SQLite applies rows in an order of its own, in which UNIQUE values may collide. So
- * the effect on each table that may drop rows is compared with the changes in `expected`. `inspect` sees the applied changes.
+ * the effect on each table that may drop rows is compared with the changes in `expected`. `first` runs before the changes are
+ * applied, and `inspect` afterwards.
  */
 export function rehearseChanges(
   database: SqliteDatabase,
   changes: Uint8Array,
   expected: ReadonlyMap<string, Uint8Array>,
+  first: () => true,
   inspect: () => void,
 ): void {
   const effects = new Map([...expected.keys()].map((table) => [table, database.createSession({ table })]));
   try {
-    replayChanges(database, changes, () => {
+    replayChanges(database, changes, first, () => {
       for (const [table, effect] of effects)
         if (byteCounts(effect.changeset()) !== byteCounts(expected.get(table)!))
           throw new Error(
