@@ -4,7 +4,8 @@ import type { SqliteDatabase } from "./sqlite-database.ts";
 export function requirePrimaryKeys(database: SqliteDatabase): void {
   const tables = database
     .prepare(
-      "SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT LIKE 'sqlite_%'",
+      `SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT LIKE 'sqlite_%'
+       AND name NOT IN ('coterie_promises', 'coterie_commits', 'coterie_last_vote')`,
     )
     .all();
   for (const { name } of tables) {
