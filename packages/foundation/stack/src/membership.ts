@@ -2,11 +2,13 @@
 import { errorText, type NodeId, sleep, type Wait } from "@coterie/host";
 import { MembershipError, NotBegunError } from "./errors.ts";
 import { quickCall } from "./methods.ts";
-import type { OpeningPart } from "./parts.ts";
+import type { Hook, OpeningPart } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";
 import type { Copy } from "./roster/copy.ts";
 
 const retryMs = 1_000;
+/** A longer limit for a hook is never below the default limits. */
+const hookMsMin = 30_000;
 /** How many different reasons a repeated task remembers as logged. */
 const reasonsMax = 16;
 
@@ -41,6 +43,7 @@ async function repeat(
 
 export function join(pieces: Pieces, wait: Wait): Promise<void> {
   if (wait.timeoutMs !== Number.POSITIVE_INFINITY) return joinOnce(pieces, wait);
+  pieces.parts.hookLimits ??= new Map();
   const text = `${pieces.link.host.id} has not joined yet`;
   return repeat(pieces, text, (limited) => joinOnce(pieces, limited), wait.signal);
 }
@@ -67,7 +70,7 @@ async function joinOnce(pieces: Pieces, wait: Wait): Promise<void> {
     await catchUp(pieces, part, sources, wait);
     done.add(part);
   }
-  parts.haveCaughtUp = true;
+  parts.joinLimit = wait.timeoutMs === undefined ? {} : { timeoutMs: wait.timeoutMs };
   if (!roster.hasData) {
     await checkNoOldGroupHasFailed(pieces, sources.ids);
     warnOfAbsentGroups(pieces, `${id} does not get its data`);
@@ -95,24 +98,43 @@ async function sourcesAmong(
   return { ids, isInformed: ids.some((peer) => told.includes(peer)) };
 }
 
+/** In 1.1.0, `timeoutMs: Infinity` gave a hook unlimited time. So a hook that has timed out in such a join gets twice as long. */
+async function runHook({ link, parts }: Pieces, hook: Hook, sources: NodeId[], wait: Wait): Promise<void> {
+  const { clock } = link.host;
+  const began = clock.now();
+  try {
+    await hook(sources, { ...parts.hookLimits?.get(hook), ...wait });
+  } catch (error) {
+    if (causesOf(error).some(({ name }) => /TimeoutError$/.test(name)))
+      parts.hookLimits?.set(hook, { timeoutMs: Math.max(hookMsMin, Math.ceil(2 * (clock.now() - began))) });
+    throw error;
+  }
+}
+
+function causesOf(error: unknown): (Error & { code?: unknown; remoteCode?: unknown })[] {
+  const { cause, errors } = Object(error);
+  return [error, cause, errors].flat().map(Object);
+}
+
 async function catchUp(
-  { link, roster, census }: Pieces,
+  pieces: Pieces,
   part: OpeningPart,
   { ids, isInformed }: Sources,
   wait: Wait,
 ): Promise<void> {
+  const { link, roster, census } = pieces;
   // An app of 1.0.0 does not tell its parts, so this node tries it. An empty folder needs it unless another source has told.
   const possible = ids.filter((peer) => census.runsPart(peer, part.name) !== false);
   const known = possible.filter((peer) => census.runsPart(peer, part.name));
   const mayDoWithout = known.length < possible.length && (roster.hasData || isInformed);
   for (const hook of part.onJoin) {
     if (part.failed) return;
-    await hook(possible, wait).catch((error: unknown) => {
+    await runHook(pieces, hook, possible, wait).catch((error: unknown) => {
       if (!mayDoWithout || wait.signal?.aborted) throw error;
       link.host.warn?.(
         `Part "${part.name}" catches up without the nodes that may lack it: ${errorText(error)}`,
       );
-      return hook(known, wait);
+      return runHook(pieces, hook, known, wait);
     });
   }
 }
@@ -120,8 +142,14 @@ async function catchUp(
 /** For a part that has opened too late for `join`. */
 export function catchUpLate(pieces: Pieces, part: OpeningPart): Promise<void> {
   return repeat(pieces, `Part "${part.name}" has not caught up yet`, async (wait) => {
-    const sources = await sourcesAmong(pieces, await pieces.roster.confirm(wait), wait);
-    await catchUp(pieces, part, sources, wait);
+    const limited = { ...wait, ...pieces.parts.joinLimit };
+    const sources = await sourcesAmong(pieces, await pieces.roster.confirm(limited), limited);
+    await catchUp(pieces, part, sources, limited).catch((error: unknown) => {
+      // The hook reads `stack.parts`, here or on a peer. If the nodes withheld the part, they would wait for each other.
+      if (causesOf(error).some(({ code, remoteCode }) => [code, remoteCode].includes("STACK_NOT_BEGUN")))
+        part.isNeededByHook = true;
+      throw error;
+    });
   });
 }
 
@@ -165,16 +193,19 @@ async function checkNoOldGroupHasFailed(
   { link, founding, census, parts }: Pieces,
   sources: readonly NodeId[],
 ): Promise<void> {
-  for (const { name, names, failed } of parts.all)
-    for (const group of failed ? names : [])
-      if (
-        sources.some((peer) => census.runsGroup(peer, group)) &&
-        (await founding.foundersOf(group))?.isFounder === false
-      )
-        throw new MembershipError(
-          `${link.host.id} cannot get the data of group "${group}", because part "${name}" has failed: ${errorText(failed?.error)}`,
-          { cause: failed?.error },
-        );
+  const part = parts.all.find(({ failed }) => failed !== undefined);
+  if (part === undefined) return;
+  // The part may have failed before it has asked for all its groups.
+  for (const [group] of founding.lists("chosen"))
+    if (
+      !parts.groups.includes(group) &&
+      sources.some((peer) => census.runsGroup(peer, group)) &&
+      (await founding.foundersOf(group))?.isFounder === false
+    )
+      throw new MembershipError(
+        `${link.host.id} cannot get the data of group "${group}", because part "${part.name}" has failed: ${errorText(part.failed?.error)}`,
+        { cause: part.failed?.error },
+      );
 }
 
 /** After a rollback or the failure of its part, a group misses the changes of members. */

@@ -49,6 +49,8 @@ export interface PartsContext {
   readonly waits: (group: string) => void;
 }
 
+export type Hook = Parameters<Part["onJoin"]>[0];
+
 /** One part, from the call of its function to its disposal. */
 export interface OpeningPart {
   readonly name: string;
@@ -59,6 +61,8 @@ export interface OpeningPart {
   hasEnded: boolean;
   /** Set while the part has opened too late for `join`, and its `onJoin` has not succeeded. */
   isBehind?: boolean;
+  /** Set if that `onJoin` has failed because it has read a withheld part. `stack.parts` then gives the part out. */
+  isNeededByHook?: boolean;
   /** The calls of `group` and `founders` that have not ended, by their names. */
   readonly calls: Map<string, Promise<unknown>>;
   readonly stopping: AbortController;
@@ -68,7 +72,7 @@ export interface OpeningPart {
   groups: Group[] | undefined;
   /** The groups whose founders the function waits for. */
   readonly awaited: Set<string>;
-  readonly onJoin: Parameters<Part["onJoin"]>[0][];
+  readonly onJoin: Hook[];
   readonly onRemove: Parameters<Part["onRemove"]>[0][];
 }
 
@@ -97,8 +101,10 @@ function takeGroups(part: OpeningPart): Group[] {
 /** Opens a node's parts. A part that waits for a new group, or fails after that, holds up neither the other parts nor the node. */
 export class Parts implements AsyncDisposable {
   readonly all: OpeningPart[] = [];
-  /** Set once a `join` has run the `onJoin` of all open parts. */
-  haveCaughtUp = false;
+  /** The time limit of the last `join` that has run the `onJoin` of all open parts. Undefined before that. */
+  joinLimit: Pick<Wait, "timeoutMs"> | undefined;
+  /** The longer time limits of slow hooks. Undefined unless a `join` repeats itself. */
+  hookLimits: Map<Hook, Wait> | undefined;
   readonly #waiters: Set<() => void> = new Set();
   readonly #claimed: Set<string> = new Set();
   /** Set once `start` has resolved. */
@@ -165,7 +171,7 @@ export class Parts implements AsyncDisposable {
     try {
       part.opened = { value: await open(this.#viewOf(part)) };
       for (const name of part.calls.keys()) this.#warnOfLate(part, name);
-      if (this.haveCaughtUp && part.onJoin.length > 0) this.#catchUp(part).catch(() => {});
+      if (this.joinLimit && part.onJoin.length > 0) this.#catchUp(part).catch(() => {});
     } catch (error) {
       if (!this.#context.link.closed.aborted) await this.#fail(part, error);
     }
@@ -199,7 +205,7 @@ export class Parts implements AsyncDisposable {
     for (const call of part.calls.values()) call.catch(() => {});
     if (!this.hasStarted) return;
     host.warn?.(
-      `Part "${part.name}" has failed on ${host.id}, and the other parts keep running. Correct or roll back the release before you restart a node or change a member: ${errorText(error)}`,
+      `Part "${part.name}" has failed on ${host.id}, and the other parts keep running. If the cause was temporary, restart this node. Otherwise, correct or roll back the release before you restart a node or change a member: ${errorText(error)}`,
       { part: part.name, ...fieldsOfError(error) },
     );
     failed(part.names);

@@ -185,7 +185,7 @@ function whyUnreadable({ parts, census }: Pieces, part: OpeningPart): unknown {
 }
 
 function read(pieces: Pieces, part: OpeningPart): unknown {
-  if (isReadable(part)) return part.opened!.value;
+  if (isReadable(part) || part.isNeededByHook) return part.opened!.value;
   throw whyUnreadable(pieces, part);
 }
 

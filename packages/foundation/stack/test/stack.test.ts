@@ -354,6 +354,27 @@ test("a new part is withheld until its onJoin succeeds, and can be awaited", asy
   t.deepEqual(await waitFor("second"), { isLoaded: true });
 });
 
+test("a late onJoin gets the limit of join, and may read its own part", async (t) => {
+  const { world, start, join } = await program();
+  const limits = [];
+  const release = ({ id }) => ({
+    ...base(),
+    async second(part) {
+      part.onJoin(async (_, { timeoutMs }) => {
+        if (id !== "n1") return;
+        limits.push(timeoutMs);
+        world.node("n1").parts.second.isLoaded = true;
+      });
+      await withGroup("second")(part);
+      return { isLoaded: false };
+    },
+  });
+  await start("n1", release).then(() => join("n1", { timeoutMs: 120_000 }));
+  for (const id of ["n2", "n3"]) await start(id, release);
+  t.deepEqual(await world.call("n1", (stack) => stack.waitFor("second")), { isLoaded: true });
+  t.deepEqual(limits, [120_000, 120_000]);
+});
+
 test("a group that opens after its part's function causes a warning, and closes with the stack", async (t) => {
   const { world, warned } = await program(() => ({
     ...base(),
@@ -385,6 +406,23 @@ test("a join without a time limit repeats, logs each new reason, and ends with t
     Promise.all([stack.join({ timeoutMs: Infinity }), stack.close()]),
   );
   await t.throwsAsync(closed, { name: "StoppedError" });
+});
+
+test("a join without a time limit gives a hook that has timed out more time", async (t) => {
+  const limits = [];
+  const { join } = await program((host) => ({
+    only: (part) =>
+      part.onJoin(async (_, { timeoutMs = 10_000 }) => {
+        limits.push(timeoutMs);
+        await sleep(host.clock, Math.min(timeoutMs, 15_000));
+        if (timeoutMs < 15_000) throw new DOMException("The fetch is slow.", "TimeoutError");
+      }),
+  }));
+  await join("n1", { timeoutMs: Infinity });
+  t.deepEqual(
+    limits.map((ms) => Math.round(ms / 1_000)),
+    [10, 30],
+  );
 });
 
 test("all nodes say that too few folders are founders, unless a group has had a leader", async (t) => {
