@@ -215,7 +215,7 @@ export class StoredRoster implements Roster {
 async function firstCopy(link: Link, { addresses, signal }: Options): Promise<Copy> {
   const { host, rpc, methods } = link;
   const peers = Object.keys(addresses).filter((id) => id !== host.id);
-  for (; ; await sleep(host.clock, 1_000, signal)) {
+  for (let logged = ""; ; await sleep(host.clock, 1_000, signal)) {
     const options = { signal, ...quickCall, timeoutMs: firstAnswerMs };
     try {
       const copy = await Promise.any(peers.map((peer) => rpc.call(peer, methods.roster, null, options)));
@@ -223,7 +223,10 @@ async function firstCopy(link: Link, { addresses, signal }: Options): Promise<Co
     } catch (error) {
       signal?.throwIfAborted();
       const reasons = textOf((error as AggregateError).errors);
-      host.warn?.(`${host.id} has not joined yet: none of ${peers.join(", ")} answers. ${reasons}`);
+      const cause = peers.length === 0 ? "`addresses` names no peer" : `none of ${peers.join(", ")} answers`;
+      const text = `${host.id} has not joined yet: ${cause}. If this cluster is new, start all its nodes with founds: true. ${reasons}`;
+      if (text !== logged) host.warn?.(text.trimEnd());
+      logged = text;
     }
   }
 }
