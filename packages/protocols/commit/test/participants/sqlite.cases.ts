@@ -775,6 +775,8 @@ test("a commit is rejected until its tables fit again, and other migrations do n
     [rebuild("id INTEGER PRIMARY KEY, fax TEXT, n INTEGER")]: "with columns",
     [rebuild("id INTEGER PRIMARY KEY, n TEXT, fax TEXT")]: "with columns",
     "ALTER TABLE x DROP fax; ALTER TABLE x ADD email TEXT": "with columns",
+    [rebuild("id INTEGER PRIMARY KEY, n INTEGER UNIQUE ON CONFLICT IGNORE, fax TEXT")]: "with columns",
+    [`${rebuild("id INTEGER PRIMARY KEY, n INT, fax TEXT")}; UPDATE x SET n = 100`]: "with columns",
     [rebuild("id INTEGER PRIMARY KEY, N BIGINT, fax VARCHAR(9)")]: "never",
     "ALTER TABLE x ADD email TEXT; DROP TABLE untouched": "never",
   };
@@ -795,6 +797,7 @@ test("a commit is rejected until its tables fit again, and other migrations do n
         await t.throwsAsync(participant.commit(id(1)), { message: /(table|or) x\b/ }, migration);
         t.deepEqual(rows(`SELECT id FROM coterie_promises UNION ALL SELECT a FROM "größe"`), [id(1)]);
         admin.exec(migration.endsWith("old") ? "ALTER TABLE old RENAME TO x" : rebuild(columns));
+        admin.exec("UPDATE x SET n = 0");
       }
       await participant.commit(id(1));
       t.deepEqual(rows(`SELECT n FROM x UNION ALL SELECT count(*) FROM "größe"`), [1, 2], migration);

@@ -1,7 +1,14 @@
 import type { SqliteDatabase } from "./sqlite-database.ts";
 
 /** A column's name in lower case, its type affinity, and its position in the primary key, or 0. */
-export type Column = readonly [name: string, affinity: string, key: number];
+type Column = readonly [name: string, affinity: string, key: number];
+
+export interface Table {
+  /** The columns that changesets contain, which excludes generated ones. A missing table has none. */
+  readonly columns: readonly Column[];
+  /** The statement that creates the table. */
+  readonly sql: string;
+}
 
 /** The bytes that mark the parts of a changeset. */
 const marks = { table: 0x54, update: 23, integer: 1, real: 2, text: 3, blob: 4 } as const;
@@ -40,12 +47,25 @@ export function changedTables(changes: Uint8Array): Map<string, Uint8Array> {
   return tables;
 }
 
-/** Returns the columns that changesets contain, which excludes generated ones. A missing table has none. */
-export function columnsOf(database: SqliteDatabase, table: string): Column[] {
-  return database
+export function tableOf(database: SqliteDatabase, table: string): Table {
+  const [found] = database
+    .prepare("SELECT sql FROM main.sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE")
+    .all(table);
+  const columns = database
     .prepare("SELECT lower(name) AS name, type, pk FROM pragma_table_info(?, 'main')")
     .all(table)
-    .map(({ name, type, pk }) => [name, affinityOf(type), Number(pk)]);
+    .map(({ name, type, pk }): Column => [name, affinityOf(type), Number(pk)]);
+  return { columns, sql: found?.sql ?? "" };
+}
+
+/** Returns whether a table's ON CONFLICT clause drops a row without an error if UNIQUE values collide. */
+export function dropsRows(sql: string): boolean {
+  return /UNIQUE.*CONFLICT/is.test(sql) && /\bON\s+CONFLICT\s+(?:IGNORE|REPLACE)\b/i.test(sql);
+}
+
+/** Returns whether the definition has changed, although no column was appended. The rows may then have changed too. */
+export function isRebuilt(now: Table, earlier: Table | undefined): boolean {
+  return earlier?.columns.length === now.columns.length && earlier.sql !== now.sql;
 }
 
 /** SQLite's rules. INTEGER and NUMERIC store values alike. */
@@ -61,13 +81,16 @@ function affinityOf(type: string): string {
  * a table with too few columns or another key. Release 1.1.0 stored no `earlier` columns, so only `keys` describes its changes.
  */
 export function misfitOf(
-  now: readonly Column[],
+  { columns: now, sql }: Table,
   keys: Uint8Array,
-  earlier: readonly Column[] = [],
+  earlier: Table | undefined,
 ): string | undefined {
   if (now.length === 0) return "was dropped or renamed";
-  const moved = earlier.find(([name, affinity], i) => now[i]?.[0] !== name || now[i][1] !== affinity);
+  const moved = earlier?.columns.find(
+    ([name, affinity], i) => now[i]?.[0] !== name || now[i][1] !== affinity,
+  );
   if (moved) return `no longer has the column ${moved[0]} with the same position and type`;
+  if (earlier && dropsRows(sql) && !dropsRows(earlier.sql)) return "has a new ON CONFLICT clause";
   if (now.length < keys.length) return `has ${now.length} columns instead of ${keys.length}`;
   return now.some(([, , key], i) => key !== (keys[i] ?? 0)) ? "has another primary key" : undefined;
 }

@@ -1,4 +1,4 @@
-import { changedTables } from "./changed-tables.ts";
+import { changedTables, dropsRows } from "./changed-tables.ts";
 import { quoted } from "./require-primary-keys.ts";
 import type { SqliteDatabase } from "./sqlite-database.ts";
 
@@ -43,13 +43,15 @@ export function inTransaction(
 
 /**
  * Calls `first`, applies the recorded changes, and calls `rest`, all in one SQLite transaction. If `first` returns false or a step
- * fails, nothing is changed. The changes include the effects of triggers and foreign keys, so neither runs again.
+ * fails, nothing is changed. The changes include the effects of triggers and foreign keys, so neither runs again. If `isStrict`
+ * returns true, a row that differs from the recorded one fails the call.
  */
 export function replayChanges(
   database: SqliteDatabase,
   changes: Uint8Array,
   first: () => boolean,
   rest: () => void,
+  isStrict?: () => boolean,
 ): void {
   const [{ foreign_keys: hasForeignKeys }] = database.prepare("PRAGMA foreign_keys").all();
   // SQLite ignores this setting inside a transaction.
@@ -58,10 +60,11 @@ export function replayChanges(
     inTransaction(database, "IMMEDIATE", () => {
       if (!first()) return rollBack(database);
       withoutTriggers(database, () => {
-        if (database.applyChangeset(changes, { onConflict })) return;
+        const decide = isStrict?.() ? (): number => actions.abort : onConflict;
+        if (database.applyChangeset(changes, { onConflict: decide })) return;
         const tables = [...changedTables(changes).keys()].join(" or ");
         throw new Error(
-          `a row breaks a constraint of ${tables}, perhaps after a migration or because another program writes this database`,
+          `a row breaks a constraint of ${tables} or has changed, perhaps after a migration or because another program writes this database`,
         );
       });
       rest();
@@ -76,7 +79,7 @@ export function tablesThatDropRows(database: SqliteDatabase): string[] {
   return database
     .prepare("SELECT name, sql FROM main.sqlite_schema WHERE type = 'table' AND sql LIKE '%UNIQUE%CONFLICT%'")
     .all()
-    .filter(({ sql }) => /\bON\s+CONFLICT\s+(?:IGNORE|REPLACE)\b/i.test(sql))
+    .filter(({ sql }) => dropsRows(sql))
     .map(({ name }) => name);
 }
 
