@@ -107,11 +107,14 @@ export class Machines {
     };
     const host = withHost(withAddresses(simulated, addresses, this.addressOf), { warn });
     const added = Object.entries<readonly string[]>(Object.assign({}, ...releases.slice(0, release + 1)));
+    const bug = new Error(`a bug ${fault}`);
     const open = (name: string, groups: readonly string[]) => (part: Part) =>
       this.#open(host, part, groups, node, (place) => {
-        if (place !== fault || name !== added.at(-1)![0]) return;
-        node.failure = { part: name, error: new Error(`a bug ${place}`), isLogged: false };
-        throw node.failure.error;
+        if (place === fault && name === added.at(-1)![0]) throw bug;
+      }).catch((error: unknown) => {
+        // The stack sees the error only now, after the function has closed its groups.
+        if (error === bug) node.failure = { part: name, error: bug, isLogged: false };
+        throw error;
       });
     let hasLeft = false;
     const stack = await createStack(host, {

@@ -9,6 +9,8 @@ import type { Copy } from "./roster/copy.ts";
 const retryMs = 1_000;
 /** A longer limit for a hook is never below the default limits. */
 const hookMsMin = 30_000;
+/** A hook that fails after so long may have timed out, whatever its error says. */
+const slowHookMs = 500;
 /** How many different reasons a repeated task remembers as logged. */
 const reasonsMax = 16;
 
@@ -98,22 +100,25 @@ async function sourcesAmong(
   return { ids, isInformed: ids.some((peer) => told.includes(peer)) };
 }
 
-/** In 1.1.0, `timeoutMs: Infinity` gave a hook unlimited time. So a hook that has timed out in such a join gets twice as long. */
+/** In 1.1.0, `timeoutMs: Infinity` gave a hook unlimited time. So a hook that fails slowly in such a join gets twice as long. */
 async function runHook({ link, parts }: Pieces, hook: Hook, sources: NodeId[], wait: Wait): Promise<void> {
   const { clock } = link.host;
   const began = clock.now();
   try {
     await hook(sources, { ...parts.hookLimits?.get(hook), ...wait });
   } catch (error) {
-    if (causesOf(error).some(({ name }) => /TimeoutError$/.test(name)))
-      parts.hookLimits?.set(hook, { timeoutMs: Math.max(hookMsMin, Math.ceil(2 * (clock.now() - began))) });
+    const tookMs = Math.ceil(clock.now() - began);
+    if (tookMs >= slowHookMs) parts.hookLimits?.set(hook, { timeoutMs: Math.max(hookMsMin, 2 * tookMs) });
     throw error;
   }
 }
 
-function causesOf(error: unknown): (Error & { code?: unknown; remoteCode?: unknown })[] {
-  const { cause, errors } = Object(error);
-  return [error, cause, errors].flat().map(Object);
+/** Returns whether the error, or one of its causes, is a `NotBegunError` of this node or of a peer. */
+function isNotBegun(error: unknown, depthLeft = 5): boolean {
+  if (typeof error !== "object" || error === null || depthLeft === 0) return false;
+  const { code, remoteCode, cause, errors } = error as Record<string, unknown>;
+  if ([code, remoteCode].includes("STACK_NOT_BEGUN")) return true;
+  return [cause, errors].flat().some((inner) => isNotBegun(inner, depthLeft - 1));
 }
 
 async function catchUp(
@@ -146,8 +151,7 @@ export function catchUpLate(pieces: Pieces, part: OpeningPart): Promise<void> {
     const sources = await sourcesAmong(pieces, await pieces.roster.confirm(limited), limited);
     await catchUp(pieces, part, sources, limited).catch((error: unknown) => {
       // The hook reads `stack.parts`, here or on a peer. If the nodes withheld the part, they would wait for each other.
-      if (causesOf(error).some(({ code, remoteCode }) => [code, remoteCode].includes("STACK_NOT_BEGUN")))
-        part.isNeededByHook = true;
+      if (isNotBegun(error)) part.isNeededByHook = true;
       throw error;
     });
   });

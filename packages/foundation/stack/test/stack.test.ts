@@ -415,7 +415,7 @@ test("a join without a time limit gives a hook that has timed out more time", as
       part.onJoin(async (_, { timeoutMs = 10_000 }) => {
         limits.push(timeoutMs);
         await sleep(host.clock, Math.min(timeoutMs, 15_000));
-        if (timeoutMs < 15_000) throw new DOMException("The fetch is slow.", "TimeoutError");
+        if (timeoutMs < 15_000) throw new Error("The fetch is slow.");
       }),
   }));
   await join("n1", { timeoutMs: Infinity });
