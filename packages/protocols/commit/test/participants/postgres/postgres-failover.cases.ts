@@ -22,6 +22,10 @@ onPostgres(
       CREATE CONSTRAINT TRIGGER dying AFTER INSERT ON missed INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.id = 2) EXECUTE FUNCTION die()`);
     await using replica = await primary.laggingReplica();
     let pool = old;
+    // The error's context would prove that the trigger has failed, so that the participant would not ask the replica.
+    old.on("acquire", (client) =>
+      client.connection.prependListener("errorMessage", (error) => (error.where = undefined)),
+    );
     const participant = postgres({
       name: "moving",
       pool: { connect: () => pool.connect(), query: (text, values) => pool.query(text, values) },
