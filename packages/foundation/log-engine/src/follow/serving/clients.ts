@@ -1,0 +1,58 @@
+import { type NodeId, TimeoutError } from "@coterie/host";
+import type { AskRequest } from "../../gen/follow.ts";
+import { type FollowChannels, heartbeatMs, methods } from "../channels.ts";
+import { changedMembers, nothing, type Serving, type Within } from "./serving.ts";
+
+/** Handles requests from nodes without a copy of the service's state. `from` is the sender, as verified by the transport. */
+export interface ClientHandler {
+  /** Handles a command that may change the state. Called once for each request. */
+  order(command: Uint8Array, from: NodeId, wait: Within): Promise<Uint8Array>;
+  /** Handles a query. Must return at the end of `wait`, even if there is nothing new. */
+  ask(query: Uint8Array, from: NodeId, wait: Within): Promise<Uint8Array>;
+}
+
+/** Serves `order` and `ask` for nodes without a copy of the state. */
+export function serveClients<Command, Result, Query, Answer>(
+  serving: Serving<Command, Result, Query, Answer>,
+  calls: FollowChannels["calls"],
+  clientHandler: ClientHandler,
+): Disposable[] {
+  const { log, departure } = serving;
+  const { clock } = serving.host;
+
+  /** Ensures that a response is never older than what the caller has seen on another member. */
+  const caughtUp = async (since: number, deadline: number): Promise<void> => {
+    while (log.status().appliedIndex < since) {
+      if (clock.now() >= deadline)
+        throw new TimeoutError("This member is behind the state that you have seen on another member.", {
+          mayCommit: false,
+        });
+      await serving.advances(Math.min(deadline, clock.now() + heartbeatMs));
+    }
+  };
+
+  const order = calls.serve(
+    methods.order,
+    ({ question = nothing, number }: AskRequest, call) =>
+      serving.answer(call, number, async (wait) => {
+        serving.demandRoom();
+        departure.open++;
+        try {
+          return await clientHandler.order(question, call.from, wait);
+        } finally {
+          departure.open--;
+        }
+      }),
+    { once: true },
+  );
+  const ask = calls.serve(methods.ask, async ({ question, since, membersVersion }: AskRequest, call) => {
+    const response = await serving.answer(call, undefined, async (wait) => {
+      if (question === undefined) return serving.barrier(wait);
+      serving.demandState();
+      await caughtUp(since, call.deadline);
+      return clientHandler.ask(question, call.from, wait);
+    });
+    return { ...response, members: changedMembers(log, membersVersion) };
+  });
+  return [order, ask];
+}
