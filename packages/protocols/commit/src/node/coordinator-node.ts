@@ -128,7 +128,8 @@ export class CoordinatorNode implements Coordinator {
       trouble: (participant, transaction, error) => {
         if (transaction !== undefined && core.participants.isConfirming(participant, transaction))
           this.#doubts.unconfirmed(transaction, participant, error);
-        if (transaction !== undefined) this.earlyAnswers.failed(transaction, participant, error);
+        if (transaction !== undefined)
+          this.earlyAnswers.failWaitersIfRepeated(transaction, participant, error);
         this.#resolveDecide(participant, transaction);
         this.#events.emit("trouble", { participant, transaction, error });
       },
@@ -248,9 +249,10 @@ export class CoordinatorNode implements Coordinator {
         deadline,
         operations.perform(id, target, operation, deadline),
       );
-    if (answer === "decided") operate = this.earlyAnswers.follow(id, deadline, operate);
+    if (answer === "decided") operate = this.earlyAnswers.noteDatabases(id, deadline, operate);
     const end = unseen && Promise.withResolvers<void>();
-    if (unseen && end) operate = this.earlyAnswers.after(id, unseen, deadline, end.promise, operate);
+    if (unseen && end)
+      operate = this.earlyAnswers.delayOperations(id, unseen, deadline, end.promise, operate);
     const running: RunningTransaction = new RunningTransaction(id, operate);
     let ending: Ending | undefined;
     const giveUp = (reason: AbortReason, error: Error): Error => {
@@ -271,7 +273,7 @@ export class CoordinatorNode implements Coordinator {
     }
     running.end(ending?.status === "committed" ? this.#host : undefined);
     end?.resolve();
-    if (answer === "decided") this.earlyAnswers.answered(id);
+    if (answer === "decided") this.earlyAnswers.forgetUnlessDecided(id);
     ending ??= { status: "in-doubt", transaction: id, reason: "The transaction was being decided." };
     return withResult(ending, ending.status === "committed" ? await result : undefined);
   }

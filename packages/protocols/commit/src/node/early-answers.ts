@@ -1,3 +1,9 @@
+// One transaction with `answer: "decided"`, and a later one that uses the same database:
+//
+//   early   noteDatabases ... decision ............. confirmations ... all confirmed, or the deadline
+//                             updateAwaitedCommits   updateAwaitedCommits
+//                             forgetUnlessDecided
+//   later                       unconfirmed, delayOperations ......... its operations start
 import type { Host } from "@coterie/host";
 import { getOrCreate } from "../core/maps.ts";
 import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";
@@ -36,7 +42,9 @@ interface Early {
   readonly deadline: number;
   /** The participants that have yet to commit, by `siteKey`. A gateway stands for several databases. */
   readonly sites: Map<string, Commit>;
-  /** Set once the transaction is decided. */
+  /** Once it is true, `#commits` has the databases of all `sites`, and the transaction stays until `#release`. */
+  isDecided: boolean;
+  /** Cancels the timer for `deadline`. */
   cancel?: () => void;
 }
 
@@ -63,7 +71,7 @@ export class EarlyAnswers {
   }
 
   /** Delays the operations of an attempt until their database has the commits, or until `ended` resolves. */
-  after(
+  delayOperations(
     id: TransactionId,
     commits: Commits,
     deadline: number,
@@ -101,9 +109,9 @@ export class EarlyAnswers {
   }
 
   /** Called when a local participant fails. If its next try fails too, so do the waiters, because they hold locks elsewhere. */
-  failed(id: TransactionId, name: string, error: unknown): void {
+  failWaitersIfRepeated(id: TransactionId, name: string, error: unknown): void {
     const early = this.#early.get(id);
-    const commit = early?.cancel && early.sites.get(siteKey({ node: this.#host.id, name }));
+    const commit = early?.isDecided ? early.sites.get(siteKey({ node: this.#host.id, name })) : undefined;
     if (commit === undefined) return;
     if (commit.hasFailed) {
       this.#failing.set(commit, error);
@@ -136,9 +144,9 @@ export class EarlyAnswers {
   }
 
   /** Notes the databases that an attempt with `answer: "decided"` uses. */
-  follow(id: TransactionId, deadline: number, operate: Operate): Operate {
+  noteDatabases(id: TransactionId, deadline: number, operate: Operate): Operate {
     const sites: Early["sites"] = new Map();
-    this.#early.set(id, { deadline, sites });
+    this.#early.set(id, { deadline, sites, isDecided: false });
     return (target, operation) => {
       const key = siteKey({ node: target.node ?? this.#host.id, name: target.name });
       const site = getOrCreate(sites, key, () => ({
@@ -153,16 +161,17 @@ export class EarlyAnswers {
   }
 
   /** Called at the decision, and after each confirmation. `isOver`: the default answer would wait no longer. */
-  delivering(id: TransactionId, unfinished: readonly Site[], isOver: boolean): void {
+  updateAwaitedCommits(id: TransactionId, unfinished: readonly Site[], isOver: boolean): void {
     const early = this.#early.get(id);
     if (early === undefined) return;
     const left = new Set(unfinished.map(siteKey));
     for (const [key, { resolve, databases, promise }] of early.sites)
       if (!left.has(key)) {
         early.sites.delete(key);
-        if (early.cancel !== undefined) this.#late.delete(key);
+        if (early.isDecided) this.#late.delete(key);
         resolve();
-      } else if (early.cancel === undefined) for (const database of databases) this.#add(database, promise);
+      } else if (!early.isDecided) for (const database of databases) this.#add(database, promise);
+    early.isDecided = true;
     if (isOver) this.#release(id, early);
     else early.cancel ??= this.#host.clock.wake(early.deadline, () => this.#release(id, early));
   }
@@ -188,8 +197,8 @@ export class EarlyAnswers {
   }
 
   /** Called when the caller gets the outcome. Unless that is a decision to commit, there is nothing to wait for. */
-  answered(id: TransactionId): void {
-    if (this.#early.get(id)?.cancel === undefined) this.#early.delete(id);
+  forgetUnlessDecided(id: TransactionId): void {
+    if (!this.#early.get(id)?.isDecided) this.#early.delete(id);
   }
 
   stop(): void {

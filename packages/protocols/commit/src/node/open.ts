@@ -106,7 +106,7 @@ export async function createCoordinator(
       membershipsMax,
       heuristics: [...log.heuristics.values()],
       observe: (...step) => node.step(...step),
-      delivering: (...progress) => node.earlyAnswers.delivering(...progress),
+      delivering: (...progress) => node.earlyAnswers.updateAwaitedCommits(...progress),
     },
     host.clock.now(),
   );
