@@ -25,7 +25,6 @@ export { isOverdue } from "./core/timeouts.ts";
 export {
   AppendRequest,
   AppendResponse,
-  Continuation,
   Greeting,
   GreetingAnswer,
   HardState,
