@@ -13,6 +13,11 @@ export type Surface = ReadonlyMap<string, Names>;
 
 const lists = "tools/release/exports";
 const command = "node tools/ci/exports.ts --write";
+/** The version policy promises that 1.x adds nothing to these entry points. */
+const frozen = ["raft/leader", "raft/contract", "raft/testing", "transport/link", "host/clusters"];
+
+export const addsToFrozen = (addition: string): boolean =>
+  frozen.some((entry) => addition.endsWith(` of @coterie/${entry}`));
 
 export function formatList(surface: Surface): string {
   const lines = [`# Generated: ${command}`];
@@ -72,10 +77,15 @@ if (import.meta.main) {
       `exports: A removal breaks users' programs, so restore the export. If it was never on main, delete its line in ${lists}.`,
     );
     process.exitCode = 1;
+  } else if (added.some(addsToFrozen)) {
+    console.error(
+      `exports: 1.x adds nothing to ${frozen.join(", ")}. Share a suite through the package's ./test/*, and other code through /internal.`,
+    );
+    process.exitCode = 1;
   } else if (writes)
     for (const [name, entries] of Map.groupBy(actual, ([entry]) => entry.split("/")[1]))
       writeFileSync(join(folder, `${name}.txt`), formatList(new Map(entries)));
-  if (added.length > 0 && !writes) {
+  if (added.length > 0 && !writes && !added.some(addsToFrozen)) {
     console.error(
       `exports: An addition is permanent. If only our packages need it, move it to src/internal.ts. If users need it, run: ${command}`,
     );
