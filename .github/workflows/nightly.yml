@@ -73,7 +73,7 @@ jobs:
       # Each release creates tags such as @coterie/raft@0.3.0. The commit is the last version before the first tag.
       - name: Check out the last release
         run: |
-          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo 2950681b7760a391ebf220bdba1435258be51c67)
+          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo b9d066f39dfdff558b438f24a976c3c12fb9183c)
           git worktree add --detach "$RUNNER_TEMP/release" "$release"
       - run: npm run nx -- run-many -t generate
         working-directory: ${{ runner.temp }}/release

@@ -1,7 +1,10 @@
 // npm run bench -- aging [ROW...]
-// Checks that a late call costs what an early one did, and that a burst costs no more than its calls.
-// The rows of `sizes` check that a small operation costs little more in a large collection.
-// The rows of `limits` fill a limit in bytes with its smallest items, and check that the memory is what the manual says.
+// Repeats each operation beyond its limits. A late call may take 1.5 times the CPU time of an early one, and the heap must stay
+// level. A tenfold burst may cost 15 times as much.
+// In the rows of `sizes`, an operation of a CRDT may take 3 times as long with 40,000 entries as with 400, unless the row names it
+// as a scan.
+// The rows of `limits` fill a limit in bytes with its smallest items. The heap and the buffers may then take twice the limit,
+// unless the option states a higher cost per item.
 // An argument selects a row, such as `raft.propose`, or all rows of a package, such as `raft`.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
