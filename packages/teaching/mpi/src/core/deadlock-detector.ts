@@ -11,8 +11,8 @@ export interface DeadlockDetectorOptions {
   readonly rank: number;
   readonly afterMs: number;
   readonly silenceMs: number;
-  /** Whether this process has sent frames that are not confirmed yet. */
-  readonly isBusy: () => boolean;
+  /** The processes that have not confirmed all frames of this process yet. */
+  readonly unconfirmed: () => readonly number[];
   readonly say: (to: number, kind: NonNullable<Frame["kind"]>) => void;
   readonly found: (stuck: StuckEffect) => void;
 }
@@ -40,8 +40,9 @@ export class DeadlockDetector {
   readonly #asked: Set<number> = new Set();
   #activityBefore: string | undefined;
   readonly #ended: Set<number> = new Set();
-  /** By rank: the time since which a process has not replied to inquiries. */
-  readonly #silentSince: Map<number, number> = new Map();
+  /** By rank: the number of checks since its last frame. Counts checks, because nobody asks a process between two waits. */
+  readonly #silentChecks: Map<number, number> = new Map();
+  readonly #lost: Set<number> = new Set();
 
   constructor(options: DeadlockDetectorOptions) {
     this.#options = options;
@@ -62,29 +63,46 @@ export class DeadlockDetector {
     if (this.#operations.size === 0) this.deadline = Number.POSITIVE_INFINITY;
   }
 
+  #awaited(): number[] {
+    const ranks = new Set([...this.#operations.values()].flatMap(({ ranks }) => ranks));
+    return [...ranks].filter((rank) => !this.#ended.has(rank));
+  }
+
   #own(): Waits {
-    const operations = this.#options.isBusy() ? [] : [...this.#operations.values()];
+    const isPresent = (rank: number): boolean => !this.#lost.has(rank);
+    const isBusy = this.#options.unconfirmed().some(isPresent);
+    const what = [...this.#operations.values()].map(({ what }) => what()).join(" or ");
     return {
       inquiry: this.#inquiry,
       activity: this.#activity,
-      ranks: [...new Set(operations.flatMap(({ ranks }) => ranks))].filter((rank) => !this.#ended.has(rank)),
-      what: operations.map(({ what }) => what()).join(" or "),
+      ranks: isBusy ? [] : this.#awaited().filter(isPresent),
+      what: [what, ...[...this.#lost].map((rank) => `${rank} does not answer`)].join("; "),
     };
   }
 
   advance(now: number): void {
-    this.deadline = now + this.#options.afterMs;
-    const lost = [...this.#asked].filter((rank) => !this.#answers.has(rank) && this.#isLost(rank, now));
-    if (lost.length > 0) this.#giveUp(new Set([...lost, ...this.#ended]), "does not answer");
+    const { rank: own, afterMs, silenceMs, unconfirmed, say } = this.#options;
+    this.deadline = now + afterMs;
     this.#activityBefore = undefined;
-    if (this.#operations.size > 0) this.#ask();
+    if (this.#operations.size === 0) return;
+    const watched = new Set([...this.#awaited(), ...unconfirmed()]);
+    watched.delete(own);
+    for (const rank of watched) {
+      const checks = this.#silentChecks.get(rank) ?? 0;
+      this.#silentChecks.set(rank, checks + 1);
+      // The silence starts at the first check that misses a reply.
+      if ((checks - 1) * afterMs >= silenceMs) this.#lost.add(rank);
+    }
+    if (this.#lost.size > 0) this.#giveUp(new Set([...this.#lost, ...this.#ended]), "does not answer");
+    this.#ask();
+    // No inquiry has the number 0, so these replies only show that their senders are alive.
+    for (const rank of watched) if (!this.#asked.has(rank)) say(rank, { $case: "inquiry", value: 0 });
   }
 
-  /** Called when a process does not reply. It may be busy or have failed. */
-  #isLost(rank: number, now: number): boolean {
-    const since = this.#silentSince.get(rank) ?? now;
-    this.#silentSince.set(rank, since);
-    return now - since >= this.#options.silenceMs;
+  /** Called for each frame. On a slow link, a reply may wait behind a long message. */
+  heardFrom(rank: number): void {
+    this.#silentChecks.delete(rank);
+    if (this.#lost.delete(rank)) this.#activity++;
   }
 
   hasEnded(rank: number): void {
@@ -115,7 +133,6 @@ export class DeadlockDetector {
   }
 
   onWaits(from: number, waits: Waits): void {
-    this.#silentSince.delete(from);
     if (waits.inquiry === this.#inquiry && this.#operations.size > 0) this.#onWaits(from, waits);
   }
 

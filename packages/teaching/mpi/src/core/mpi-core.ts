@@ -121,7 +121,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
       rank,
       afterMs: deadlockAfterMs,
       silenceMs,
-      isBusy: () => !this.isQuiet,
+      unconfirmed: () => this.unconfirmed,
       say: (to, kind) => this.#links[to]!.sendOnce(kind),
       found: (stuck) => this.#effects.push(stuck),
     });
@@ -133,9 +133,9 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     return earliest;
   }
 
-  /** Whether all sent frames have arrived. */
-  get isQuiet(): boolean {
-    return !this.#links.some((link) => link.isBusy);
+  /** The processes that have not confirmed all frames yet. */
+  get unconfirmed(): readonly number[] {
+    return this.#links.flatMap((link, rank) => (link.isBusy ? [rank] : []));
   }
 
   /** The buffered messages whose payload is still in this process, because it has no receive yet. */
@@ -308,6 +308,7 @@ export class MpiCore implements Core<Frame, never, OwnEffect> {
     const source = this.#options.nodes.indexOf(from);
     if (source < 0 || source === this.#options.rank) return;
     this.#heardAt[source] = now;
+    this.waits.heardFrom(source);
     this.#shortTaken[source] = Math.max(this.#shortTaken[source]!, frame.taken);
     const kind = this.#links[source]!.arrive(frame, payloadBytes(frame), now);
     if (kind) this.#handleMessage(source, kind);

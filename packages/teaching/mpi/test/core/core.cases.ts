@@ -115,7 +115,7 @@ for (const [name, networkOf] of Object.entries(networks))
         );
       }
       for (const { core } of processes.members) {
-        t.true(core.isQuiet, "every frame is confirmed");
+        t.deepEqual(core.unconfirmed, [], "every frame is confirmed");
         t.is(core.deadline, Number.POSITIVE_INFINITY, "no timer is left");
       }
       t.is(processes.frames.length, 0);
@@ -154,7 +154,7 @@ test("a message fits exactly into the rest of the receiver's buffer, and one mor
     const processes = new Processes(2, { waitingBytesMax: 300, shortBytesMax: 200 });
     processes.send(0, 1, "x".repeat(100));
     t.is(processes.members[0].sent.has(processes.send(0, 1, "x".repeat(length))), fits);
-    t.true(processes.members[1].core.isQuiet);
+    t.deepEqual(processes.members[1].core.unconfirmed, []);
   }
 });
 

@@ -118,7 +118,7 @@ test("operations fail once all processes that could end them have ended, and lat
   // A message to a process that has ended is not repeated for ever.
   processes.send(0, 1, "too late");
   processes.run(2);
-  t.true(processes.members[0].core.isQuiet);
+  t.deepEqual(processes.members[0].core.unconfirmed, []);
   t.is(processes.members[0].core.deadline, Number.POSITIVE_INFINITY);
 });
 
@@ -154,7 +154,7 @@ test("a report of a deadlock and a reply to an earlier inquiry are ignored once 
     rank: 0,
     afterMs: 10,
     silenceMs: 99,
-    isBusy: () => false,
+    unconfirmed: () => [],
     found: (stuck) => found.push(stuck),
   };
   const detector = new DeadlockDetector({ ...options, say: (_, kind) => said.push(kind.value) });
@@ -182,4 +182,41 @@ test("an operation that waits for a process that has ended and for a silent one 
   processes.wait(0, 1, [1, 2]);
   processes.run(8_000);
   t.deepEqual(whyOf(processes)[0], ["0 waits for 1 or 2 (for 1), which does not answer"]);
+});
+
+test("a process that has not confirmed a message counts as lost after silenceMs", (t) => {
+  const processes = new Processes(2);
+  processes.route = () => [];
+  processes.send(0, 1, "question");
+  processes.wait(0, 2, [1]);
+  processes.run(8_000);
+  t.deepEqual(whyOf(processes)[0], ["0 waits for 1 (for 2), which does not answer"]);
+});
+
+test("a receive from any source fails if one process is lost and the others wait", (t) => {
+  const processes = new Processes(3);
+  processes.route = (from, to) => (from === 1 || to === 1 ? [] : [1]);
+  processes.send(2, 1, "unconfirmed");
+  processes.wait(0, 2, [1, 2]);
+  processes.run(20_000);
+  t.deepEqual(whyOf(processes), [[], [], []], "process 2 may still send");
+  processes.wait(2, 2, [0]);
+  processes.run(9_000);
+  for (const rank of [0, 2]) t.regex(whyOf(processes)[rank].join(), /1 does not answer/);
+});
+
+test("a reply that arrives between two waits does not shorten a later silence", (t) => {
+  const processes = new Processes(3);
+  const { waits } = processes.members[0].core;
+  processes.wait(0, 1, [1]);
+  processes.run(1_001);
+  waits.end(1);
+  processes.run(100);
+  processes.wait(0, 2, [2]);
+  processes.run(10_000);
+  waits.end(2);
+  processes.route = (from) => (from === 1 ? [] : [1]);
+  processes.wait(0, 3, [1]);
+  processes.run(4_000);
+  t.deepEqual(whyOf(processes)[0], []);
 });
