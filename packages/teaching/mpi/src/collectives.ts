@@ -42,7 +42,7 @@ export async function barrier({ rank, size, send, recv }: Members): Promise<void
 const longBytes = 1 << 19;
 
 /** The message that is sent down the tree: a typed array, other data, or the length of a long byte array that is sent in parts. */
-type Announced<T> = Numbers | { readonly data: T } | { readonly length: number };
+type Announced<T> = Numbers | { readonly data: T } | { readonly length: number; readonly isBuffer: boolean };
 
 /** Broadcasts along a binomial tree. Long byte arrays are split into parts, which are passed round a ring. */
 export async function broadcast<T>(members: Members, data: T | undefined, root: number): Promise<T> {
@@ -50,12 +50,17 @@ export async function broadcast<T>(members: Members, data: T | undefined, root: 
   const { place, rank: rankAt } = turned(root, size);
   const { parent, children } = placeOf(place(rank), size);
   const isLong = isBytes(data) && data.length >= longBytes && size > 2;
-  const own: Announced<T> = isLong ? { length: data.length } : isNumbers(data) ? data : { data: data as T };
+  const own: Announced<T> = isLong
+    ? { length: data.length, isBuffer: Buffer.isBuffer(data) }
+    : isNumbers(data)
+      ? data
+      : { data: data as T };
   const announced = parent === undefined ? own : await recv<Announced<T>>(rankAt(parent));
   await Promise.all(children.map(({ at }) => send(announced, rankAt(at))));
   if (isNumbers(announced)) return announced as T;
   if ("data" in announced) return announced.data;
-  return (await aroundTheRing(members, data as Uint8Array | undefined, announced.length, root)) as T;
+  const whole = await aroundTheRing(members, data as Uint8Array | undefined, announced.length, root);
+  return (announced.isBuffer && rank !== root ? Buffer.from(whole.buffer) : whole) as T;
 }
 
 /** The root sends one part to each process, and each process passes on the parts that it receives. */

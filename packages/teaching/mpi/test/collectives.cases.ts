@@ -113,3 +113,10 @@ test("typed arrays arrive in buffers of their own", async (t) => {
     all.map((own) => [all[3], own, ...all, ...all]),
   );
 });
+
+test("a long broadcast keeps the type of its bytes", async (t) => {
+  for (const data of [Buffer.alloc(1 << 19, "a"), new Uint8Array(1 << 19)]) {
+    const ends = await results({ size: 3 }, (comm) => comm.broadcast(comm.rank === 0 ? data : undefined));
+    for (const end of ends) t.true(end?.constructor === data.constructor && Buffer.compare(end, data) === 0);
+  }
+});
