@@ -180,3 +180,19 @@ test("cancelling a receive ends the wait for it", async (t) => {
   });
   t.deepEqual(codes, [true, true, "MPI_CANCELLED"]);
 });
+
+test("each wait for a request has its own timeout and signal", async (t) => {
+  const [ends] = await results({ size: 2 }, async (comm, { sleep }) => {
+    if (comm.rank === 1) return sleep(300).then(() => comm.send("late", 0));
+    const request = comm.irecv({ source: 1 });
+    const limits = [{ timeoutMs: 200 }, undefined, { timeoutMs: 100 }, { signal: AbortSignal.abort() }];
+    const ends = await Promise.allSettled(limits.map((limit) => request.wait(limit)));
+    return ends.map((end) => (end.status === "fulfilled" ? end.value.data : end.reason.message));
+  });
+  t.deepEqual(ends, [
+    "The operation was not complete within 200 ms. It continues.",
+    "late",
+    "The operation was not complete within 100 ms. It continues.",
+    AbortSignal.abort().reason.message,
+  ]);
+});

@@ -10,7 +10,6 @@ import {
   sleep,
   type Wait,
   Waiting,
-  type Without,
 } from "@coterie/host";
 import type { Awaited } from "../core/deadlock-detector.ts";
 import type { Wanted } from "../core/matching.ts";
@@ -57,13 +56,9 @@ export class Process implements AsyncDisposable {
   readonly #probers: Set<Prober> = new Set();
   #looks = 0;
   #leaving: Promise<void> | undefined;
-  readonly #without: Without = {
-    timedOut: (number, timeoutMs) => {
-      this.#core.waits.end(number);
-      return new UnfinishedError(timeoutMs);
-    },
-    aborted: (number) => this.#core.waits.end(number),
-  };
+  /** By operation: the ids of the calls that wait for it. Each call has its own timeout and signal. */
+  readonly #callers: Map<number, Set<number>> = new Map();
+  #calls = 0;
 
   constructor(
     host: DrivingHost,
@@ -101,13 +96,19 @@ export class Process implements AsyncDisposable {
   }
 
   #end(number: number): void {
-    this.#core.waits.end(number);
-    this.#waiting.answer(number, undefined);
+    for (const id of this.#endWait(number)) this.#waiting.answer(id, undefined);
   }
 
   refuse(number: number, error: Error): void {
+    for (const id of this.#endWait(number)) this.#waiting.refuse(id, error);
+  }
+
+  /** Returns the calls that have waited for the operation. */
+  #endWait(number: number): Iterable<number> {
+    const callers = this.#callers.get(number) ?? [];
+    this.#callers.delete(number);
     this.#core.waits.end(number);
-    this.#waiting.refuse(number, error);
+    return callers;
   }
 
   send(sending: Sending, completed: Completed): number {
@@ -134,9 +135,22 @@ export class Process implements AsyncDisposable {
 
   async wait(number: number, awaited: Awaited, wait: Wait = {}): Promise<void> {
     this.#driver.demandRunning();
-    this.#core.waits.begin(number, awaited, this.#host.clock.now());
+    const callers = this.#callers.get(number) ?? new Set<number>();
+    if (callers.size === 0) this.#core.waits.begin(number, awaited, this.#host.clock.now());
+    const id = ++this.#calls;
+    this.#callers.set(number, callers.add(id));
     this.#driver.touch();
-    return this.#waiting.wait(number, wait, wait.timeoutMs ?? Number.POSITIVE_INFINITY, this.#without);
+    const leave = (): void => {
+      callers.delete(id);
+      if (callers.size === 0) this.#endWait(number);
+    };
+    return this.#waiting.wait(id, wait, wait.timeoutMs ?? Number.POSITIVE_INFINITY, {
+      timedOut: (_, timeoutMs) => {
+        leave();
+        return new UnfinishedError(timeoutMs);
+      },
+      aborted: leave,
+    });
   }
 
   look(wanted: Wanted): Omit<Received, "payload"> | undefined {

@@ -11,7 +11,6 @@ import type { Process } from "./process.ts";
 export class Operation implements Request<void> {
   readonly #process: Process;
   readonly #awaited: Awaited;
-  #waiting: Promise<void> | undefined;
   #isComplete = false;
   number = 0;
 
@@ -24,14 +23,7 @@ export class Operation implements Request<void> {
     checkWait(wait);
     // Lets the core run first. Most operations are then complete, and no waiter needs to be registered.
     if (!this.#isComplete && wait === undefined) await undefined;
-    if (this.#isComplete) return;
-    this.#waiting ??= this.#process.wait(this.number, this.#awaited, wait);
-    const waiting = this.#waiting;
-    try {
-      await waiting;
-    } finally {
-      if (this.#waiting === waiting) this.#waiting = undefined;
-    }
+    if (!this.#isComplete) await this.#process.wait(this.number, this.#awaited, wait);
   }
 
   readonly completed = (): void => {
