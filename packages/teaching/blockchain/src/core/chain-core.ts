@@ -44,7 +44,7 @@ const headersMax = 500;
 const wantedMax = 64;
 /** Interval at which the block to be mined is updated with new payments and the current time. */
 const draftIntervalMs = 1_000;
-/** Maximum number of pending payments that are sent again with each request for new blocks. */
+/** Maximum number of own payments, and of other pending payments, that are sent again with each request for new blocks. */
 const resentMax = 64;
 
 /**
@@ -58,8 +58,12 @@ export class ChainCore implements Core<Message, Stored, OwnEffect> {
   /** All known headers, including those of blocks that are not stored here. */
   readonly #knownHeaders: HeaderChain;
   readonly #fetcher: BlockFetcher;
-  /** Pending payments that are sent again: those from this node, and all that were pending after a reorganisation. */
+  /** Payments that are sent again first: those from this node, their ancestors, and all that were pending after a reorganisation. */
   readonly #own: Set<Hash> = new Set();
+  /** Payments that have a record in the journal, as their pending ancestors have. */
+  readonly #stored: WeakSet<Transaction> = new WeakSet();
+  /** The rest of the current pass through the mempool, with the next payment at the end. */
+  #unsent: Hash[] = [];
   #syncAt = Number.NEGATIVE_INFINITY;
   #draftAt: number;
   #effects: ChainEffect[] = [];
@@ -103,10 +107,18 @@ export class ChainCore implements Core<Message, Stored, OwnEffect> {
   /** Adds a payment from this node. Throws `RefusedError`. */
   pay(transaction: Transaction): PendingPayment {
     const pending = this.chain.pay(transaction);
-    this.#own.add(pending.id);
+    // After a restart, the payment is valid only with the pending payments whose outputs it spends.
+    const needed = new Set([pending]);
+    for (const { transaction } of needed)
+      for (const input of transaction.inputs) {
+        const parent = this.chain.pool.get(input.transaction);
+        if (parent && !this.#stored.has(parent.transaction)) needed.add(parent);
+      }
+    const payments = [...needed].sort((a, b) => a.number - b.number);
+    for (const payment of payments) this.#keep(payment);
     this.#effects.push({
       type: "persist",
-      records: [{ kind: { $case: "payment", value: pending.bytes } }],
+      records: payments.map(({ bytes }) => ({ kind: { $case: "payment", value: bytes } })),
       whenDurable: [{ type: "stored", payment: pending.id }],
     });
     this.#broadcast({ kind: { $case: "payment", value: pending.bytes } });
@@ -141,8 +153,12 @@ export class ChainCore implements Core<Message, Stored, OwnEffect> {
     for (const { kind } of records) if (kind?.$case === "block") this.#restoreBlock(kind.value);
     // Payments come last, because they may spend outputs from any block. Payments that are already in blocks are rejected.
     for (const { kind } of records)
-      if (kind?.$case === "payment")
-        attempt(() => void this.#own.add(this.chain.pay(parseTransaction(kind.value)).id));
+      if (kind?.$case === "payment") attempt(() => this.#keep(this.chain.pay(parseTransaction(kind.value))));
+  }
+
+  #keep({ id, transaction }: PendingPayment): void {
+    this.#own.add(id);
+    this.#stored.add(transaction);
   }
 
   /** Adds the stored blocks in their original order, which leads to the same state. */
@@ -186,12 +202,19 @@ export class ChainCore implements Core<Message, Stored, OwnEffect> {
     const peer = this.#drawPeer();
     if (peer === undefined) return;
     this.#locate(peer, this.chain.best);
-    let sent = 0;
+    const { pool } = this.chain;
+    const due = new Set<PendingPayment>();
     for (const id of this.#own) {
-      const pending = this.chain.pool.get(id);
+      const pending = pool.get(id);
       if (!pending) this.#own.delete(id);
-      else if (sent++ < resentMax) this.#send(peer, { kind: { $case: "payment", value: pending.bytes } });
+      else if (due.size < resentMax) due.add(pending);
     }
+    if (this.#unsent.length === 0) this.#unsent = Array.from(pool, ({ id }) => id).reverse();
+    for (const sizeMax = due.size + resentMax; due.size < sizeMax && this.#unsent.length > 0; ) {
+      const pending = pool.get(this.#unsent.pop()!);
+      if (pending && !this.#own.has(pending.id)) due.add(pending);
+    }
+    for (const { bytes } of due) this.#send(peer, { kind: { $case: "payment", value: bytes } });
   }
 
   #locate(to: NodeId, from: ChainHeader): void {

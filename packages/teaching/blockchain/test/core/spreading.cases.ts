@@ -18,13 +18,14 @@ class Nodes {
   cut = "";
   #time = now - 10_000_000;
 
-  constructor() {
+  constructor(poolBytesMax = 2_000) {
+    this.poolBytesMax = poolBytesMax;
     for (const id of "abc") this.start(id);
   }
 
   start(id) {
     const times = { wall: () => now, syncIntervalMs: 1_000, requestTimeoutMs: 500 };
-    const rules = { rules: testRules, verify, poolBytesMax: 2_000 };
+    const rules = { rules: testRules, verify, poolBytesMax: this.poolBytesMax };
     this.cores[id] = new ChainCore({
       id,
       peers: () => [..."abc"],
@@ -61,9 +62,9 @@ class Nodes {
     return this.settle();
   }
 
-  pay(id, amount) {
+  pay(id, amount, fee = 1) {
     const core = this.cores[id];
-    const draft = draftPayment(core.chain.pool, { from: ann, to: [{ owner: ben, amount }], fee: 1 });
+    const draft = draftPayment(core.chain.pool, { from: ann, to: [{ owner: ben, amount }], fee });
     core.pay({ ...draft, signatures: draft.inputs.map(() => sign(ann)) });
     return this.settle();
   }
@@ -164,4 +165,27 @@ test("a node does not fetch the blocks of a branch without more work", (t) => {
   nodes.mine("b", ben);
   nodes.cut = "";
   t.deepEqual(nodes.mine("a"), ["a changed", "a headers b", "a headers c"]);
+});
+
+test("a node repeats all pending payments of other nodes, a part at a time", (t) => {
+  const nodes = new Nodes(100_000);
+  for (let i = 0; i < 2; i++) nodes.mine("a");
+  nodes.cut = "c";
+  for (let i = 0; i < 70; i++) nodes.pay("a", 1, 0);
+  nodes.cut = "a";
+  for (let second = 0; second < 20; second++) {
+    nodes.cores.b.advance(1_000 * second);
+    t.true(nodes.settle().filter((line) => line === "b payment c").length <= 64);
+  }
+  t.deepEqual(nodes.all("pending"), [70, 70, 70]);
+});
+
+test("a payment survives a restart with the pending payments that it depends on, and each is stored once", (t) => {
+  const nodes = new Nodes();
+  nodes.mine("a");
+  for (const id of "aabab") nodes.pay(id, 5);
+  t.is([...nodes.cores.b.records()].length, 1 + 5);
+  t.is(nodes.start("b").metrics().pending, 5);
+  nodes.pay("b", 5);
+  t.is(nodes.disks.b.length, 1 + 6);
 });
