@@ -178,3 +178,15 @@ test("changed personal data are reported and not returned [slow]", async (t) => 
   t.is(await ledger.personal.read(hash), undefined);
   t.deepEqual((await auditLedger(folder)).findings, []);
 });
+
+test("a caller may change the entries and hashes that it gets", async (t) => {
+  const folder = temporaryFolder(t);
+  {
+    await using ledger = await open(folder);
+    await ledger.appendAll(entriesOf(0, 2));
+    const { hashes } = await ledger.consistency(1);
+    for (const bytes of [await ledger.read(0), await ledger.rootOf(1), ...hashes]) bytes!.fill(0);
+  }
+  await using ledger = await open(folder);
+  for (const index of [0, 1]) t.is(Buffer.from((await ledger.read(index))!).toString(), entryOf(index));
+});

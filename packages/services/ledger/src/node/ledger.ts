@@ -75,6 +75,9 @@ function checkIndex(index: unknown): void {
   throw new LedgerOptionError(`An index must be a non-negative integer, not ${shown}.`);
 }
 
+/** Callers may change what they get, and the ledger publishes the original later. A `Buffer` stays a `Buffer`. */
+const copyOf = (bytes: Uint8Array): Uint8Array => Uint8Array.prototype.slice.call(bytes);
+
 export class LedgerNode implements Ledger {
   readonly #parts: LedgerParts;
   readonly personal: PersonalData;
@@ -115,7 +118,7 @@ export class LedgerNode implements Ledger {
   async read(index: number): Promise<Uint8Array | undefined> {
     this.#check();
     checkIndex(index);
-    return index < this.size ? this.#parts.merkleLog.read(index) : undefined;
+    return index < this.size ? copyOf(await this.#parts.merkleLog.read(index)) : undefined;
   }
 
   async *follow(from: number = 0, wait?: Pick<Wait, "signal">): AsyncIterable<Numbered> {
@@ -156,14 +159,15 @@ export class LedgerNode implements Ledger {
       throw new LedgerOptionError(
         `There is no consistency proof from ${from} to ${to} entries. The ledger has ${this.size} entries.`,
       );
-    return this.#parts.merkleLog.tree.consistency(from, to);
+    const proof = await this.#parts.merkleLog.tree.consistency(from, to);
+    return { ...proof, hashes: proof.hashes.map(copyOf) };
   }
 
   async rootOf(size: number): Promise<Hash> {
     this.#check();
     if (!(Number.isSafeInteger(size) && size >= 0 && size <= this.size))
       throw new LedgerOptionError(`The ledger never had ${size} entries. It has ${this.size}.`);
-    return this.#parts.merkleLog.tree.rootOf(size);
+    return copyOf(await this.#parts.merkleLog.tree.rootOf(size));
   }
 
   async publish(wait?: Wait): Promise<string> {
