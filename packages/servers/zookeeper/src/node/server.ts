@@ -279,6 +279,8 @@ export class Server implements ZooKeeper, Listener {
   }
 
   bindSession(connection: ClientConnection, session: bigint): void {
+    const earlier = this.#bySession.get(session);
+    if (earlier?.session === session) earlier.close();
     this.#bySession.set(session, connection);
   }
 

@@ -289,3 +289,12 @@ test("a failed renewal is repeated without another ping, but not beyond the sess
     t.is(renewals().length, failures === 2 ? 1 : 0);
   }
 });
+
+test("a session that reconnects to the same server loses its earlier connection", async (t) => {
+  const held = await HeldServer.start();
+  const first = await held.connect();
+  const second = await held.connect(4_000, first.welcome);
+  t.deepEqual([first.socket.destroyed, second.socket.destroyed], [true, false]);
+  await second.errorOf(op.closeSession);
+  t.is(await first.errorOf(op.getData, reading("/")), undefined);
+});
