@@ -49,6 +49,7 @@ export const features = {
     "tasks.schedules/all",
   ],
   "raw-schedules": ["tasks.change/declarations/isRaw"],
+  "forwarded-requests": ["http.request/token", "http.request/headers/coterie-request-id"],
 } as const;
 
 export type Feature = keyof typeof features;

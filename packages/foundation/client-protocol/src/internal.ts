@@ -13,7 +13,7 @@ export {
   sentError,
   UnsupportedError,
 } from "./errors.ts";
-export { type Feature, features, MissingFeatures } from "./features.ts";
+export { type Feature, featureNames, features, MissingFeatures } from "./features.ts";
 export {
   drainMs,
   expiringMsOf,

@@ -96,6 +96,7 @@ const all: Name[] = ["producer", "a", "c1", "c2", "b", "worker"];
 const half: Name[] = ["worker", "b", "c1"];
 const file = join(folder, "today.backup");
 
+await import("./forwarding.ts");
 await startAll("last");
 const { current } = await versionsOf(running.a);
 await phase("the last release", current);

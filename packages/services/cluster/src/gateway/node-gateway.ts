@@ -27,7 +27,7 @@ import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-s
 import type { ClusterHandle } from "../cluster.ts";
 import { requestMemoryBytes } from "../heap.ts";
 import type { HttpApi } from "../http/api.ts";
-import { credentialOf } from "../http/credential.ts";
+import { hashIfAny, tokenOf } from "../http/credential.ts";
 import { type HttpHandler, httpHandler } from "../http/handler.ts";
 import { OpenRequests } from "../http/open-requests.ts";
 import type { ClientView, Inspector } from "../inspector.ts";
@@ -242,7 +242,7 @@ export class NodeGateway implements Disposable {
   }
 
   async #accept(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    const access = await this.admit(credentialOf(request));
+    const access = await this.admit(hashIfAny(tokenOf(request)));
     this.#sockets ??= import("ws").then(({ WebSocketServer }) => {
       const options = { noServer: true, clientTracking: false, perMessageDeflate: false };
       return new WebSocketServer({

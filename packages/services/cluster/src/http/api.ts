@@ -29,9 +29,10 @@ import type { ClusterHandle } from "../cluster.ts";
 import type { Inspector } from "../inspector.ts";
 import type { ReaderTokens } from "../tokens/reader-tokens.ts";
 import { localAccess, type TokenKeeper } from "../tokens/token-keeper.ts";
-import { hashField, tokenCall } from "../tokens/token-methods.ts";
+import { checkBareHash, hashField, tokenCall } from "../tokens/token-methods.ts";
 import { type TokenOptions, type Tokens, tokensThrough } from "../tokens/tokens.ts";
 import { HttpBudget } from "./budget.ts";
+import { hashIfAny } from "./credential.ts";
 import { Downloads } from "./downloads.ts";
 import {
   descriptionPath,
@@ -39,6 +40,7 @@ import {
   type HttpCall,
   type HttpHead,
   headerNames,
+  requestIdHeader,
   unauthorized,
 } from "./exchange.ts";
 import type { OpenRequests } from "./open-requests.ts";
@@ -52,16 +54,26 @@ import { jsonBody, malformed } from "./routes/values.ts";
 import { HttpWorkflows } from "./routes/workflows.ts";
 import { waitOf } from "./waits.ts";
 
-const headerFields = Object.fromEntries(headerNames.map((name) => [name, optional(text(16_384))]));
+const headerFields = Object.fromEntries(
+  [...headerNames, requestIdHeader].map((name) => [name, optional(text(16_384))]),
+);
 const forwardedFields = {
   method: text(32),
   target: text(65_536),
   headers: (name: string, value: unknown): unknown => fieldsOf(name, value, headerFields),
+  token: optional(text(65_536)),
   hash: optional(hashField),
   trace: (_: string, value: unknown): unknown => validTraceContext(value),
   body: (_: string, value: unknown): Uint8Array =>
     demandBody(isBytes(value) && value.length <= bodyBytesMax ? value : undefined),
 };
+
+interface NodeCall extends HttpCall {
+  /** Clients of release 1.1.0 and earlier send the token's hash instead of the token. */
+  readonly bare?: { readonly hash: string; readonly sender: Access } | undefined;
+}
+
+const hashIn = ({ bare, token }: NodeCall): string | undefined => bare?.hash ?? hashIfAny(token);
 
 /** Only the node that holds a lock can renew or release it, and an operator may need the other routes to deal with the disk. */
 const despiteDisk = /^\/(locks|members|leaders|verification)(\/|$)/;
@@ -134,7 +146,6 @@ export class HttpApi {
 
   routesFor(access: Access): Routes {
     const [jobs, workflows] = [this.#jobs, this.#workflows];
-    const tokens = tokensThrough(tokenCall(this.#tokens, access));
     return {
       "/jobs/{name}": {
         POST: (request) => jobs.add(access, request),
@@ -157,14 +168,21 @@ export class HttpApi {
       "/workflows/{type}/{run}/events/{event}": { POST: (request) => workflows.send(access, request) },
       "/workflows/{type}/{run}/retry": { POST: (request) => workflows.retry(access, request) },
       "/workflows/{type}/{run}/stream": { GET: (request) => workflows.stream(access, request) },
+      ...this.#tokenRoutes(access, null),
+      ...clusterRoutes(this.#cluster, access),
+      ...queueRoutes(this.#cluster, access),
+      ...runRoutes(this.#cluster, this.#inspector, access),
+    };
+  }
+
+  #tokenRoutes(access: Access, senderExpiresAt: number | null): Routes {
+    const tokens = tokensThrough(tokenCall(this.#tokens, access, senderExpiresAt));
+    return {
       "/tokens": {
         GET: async ({ wait }) => json({ tokens: await tokens.list(wait) }),
         POST: (request) => createToken(tokens, request),
       },
       "/tokens/{name}": { DELETE: ({ name, wait }) => tokens.revoke(name, wait).then(() => noContent) },
-      ...clusterRoutes(this.#cluster, access),
-      ...queueRoutes(this.#cluster, access),
-      ...runRoutes(this.#cluster, this.#inspector, access),
     };
   }
 
@@ -178,7 +196,7 @@ export class HttpApi {
   }
 
   /** For callers that cannot move to another node by themselves. */
-  async #answerAsMember(call: HttpCall): Promise<ApiAnswer> {
+  async #answerAsMember(call: NodeCall): Promise<ApiAnswer> {
     if (!needsMembership(call)) return this.#answer(call);
     this.#refuseIfLeaving();
     return this.#dataRequests.add(this.#answer(call, this.#dataRequests.closing));
@@ -190,7 +208,7 @@ export class HttpApi {
   }
 
   /** Throws `Problem`, and `AccessDeniedError` if the token is invalid. */
-  async #answer(call: HttpCall, leaving?: AbortSignal): Promise<ApiAnswer> {
+  async #answer(call: NodeCall, leaving?: AbortSignal): Promise<ApiAnswer> {
     const { host, limits, counts, closed } = this.#gateway;
     const [path = "", search] = call.target.split(/\?(.*)/s);
     if (path === descriptionPath) return json(description);
@@ -200,8 +218,8 @@ export class HttpApi {
     const trouble = waitOf(call) === "lock" ? this.#ending()?.message : diskTrouble;
     if (trouble) throw new Problem(503, "STORE_UNAVAILABLE", trouble, { mayHaveHappened: false });
     const checking = isOwnViewRoute(call.method, path)
-      ? this.#readers.check(call.hash).then(({ access }) => access)
-      : this.#tokens.accessOf(call.hash);
+      ? this.#readers.check(hashIn(call)).then(({ access }) => access)
+      : this.#tokens.accessOf(hashIn(call));
     const access = await checking.catch((error: unknown) => {
       if (error instanceof AccessDeniedError) throw error;
       throw new Problem(
@@ -211,6 +229,7 @@ export class HttpApi {
         { mayHaveHappened: false },
       );
     });
+    const expiresAt = call.bare ? checkBareHash(call.bare.sender, access) : null;
     if (!this.#callers.has(access))
       this.#callers.set(access, {
         routes: refusingUnknown(this.routesFor(access)),
@@ -220,7 +239,9 @@ export class HttpApi {
           Gateway.memoryOf(this.#gateway).shareOf(`HTTP ${access.name}`),
         ),
       });
-    const { routes, budget } = this.#callers.get(access)!;
+    const { routes: usual, budget } = this.#callers.get(access)!;
+    const routes =
+      expiresAt === null ? usual : { ...usual, ...refusingUnknown(this.#tokenRoutes(access, expiresAt)) };
     // `AbortSignal.any` would leave a trace of each request in the signals that last.
     const ending = new AbortController();
     const waiting = new AbortController();
@@ -283,14 +304,15 @@ export class HttpApi {
   /** For the clients that pass on the requests of their own servers. */
   get methods(): Methods {
     const run: Method["run"] = (sent, { signal, caller }) => {
-      const { body, ...head } = fieldsOf<HttpHead & { body: Uint8Array }>(
+      const { body, hash, ...head } = fieldsOf<HttpHead & { body: Uint8Array; hash?: string }>(
         "The request",
         sent,
         forwardedFields,
       );
-      const answering = this.#downloads.serve(head, async () => {
-        const closing = movesWithClient(head) ? undefined : caller.draining;
-        const call = { ...head, bodyBytes: body.length, body: async () => body, signal, closing };
+      const bare = hash === undefined ? undefined : { hash, sender: caller.access };
+      const closing = movesWithClient(head) ? undefined : caller.draining;
+      const call = { ...head, bare, bodyBytes: body.length, body: async () => body, signal, closing };
+      const answering = this.#downloads.serve(head, `${caller.id} ${hashIn(call)}`, async () => {
         if (caller.access === localAccess) return this.#answerAsMember(call);
         // A leaving node stays a member while it drains a connection.
         if (needsMembership(head) && !caller.draining?.aborted) this.#refuseIfLeaving();

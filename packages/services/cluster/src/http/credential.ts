@@ -3,13 +3,16 @@ import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import { hasFixedHost, isFromPage, isLocalRequest } from "@coterie/node-kit/web-server";
 import { hashOf } from "../tokens/tokens.ts";
 
-/** The hash of a request's token; undefined for a program on this machine that has sent none. Throws `AccessDeniedError`. */
-export function credentialOf(request: IncomingMessage): string | undefined {
+export const hashIfAny = (token: string | undefined): string | undefined =>
+  token === undefined ? undefined : hashOf(token);
+
+/** A request's token; undefined for a program on this machine that has sent none. Throws `AccessDeniedError`. */
+export function tokenOf(request: IncomingMessage): string | undefined {
   const { authorization } = request.headers;
   if (authorization !== undefined) {
     const token = /^Bearer +([!-~]+)$/i.exec(authorization)?.[1];
     if (token === undefined) throw new AccessDeniedError("Send the token as Authorization: Bearer TOKEN.");
-    return hashOf(token);
+    return token;
   }
   if (isLocalRequest(request) && hasFixedHost(request) && !isFromPage(request)) return undefined;
   throw new AccessDeniedError(

@@ -4,8 +4,8 @@ import { type HttpHead, nextPartHeader } from "./exchange.ts";
 
 interface Download {
   readonly chunks: AsyncIterator<Uint8Array>;
-  /** The hash of the token that has begun it. */
-  readonly hash: string | undefined;
+  /** Names the client and the token that have begun it. */
+  readonly owner: string;
   cancelTimer?: Cancel;
 }
 
@@ -27,24 +27,24 @@ export class Downloads {
   }
 
   /** Continues a download, or else calls `answer`. Throws `Problem`, and the stream's errors. */
-  async serve({ headers, hash }: HttpHead, answer: () => Promise<ApiAnswer>): Promise<ApiAnswer> {
+  async serve({ headers }: HttpHead, owner: string, answer: () => Promise<ApiAnswer>): Promise<ApiAnswer> {
     const known = headers[nextPartHeader];
-    if (known?.startsWith(mark)) return this.#next(known, hash);
+    if (known?.startsWith(mark)) return this.#next(known, owner);
     const whole = await answer();
     if (!isStream(whole.body)) return whole;
     const id = this.#newId();
-    this.#open.set(id, { chunks: whole.body[Symbol.asyncIterator](), hash });
+    this.#open.set(id, { chunks: whole.body[Symbol.asyncIterator](), owner });
     if (this.#open.size > downloadsMax) {
       this.#end(id);
       throw new Problem(429, "TOO_MANY_REQUESTS", "Too many downloads are running. Try again later.");
     }
-    const first = await this.#next(id, hash);
+    const first = await this.#next(id, owner);
     return { ...first, headers: { ...whole.headers, ...first.headers } };
   }
 
-  async #next(asked: string, hash: string | undefined): Promise<ApiAnswer> {
+  async #next(asked: string, owner: string): Promise<ApiAnswer> {
     const download = this.#open.get(asked);
-    if (download === undefined || download.hash !== hash)
+    if (download === undefined || download.owner !== owner)
       throw new Problem(503, "STORE_UNAVAILABLE", "The download has broken off. Begin it again.");
     // Each chunk has its own id, so that a repeated request fails instead of skipping a chunk.
     const id = this.#newId();

@@ -19,7 +19,7 @@ import {
   traceIdIn,
   validTraceContext,
 } from "@coterie/service-blocks/internal";
-import { credentialOf } from "./credential.ts";
+import { tokenOf } from "./credential.ts";
 
 /** A request without its body, in a form that a client can pass on to its node. */
 export interface HttpHead {
@@ -27,8 +27,8 @@ export interface HttpHead {
   /** What follows `/coterie/v1`, with the query. */
   readonly target: string;
   readonly headers: Readonly<Partial<Record<(typeof headerNames)[number], string>>>;
-  /** The hash of the token; undefined for a program on this machine that has sent none. */
-  readonly hash: string | undefined;
+  /** Undefined for a program on this machine that has sent none. */
+  readonly token: string | undefined;
   /** The span of the server's instrumentation, or else that of the request's headers. */
   readonly trace?: TraceContext | undefined;
 }
@@ -46,6 +46,8 @@ export type HttpService = (call: HttpCall) => Promise<ApiAnswer>;
 
 /** An answer with this header is a part of a stream. The request for the next part sends the header's value back. */
 export const nextPartHeader = "coterie-next-part";
+/** A client gives each request that it passes on its own id, so that a node recognizes the request when it comes again. */
+export const requestIdHeader = "coterie-request-id";
 export const headerNames = [
   "if-match",
   "if-none-match",
@@ -113,7 +115,7 @@ async function answer(
     );
   }
   const { method = "GET", headers: all } = request;
-  const hash = path === descriptionPath ? undefined : credentialOf(request);
+  const token = path === descriptionPath ? undefined : tokenOf(request);
   // Node.js would join the values, and so make a new key. The requests of some adapters lack `headersDistinct`.
   if ((request.headersDistinct?.["idempotency-key"]?.length ?? 0) > 1)
     throw new Problem(400, "MALFORMED_REQUEST", "Send the header Idempotency-Key only once.");
@@ -128,7 +130,7 @@ async function answer(
     method,
     target,
     headers,
-    hash,
+    token,
     trace,
     bodyBytes,
     body: () => bodyOf(request, target),

@@ -1,8 +1,14 @@
 // The requests that wait for news. A node or a client that closes treats each kind differently.
 import type { HttpHead } from "./exchange.ts";
 
-/** With an idempotency key, a request to these routes may be sent again. */
-export const repeatable: RegExp = /^\/(jobs|workflows)\//;
+/** Whether a request for a job or a run may be sent again, if it has an idempotency key. */
+export function isRepeatable({ method, target }: Pick<HttpHead, "method" | "target">): boolean {
+  const [path = "", search] = target.split(/\?(.*)/s);
+  // Unlike a number, the caller's id may belong to another job by then.
+  if (method === "DELETE") return /^\/jobs\/[^/]+\/\d+$/.test(path);
+  // A second replacement would add a job if the first one is running.
+  return /^\/(jobs|workflows)\//.test(path) && new URLSearchParams(search).get("replace") !== "true";
+}
 
 export type WaitKind = "result" | "stream" | "lock";
 
@@ -12,9 +18,7 @@ export function waitOf({ method, target }: Pick<HttpHead, "method" | "target">):
   // With `holding`, the request only renews a lock.
   if (method === "PUT" && path.startsWith("/locks/"))
     return new URLSearchParams(search).has("holding") ? undefined : "lock";
-  if (!repeatable.test(path)) return undefined;
+  if (!isRepeatable({ method, target })) return undefined;
   if (method === "GET" && path.endsWith("/stream")) return "stream";
-  const query = new URLSearchParams(search);
-  // A second replacement would add a job if the first one is running.
-  return Number(query.get("waitMs")) > 0 && query.get("replace") !== "true" ? "result" : undefined;
+  return Number(new URLSearchParams(search).get("waitMs")) > 0 ? "result" : undefined;
 }

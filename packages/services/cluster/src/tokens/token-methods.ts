@@ -49,18 +49,39 @@ const infoOf = ({ hash: _, ...info }: KnownToken): TokenInfo => ({
   scopes: info.scopes.map(shownScope),
 });
 
+function hasScope(access: Access, scope: string): boolean {
+  const { service, right, prefix } = parseScope(scope);
+  return access.allows(service, right, prefix);
+}
+
+const mustUpgrade = (why: string): Error =>
+  new AccessDeniedError(
+    `The client that has passed this request on sends only the token's hash, and ${why}. Upgrade that client.`,
+  );
+
+/**
+ * Backups contain the hashes of created tokens, so such a hash gives its sender no further rights. Returns the time by which the
+ * tokens that the request creates must expire. Throws `AccessDeniedError`.
+ */
+export function checkBareHash(sender: Access, { token }: TokenAccess): number | null {
+  if (token.createdAt === null) return null;
+  if (!token.scopes.every((scope) => hasScope(sender, scope)))
+    throw mustUpgrade("its own token lacks some of that token's rights");
+  return sender instanceof TokenAccess ? sender.token.expiresAt : null;
+}
+
 async function add(
   keeper: TokenKeeper,
   access: Access,
   sent: unknown,
   deadline: Deadline,
+  senderExpiresAt: number | null,
 ): Promise<TokenInfo> {
   const { name, hash, scopes, ttlMs } = fieldsOf<NewToken>("The token", sent, newFields);
   const creator = access instanceof TokenAccess ? access.token : undefined;
   access.demand("cluster", "write", name);
   for (const scope of scopes) {
-    const { service, right, prefix } = parseScope(scope);
-    if (!access.allows(service, right, prefix))
+    if (!hasScope(access, scope))
       throw new AccessDeniedError(
         `A token cannot create a token with the scope ${scope}, which it lacks itself.`,
       );
@@ -76,6 +97,8 @@ async function add(
     throw new AccessDeniedError(
       `A token cannot create a token that lasts longer than itself. Use a ttlMs below ${latest - createdAt}, or none.`,
     );
+  if (senderExpiresAt !== null && (expiresAt ?? Infinity) > senderExpiresAt)
+    throw mustUpgrade("the new token would outlast the client's own");
   const token = { name, hash, scopes: scopes.map(storedScope), createdAt, expiresAt };
   const refusal = await keeper.record.propose({ type: "addToken", token }, deadline.rest());
   if (refusal === "taken")
@@ -124,14 +147,19 @@ async function revoke(keeper: TokenKeeper, access: Access, sent: unknown, deadli
   keeper.update(await keeper.record.read(null, { consistency: "stale" }));
 }
 
-/** Manages the tokens with the rights of `access`. */
-export function tokenCall(keeper: TokenKeeper, access: Access): TokenCall {
+/** Manages the tokens with the rights of `access`. `senderExpiresAt` is the result of `checkBareHash`. */
+export function tokenCall(
+  keeper: TokenKeeper,
+  access: Access,
+  senderExpiresAt: number | null = null,
+): TokenCall {
   return async (method, argument, wait: Wait) =>
     ({ add, list, check, revoke })[method](
       keeper,
       access,
       argument,
       deadlineOf(keeper.host.clock, wait, defaultMs),
+      senderExpiresAt,
     );
 }
 

@@ -2,7 +2,6 @@ import { Link } from "@coterie/client-protocol/internal";
 import { diskRoomOf } from "@coterie/storage";
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";
-import { hashOf } from "../../src/tokens/tokens.ts";
 import { began, founders, sleep } from "../support/nodes.ts";
 import { dialerOf } from "../support/token-clients.ts";
 
@@ -36,7 +35,7 @@ test("a node whose disk hangs or is full refuses changes over HTTP, if another n
   const { token } = await nodes.ask("a", (node) => node.tokens.create({ scopes: ["all"] }));
   const send = (method, target) =>
     nodes.ask("a", async (node) => {
-      const request = { method, target, headers: {}, hash: hashOf(token), body: new Uint8Array() };
+      const request = { method, target, headers: {}, token, body: new Uint8Array() };
       const { run } = (await node.gateway.http()).methods.request;
       const { status, body } = await run(request, { signal: new AbortController().signal, caller: {} });
       return status === 503 ? JSON.parse(body).error.mayHaveHappened : status;

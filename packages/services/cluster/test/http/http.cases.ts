@@ -4,16 +4,19 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { json as parse } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { RequestMemory } from "@coterie/client-protocol/internal";
+import { featureNames, RequestMemory } from "@coterie/client-protocol/internal";
 import { Gateway } from "@coterie/client-protocol/internal/gateway";
 import { StoppedError } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import { ManualClock, temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { HttpBudget } from "../../src/http/budget.ts";
+import { Downloads } from "../../src/http/downloads.ts";
 import { numberOf } from "../../src/http/routes/values.ts";
 import { openCluster } from "../../src/index.ts";
 import { localAccess } from "../../src/tokens/token-keeper.ts";
+import { hashOf } from "../../src/tokens/tokens.ts";
+import { dialerOf, withClients } from "../support/token-clients.ts";
 
 const admin = "0123456789abcdef0123456789abcdef";
 const denied = "COTERIE_ACCESS_DENIED";
@@ -362,22 +365,135 @@ test("a client on a WebSocket gets the first token, and a revocation stops a cli
 test("HTTP: after a lost connection, a client passes a job on again, but not the change of a key", async (t) => {
   const { url, cluster } = await start(t);
   const { ask } = await serve(t, await openCluster({ url, token: admin }));
-  const cutAfter = (service, method) => {
-    const original = service[method];
-    service[method] = async (...values) => {
-      service[method] = original;
-      const result = await original.apply(service, values);
-      cluster.gateway.gateway.dismiss(new Error("cut"));
-      return result;
-    };
-  };
   const { store, tasks } = await cluster.services(["store", "tasks"]);
-  cutAfter(tasks, "add");
+  cutAfter(cluster, tasks, "add");
   t.is((await ask("POST /jobs/a")).status, 201);
   t.is((await tasks.counts("a")).waiting, 1);
-  cutAfter(store, "txn");
+  cutAfter(cluster, store, "txn");
   t.like(await ask("PUT /kv/a", "1"), { status: 503, value: { error: { mayHaveHappened: true } } });
 });
+
+/** Ends the node's connections once, between a method's effect and its answer. */
+function cutAfter(cluster, service, method, meanwhile = async (_result) => {}) {
+  const original = service[method];
+  service[method] = async (...values) => {
+    service[method] = original;
+    const result = original.apply(service, values);
+    await meanwhile(await result.catch(() => {}));
+    cluster.gateway.gateway.dismiss(new Error("cut"));
+    return result;
+  };
+}
+
+const unknownOutcome = { status: 503, value: { error: { mayHaveHappened: true } } };
+
+test.serial(
+  "HTTP: a forwarded change whose answer is lost takes effect once, and gets no wrong answer",
+  async (t) => {
+    const { url, cluster } = await start(t);
+    const { ask } = await serve(t, await openCluster({ url, token: admin }));
+    const tasks = await cluster.tasks();
+    const askWithCut = (line, meanwhile?) => {
+      cutAfter(cluster, Downloads.prototype, "serve", meanwhile);
+      return ask(line, "1");
+    };
+    let runs = 0;
+    await tasks.configure("free", { rememberMs: 0 });
+    await tasks.work("free", () => void runs++);
+    const hasRun = ({ body }) => tasks.result(JSON.parse(body).id);
+    t.like(await askWithCut("POST /jobs/free?id=a&replace=true", hasRun), unknownOutcome);
+    t.like(await askWithCut("POST /jobs/free?id=b", hasRun), { status: 201, value: { status: "completed" } });
+    t.is(runs, 2);
+
+    const { id } = (await ask("POST /jobs/idle?keepMs=0")).value;
+    t.like(await askWithCut(`DELETE /jobs/idle/${id}`), unknownOutcome);
+    await ask("POST /jobs/idle?id=c");
+    const addAgain = () => tasks.add("idle", 2, { id: "c" });
+    t.like(await askWithCut("DELETE /jobs/idle/ids/c", addAgain), unknownOutcome);
+    t.is((await tasks.counts("idle")).waiting, 1);
+
+    t.like(await askWithCut("POST /workflows/order/1"), { status: 201, value: { isNew: true } });
+    t.like(await askWithCut("POST /workflows/order/1"), { status: 200, value: { isNew: false } });
+  },
+);
+
+test.serial("a client does not remove a schedule a second time", async (t) => {
+  const { url, cluster } = await start(t);
+  await using client = await openCluster({ url, token: admin });
+  const tasks = await client.tasks();
+  tasks.every("report", "0 0 1 1 *", null, { id: "yearly" });
+  const storedCount = async () => (await (await cluster.tasks()).storedSchedules()).length;
+  t.is((await tasks.storedSchedules()).length, 1);
+  const { gateway } = cluster.gateway;
+  for (const carrier of gateway.connections.values()) carrier.send = () => {};
+  const removal = t.throwsAsync(tasks.removeSchedule("report", "yearly"));
+  await until(async () => (await storedCount()) === 0);
+  gateway.dismiss(new Error("cut"));
+  t.true((await removal).mayCommit);
+});
+
+test.serial(
+  "HTTP: a forwarded request goes on between nodes that take a token or only its hash",
+  async (t) => {
+    const { url, cluster } = await start(t);
+    const create = async (scope) => (await cluster.tokens.create({ scopes: [scope] })).token;
+    const token = await create("all");
+    const { ask } = await serve(t, await openCluster({ url, token: await create("store:read") }));
+    const announce = (isCurrent) => {
+      const others = featureNames.filter((name) => name !== "forwarded-requests");
+      featureNames.splice(0, Infinity, ...others, ...(isCurrent ? ["forwarded-requests"] : []));
+    };
+    t.teardown(() => announce(true));
+    t.is((await ask("PUT /kv/a", "1", { token })).status, 200);
+    for (const [isCurrent, options] of [
+      [false, {}],
+      [true, { token }],
+    ]) {
+      cutAfter(cluster, Downloads.prototype, "serve", () => announce(isCurrent));
+      t.is((await ask("POST /jobs/a", "1", options)).status, 201);
+    }
+    t.is((await (await cluster.tasks()).counts("a")).waiting, 2);
+    cutAfter(cluster, Downloads.prototype, "serve", () => announce(false));
+    t.like(await ask("POST /workflows/order/1"), unknownOutcome);
+  },
+);
+
+test("HTTP: the hash of a created token gives a client no further rights, and no longer ones", (t) =>
+  withClients(async ({ node, create, linkOf }) => {
+    const senderWith = async (scopes, ttlMs?) => {
+      const own = await create(scopes, ttlMs);
+      const link = linkOf({ dial: (signal) => dialerOf(node)(signal, own) });
+      return (line, credential, body = {}) => {
+        const [method, target] = line.split(" ");
+        const request = {
+          method,
+          target,
+          headers: {},
+          ...credential,
+          body: Buffer.from(JSON.stringify(body)),
+        };
+        return link.call("http.request", request);
+      };
+    };
+    const assertRefused = ({ status, body }, wanted) => {
+      t.is(status, wanted);
+      t.regex(body, /Upgrade that client/);
+    };
+    const token = await create(["cluster:write", "jobs:add:mail"]);
+    const hash = hashOf(token);
+    const narrow = await senderWith(["cluster:write", "jobs:read"]);
+    for (const line of ["GET /tokens", "GET /health", "POST /jobs/mail"])
+      assertRefused(await narrow(line, { hash }), 401);
+    t.is((await narrow("GET /tokens", { token: hash })).status, 401);
+    t.is((await narrow("GET /tokens", { token })).status, 200);
+
+    const brief = await senderWith(["cluster:write", "jobs:write"], 60_000);
+    const scopes = ["cluster:read"];
+    for (const ttlMs of [undefined, 61_000])
+      assertRefused(await brief("POST /tokens", { hash }, { scopes, ttlMs }), 403);
+    t.is((await brief("POST /tokens", { hash }, { scopes, ttlMs: 1_000 })).status, 201);
+    t.is((await brief("POST /tokens", { token }, { scopes })).status, 201);
+  }));
 
 test("HTTP: input arrives exactly, or is refused [slow]", async (t) => {
   const { ask } = await start(t);

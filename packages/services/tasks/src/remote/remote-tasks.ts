@@ -67,7 +67,8 @@ function remoteSchedules(link: Link): ScheduleStore {
       return link.call("tasks.change", { action, declarations: known }, options);
     },
     list: (name, after, wait, all) => link.call("tasks.schedules", { name, after, all }, wait),
-    remove: (name, id, wait) => link.call("tasks.remove", { name, id }, { ...wait, isChange: true }),
+    remove: (name, id, wait) =>
+      link.call("tasks.remove", { name, id }, { ...wait, isChange: true, isOnce: true }),
     keepAlive: () => link.hold(),
   };
 }

@@ -15,6 +15,7 @@ import type { TasksHandle } from "@coterie/tasks";
 import type { Cluster } from "../../cluster.ts";
 import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "../../legacy/http-receipts.ts";
 import { addingService } from "../../tokens/token-scopes.ts";
+import { requestIdHeader } from "../exchange.ts";
 import { type jobStates, jobStatuses } from "./openapi.ts";
 import { streamPart } from "./streams.ts";
 import { afterChange, idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./values.ts";
@@ -110,15 +111,17 @@ export class HttpJobs {
       return this.#receipts.add({ name, input, ...options }, key, options.delayMs + keepMs, sending);
     const rememberMs = key === undefined ? 0 : await rememberMsOf(queues, request);
     const isKey = key !== undefined && rememberMs > 0;
-    if (isKey && !replacing) {
-      const known = (await lifeOfKey(queues, name, key, wait))?.id ?? jobOfReceipt(queues, name, key);
+    // An id that is free after its job's end does not make a forwarded request safe to repeat.
+    const mark = isKey ? key : request.header(requestIdHeader);
+    if (mark !== undefined && !replacing) {
+      const known = (await lifeOfKey(queues, name, mark, wait))?.id ?? jobOfReceipt(queues, name, mark);
       if (known !== undefined) return known;
     }
     const kept = {
       id: key && tagOf(key),
-      tags,
+      tags: mark === undefined ? tags : [...tags, tagOf(mark)],
       keepMs,
-      ...(isKey && { tags: [...tags, tagOf(key)], rememberMs }),
+      ...(isKey && { rememberMs }),
     };
     return tasks.add(name, input, { ...options, ...kept, ...replacing, ...sending, whenFull: "refuse" });
   }

@@ -8,7 +8,7 @@ import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/server-
 import { continuing } from "@coterie/service-blocks/internal";
 import type { StoreNode } from "@coterie/store/internal";
 import type { Cluster } from "../../cluster.ts";
-import { nextPartHeader } from "../exchange.ts";
+import { nextPartHeader, requestIdHeader } from "../exchange.ts";
 import { streamPart } from "./streams.ts";
 import { idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./values.ts";
 
@@ -71,7 +71,8 @@ export class HttpWorkflows {
     access.demand("objects", "write", request.name);
     const [key, tags] = [request.query.key, tagsIn(request)];
     const options = key === undefined && tags === undefined ? [] : [{ key, tags }];
-    const isNew = await this.#call(request, "start", [await jsonBody(request), ...options]);
+    const values = [await jsonBody(request), ...options];
+    const isNew = await this.#call(request, "start", values, request.header(requestIdHeader));
     return json({ id: request.moreNames![0], isNew }, {}, isNew ? 201 : 200);
   }
 
