@@ -216,6 +216,16 @@ test("a lease is lost a tenth before its end, counted from its last request that
   }
 });
 
+test("the lease of a closed store sets no timer that keeps a real process running", async (t) => {
+  const { store, until, hosts, clock, logs } = laggingStores();
+  hosts[0].transport = { sockets: "net" };
+  await until(store.lease({ ttlMs: 600_000 }));
+  // The store closes just before this grant returns.
+  logs[0].after = () => void store[Symbol.asyncDispose]();
+  await until(store.lease({ ttlMs: 600_000 }));
+  t.is(clock.alarms.size, 0);
+});
+
 test("a lease counts from its request, and one that is closed during a renewal leaves no timer", async (t) => {
   const { store, until, logs, clock } = laggingStores();
   logs[0].delayMs = () => 100;

@@ -38,16 +38,21 @@ function waiting(store) {
   return state;
 }
 
-test("a closed store ends its watches, and leaves no timer and no listener, also with leases and shards", async (t) => {
+test("a closed store ends its watches, loses its leases at their deadline, and leaves no timer and no listener", async (t) => {
   for (const groups of [undefined, 2]) {
     const { world, call } = await open(1, groups);
     const lease = await call((store) => store.lease({ ttlMs: 3_000 }));
+    const disposed = await call((store) => store.lease({ ttlMs: 30_000 }));
     const watch = await call(waiting);
     await call((store) => store[Symbol.asyncDispose]());
-    await world.runFor(10);
+    await call(() => disposed[Symbol.asyncDispose]());
+    await world.runFor(2_000);
+    t.false(lease.lost.aborted);
+    await world.runFor(700);
+    t.is(lease.lost.reason?.name, "LeaseLostError");
     const { events } = world;
     await world.runFor(60_000);
-    t.deepEqual([world.events - events, lease.lost.aborted, world.failures], [0, false, []]);
+    t.deepEqual([world.events - events, disposed.lost.aborted, world.failures], [0, false, []]);
     t.regex(watch.ending, /^StoppedError/);
     t.is(getEventListeners(world.host("n1").failed, "abort").length, 0);
   }

@@ -26,6 +26,7 @@ export class LeaseKeeper implements Lease {
   #revoked: Promise<unknown> | undefined;
   #renews = true;
   #cancelRenewal: Cancel = () => {};
+  #cancelLoss: Cancel = () => {};
 
   constructor(parts: LeaseParts) {
     const { id, clock, ttlMs, askedAt } = parts;
@@ -66,6 +67,10 @@ export class LeaseKeeper implements Lease {
   #lose(): void {
     if (this.#isClosed) return;
     this.stop();
+    this.#abort();
+  }
+
+  #abort(): void {
     withoutContext(() => this.#lost.abort(new LeaseLostError(this.id)));
   }
 
@@ -74,6 +79,13 @@ export class LeaseKeeper implements Lease {
     if (this.#renews) this.#parts.released();
     this.#renews = false;
     this.#cancelRenewal();
+  }
+
+  /** Must be called when the store closes. A timer of `background` still aborts `lost` at the deadline. */
+  onStoreClosed(background: Clock): void {
+    this.stop();
+    const leftMs = this.#deadline.until - this.#parts.clock.now();
+    this.#cancelLoss = background.wake(background.now() + leftMs, () => this.#abort());
   }
 
   /** Stops renewing and watching the lease, which then expires. */
@@ -85,6 +97,7 @@ export class LeaseKeeper implements Lease {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#cancelLoss();
     if (!this.#isClosed) {
       this.stop();
       // If this command fails, the lease expires after its TTL.
