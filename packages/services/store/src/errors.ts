@@ -166,7 +166,7 @@ export function errorOf(refusal: Refusal, explain?: ExplainFull): Error {
       );
     case "size":
       return new StoreLimitError(
-        `The keys of this transaction are in several groups of the store, and too many to migrate to one: the limits are ${refusal.limit} keys and 4 MiB. Use fewer keys.`,
+        `The keys of this transaction are in several groups of the store, and too many to migrate to one: the limits are ${refusal.limit} keys, 4 MiB in all, and half of commandBytesMax (512 KiB by default) for one key with its value. Use fewer keys or smaller values.`,
       );
     case "ranges":
       return new StoreLimitError(

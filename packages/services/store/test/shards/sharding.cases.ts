@@ -243,9 +243,9 @@ test("a transaction moves its keys to the first shard that can get them, or fail
       );
       t.is(await until(store.delete({})), owner === undefined ? 6 : 0, "delete() works in parts");
     }
-  for (const [options, value, message] of [
-    [{ commandBytesMax: 1_000 }, "x".repeat(600), /too many to migrate/],
-    [{ limits: { rangesMax: 1 } }, "", /limit of 1 ranges/],
+  for (const [options, value, message, gives] of [
+    [{ commandBytesMax: 1_000 }, "x".repeat(600), /too many to migrate.*512 KiB/, 0],
+    [{ limits: { rangesMax: 1 } }, "", /limit of 1 ranges/, 1],
   ]) {
     const { store, until, logs } = laggingStores({ shards: 2, ...options });
     const owned = [
@@ -260,10 +260,58 @@ test("a transaction moves its keys to the first shard that can get them, or fail
         store.base.all[0].propose({ type: "advance", revision: 64 }),
       ]),
     );
-    await until(store.put("x", value));
+    for (const key of ["a", "x"]) await until(store.put(key, value));
     await t.throwsAsync(until(putAll(store, ["a", "x"])), { message });
-    t.is(logs[1].entries.filter(({ command }) => command.type === "give").length, 1);
+    t.is(logs[1].entries.filter(({ command }) => command.type === "give").length, gives);
   }
+});
+
+test("a transaction runs in the shard of a value that is too large to migrate", async (t) => {
+  const { store, until } = await split({ commandBytesMax: 1_000 });
+  await until(store.put("x", "x".repeat(600)));
+  t.true((await until(putAll(store, ["a", "x"]))).succeeded);
+});
+
+test("a watch from another shard's revision reports an expiry, also if its reader or its node is late", async (t) => {
+  for (const late of ["reader", "node"]) {
+    const { stores, until, logs, clock } = await split({ nodes: 2 });
+    const lease = await until(stores[0].lease({ ttlMs: 60_000 }));
+    await until(stores[0].put("x", "", { lease }));
+    const member = logs[0].members.get("n1");
+    member.isHeld = late === "node";
+    for (let i = 0; i < 5; i++) await until(stores[0].put("a", ""));
+    const { revision } = stores[0];
+    // Like a gateway, this follows the keys without a read of the first revision.
+    const position = stores[1].base.follow(oneKey("x"), revision);
+    if (late === "node") {
+      t.deepEqual([position.next(), position.canSleep], [undefined, false]);
+      member.isHeld = false;
+      member.learn();
+      await clock.pass(10);
+      position.next();
+    }
+    await clock.pass(10);
+    await until(lease[Symbol.asyncDispose]());
+    await clock.pass(10);
+    t.is(position.next()?.changes[0].key, "x", late);
+  }
+});
+
+test("a node that is behind lists a key that was written after its range had left the listed shards", async (t) => {
+  const { stores, store, until, logs, clock } = await split({ shards: 3, nodes: 2 });
+  await until(store.base.migrate(1, { from: "t", to: null }, 2));
+  await clock.pass(10);
+  await until(store.put("m", ""));
+  const behind = [1, 0].map((shard) => Object.assign(logs[shard].members.get("n1"), { isHeld: true }));
+  await until(store.base.migrate(1, oneKey("n"), 0));
+  await until(store.put("n", "new"));
+  const page = stores[1].range({ from: "n" });
+  for (const member of behind) {
+    member.isHeld = false;
+    member.learn();
+    await clock.pass(10);
+  }
+  t.is((await until(page)).entries[0]?.value, "new");
 });
 
 test("calls on keys that never arrive end with their timeout, their signal or the store, and have no effect", async (t) => {

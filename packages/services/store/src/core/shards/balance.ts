@@ -111,6 +111,7 @@ function partOf(
 export interface Extent {
   /** The number of keys. Counting stops when a migration limit is exceeded. */
   readonly count: number;
+  /** Exceeds the limit of a migration if one entry is too large to migrate. */
   readonly bytes: number;
   readonly around: KeyRange;
 }
@@ -119,7 +120,7 @@ export function extentOf(state: State, keys: KeyRange, held: KeyRange, pieceByte
   const { givenKeysMax, givenBytesMax } = state.limits;
   let [count, bytes] = [0, 0];
   for (const found of state.keyspace.in(keys)) {
-    bytes += sizeOf(found);
+    bytes += mayLeave(found, pieceBytes) ? sizeOf(found) : givenBytesMax + 1;
     if (++count > givenKeysMax || bytes > givenBytesMax) break;
   }
   return { count, bytes, around: withNeighbours(state, keys, held, pieceBytes) };

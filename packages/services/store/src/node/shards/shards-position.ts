@@ -41,6 +41,17 @@ export class ShardsPosition implements Position {
     this.#begin = new Map(map.all.map((shard, i) => [shard, Math.max(after, starts[i] ?? 0)]));
     this.#start = starts.length > 0 ? Math.max(after, ...starts) : undefined;
     this.#revision = after;
+    // The reader may ask for the first change much later.
+    this.#advanceLagging(map.shardsOf(partsOf(map.owned, keys).parts));
+  }
+
+  /** A shard that is behind this position would give its next changes revisions that the position has passed. */
+  #advanceLagging(shards: readonly ShardReplica[]): boolean {
+    const { revision } = this;
+    if (shards.every((shard) => shard.revision >= revision)) return false;
+    // A caller may name any revision, so it counts only when this node has seen it.
+    if (revision <= this.#map.revision) this.#map.advance(shards, revision);
+    return true;
   }
 
   get revision(): number {
@@ -74,6 +85,7 @@ export class ShardsPosition implements Position {
     const known = this.#known();
     if (!known) return undefined;
     const { shards, until } = known;
+    const lags = this.#advanceLagging(shards);
     let upTo = until;
     let first: Step | undefined;
     for (const shard of shards) {
@@ -97,7 +109,7 @@ export class ShardsPosition implements Position {
       const behind = shards.filter((shard) => shard.revision < revision);
       this.#map.advance(behind, this.#map.revision);
     } else if (this.#map.revision - upTo > lagMax) this.#map.advance(shards, this.#map.revision);
-    if (!first && shards.length > 0 && until === Number.POSITIVE_INFINITY)
+    if (!first && !lags && shards.length > 0 && until === Number.POSITIVE_INFINITY)
       this.#quiet = shards.map((shard) => this.#historyOf(shard));
     return undefined;
   }
