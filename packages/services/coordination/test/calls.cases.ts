@@ -222,6 +222,40 @@ test("a registration replaces the file of an earlier session, and stays when tha
   t.is((await a.names.find("web")).size, 1);
 });
 
+test("a registration stays away if it is disposed of while the node registers again", async (t) => {
+  for (const isSent of [false, true]) {
+    const { a, until, expire, clock, log } = await laggingNodes();
+    const entry = await until(a.names.register("web", "here"));
+    let removal = null;
+    const dispose = () => {
+      removal ??= entry[Symbol.asyncDispose]();
+    };
+    if (isSent) log.before = ({ type }) => void (type === "write" && dispose());
+    else a.on("expired", () => queueMicrotask(dispose));
+    await expire(a);
+    await clock.pass(3_000);
+    t.truthy(removal);
+    t.is((await until(a.names.find("web"))).size, 0);
+  }
+});
+
+test("the disposal of a replaced registration leaves the later one", async (t) => {
+  const { a, until } = await laggingNodes();
+  const first = await until(a.names.register("web", "here"));
+  const second = await until(a.names.register("web", "here"));
+  await until(first[Symbol.asyncDispose]());
+  t.is((await until(a.names.find("web"))).size, 1);
+  await until(second[Symbol.asyncDispose]());
+  t.is((await until(a.names.find("web"))).size, 0);
+});
+
+test("a barrier replaces the file of an earlier session, and counts its node once", async (t) => {
+  const { a, b, until } = await laggingNodes();
+  await until(b.files.write("/barriers/start/a", "", { ephemeral: true }));
+  t.is(await until(endOf(a.barrier("start", 2, { timeoutMs: 100 }))), "TimeoutError");
+  await until(Promise.all([a.barrier("start", 2), b.barrier("start", 2)]));
+});
+
 test("a node repeats a registration or a removal after an unknown outcome, but not after a final error", async (t) => {
   const unknown = Object.assign(new Error("unknown"), { name: "OutcomeUnknownError" });
   for (const type of ["write", "remove"]) {

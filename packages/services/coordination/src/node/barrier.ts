@@ -2,6 +2,7 @@ import { type NodeId, OptionError } from "@coterie/host";
 import { ConflictError } from "../errors.ts";
 import type { Files } from "../files.ts";
 import { removeLater } from "./remove-later.ts";
+import { writeOwnFile } from "./write-own-file.ts";
 
 const folder = "/barriers";
 /** The name of the file that marks an open barrier. No node can have this name. */
@@ -28,12 +29,12 @@ export async function passBarrier(
   const at = `${folder}/${name}`;
   const changes = files.watch(at, { signal });
   try {
-    await files.write(`${at}/${id}`, "", { ephemeral: true, signal });
+    await writeOwnFile(files, `${at}/${id}`, "", { signal });
     for await (const _ of changes) {
       const names = await namesIn(files, at, signal);
       if (names.includes(open)) return;
       // The session ended while this node waited.
-      if (!names.includes(id)) await files.write(`${at}/${id}`, "", { ephemeral: true, signal });
+      if (!names.includes(id)) await writeOwnFile(files, `${at}/${id}`, "", { signal });
       if (names.length < count) continue;
       await files.write(`${at}/${open}`, "", { ifRevision: 0, signal }).catch((error) => {
         if (!(error instanceof ConflictError)) throw error;

@@ -45,7 +45,10 @@ import { FileRights, type Rights } from "./rights.ts";
 /** The lock that protects the work. */
 export interface Holding {
   readonly name: string;
-  /** The fencing token, greater than the tokens of all earlier holders. Pass it to the resources that the work changes. */
+  /**
+   * The fencing token. Pass it to the resources that the work changes. It rises whenever a free lock is granted, so the holders
+   * of a semaphore or a shared lock may have the same token.
+   */
   readonly token: number;
   /**
    * Aborted with a `LockLostError` before another node can get the lock, according to this node's clock. A suspended process

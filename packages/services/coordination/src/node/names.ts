@@ -2,15 +2,15 @@ import type { NodeId, Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { insist } from "@coterie/service-blocks/internal";
 import type { Content } from "../core/state.ts";
-import { EphemeralError } from "../errors.ts";
 import type { Files } from "../files.ts";
 import { isWorthRepeating, removeLater } from "./remove-later.ts";
+import { writeOwnFile } from "./write-own-file.ts";
 
 /** Service discovery: nodes are found while they are running. */
 export interface Names {
   /**
    * Registers this node's address for a service, until the result is disposed of or the node stops. If only the node's session
-   * has ended, the address is registered again automatically.
+   * has ended, the address is registered again automatically. A later call for the same service replaces the registration.
    */
   register(service: string, address: Content, wait?: Wait): Promise<AsyncDisposable>;
   /** The nodes that offer a service, with their addresses. */
@@ -19,13 +19,20 @@ export interface Names {
   watch(service: string, options?: Pick<Wait, "signal">): AsyncIterable<ReadonlyMap<NodeId, Content>>;
 }
 
+interface Registration {
+  readonly path: string;
+  readonly address: Content;
+  readonly ended: AbortController;
+}
+
 const folder = "/services";
 
 /** Services as ephemeral files: `/services/NAME/NODE` contains the address. */
 export class ServiceNames implements Names {
   readonly #id: NodeId;
   readonly #files: Files;
-  readonly #registered: Map<string, Content> = new Map();
+  /** By path, in the order of the calls. A registration that has been written ends the earlier ones. */
+  readonly #registered: Map<string, readonly Registration[]> = new Map();
 
   constructor(id: NodeId, files: Files) {
     this.#id = id;
@@ -34,34 +41,48 @@ export class ServiceNames implements Names {
 
   async register(service: string, address: Content, wait: Wait = {}): Promise<AsyncDisposable> {
     const path = `${folder}/${service}/${this.#id}`;
-    const before = this.#registered.get(path);
-    this.#registered.set(path, address);
+    const registration: Registration = { path, address, ended: new AbortController() };
+    this.#registered.set(path, [...this.#at(path), registration]);
     try {
-      await this.#write(path, address, wait);
+      await writeOwnFile(this.#files, path, address, wait);
     } catch (error) {
       // The file may still be written after an abort or a timeout, but the caller cannot dispose of this registration.
-      if (before === undefined) {
-        this.#registered.delete(path);
-        void removeLater(this.#files, path, () => this.#registered.has(path));
-      } else {
-        this.#registered.set(path, before);
-        void this.#registerAgain(path, before);
-      }
+      this.#end(registration);
+      void this.#repair(path);
       throw error;
     }
+    const place = this.#at(path).indexOf(registration);
+    // A later call has overtaken this one.
+    if (place < 0) void this.#repair(path);
+    else for (const earlier of this.#at(path).slice(0, place)) this.#end(earlier);
     let removal: Promise<void> | undefined;
     return {
       [Symbol.asyncDispose]: () => {
         // Only the first caller gets the error.
         if (removal) return removal.catch(() => {});
-        removal = this.#remove(path);
+        removal = this.#remove(registration);
         return removal;
       },
     };
   }
 
-  async #remove(path: string): Promise<void> {
-    if (!this.#registered.delete(path)) return;
+  #at(path: string): readonly Registration[] {
+    return this.#registered.get(path) ?? [];
+  }
+
+  #end(registration: Registration): void {
+    const { path, ended } = registration;
+    const others = this.#at(path).filter((other) => other !== registration);
+    if (others.length > 0) this.#registered.set(path, others);
+    else this.#registered.delete(path);
+    ended.abort();
+  }
+
+  async #remove(registration: Registration): Promise<void> {
+    const { path, ended } = registration;
+    if (ended.signal.aborted) return;
+    this.#end(registration);
+    if (this.#registered.has(path)) return;
     await insist((wait) => this.#files.remove(path, wait)).catch((error: unknown) => {
       // Otherwise the node would be found for as long as its session lasts.
       void removeLater(this.#files, path, () => this.#registered.has(path));
@@ -69,33 +90,23 @@ export class ServiceNames implements Names {
     });
   }
 
-  async #write(path: string, content: Content, wait: Wait = {}): Promise<void> {
-    try {
-      await this.#files.write(path, content, { ...wait, ephemeral: true });
-    } catch (error) {
-      if (!(error instanceof EphemeralError)) throw error;
-      // An earlier session of this node has the file until its lease expires, and would then take the file with it.
-      const replacement = [
-        { path, content: null },
-        { path, content, ephemeral: true },
-      ];
-      await this.#files.transaction(replacement, wait);
-    }
-  }
-
   /** Registers all addresses again in the next session. */
   onExpired(): void {
-    for (const [path, address] of this.#registered) void this.#registerAgain(path, address);
+    for (const path of this.#registered.keys()) void this.#repair(path);
   }
 
-  async #registerAgain(path: string, address: Content): Promise<void> {
-    while (this.#registered.get(path) === address)
+  /** Writes the latest registration again, or removes the file if there is none. Both may change during a write. */
+  async #repair(path: string): Promise<void> {
+    for (let latest = this.#at(path).at(-1); latest; latest = this.#at(path).at(-1)) {
+      const { address, ended } = latest;
       try {
-        await insist((wait) => this.#write(path, address, wait));
-        return;
+        await insist((wait) => writeOwnFile(this.#files, path, address, { ...wait, signal: ended.signal }));
       } catch (error) {
-        if (!isWorthRepeating(error)) return;
+        if (isWorthRepeating(error)) continue;
       }
+      if (latest === this.#at(path).at(-1)) return;
+    }
+    await removeLater(this.#files, path, () => this.#registered.has(path));
   }
 
   async find(service: string, options: ReadOptions = {}): Promise<ReadonlyMap<NodeId, Content>> {
