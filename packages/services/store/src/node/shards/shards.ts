@@ -43,13 +43,6 @@ export interface OpenedShard {
   readonly opened: GroupParts | undefined;
 }
 
-interface PageTime {
-  readonly revision: number;
-  /** Whether the page must include all acknowledged changes. */
-  readonly isLatest: boolean;
-  readonly wait: Wait;
-}
-
 /** The delay before the next attempt to reach migrating keys, unless a shard changes earlier. */
 const lookAgainMs = 20;
 
@@ -337,21 +330,21 @@ export class Shards implements Base {
       const latest = await this.#map.latest(shards, left);
       const revision = query.revision || latest;
       await Promise.all(shards.map((shard) => this.#map.bringTo(shard, revision, left)));
-      return this.#pageOf(shards, query.do[0], { revision, isLatest: !query.revision, wait: left });
+      return this.#pageOf(shards, query, { revision, wait: left });
     });
   }
 
   /** Undefined if this node has not applied the revision yet, or if shards outside `shards` owned some of the keys. */
   async #pageOf(
     shards: readonly ShardReplica[],
-    { keys, limit, bytesMax }: Listing["do"][0],
-    { revision, isLatest, wait }: PageTime,
+    { revision: asked, do: [{ keys, limit, bytesMax }] }: Listing,
+    { revision, wait }: { readonly revision: number; readonly wait: Wait },
   ): Promise<Result | undefined> {
     const { parts, isWhole } = partsOf(this.#map.owned, keys, revision);
     if (shards.some((shard) => shard.revision < revision)) return undefined;
     if (!isWhole || !parts.every(({ shard }) => shards.includes(this.all[shard]!))) return undefined;
     // A shard gave keys away at this very revision. Their new owner may have changed them since, with later revisions.
-    if (isLatest && parts.some(({ held }) => held.until === revision)) return undefined;
+    if (!asked && parts.some(({ held }) => held.until === revision)) return undefined;
     const entries: KeyValue[] = [];
     let [more, bytes] = [false, 0];
     for (const part of parts) {
