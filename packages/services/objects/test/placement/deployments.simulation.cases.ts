@@ -248,3 +248,26 @@ test("deployments: a child whose node is down is started and cancelled later, an
   t.is(log.filter((text) => text === "ship").length, names.length + 1);
   t.like(await call("n1", "order", "cancelled", "inspect"), { status: "cancelled" });
 });
+
+test("deployments: alarms wait while the program has no onAlarm, with one warning", async (t) => {
+  const rang: string[] = [];
+  let onAlarm = (object) => void rang.push(object.name);
+  const methods = { ring: (object) => object.setAlarm({ afterMs: 5_000 }), alarm: (object) => object.alarm };
+  const { world, call, open, close, warnings } = await cluster(
+    () => ({ box: defineObject({ initial: {}, methods, onAlarm }) }),
+    { nodes: 1 },
+  );
+  const deploy = async (next) => {
+    await close("n1");
+    onAlarm = next;
+    await open("n1");
+    await world.runFor(20_000);
+  };
+  for (const name of names) await call("n1", "box", name, "ring");
+  const [handler, at] = [onAlarm, await call("n1", "box", "0", "alarm")];
+  await deploy(undefined);
+  t.is(await call("n1", "box", "0", "alarm"), at);
+  await deploy(handler);
+  t.deepEqual(rang.toSorted(), names.toSorted());
+  t.is(warnings.filter((text) => /alarm/.test(text)).length, 1);
+});

@@ -16,6 +16,7 @@ import { numberOf } from "../../core/keys.ts";
 import { callBytesMax, callEntriesMax, stateBytesMax, timeMax, valueBytesMax } from "../../core/limits.ts";
 import { type Runtime, runtimeKey, startAccepted, startWithOptions } from "../../core/runtime.ts";
 import { type Changes, type Draft, entryBytes } from "../../core/storage/draft.ts";
+import { postponed } from "../../core/storage/record.ts";
 import type { ObjectType } from "../../core/types.ts";
 import { decode, encode } from "../../core/values/json.ts";
 import type { Item, ItemPageOptions, Items, MethodContext, ObjectContext } from "../../definition.ts";
@@ -39,7 +40,10 @@ export interface TurnParts {
 
 type LiveFields = Pick<MethodContext, "memory" | "state" | "now" | "signal" | "alarm" | "sequence" | "items">;
 
-/** One run of a method or of the alarm's handler. It collects the changes, and leaves the draft as it is. */
+/** The types of whose missing `onAlarm` their process has warned. */
+const warned: WeakSet<ObjectType> = new WeakSet();
+
+/** One run of a method or of the alarm's handler. It collects that code's changes, and leaves it to its caller to apply them. */
 export class Turn {
   readonly works: Work[] = [];
   readonly afterCommit: (() => void)[] = [];
@@ -87,8 +91,26 @@ export class Turn {
 
   /** Runs the application's code, and returns or throws what that code does. A run is told if its alarm was lost too often. */
   run(share: number, lostAttempts?: number): unknown {
+    if (this.#lacksHandler) return this.#postponeAlarm();
     const parts = { describe: () => this.#describe(), span: this.span, share };
     return runHandler(this.#parts.host, parts, () => this.#run(lostAttempts));
+  }
+
+  get #lacksHandler(): boolean {
+    return this.#request === undefined && !this.#type.definition.onAlarm;
+  }
+
+  /** Another release of the program has set the alarm, and may come back. */
+  #postponeAlarm(): void {
+    const { host } = this.#parts;
+    const { type, name } = this.#draft.keys;
+    this.#draft.record = postponed(this.#before, Math.floor(host.clock.wall()));
+    if (warned.has(this.#type)) return;
+    warned.add(this.#type);
+    host.warn?.(
+      `The alarm of ${type}/${name} is due, but this process defines ${type} without onAlarm. Such alarms wait for a process that has it. To discard them, add an empty onAlarm.`,
+      { objectType: type, id: name },
+    );
   }
 
   #describe(): HandlerCall | undefined {
@@ -114,7 +136,7 @@ export class Turn {
       if (this.#state.value === undefined) throw new ObjectValueError("migrate must return the new state.");
     }
     if (lostAttempts !== undefined) return workflow!.onAlarmLost(this.#context(undefined), lostAttempts);
-    if (this.#request === undefined) return definition.onAlarm?.(this.#context(undefined));
+    if (this.#request === undefined) return definition.onAlarm!(this.#context(undefined));
     const [caller, ...args] = this.#request.values.map(decode);
     return methods.get(this.#request.method)!.call(definition.methods, this.#context(caller), ...args);
   }
@@ -138,6 +160,7 @@ export class Turn {
 
   /** Returns undefined if the turn has changed nothing. Throws `ObjectValueError` and `ObjectLimitError`. */
   changes(): Changes | undefined {
+    if (this.#lacksHandler) return undefined;
     const before = this.#before;
     const { initial } = this.#type;
     const version = (before.state !== null && this.#keepsVersion && before.version) || this.#type.version;
