@@ -194,7 +194,9 @@ export class StoredTasks {
     const message = await this.find(id, time.left);
     if (message === null || message.death !== undefined) return false;
     const delayMs = isDate(due) ? Math.max(0, due.getTime() - this.#clock.wall()) : due;
-    return this.#queues.existing(message.queue).reschedule(id, delayMs, { ...time.left, keyOrder: "due" });
+    // With "put", a delayed job stays where it is: first of its key, or aside.
+    const keyOrder = message.state === "delayed" ? "put" : "due";
+    return this.#queues.existing(message.queue).reschedule(id, delayMs, { ...time.left, keyOrder });
   }
 
   /** Creates the queue, so that a name can be paused before its first job. */

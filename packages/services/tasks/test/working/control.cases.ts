@@ -196,3 +196,23 @@ test("onFailure gets each task that has used its attempts, and is called again i
   await world.runFor(2_000);
   t.is(calls.length, 8);
 });
+
+test("after reschedule, only a delayed job that has its key's turn holds back the others", async (t) => {
+  const { ask, world } = await start();
+  const cases = [
+    [{ keyOrder: "put", delayMs: 1e6 }, "ab"],
+    [{ delayMs: 1e6 }, "ba"],
+    [{ keyOrder: "put" }, "ba"],
+  ];
+  for (const [i, [options, wanted]] of cases.entries()) {
+    const [name, seen] = [`moved${i}`, []];
+    await ask(async ({ tasks }) => {
+      const id = await tasks.add(name, "a", { key: "k", ...options });
+      await tasks.add(name, "b", { key: "k" });
+      await tasks.reschedule(id, 1_000);
+      await tasks.work(name, ({ input }) => void seen.push(input));
+    });
+    await world.until(() => seen.length === 2, 5_000);
+    t.is(seen.join(""), wanted, name);
+  }
+});
