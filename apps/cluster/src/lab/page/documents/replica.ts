@@ -69,7 +69,8 @@ export class Replica {
     const update = this.#theirs && this.#source.since(this.#theirs);
     // A hidden page does not poll, because browsers limit the total number of connections of all pages.
     if (document.hidden && update === undefined) return await becomesVisible();
-    const patient = this.#theirs !== undefined && update === undefined;
+    // After an error, only a prompt answer shows that the node is back.
+    const patient = this.#theirs !== undefined && update === undefined && this.trouble === "";
     const answer = await fetch(`${path}?waitMs=${patient ? waitMs : 0}`, {
       method: "PUT",
       body: encodeExchanged({ version: this.#source.version(), update }),
