@@ -6,7 +6,7 @@ import { deadlineOf, defaultWaitMs } from "../handle.ts";
 import { publishBackupFormat } from "../peers/metadata.ts";
 import { CutServer } from "./cuts/cut-server.ts";
 import { DistributedCut } from "./cuts/distributed-cut.ts";
-import { type Taken, takeBackup } from "./cuts/take-backup.ts";
+import { type BackupParts, type Taken, takeBackup } from "./cuts/take-backup.ts";
 import type { BackupSettings } from "./settings.ts";
 import { ContinuousBackup } from "./upload/continuous-backup.ts";
 import type { UploaderParts } from "./upload/uploader-parts.ts";
@@ -39,7 +39,8 @@ export class NodeBackups implements Disposable {
     this.#distributed = distributed;
     if (settings) publishBackupFormat(parts.membership);
     // The last upload of a node that stops may find a gap, and then needs a base.
-    const takeBase: UploaderParts["takeBase"] = (wait, onTaken) => this.take(wait, onTaken, true);
+    const takeBase: UploaderParts["takeBase"] = (wait, onTaken, onDocument) =>
+      this.take(wait, onTaken, true, onDocument);
     this.continuous = settings && new ContinuousBackup({ ...parts, settings, distributed, takeBase });
   }
 
@@ -47,6 +48,7 @@ export class NodeBackups implements Disposable {
     wait: Wait,
     onTaken?: (taken: Taken) => void,
     whileStopping = false,
+    onDocument?: BackupParts["onDocument"],
   ): AsyncIterable<Uint8Array> {
     const { host, knownRecord, demandOpen, catchUp, allDocuments } = this.#parts;
     const deadline = deadlineOf(host.clock, wait, defaultWaitMs);
@@ -60,7 +62,7 @@ export class NodeBackups implements Disposable {
       tokens: () => knownRecord().tokens,
       documents: () => allDocuments(deadline, whileStopping),
     };
-    yield* takeBackup({ ...this.#parts, ...source }, deadline, wait.signal, onTaken);
+    yield* takeBackup({ ...this.#parts, ...source, onDocument }, deadline, wait.signal, onTaken);
   }
 
   [Symbol.dispose](): void {

@@ -1,4 +1,4 @@
-import type { DocumentServer } from "@coterie/crdt-sync";
+import type { DocumentServer, ExportedDocument } from "@coterie/crdt-sync";
 import { type Clock, type Deadline, errorText, StoppedError } from "@coterie/host";
 import { inTurns } from "@coterie/log-engine";
 import { countsOf, groupsOf, type ShardCounts } from "../../core/shard-nodes.ts";
@@ -25,6 +25,7 @@ export interface BackupParts extends CutParts {
   readonly tokens?: () => TokenTable | undefined;
   /** Gets all documents from the other nodes. Undefined if the cluster has no documents. */
   readonly documents: () => Promise<DocumentServer | undefined>;
+  readonly onDocument?: ((document: ExportedDocument) => void) | undefined;
 }
 
 /** The moment that a backup shows. */
@@ -58,8 +59,10 @@ export async function* takeBackup(
     const groups = [...(copies?.byGroup ?? [])];
     const all = async function* (): AsyncIterable<BackupPart> {
       for (const [group, copy] of groups) yield { group, ...copy };
-      for await (const { name, bytes } of documents?.export({ signal }) ?? [])
-        yield { document: name, chunks: [bytes] };
+      for await (const document of documents?.export({ signal }) ?? []) {
+        parts.onDocument?.(document);
+        yield { document: document.name, chunks: [document.bytes] };
+      }
     };
     const { writable: clusterVersion, format: needs } = parts.versions;
     const about = { services, clusterVersion, tokens: parts.tokens?.(), counts: countsOf(parts.sharding()) };

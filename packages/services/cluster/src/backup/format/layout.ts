@@ -111,6 +111,10 @@ export interface SegmentHeader {
   readonly base?: string | undefined;
   /** The size of the segments since that base. */
   readonly bytes: number;
+  /** The latest segment with digests, unless a base has followed it. Missing up to 1.1.0. */
+  readonly digestsIn?: number | undefined;
+  /** Set if the segment has writes that may have waited since this time, because uploads had stopped. Missing up to 1.1.0. */
+  readonly lateSince?: number | undefined;
   /** Set if the tokens may have changed. */
   readonly tokens?: TokenTable | undefined;
 }

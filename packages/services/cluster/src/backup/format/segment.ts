@@ -9,14 +9,15 @@ export interface Segment {
   /** The entries of each group. They end at the group's position in `header.ends`. */
   readonly entries: Readonly<Record<string, readonly Entry[]>>;
   readonly documents: readonly ExportedDocument[];
+  /** The digests of documents that the backup has with this segment, one after the other. */
+  readonly digests?: string | undefined;
 }
 
 /*
  * A segment has the length of a JSON text (32 bits, little endian), that text, the entries of each group, and the documents. An
  * entry has its term and its log time (float64 each), its kind (8 bits), the length of its data (32 bits), and the data.
  */
-interface Contents {
-  readonly header: SegmentHeader;
+interface Contents extends Pick<Segment, "header" | "digests"> {
   readonly counts: readonly (readonly [group: string, entries: number])[];
   readonly documents: readonly (readonly [name: string, bytes: number])[];
 }
@@ -26,9 +27,10 @@ const entryHeadBytes = 21;
 export const sizeOfEntries = (entries: readonly Entry[]): number =>
   entries.reduce((sum, { data }) => sum + entryHeadBytes + data.length, 0);
 
-export function encodeSegment({ header, entries, documents }: Segment): Uint8Array[] {
+export function encodeSegment({ header, entries, documents, digests }: Segment): Uint8Array[] {
   const contents: Contents = {
     header,
+    digests,
     counts: Object.entries(entries).map(([group, { length }]) => [group, length]),
     documents: documents.map(({ name, bytes }) => [name, bytes.length]),
   };
@@ -57,7 +59,7 @@ export function decodeSegment(number: number, bytes: Buffer): Segment {
     at += length;
     return bytes.subarray(at - length, at);
   };
-  const { header, counts, documents } = JSON.parse(String(take(bytes.readUInt32LE()))) as Contents;
+  const { header, counts, documents, digests } = JSON.parse(String(take(bytes.readUInt32LE()))) as Contents;
   const entryAt = (index: number): Entry => {
     const head = take(entryHeadBytes);
     const [term, time, kind] = [head.readDoubleLE(0), head.readDoubleLE(8), head[16] as Entry["kind"]];
@@ -70,6 +72,7 @@ export function decodeSegment(number: number, bytes: Buffer): Segment {
   return {
     number,
     header,
+    digests,
     entries: Object.fromEntries(entries),
     documents: documents.map(([name, length]) => ({ name, bytes: take(length) })),
   };

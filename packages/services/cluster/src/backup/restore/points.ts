@@ -145,15 +145,17 @@ export async function pointAt(
     : next &&
       next.header.time > wall + 60_000 &&
       `The backup's next point has the future time ${timeText(next.header.time)}.`;
-  return {
-    point,
-    isExact: !isGap || isBeforeBranch || point.header.time === at,
-    warnings: doubt
-      ? [
-          `${doubt} For ${timeText(at)}, the restore has chosen the point of ${timeText(time)}. Check that it has the data that you expect.`,
-        ]
-      : [],
-  };
+  const warnings: string[] = [];
+  if (doubt)
+    warnings.push(
+      `${doubt} For ${timeText(at)}, the restore has chosen the point of ${timeText(time)}. Check that it has the data that you expect.`,
+    );
+  const lateSince = rest?.branch === point.branch ? next?.header.lateSince : undefined;
+  if (lateSince !== undefined && at > Math.max(time, lateSince + added[index]!))
+    warnings.push(
+      `The backup has no restore point at ${timeText(at)}, because its uploads had stopped. The restore may lack writes after ${timeText(time)}. To get them, set restore.at (COTERIE_RESTORE_AT) to the next point, ${timeText(next!.header.time + added[index]!)}.`,
+    );
+  return { point, isExact: !isGap || isBeforeBranch || point.header.time === at, warnings };
 }
 
 /** The time spans that can be restored, by branch and oldest first. Notices missing segments, but reads only few objects. */

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import type { DocumentServer, ExportedDocument } from "@coterie/crdt-sync";
 import { type Clock, errorText } from "@coterie/host";
 import { objectBytes } from "../format/archive.ts";
@@ -5,17 +6,32 @@ import { objectBytes } from "../format/archive.ts";
 /** How long documents may delay a segment. */
 const exportMs = 200;
 const retryMs = 30_000;
+const digestLength = 16;
+/** A list of digests up to this size follows each change. */
+const smallListBytes = 4_096;
+
+const digestOf = ({ name, bytes }: ExportedDocument): string =>
+  createHash("sha256").update(JSON.stringify(name)).update(bytes).digest("base64").slice(0, digestLength);
 
 /** Knows which documents the backup lacks. */
 export class ChangedDocuments {
   readonly #clock: Clock;
   readonly #server: () => DocumentServer | undefined;
   #lastChange = 0;
-  /** Whether documents were taken, and are not in the bucket yet. */
-  #areTaken = false;
-  readonly #changed: Set<string> = new Set();
-  /** Documents that an earlier uploader may have missed. They are uploaded when there is time. */
+  #askedAt = 0;
+  /** Set while documents are taken, and not in the bucket yet: a time before their changes. */
+  #takenSince: number | undefined;
+  /** For each document, a time before its first change that the backup lacks. */
+  readonly #changed: Map<string, number> = new Map();
+  /** Documents that an earlier uploader may have missed. They are compared with its digests when there is time. */
   #doubtful: Set<string> | undefined;
+  #inherited: ReadonlySet<string> | undefined;
+  /** The digests of the copies that the backup has, by name. */
+  #digests: Map<string, string> = new Map();
+  /** Replaces them once the running base is complete. */
+  #withBase: Map<string, string> | undefined;
+  /** The size of the documents that were uploaded after the last list of digests. */
+  #unlistedBytes = 0;
   readonly #failed: Map<string, { readonly retryAt: number; readonly text: string }> = new Map();
 
   constructor(clock: Clock, server: () => DocumentServer | undefined) {
@@ -37,14 +53,63 @@ export class ChangedDocuments {
     const changes = this.#server()?.changes?.(this.#lastChange);
     if (changes === undefined) return false;
     if (this.#doubtful === undefined) this.#doubtful = new Set(changes.names);
-    else for (const name of changes.names) this.#changed.add(name);
-    this.#lastChange = changes.lastChange;
-    for (const [name, { retryAt }] of this.#failed) if (retryAt <= this.#clock.now()) this.#changed.add(name);
-    return this.#areTaken || this.#changed.size + this.#doubtful.size > 0;
+    else for (const name of changes.names) this.#add(name);
+    [this.#lastChange, this.#askedAt] = [changes.lastChange, this.#clock.now()];
+    for (const [name, { retryAt }] of this.#failed) if (retryAt <= this.#clock.now()) this.#add(name);
+    return this.#takenSince !== undefined || this.#changed.size + this.#doubtful.size > 0;
+  }
+
+  #add(name: string, since: number = this.#askedAt): void {
+    this.#changed.set(name, Math.min(since, this.#changed.get(name) ?? since));
+  }
+
+  /** A time before the known changes that wait for an upload. Infinite if there are none. */
+  get waitingSince(): number {
+    let oldest = Number.POSITIVE_INFINITY;
+    for (const since of this.#changed.values()) oldest = Math.min(oldest, since);
+    return oldest;
+  }
+
+  get areInDoubt(): boolean {
+    return Boolean(this.#doubtful?.size);
+  }
+
+  /** Calls `read` for an earlier uploader's list of digests, if that is needed. */
+  async inherit(read: () => Promise<string | undefined>): Promise<void> {
+    if (this.#inherited || !this.areDue) return;
+    const list = this.areInDoubt ? await read() : undefined;
+    this.#inherited = new Set(list?.match(new RegExp(`.{${digestLength}}`, "g")));
+  }
+
+  /** Whether a segment should have the digests. A long list waits until repeating the uploads since the last one would cost more. */
+  isListDue(hasList: boolean, taken: readonly ExportedDocument[] = []): boolean {
+    if (this.areInDoubt || this.#digests.size + taken.length === 0) return false;
+    const bytes = taken.reduce((sum, document) => sum + document.bytes.length, this.#unlistedBytes);
+    return !hasList || (bytes > 0 && bytes + smallListBytes >= this.#digests.size * digestLength);
+  }
+
+  /** The digests of the backup's documents, once it has those that are taken. */
+  list(taken: readonly ExportedDocument[]): string {
+    const all = new Map(this.#digests);
+    for (const document of taken) all.set(document.name, digestOf(document));
+    return [...all.values()].join("");
+  }
+
+  /** Returns the function for each document of a base that begins now. */
+  beginBase(): (document: ExportedDocument) => void {
+    const digests = new Map<string, string>();
+    this.#withBase = digests;
+    return (document) => void digests.set(document.name, digestOf(document));
+  }
+
+  /** Call this once that base can be restored. */
+  endBase(): void {
+    [this.#digests, this.#withBase] = [this.#withBase ?? this.#digests, undefined];
   }
 
   /** Forgets all changes so far, because a base will have them. */
   skip(): void {
+    this.#digests.clear();
     if (!this.areDue) return;
     this.#changed.clear();
     this.#doubtful!.clear();
@@ -54,18 +119,22 @@ export class ChangedDocuments {
   async take(signal: AbortSignal): Promise<ExportedDocument[]> {
     const documents: ExportedDocument[] = [];
     if (!this.areDue) return documents;
-    this.#areTaken = true;
+    this.#takenSince = Math.min(this.waitingSince, this.#askedAt);
     const endAt = this.#clock.now() + exportMs;
     let bytes = 0;
-    for (const names of [this.#changed, this.#doubtful!])
+    for (const names of [this.#changed.keys(), this.#doubtful!])
       for (const name of names) {
         if (bytes >= objectBytes || this.#clock.now() >= endAt) return documents;
-        this.#changed.delete(name);
+        const inherited = this.#changed.delete(name) ? undefined : this.#inherited;
         this.#doubtful!.delete(name);
         try {
           for await (const one of this.#server()!.export({ names: [name], signal, timeoutMs: 5_000 })) {
-            documents.push(one);
-            bytes += one.bytes.length;
+            const digest = inherited?.size ? digestOf(one) : undefined;
+            if (digest && inherited?.has(digest)) this.#digests.set(name, digest);
+            else {
+              documents.push(one);
+              bytes += one.bytes.length;
+            }
           }
           this.#failed.delete(name);
         } catch (error) {
@@ -77,8 +146,15 @@ export class ChangedDocuments {
     return documents;
   }
 
-  settle(notStored: readonly ExportedDocument[]): void {
-    this.#areTaken = false;
-    for (const { name } of notStored) this.#changed.add(name);
+  settle(taken: readonly ExportedDocument[], outcome: "failed" | "stored" | "listed"): void {
+    for (const document of taken)
+      if (outcome === "failed") this.#add(document.name, this.#takenSince);
+      else {
+        const digest = digestOf(document);
+        for (const digests of [this.#digests, this.#withBase]) digests?.set(document.name, digest);
+        this.#unlistedBytes += document.bytes.length;
+      }
+    if (outcome === "listed") this.#unlistedBytes = 0;
+    this.#takenSince = undefined;
   }
 }

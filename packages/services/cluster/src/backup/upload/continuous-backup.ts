@@ -19,6 +19,8 @@ import type { UploaderParts, Writer } from "./uploader-parts.ts";
 /** What the leader tells the other nodes. */
 interface Progress {
   readonly ageMs: number;
+  /** The age without documents. Missing up to 1.1.0. */
+  readonly logAgeMs?: number;
   readonly ends: SegmentHeader["ends"];
   readonly problem?: string | undefined;
   readonly hasBucketFailed: boolean;
@@ -57,8 +59,10 @@ export class ContinuousBackup implements Disposable {
   readonly #stop: AbortController = new AbortController();
   readonly #sameBackup: SameBackupCheck;
   #uploader: Uploader | undefined;
-  /** The backup can restore all writes that were acknowledged before this time. */
+  /** The backup can restore all writes that were acknowledged before this time, apart from documents. */
   #safeAt: number;
+  /** The same with documents. */
+  #completeAt: number;
   /** Whether the last round has moved `#safeAt`. */
   #isRestorable = false;
   #ends: SegmentHeader["ends"] = {};
@@ -92,13 +96,18 @@ export class ContinuousBackup implements Disposable {
       uploadedBytes: 0,
       gaps: 0,
     };
-    this.#safeAt = clock.now();
+    this.#safeAt = this.#completeAt = clock.now();
     this.#sameBackup = new SameBackupCheck(
       clock,
       () => new Archive(parts.settings, clock, this.#stop.signal),
     );
     parts.rpc.serve(progress, () => ({
-      ...{ ageMs: this.#ageMs, ends: this.#ends, problem: this.#problem },
+      ...{
+        ageMs: this.#ageMs,
+        logAgeMs: clock.now() - this.#safeAt,
+        ends: this.#ends,
+        problem: this.#problem,
+      },
       hasBucketFailed: this.#error instanceof BucketError,
       hasClusterServed: this.#writer.hasClusterServed,
       branchAge: this.#writer.clock.read(clock.now()),
@@ -107,11 +116,13 @@ export class ContinuousBackup implements Disposable {
   }
 
   get #ageMs(): number {
-    return this.#parts.host.clock.now() - this.#safeAt;
+    return this.#parts.host.clock.now() - this.#completeAt;
   }
 
+  /** A new uploader may compare documents for a long time, which is no failure. */
   get #isStale(): boolean {
-    return this.#ageMs > staleMs + 2 * this.#parts.settings.intervalMs;
+    const since = Math.min(this.#safeAt, this.#uploader?.documents.waitingSince ?? this.#safeAt);
+    return this.#parts.host.clock.now() - since > staleMs + 2 * this.#parts.settings.intervalMs;
   }
 
   /** Errors of the cluster itself, as during an election, count only once the backup is stale. */
@@ -121,7 +132,7 @@ export class ContinuousBackup implements Disposable {
     if (error instanceof ClusterBackupError) return `The backup is failing. ${error.message}`;
     if (!this.#isStale)
       return this.#uploader
-        ? (this.#uploader.documentProblem?.replace(/^/, "The backup is incomplete. ") ??
+        ? (this.#uploader.documents.problem?.replace(/^/, "The backup is incomplete. ") ??
             this.#uploader.maintenanceProblem)
         : this.#sameBackup.problem;
     const reason = error === undefined ? "An upload has not ended yet." : errorText(error);
@@ -155,7 +166,7 @@ export class ContinuousBackup implements Disposable {
     const leftMs = (): number =>
       began + (isNew || this.#uploader?.isForking ? forkMs : checkMs) - clock.now();
     this.#isAdopted = await adopted.isSet(host.disk);
-    this.#safeAt = began;
+    this.#safeAt = this.#completeAt = began;
     this.#tick();
     const first = this.#uploader;
     while (leftMs() > 0 && !this.#isChecked && !this.#stop.signal.aborted) {
@@ -274,7 +285,12 @@ export class ContinuousBackup implements Disposable {
     this.#isRestorable = false;
     this.#isRestorable = await uploader.round();
     this.#isChecked = true;
+    this.#writer.uploadedAt = began;
+    const { areInDoubt, waitingSince } = uploader.documents;
     if (this.#isRestorable) this.#safeAt = began;
+    if (this.#isRestorable && !areInDoubt)
+      this.#completeAt = Math.max(this.#completeAt, Math.min(began, waitingSince));
+    if (areInDoubt || Number.isFinite(waitingSince)) this.#stepAt = 0;
     this.#ends = uploader.ends;
     this.#keepEntries();
   }
@@ -298,7 +314,12 @@ export class ContinuousBackup implements Disposable {
     if (this.#uploader) return;
     this.#leadersProblem = answer?.problem;
     if (answer) this.#writer.hasClusterServed ||= answer.hasClusterServed ?? true;
-    if (answer) [this.#ends, this.#safeAt] = [answer.ends, Math.max(this.#safeAt, began - answer.ageMs)];
+    if (answer) {
+      this.#ends = answer.ends;
+      this.#safeAt = Math.max(this.#safeAt, began - (answer.logAgeMs ?? answer.ageMs));
+      this.#completeAt = Math.max(this.#completeAt, began - answer.ageMs);
+      if (answer.last) this.#writer.uploadedAt = this.#safeAt;
+    }
     if (answer?.branchAge && host.clock.now() < began + promptMs)
       this.#writer.clock.set(answer.branchAge, host.clock.now());
     if (leader === null) throw new Error("The cluster has no leader.");
@@ -366,7 +387,7 @@ export class ContinuousBackup implements Disposable {
       if (uploader !== this.#uploader || this.#stop.signal.aborted) return;
       await (this.#step ?? this.#run());
       if (!isOver && (this.#isRestorable || this.#safeAt > safeAt))
-        this.#owesUpload &&= this.#isAlone && uploader.lacksDocuments;
+        this.#owesUpload &&= this.#isAlone && uploader.documents.areDue;
     };
     const pause = (): Promise<unknown> =>
       this.#error
@@ -402,7 +423,7 @@ export class ContinuousBackup implements Disposable {
   demandUploaded(): void {
     const { host, settings, tell } = this.#parts;
     // A program that holds the content of a document can change it at any time.
-    if (this.#hasEndedAlone && this.#uploader?.lacksDocuments) this.#owesUpload = true;
+    if (this.#hasEndedAlone && this.#uploader?.documents.areDue) this.#owesUpload = true;
     if (!this.#owesUpload || !this.#uploader) return;
     const cause = this.#error ?? this.#uploader.taskError;
     const text = `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. Keep the folders until a node has uploaded them. ${cause ? errorText(cause) : "The upload has not ended in time."}`;

@@ -5,7 +5,7 @@ import type { ClusterRecord, RecordLog } from "../../core/record.ts";
 import type { VersionKeeper } from "../../node/versions/version-keeper.ts";
 import type { CutParts } from "../cuts/consistent-cut.ts";
 import type { DistributedCut } from "../cuts/distributed-cut.ts";
-import type { Taken } from "../cuts/take-backup.ts";
+import type { BackupParts, Taken } from "../cuts/take-backup.ts";
 import type { BranchClock } from "../format/times.ts";
 import type { BackupSettings } from "../settings.ts";
 
@@ -23,7 +23,11 @@ export interface UploaderParts extends Pick<CutParts, "rpc" | "groups"> {
   readonly knownRecord: () => ClusterRecord;
   /** Undefined unless the service is open. */
   readonly documents: () => DocumentServer | undefined;
-  readonly takeBase: (wait: Wait, onTaken?: (taken: Taken) => void) => AsyncIterable<Uint8Array>;
+  readonly takeBase: (
+    wait: Wait,
+    onTaken?: (taken: Taken) => void,
+    onDocument?: BackupParts["onDocument"],
+  ) => AsyncIterable<Uint8Array>;
   readonly tell: (text: string, isProblem?: boolean) => void;
 }
 
@@ -36,6 +40,8 @@ export interface Writer {
   isServing: boolean;
   /** Whether a leader has got past its start. A follower also finishes its own while one leader after the other stops. */
   hasClusterServed: boolean;
+  /** When the last successful round of any leader began. Missing until this process knows of one. */
+  uploadedAt?: number;
   uploadedBytes: number;
   gaps: number;
 }

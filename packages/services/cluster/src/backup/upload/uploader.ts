@@ -15,6 +15,7 @@ import {
   type Run,
   type SegmentHeader,
 } from "../format/layout.ts";
+import { isDamage } from "../format/objects.ts";
 import type { Segment } from "../format/segment.ts";
 import { type Moment, momentOf, timeText } from "../format/times.ts";
 import { hasWrites } from "../ownership/own-writes.ts";
@@ -34,6 +35,8 @@ type PointHeader = Omit<SegmentHeader, "run" | "base" | keyof Slice>;
 const stepMs = 10_000;
 /** After a longer pause, the next name may be free only because another writer has merged or pruned it. */
 const trustMs = 30_000;
+/** A point is late if it follows the last round by this much more than the interval. */
+const lateMs = 5_000;
 
 /** Appends the cluster's changes to its backup, uploads bases, and prunes. Only the leader of the cluster's record has one. */
 export class Uploader implements Disposable {
@@ -110,12 +113,8 @@ export class Uploader implements Disposable {
     return this.#maintenance.problem ?? this.#ownership.problem;
   }
 
-  get documentProblem(): string | undefined {
-    return this.#documents.problem;
-  }
-
-  get lacksDocuments(): boolean {
-    return this.#documents.areDue;
+  get documents(): Pick<ChangedDocuments, "problem" | "areDue" | "areInDoubt" | "waitingSince"> {
+    return this.#documents;
   }
 
   get isForking(): boolean {
@@ -143,8 +142,8 @@ export class Uploader implements Disposable {
   }
 
   /**
-   * Uploads what was committed before the call. Resolves with whether the backup can restore it, which also needs a base. Calls
-   * must not overlap.
+   * Uploads what was committed before the call. Resolves with whether the backup can restore it, which also needs a base.
+   * Documents may be left for the next round. Calls must not overlap.
    */
   async round(): Promise<boolean> {
     const isMaintenanceDue = this.#maintenance.isDue;
@@ -155,7 +154,9 @@ export class Uploader implements Disposable {
       found = this.#last;
       if (!this.#hasProbed) await this.#root.demandSupport();
       this.#hasProbed = true;
-      if ((await this.#hasPending()) || this.#ownership.owesAnswer) {
+      await this.#documents.inherit(() => this.#readDigests());
+      const owesList = this.hasBase && this.#documents.isListDue(found?.header.digestsIn !== undefined);
+      if ((await this.#hasPending()) || this.#ownership.owesAnswer || owesList) {
         await this.#confirm();
         const forks = this.isForking;
         await this.#appendPoint();
@@ -170,6 +171,17 @@ export class Uploader implements Disposable {
     if (isMaintenanceDue) this.#startMaintenance(found ?? this.#last!, true);
     this.#startTask();
     return this.hasBase || this.#isCovered;
+  }
+
+  async #readDigests(): Promise<string | undefined> {
+    const number = this.#beginning ? undefined : this.#last?.header.digestsIn;
+    try {
+      return number === undefined ? undefined : (await this.#archive.segment(number)).digests;
+    } catch (error) {
+      // Without the list, all documents are uploaded.
+      if (isDamage(error)) return undefined;
+      throw error;
+    }
   }
 
   #startMaintenance(last: Link, merges: boolean): void {
@@ -335,11 +347,18 @@ export class Uploader implements Disposable {
       counts: countsOf(record.sharding),
       tokens: uploaded || isUnchanged || tokens !== this.#tokens ? record.tokens : undefined,
     };
+    const waitedMs = moment.now - (writer.uploadedAt ?? Number.NEGATIVE_INFINITY);
+    const isLate = waitedMs > this.#parts.settings.intervalMs + lateMs;
+    const lateSince = isLate ? Math.max(0, Math.floor(stamp.time - waitedMs)) : undefined;
     do {
       const slice = continues ? await logs.read(this.ends, this.#deadline()) : undefined;
       isUnchanged &&= slice && !hasWrites(this.#parts.groups, slice.entries, fork?.cause === "restored");
       if (slice)
-        await this.#appendSlice({ ...common, isUnchanged: isUnchanged || undefined }, slice, uploaded?.run);
+        await this.#appendSlice(
+          { ...common, isUnchanged: isUnchanged || undefined, lateSince },
+          slice,
+          uploaded?.run,
+        );
       else if (continues && !this.#base && this.#last?.header.run.followsGap)
         return this.#beginRunWithBase(common, author);
       else await this.#beginRun(common, logs.empty);
@@ -370,15 +389,25 @@ export class Uploader implements Disposable {
     const run = last?.header.run ?? { ...this.#beginning!, parent, id: this.#writer.newId() };
     const documents = end.isPoint ? await this.#documents.take(this.#stop.signal) : [];
     const added = documents.reduce((sum, document) => sum + document.bytes.length, bytes);
+    const [number, endsBase] = [last ? last.number + 1 : run.first, copied?.id === run.id];
+    // The new base may lack a document of the last list, and a restore reads nothing before its base.
+    const listedIn = endsBase ? undefined : last?.header.digestsIn;
+    const lists = this.#documents.isListDue(listedIn !== undefined, documents);
+    const digests = lists && !endsBase ? this.#documents.list(documents) : undefined;
+    const isLate =
+      common.lateSince !== undefined &&
+      (documents.length > 0 || !end.isPoint || hasWrites(this.#parts.groups, entries, false));
     const header = {
       ...{ ...common, ...end, run, base: this.#base && baseName(this.#base) },
-      bytes: copied?.id === run.id ? 0 : (last?.header.bytes ?? 0) + added,
+      bytes: endsBase ? 0 : (last?.header.bytes ?? 0) + added,
+      digestsIn: digests ? number : listedIn,
+      lateSince: isLate ? common.lateSince : undefined,
     };
     try {
-      await this.#append({ number: last ? last.number + 1 : run.first, header, entries, documents });
-      this.#documents.settle([]);
+      await this.#append({ number, header, entries, documents, digests });
+      this.#documents.settle(documents, digests ? "listed" : "stored");
     } catch (error) {
-      this.#documents.settle(documents);
+      this.#documents.settle(documents, "failed");
       throw error;
     }
     this.#writer.uploadedBytes += added;
@@ -450,6 +479,7 @@ export class Uploader implements Disposable {
       );
     this.#writer.uploadedBytes += base.bytes;
     this.#base = base;
+    this.#documents.endBase();
     this.#maintenance.noteBase();
   }
 
@@ -497,7 +527,8 @@ export class Uploader implements Disposable {
     this.#abandoned = upload;
     const signal = AbortSignal.any([this.#stop.signal, stopped]);
     const { host, tell, takeBase } = this.#parts;
-    const uploaded = await upload.upload(takeBase({ signal }, onTaken), progressTo(host.clock, tell));
+    const chunks = takeBase({ signal }, onTaken, this.#documents.beginBase());
+    const uploaded = await upload.upload(chunks, progressTo(host.clock, tell));
     this.#abandoned = undefined;
     return uploaded;
   }

@@ -4,6 +4,7 @@ import { ChangedDocuments } from "../../../src/backup/upload/changed-documents.t
 import { backupTo, problemOf, put, restored, single, TestBucket } from "../../support/backups.ts";
 import { began, founders, greeting, sleep, together } from "../../support/nodes.ts";
 import "../restore/long-restore.cases.ts";
+import "./documents.cases.ts";
 
 test("each kind of data is uploaded again after a failure, without a further change or base [slow]", async (t) => {
   const bucket = new TestBucket();
