@@ -166,7 +166,9 @@ test("run's jobs: a retry from an earlier step deletes the failed job", async (t
 
 for (const isEarly of [false, true])
   test(`run's jobs: a retry ${isEarly ? "before" : "after"} a late report takes the job's output`, async (t) => {
-    const shop = await openShop(t, { order: (run) => run.task("charge", 1, { timeoutMs: 500 }) });
+    const check = ({ attempt }) => attempt > 1 || Promise.reject(new Error("The check has failed."));
+    const failOnce = (run) => run.sleep("wait", 500).then(() => run.step("check", check, { attemptsMax: 1 }));
+    const shop = await openShop(t, { order: (run) => Promise.all([run.task("charge", 1), failOnce(run)]) });
     const reports = shop.queues.existing("coterie.workflow-results.order");
     await reports.pause();
     await shop.start();

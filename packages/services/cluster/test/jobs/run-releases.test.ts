@@ -70,6 +70,32 @@ test("a passed deadline ends each kind of wait, also through async helpers [slow
   ]);
 });
 
+test("work that has ended in time does not time out while its run has no worker", async (t) => {
+  const { cluster, deploy } = await open(t);
+  const tasks = await cluster.tasks();
+  await tasks.work("book", ({ input }) => sleep(cluster, input), { concurrency: 2 });
+  const limit = { timeoutMs: 10_000 };
+  const parents = {
+    job: flow((run, ms) => run.task("book", ms, limit)),
+    parent: flow((run, ms) => run.child("book", "child", ms, limit)),
+  };
+  const child = flow((run, ms) => run.sleep("work", ms));
+  const old = await deploy({ ...parents, child });
+  const connection = await connectTasks(old, tasks);
+  const runs = ["job", "parent"].flatMap((type) => [8_000, 12_000].map((ms) => [type, ms]));
+  for (const [type, ms] of runs) await old.get(type, `${ms}`).start(ms);
+  await cluster.advance(500);
+  await close(connection);
+  await deploy({ child });
+  await cluster.advance(8_000);
+  const objects = await deploy({ ...parents, child });
+  await cluster.advance(1_000);
+  await connectTasks(objects, tasks);
+  await cluster.advance(5_000);
+  const statuses = await Promise.all(runs.map(([type, ms]) => statusOf(objects, type, `${ms}`)));
+  t.deepEqual(statuses, ["completed", "failed", "completed", "failed"]);
+});
+
 test("only cleanup follows a cancellation, and an earlier cancellation replays as it ran [slow]", async (t) => {
   const { cluster, deploy, warnings } = await open(t);
   const log = [];

@@ -32,6 +32,7 @@ import {
 import { reportFailedRun } from "./steps/step-middleware.ts";
 import { describeStep, isWait, Steps } from "./steps/steps.ts";
 import { jobsStopBy, reviewStopping } from "./steps/stopping.ts";
+import { reviewTimeLimits } from "./steps/time-limits.ts";
 import { isLimited, limitsConcurrency, limitsRate, type Workflow } from "./workflow.ts";
 
 // One call is one transaction, so it adds only this much to the history. Another call continues.
@@ -201,6 +202,7 @@ class Advance {
     const run = this.#run;
     const { now } = this.#steps;
     this.#dropCancelledWaits(execution);
+    await reviewTimeLimits(this.#object, now);
     let bytes = run.turns === 0 && run.continuations ? await dropOldItems(this.#object) : 0;
     for (let turns = 0; !isOver(execution); turns++) {
       this.#hasMore = turns >= turnsPerCallMax || (turns > 0 && bytes >= bytesPerCallMax);

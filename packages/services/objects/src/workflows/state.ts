@@ -55,6 +55,8 @@ export interface OpenStep {
   alias?: number | undefined;
   /** After a retry, the child may exist. With `follow`, it was retried already. */
   restart?: "retry" | "follow";
+  /** That retry had no `from`, so the child must not start over. Earlier releases ignore it. */
+  isPlainRetry?: true;
   readonly kind: StepKind;
   readonly name: string;
   readonly childType?: string | undefined;
@@ -75,6 +77,8 @@ export interface OpenStep {
   error?: ErrorInfo;
   /** The end of a sleep, of a backoff, or of a time limit. */
   until?: number | undefined;
+  /** Since when the run cannot learn whether the child or job has ended within its time limit. Earlier releases ignore it. */
+  unsureSince?: number | undefined;
   /** The unconfirmed start of the task was begun by a release that has a queue of reports for each type. */
   reportsByType?: boolean | undefined;
   taskId?: number | undefined;

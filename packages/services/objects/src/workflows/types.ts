@@ -185,7 +185,7 @@ export interface StartOptions {
 }
 
 export interface RetryOptions {
-  /** The name of the first step to run again. If several steps have it, the latest one. Default: the step that has failed. */
+  /** The name of the first step to run again. If several steps have it, the latest one, or one that has failed the run since that one started. Default: the step that has failed. */
   readonly from?: string | undefined;
   /** The version of the function that continues the run. Default: the run's own. */
   readonly version?: number | undefined;

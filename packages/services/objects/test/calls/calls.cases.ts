@@ -300,3 +300,22 @@ test.serial("a method may copy, extend and wrap its context", async (t) => {
   await using objects = await testObjects({ counter });
   t.deepEqual(await objects.get("counter", "a").add(), [3, 0]);
 });
+
+test.serial("a method with an id warns if it throws after calls that it may have undone", async (t) => {
+  const mover = defineObject({
+    initial: {},
+    methods: {
+      async move(object, calls: number) {
+        for (let i = 0; i < calls; i++) await object.get("box", "a").add();
+        throw new Error("frozen");
+      },
+    },
+  });
+  await using objects = await testObjects({ box, mover });
+  const warnings = [];
+  for (const [calls, id] of [[2], [1, "a"], [2, "b"]]) {
+    await t.throwsAsync(objects.call("mover", "a", "move", [calls], { id }));
+    warnings.push(objects.warnings.filter((text) => /same id skips/.test(text)).length);
+  }
+  t.deepEqual(warnings, [0, 0, 1]);
+});

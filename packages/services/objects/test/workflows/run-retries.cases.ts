@@ -182,7 +182,7 @@ for (const who of ["bad", "flow"])
     t.is(world.keysOf("bad 2"), 1);
   });
 
-test("retry: a parent that has compensated does not continue by itself, and says so", async (t) => {
+test("retry: a parent that has compensated refuses its child's retry, and does not continue by itself", async (t) => {
   const { broken, log, step } = bench("work");
   const { objects, flow, inspect, result } = await started(t, {
     flow: (run) =>
@@ -193,11 +193,149 @@ test("retry: a parent that has compensated does not continue by itself, and says
     child: (run) => step(run, "work"),
   });
   broken.clear();
-  await objects.get("child", (await inspect()).steps[0].child.id).retry();
+  const child = objects.get("child", (await inspect()).steps[0].child.id);
+  await t.throwsAsync(child.retry(), { code: "WORKFLOW_USAGE", message: /"undo" since.*from: "work"/ });
+  await child.retry({ from: "work" });
   t.is((await inspect()).status, "failed");
   t.regex(objects.warnings.join(), /does not continue with its retried child/);
   await flow.retry({ from: "child" });
   t.deepEqual([await result(), log.join()], ["work", "work,undo,work"]);
+});
+
+const undoing = (undo) => async (error) => {
+  await undo();
+  throw error;
+};
+const childAt = async (objects, run, type: string) =>
+  objects.get(type, (await run.inspect()).steps.find(({ child }) => child).child.id);
+
+test("retry: from means the namesake that has failed the run, and the advice names what it repeats", async (t) => {
+  const { step } = bench();
+  const paid: number[] = [];
+  let isFixed = false;
+  const pay = (to: number) => () => {
+    if (to % 2 === 1 && !isFixed) throw new Error(`${to} is closed`);
+    paid.push(to);
+  };
+  const { flow, result } = await started(t, {
+    async flow(run) {
+      const ends = await Promise.allSettled([0, 1, 2, 3, 4].map((to) => run.step("pay", pay(to), once)));
+      const failed = ends.find(({ status }) => status === "rejected");
+      if (failed) await undoing(() => step(run, "notify"))(failed.reason);
+    },
+  });
+  isFixed = true;
+  await t.throwsAsync(flow.retry(), { message: /from: "pay" }\. .*new idempotency keys.*"notify"\.$/ });
+  await flow.retry({ from: "pay" });
+  await result();
+  t.deepEqual(paid, [0, 2, 4, 1, 3]);
+});
+
+test("retry: the advice tells if from means a later namesake, and is plain if it repeats nothing", async (t) => {
+  const { step } = bench("a", "b");
+  const { objects, flow } = await started(t, {
+    flow: (run) => step(run, "a").catch(undoing(() => run.step("a", () => {}))),
+    other: (run) => step(run, "a").catch(undoing(() => step(run, "b").catch(() => run.sleep("s", 0)))),
+  });
+  await t.throwsAsync(flow.retry(), { message: /later step of this name.*new idempotency keys/ });
+  await objects.get("other", "1").start();
+  await objects.advance(0);
+  await t.throwsAsync(objects.get("other", "1").retry(), { message: /"a" } if nothing was undone\.$/ });
+});
+
+/** A failure after a second cancels the grandchild, which has charged, and refunds. */
+async function cancelledFamily(t: ExecutionContext, refundMs = 0) {
+  const steps = bench("check");
+  const { step } = steps;
+  const world = await started(t, {
+    flow: (run) =>
+      Promise.all([run.child("c", "middle"), run.sleep("s", 1_000).then(() => step(run, "check"))]),
+    middle: (run) => run.child("c", "child"),
+    async child(run) {
+      await step(run, "charge");
+      await run
+        .sleep("wait", 5_000)
+        .catch(undoing(() => run.sleep("s", refundMs).then(() => step(run, "refund"))));
+    },
+  });
+  await world.objects.advance(1_000);
+  steps.broken.clear();
+  return { ...world, ...steps };
+}
+
+for (const isLate of [false, true])
+  test(`retry: only from starts a child over that ${isLate ? "is still being" : "was"} cancelled`, async (t) => {
+    const { objects, flow, inspect, keysOf } = await cancelledFamily(t, isLate ? 500 : 0);
+    if (isLate) await flow.retry();
+    await objects.advance(10_000);
+    await t.throwsAsync(flow.retry(), {
+      code: "WORKFLOW_USAGE",
+      message: /cancelled child.*"charge".*from: "/,
+    });
+    t.is(keysOf("charge"), 1);
+    await flow.retry({ from: isLate ? "c" : "check" });
+    await objects.advance(10_000);
+    t.deepEqual([(await inspect()).status, keysOf("charge")], ["completed", 2]);
+  });
+
+const cancellations = {
+  "a caller's cancellation": [(flow) => flow.cancel(), "child", false],
+  "a caller's cancellation of a failed child": [(_, child) => child.cancel(), "flow", false],
+  "no cancellation that the parent's failure has caused": [(flow) => flow.send("fail"), "flow", true],
+  "no such cancellation in the child's own retry": [(flow) => flow.send("fail"), "child", true],
+};
+for (const [title, [cancel, who, ships]] of Object.entries(cancellations))
+  test(`retry: a plain retry keeps ${title}`, async (t) => {
+    const { broken, log, step } = bench("check");
+    const bug = (error) => Promise.reject(broken.size > 0 ? new Error("bug") : error);
+    const { objects, flow, inspect } = await started(t, {
+      flow: (run) =>
+        Promise.all([run.child("c", "child"), run.waitForEvent("fail").then(() => step(run, "check"))]),
+      child: (run) => run.sleep("wait", 5_000).then(() => step(run, "ship"), bug),
+    });
+    const child = objects.get("child", (await inspect()).waitingFor[0].child.id);
+    await cancel(flow, child);
+    await objects.advance(0);
+    broken.clear();
+    t.true(await { flow, child }[who].retry());
+    await objects.advance(10_000);
+    t.deepEqual(
+      [log.includes("ship"), (await child.inspect()).status],
+      [ships, ships ? "completed" : "cancelled"],
+    );
+  });
+
+test("retry: a run that stays cancelled does not start its compensated child over", async (t) => {
+  const { log, step } = bench();
+  let hasBug = true;
+  const { objects, flow, inspect } = await started(t, {
+    flow: (run) =>
+      run.child("c", "child").catch((error) => Promise.reject(hasBug ? new Error("bug") : error)),
+    child: (run) =>
+      step(run, "charge")
+        .then(() => run.sleep("s", 5_000))
+        .catch(undoing(() => step(run, "refund"))),
+  });
+  await flow.cancel();
+  await objects.advance(0);
+  hasBug = false;
+  t.true(await flow.retry());
+  t.deepEqual([(await inspect()).status, log], ["cancelled", ["charge", "refund"]]);
+});
+
+test("retry: a child is refused after a grandparent's cleanup, even one that has waited for it", async (t) => {
+  const { step } = bench("check", "ship");
+  const { objects, flow } = await started(t, {
+    flow: (run) =>
+      Promise.all([run.child("c", "middle"), step(run, "check")]).catch(() =>
+        step(run, "refund", { cleanup: true }),
+      ),
+    middle: (run) => run.child("c", "child"),
+    child: (run) => run.sleep("s", 1_000).then(() => step(run, "ship")),
+  });
+  await objects.advance(1_000);
+  const child = await childAt(objects, await childAt(objects, flow, "middle"), "child");
+  await t.throwsAsync(child.retry(), { message: /"1" of flow has started "refund"/ });
 });
 
 test("continueAsNew: a run lasts beyond stepsMax in bounded space, and loses no event", async (t) => {

@@ -373,6 +373,12 @@ export class Activation {
     if (turn.span) endWithOutcome(turn.span, outcome);
     if (turn.calls && !isFailure(outcome)) turn.calls.hasSucceeded = true;
     else if (turn.calls?.areOpen && "value" in ending) void turn.withdrawCalls(true);
+    // A method needs two inner calls to undo one.
+    if (request?.id !== undefined && isFailure(outcome) && (turn.calls?.returned ?? 0) > 1)
+      warn(
+        `inner calls of ${request.type}`,
+        `The method ${request.method} of ${request.type}/${request.name} has failed after its calls to other objects. A repeat with the same id skips those calls, even if the method has undone them. To undo calls, store the failure in the state, return, and undo them in onAlarm.`,
+      );
     // A limit that the user has lowered also holds for streams.
     const isLowered = options.broadcastsKept < objectsTable.broadcastsKept.default!;
     if (changes)

@@ -88,7 +88,7 @@ function matches(other: unknown, output: unknown, passed: unknown): boolean {
 }
 
 /** Includes the turns that a retry has taken back, because their work was done. */
-async function* itemsOf(
+export async function* itemsOf(
   { store, prefix }: Objects,
   { type, id }: Child,
   { inputItem }: RunState,

@@ -8,6 +8,7 @@ import type { FailedWork, Verdict } from "../jobs/job-reports.ts";
 import { checkName, infoOf, storable } from "../limits.ts";
 import { type Driver, existing, start, storeInput } from "../methods.ts";
 import { outcomeAt } from "../replay/history.ts";
+import { mayBeRetried } from "../retention/retention.ts";
 import {
   type Address,
   aliasOf,
@@ -21,7 +22,8 @@ import {
 } from "../state.ts";
 import type { ErrorInfo, RetryOptions } from "../types.ts";
 import type { Workflow } from "../workflow.ts";
-import { rewind, type Target } from "./rewind.ts";
+import { askAncestors } from "./ancestors.ts";
+import { rewind, type StartOverError, type Target } from "./rewind.ts";
 
 const retryTable: OptionTable<RetryOptions> = {
   from: { default: "" },
@@ -30,7 +32,7 @@ const retryTable: OptionTable<RetryOptions> = {
 
 export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
   /** Returns the reason if the run cannot be retried without a decision. */
-  const tryRewind = (object: RunObject, target: Target): Promise<boolean | Error> =>
+  const tryRewind = (object: RunObject, target: Target): Promise<boolean | StartOverError> =>
     rewind(object, workflow, target).catch((error: unknown) => {
       if (error instanceof WorkflowUsageError || error instanceof WorkflowChangedError) return error;
       throw error;
@@ -54,7 +56,11 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
       // A changed function shows only in a replay.
       if (run.status === "running" && driver.needsReplay(object)) await driver.advance(object);
       if (run.status !== "failed" && run.status !== "blocked") return false;
-      await rewind(object, workflow, { from, version });
+      await rewind(object, workflow, {
+        from,
+        version,
+        ...(from === undefined && (await askAncestors(object))),
+      });
       await continueRetried(object);
       return true;
     },
@@ -95,8 +101,15 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
         );
     },
 
+    /** Returns the reason if a retry of the parent would start this run or a descendant over. */
+    async _checkRestart(object) {
+      const { run } = object.state;
+      const outcome = run !== null && mayBeRetried(run) && (await tryRewind(object, { isTrial: true }));
+      return typeof outcome === "boolean" ? undefined : outcome.reason;
+    },
+
     /** The parent was retried, and waits for this run at a new address. */
-    async _restartChild(object, parent: Address, given: Start, mayRetry: boolean) {
+    async _restartChild(object, parent: Address, given: Start, mayRetry: boolean, isPlain?: boolean) {
       const { run } = object.state;
       if (run === null) {
         runtimeOf(object).warn(
@@ -113,11 +126,13 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
         if (run.turns === 0 && !run.continuations) storeInput(object, given.value);
         const retries = mayRetry && run.status !== "completed";
         const invalid = retries ? await takeInput(object, workflow, given.value) : undefined;
-        const outcome = retries && !invalid && (await tryRewind(object, {}));
-        const refusal = (reason: Error): Error =>
-          new WorkflowUsageError(
-            `Call the retry of child "${object.name}" of ${object.type}. ${reason.message}`,
-          );
+        const outcome = retries && !invalid && (await tryRewind(object, { mayStartOver: !isPlain }));
+        const refusal = (error: StartOverError): Error =>
+          error.reason
+            ? new WorkflowUsageError(`${error.reason} To do that, pass from to the retry of the top run.`)
+            : new WorkflowUsageError(
+                `Call the retry of child "${object.name}" of ${object.type}. ${error.message}`,
+              );
         if (outcome !== true) tellParent(run, "report", outcome ? infoOf(refusal(outcome)) : invalid);
       }
       await driver.advance(object);

@@ -1,9 +1,12 @@
 // A retry cuts the history before a turn, and opens the steps again that were open there. The items after the cut stay, and
 // replays skip them. Step numbers are never used twice, so late messages for the dropped steps find nothing.
 
+import type { Item } from "../../definition.ts";
+import { chainOf } from "../../inspect/texts.ts";
 import { WorkflowCancelledError, WorkflowUsageError } from "../errors.ts";
 import type { FailedWork } from "../jobs/job-reports.ts";
 import { openStepsMax, shortened } from "../limits.ts";
+import { orphanedText } from "../methods.ts";
 import { type Command, Execution, openStepOf } from "../replay/execution.ts";
 import { executionOf, turnsOf } from "../replay/history.ts";
 import { jobsOf } from "../running-work.ts";
@@ -16,6 +19,7 @@ import {
   type RunObject,
   type RunState,
   stepKeyOf,
+  type Turn,
 } from "../state.ts";
 import { Steps } from "../steps/steps.ts";
 import type { EndedStep, ErrorInfo } from "../types.ts";
@@ -23,6 +27,7 @@ import type { Workflow } from "../workflow.ts";
 
 /** Each retry may add a range to the state. */
 const retriesMax = 1_000;
+const childAnswerMs = 2_000;
 
 /** Where a retry begins. Without `from` and `childId`, it begins at the failure or the cancellation. */
 export interface Target {
@@ -34,13 +39,29 @@ export interface Target {
   /** Only tells whether the retry is possible. */
   readonly isTrial?: boolean;
   readonly version?: number | undefined;
+  /** An ancestor was retried with `from`, or by an earlier release. */
+  readonly mayStartOver?: boolean;
+  /** A caller has cancelled an ancestor. */
+  readonly isAncestorCancelled?: boolean;
+  /** Why an ancestor rules out a retry without `from`. */
+  readonly objection?: string;
 }
+
+/** A retry without `from` would start a cancelled child over. `reason` is the message without its advice. */
+export type StartOverError = Error & { readonly reason?: string };
+
+const startOverError = (reason: string, advice: string): StartOverError =>
+  Object.assign(new WorkflowUsageError(`${reason} To do that, pass ${advice}`), { reason });
+
+export const isCancelledByCaller = ({ cancellation }: RunState): boolean =>
+  cancellation !== undefined && cancellation.reason !== orphanedText;
 
 /** A step of the history. `started` and `ended` are the indexes of turns. */
 interface PastStep {
   readonly number: number;
   readonly name: string;
   readonly isWork: boolean;
+  readonly isChild: boolean;
   readonly started: number;
   end?: EndedStep & {
     readonly ended: number;
@@ -56,53 +77,97 @@ interface Past {
   readonly steps: ReadonlyMap<number, PastStep>;
   /** The turn in which the function has ended, or has got the cancellation that ended the run. Otherwise the number of turns. */
   readonly last: number;
+  /** The steps, children and jobs that have begun. Those of the last turn never began if the run has failed in it. */
+  readonly work: readonly PastStep[];
+  /** The step whose failure has ended the run. */
+  readonly failed: PastStep | undefined;
   readonly nextNumber: number;
 }
 
 /**
  * Lets a run that has ended or is blocked continue from an earlier point. Returns false if the run has no failed step with the
- * target's child or `needs`. Throws `WorkflowUsageError` and `WorkflowChangedError`, and has then changed nothing.
+ * target's child or `needs`, or stays cancelled. Throws `WorkflowUsageError` and `WorkflowChangedError`, and has then changed nothing.
  */
 export async function rewind(object: RunObject, workflow: Workflow, target: Target): Promise<boolean> {
   const run = object.state.run!;
   const { from, childId, version = run.version } = target;
+  const isPlain = from === undefined && !target.mayStartOver;
+  const keepsCancellation = isPlain && (isCancelledByCaller(run) || !!target.isAncestorCancelled);
+  if (keepsCancellation && run.status === "cancelled") return false;
   if ((run.skipped?.length ?? 0) + Object.keys(run.redone ?? {}).length >= retriesMax)
     throw new WorkflowUsageError("The run was retried too often. Start a new run.");
-  const past = await readPast(object);
+  const past = await readPast(run, turnsOf(object));
   const steps = [...past.steps.values()];
   let step: PastStep | undefined;
-  if (from !== undefined) step = stepNamed(steps, from);
+  if (from !== undefined) step = stepNamed(run, past, from);
   else if (childId !== undefined) {
     step = steps.findLast(({ end }) => end?.child?.id === childId && end.status === "failed");
     if (step === undefined) return false;
-  } else if (run.status === "failed") step = failedStep(steps, past.turns.length, run.error);
-  let cut = Math.min(step?.end?.ended ?? past.last, past.last);
+  } else step = past.failed;
+  let cut = cutAt(past, step);
   let { execution, mismatch } = await replay(object, workflow, version, cut);
   if (mismatch) {
     cut = mismatch.turn;
     if (from !== undefined && cut < step!.started)
       throw new WorkflowUsageError(`Retry from an earlier step than "${from}". ${mismatch.reason}`);
   }
-  // The steps of the last turn never began if the run has failed in it.
-  const begun = past.turns.length - Number(run.status === "failed");
-  const repeated = steps.filter(({ isWork, started }) => isWork && started >= cut && started < begun);
+  const repeated = past.work.filter(({ started }) => started >= cut);
   if (from === undefined && repeated.length > 0) {
-    if (run.status !== "cancelled") throw unclear(repeated, mismatch?.reason, step);
-    // A cancelled child has undone its work.
+    if (run.status !== "cancelled") throw unclear(run, past, repeated, mismatch, step);
+    // A cancelled child has undone its work. The steps that directly follow the cancellation did that.
+    const done = past.work.filter((one) => one.started !== past.last && mayBeDone(run, one));
+    if (isPlain && done.length > 0)
+      throw startOverError(
+        `A retry would start the cancelled child "${object.name}" of ${object.type} over, and repeat ${namesOf(done)} with new idempotency keys.`,
+        "from.",
+      );
     cut = 0;
+  }
+  if (target.objection) {
+    const last = step ?? steps.at(-1);
+    const other = last ? ` To retry only this child, pass ${adviceFor(run, past, last, cut)}` : "";
+    throw new WorkflowUsageError(target.objection + other);
   }
   if (execution.turns !== cut) ({ execution } = await replay(object, workflow, version, cut));
   const events = eventsAfter(past, cut, run);
   const { needs } = target;
   if (needs && !steps.some((step) => execution.open.has(step.number) && isStepOf(run, step, needs)))
     return false;
+  const dropsCancel =
+    run.status === "cancelled" || past.turns.slice(cut).some(({ type }) => type === "cancel");
+  // The run then gets its cancellation again, and continues no job or child.
+  const isCancelledAgain = keepsCancellation && dropsCancel;
+  if (needs && isCancelledAgain) return false;
+  const refusal = isPlain && !isCancelledAgain ? await askChildren(object, execution) : undefined;
+  if (refusal)
+    throw startOverError(refusal.reason, adviceFor(run, past, step ?? past.steps.get(refusal.number)!, cut));
   if (target.isTrial) return true;
+  // The function of a failed run may have ended before it got its parent's cancellation.
+  const isMissed =
+    run.status === "failed" && run.cancellation?.isDelivered === false && !isCancelledByCaller(run);
+  if (dropsCancel || isMissed)
+    run.cancellation = keepsCancellation ? { ...run.cancellation!, isDelivered: false } : undefined;
   const redone = from !== undefined && step!.end?.status === "completed" ? step : undefined;
   // The run may have undone the work of this step.
   if (from !== undefined) run.unseen = run.unseen?.filter((unseen) => unseen.step !== step!.number);
-  apply(object, workflow, { past, cut, execution, redone, childId });
+  apply(object, workflow, { past, cut, execution, redone, childId, isPlain });
   Object.assign(run, { version, events, left: undefined, unseen: undefined });
   return true;
+}
+
+/** Finds a descendant that would start over. A child that does not answer now refuses later, at its restart. */
+async function askChildren(
+  { objects, state }: RunObject,
+  { open }: Execution,
+): Promise<{ readonly number: number; readonly reason: string } | undefined> {
+  const answers = [...open.values()].map(async (command) => {
+    if (command.kind !== "child") return;
+    const reason = await objects
+      .call(command.type, stepKeyOf(state.run!, command), "_checkRestart", [], { timeoutMs: childAnswerMs })
+      .catch(() => undefined);
+    return typeof reason === "string" ? { number: command.number, reason } : undefined;
+  });
+  return (await Promise.all(answers)).find(Boolean);
 }
 
 function isStepOf(run: RunState, step: PastStep, { key, alias }: FailedWork): boolean {
@@ -114,12 +179,11 @@ function isStepOf(run: RunState, step: PastStep, { key, alias }: FailedWork): bo
   );
 }
 
-async function readPast(object: RunObject): Promise<Past> {
-  const run = object.state.run!;
+export async function readPast(run: RunState, history: AsyncIterable<Item<Turn>>): Promise<Past> {
   const turns: Past["turns"][number][] = [];
   const steps = new Map<number, PastStep>();
   let [number, last]: [number, number | undefined] = [0, undefined];
-  for await (const { number: item, value } of turnsOf(object)) {
+  for await (const { number: item, value } of history) {
     const { cause, started: labels, firstNumber } = value;
     const index = turns.push({ item, type: cause.type }) - 1;
     if (cause.type === "end")
@@ -135,22 +199,73 @@ async function readPast(object: RunObject): Promise<Past> {
     number = firstNumber ?? number;
     for (const label of labels) {
       const name = label.slice(label.indexOf('"') + 1, label.lastIndexOf('"'));
-      steps.set(number, { number, name, isWork: !/^(sleep|event) /.test(label), started: index });
+      const [isWork, isChild] = [!/^(sleep|event) /.test(label), label.startsWith("child ")];
+      steps.set(number, { number, name, isWork, isChild, started: index });
       number++;
     }
   }
-  last ??= Math.max(0, turns.length - Number(run.status === "failed"));
-  return { turns, steps, last, nextNumber: Math.max(number, run.nextNumber ?? 0) };
+  const begun = turns.length - Number(run.status === "failed");
+  const work = [...steps.values()].filter(({ isWork, started }) => isWork && started < begun);
+  const failed =
+    run.status === "failed" ? failedStep([...steps.values()], turns.length, run.error) : undefined;
+  return {
+    turns,
+    steps,
+    last: last ?? Math.max(0, begun),
+    work,
+    failed,
+    nextNumber: Math.max(number, run.nextNumber ?? 0),
+  };
 }
 
 const briefly = (error: ErrorInfo | undefined): ErrorInfo | undefined =>
   error && { name: error.name, message: error.message.slice(0, 100) };
 
-function stepNamed(steps: readonly PastStep[], name: string): PastStep {
-  const step = steps.findLast((step) => step.name === name);
-  if (step) return step;
-  const names = [...new Set(steps.map(({ name }) => `"${name}"`))].join(", ");
-  throw new WorkflowUsageError(`The run has no step "${name}". Its steps are: ${shortened(names, 500)}.`);
+export const cutAt = ({ last }: Past, step: PastStep | undefined): number =>
+  Math.min(step?.end?.ended ?? last, last);
+
+export const namesOf = (steps: readonly PastStep[], lengthMax = 300): string =>
+  shortened([...new Set(steps.map(({ name }) => `"${name}"`))].join(", "), lengthMax);
+
+/** The history does not tell whether a child that has not completed has completed steps. */
+const mayBeDone = ({ left, unseen }: RunState, { number, end, isChild }: PastStep): boolean =>
+  isChild ||
+  end?.status === "completed" ||
+  !!left?.steps.some((step) => step.number === number && step.report) ||
+  !!unseen?.some(({ step }) => step === number);
+
+/** The latest step of the name, or a namesake that has failed the run after that step had started. */
+function stepNamed(run: RunState, past: Past, name: string): PastStep {
+  const steps = [...past.steps.values()];
+  const latest = steps.findLast((step) => step.name === name);
+  if (!latest)
+    throw new WorkflowUsageError(`The run has no step "${name}". Its steps are: ${namesOf(steps, 500)}.`);
+  const errors = run.status === "failed" ? chainOf(run.error!) : [];
+  const hasFailedRun = (step: PastStep): boolean =>
+    step === past.failed ||
+    errors.some(({ message }) =>
+      message.startsWith(`Step "${name}" has failed: ${step.end!.error!.message}`),
+    );
+  const failed = steps
+    .filter((step) => step.name === name && step.end?.status === "failed" && step.end.ended > latest.started)
+    .sort((a, b) => a.end!.ended - b.end!.ended);
+  return failed.find(hasFailedRun) ?? latest;
+}
+
+/** Advises the step's name as `from`, and says what that repeats. `safeIf` ends an advice that repeats nothing. */
+function adviceFor(run: RunState, past: Past, step: PastStep, cutMax: number, safeIf = ""): string {
+  const meant = stepNamed(run, past, step.name);
+  const cut = Math.min(cutAt(past, meant), cutMax);
+  const renewed = past.work.filter((one) =>
+    one.started >= cut ? mayBeDone(run, one) : one === meant && one.end?.status === "completed",
+  );
+  const effects = [
+    meant.number > step.number && meant.end?.status !== "failed" && " That means a later step of this name.",
+    past.turns.slice(cut).some(({ type }) => type === "cancel") && " That drops the run's cancellation.",
+    renewed.length > 0 &&
+      ` With it, completed work gets new idempotency keys, and takes effect again if the function reaches it: ${namesOf(renewed)}.`,
+  ].filter(Boolean);
+  return `{ from: "${step.name}" }${effects.length > 0 ? "" : safeIf}.${effects.join("")}`;
 }
 
 /** The step whose failure has ended the run. Undefined if the function has failed by itself. */
@@ -176,18 +291,17 @@ function failedStep(
 }
 
 function unclear(
+  run: RunState,
+  past: Past,
   repeated: readonly PastStep[],
-  mismatch: string | undefined,
+  mismatch: { readonly turn: number; readonly reason: string } | undefined,
   step: PastStep | undefined,
 ): Error {
-  const names = shortened([...new Set(repeated.map(({ name }) => `"${name}"`))].join(", "), 300);
-  if (mismatch !== undefined)
-    return new WorkflowUsageError(
-      `${mismatch} A retry would drop ${names} from the history. To do that, pass { from: "${repeated[0]!.name}" }.`,
-    );
-  const name = (step ?? repeated[0]!).name;
+  const names = namesOf(repeated);
   return new WorkflowUsageError(
-    `The run has started ${names} after its failure, which may have undone earlier steps. Pass the first step to repeat as from, or { from: "${name}" } if nothing was undone.`,
+    mismatch
+      ? `${mismatch.reason} A retry would drop ${names} from the history. To do that, pass ${adviceFor(run, past, repeated[0]!, mismatch.turn)}`
+      : `The run has started ${names} after its failure, which may have undone earlier steps. Pass the first step to repeat as from, or ${adviceFor(run, past, step ?? repeated[0]!, past.last, " if nothing was undone")}`,
   );
 }
 
@@ -231,6 +345,7 @@ interface Plan {
   /** A step that has completed, and runs again with a new key. */
   readonly redone: PastStep | undefined;
   readonly childId: string | undefined;
+  readonly isPlain: boolean;
 }
 
 function apply(object: RunObject, { recoveryMs }: Workflow, plan: Plan): void {
@@ -256,8 +371,6 @@ function apply(object: RunObject, { recoveryMs }: Workflow, plan: Plan): void {
   const first = past.turns[cut]?.item;
   if (first !== undefined)
     run.skipped = [...(run.skipped ?? []).filter(([from]) => from < first), [first, object.items.last]];
-  if (run.status === "cancelled" || past.turns.slice(cut).some(({ type }) => type === "cancel"))
-    run.cancellation = undefined;
   run.retries = (run.retries ?? 0) + 1;
   run.digest = keyOf(run.digest, run.retries, cut, run.nextNumber);
   Object.assign(run, { status: "running", turns: cut, error: undefined, endedAt: undefined });
@@ -289,7 +402,12 @@ function restartsOf({ open }: RunState, { past, cut }: Plan, writing: ReadonlySe
   return restarts.slice(-openStepsMax);
 }
 
-function reopen(run: RunState, command: Command, { past, redone, childId }: Plan, now: number): OpenStep {
+function reopen(
+  run: RunState,
+  command: Command,
+  { past, redone, childId, isPlain }: Plan,
+  now: number,
+): OpenStep {
   const { number, kind } = command;
   const { end } = past.steps.get(number)!;
   const left = run.left?.steps.find((step) => step.number === number);
@@ -309,6 +427,7 @@ function reopen(run: RunState, command: Command, { past, redone, childId }: Plan
       batches: end?.hasWritten ? 1 : left?.batches,
     };
   step.alias = run.nextNumber!++;
+  if (kind === "child" && isPlain) step.isPlainRetry = true;
   if (isRedone) run.redone = { ...run.redone, [number]: step.alias };
   else if (kind === "child") step.restart = end?.child && end.child.id === childId ? "follow" : "retry";
   else if (kind === "task")

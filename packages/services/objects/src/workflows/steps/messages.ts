@@ -64,6 +64,7 @@ export class Messages {
           address,
           { value: command.input, ...command.labels, ...more },
           start.restart === "retry",
+          start.isPlainRetry === true,
         ];
         return callChild(objects, type, child, method, args, signal, continuing(trace));
       };

@@ -63,7 +63,7 @@ export class Steps {
       if (isWait(step) || this.#waiting.has(step)) return false;
       return step.kind === "step"
         ? step.state !== "backing-off" || step.until! <= this.now
-        : step.state !== "sent";
+        : step.state !== "sent" || (step.unsureSince !== undefined && !step.stop);
     });
   }
 
@@ -103,7 +103,7 @@ export class Steps {
     const ending = this.#jobs.get(jobKeyOf(this.#run, step))?.ending;
     if (ending !== undefined && "thrown" in ending && isRefusal(ending.thrown))
       return { step, at: ending.at, take: () => ({ error: infoOf(ending.thrown) }) };
-    if (until > this.now) return undefined;
+    if (until > this.now || step.unsureSince !== undefined) return undefined;
     const take = (): Outcome => {
       if (step.kind === "sleep") return {};
       if (step.kind === "event")
