@@ -112,7 +112,7 @@ export class HttpJobs {
     const rememberMs = key === undefined ? 0 : await rememberMsOf(queues, request);
     const isKey = key !== undefined && rememberMs > 0;
     // An id that is free after its job's end does not make a forwarded request safe to repeat.
-    const mark = isKey ? key : request.header(requestIdHeader);
+    const mark = isKey ? key : replacing ? undefined : request.header(requestIdHeader);
     if (mark !== undefined && !replacing) {
       const known = (await lifeOfKey(queues, name, mark, wait))?.id ?? jobOfReceipt(queues, name, mark);
       if (known !== undefined) return known;
