@@ -777,6 +777,7 @@ test("a commit is rejected until its tables fit again, and other migrations do n
     "ALTER TABLE x DROP fax; ALTER TABLE x ADD email TEXT": "with columns",
     [rebuild("id INTEGER PRIMARY KEY, n INTEGER UNIQUE ON CONFLICT IGNORE, fax TEXT")]: "with columns",
     [`${rebuild("id INTEGER PRIMARY KEY, n INT, fax TEXT")}; UPDATE x SET n = 100`]: "with columns",
+    [`${rebuild(`${columns}, currency`)}; UPDATE x SET n = 100`]: "with columns",
     [rebuild("id INTEGER PRIMARY KEY, N BIGINT, fax VARCHAR(9)")]: "never",
     "ALTER TABLE x ADD email TEXT; DROP TABLE untouched": "never",
   };

@@ -63,9 +63,13 @@ export function dropsRows(sql: string): boolean {
   return /UNIQUE.*CONFLICT/is.test(sql) && /\bON\s+CONFLICT\s+(?:IGNORE|REPLACE)\b/i.test(sql);
 }
 
-/** Returns whether the definition has changed, although no column was appended. The rows may then have changed too. */
+/** Returns whether the definition has changed, other than by `ADD COLUMN`. The rows may then have changed too. */
 export function isRebuilt(now: Table, earlier: Table | undefined): boolean {
-  return earlier?.columns.length === now.columns.length && earlier.sql !== now.sql;
+  if (earlier === undefined || earlier.sql === now.sql) return false;
+  // ADD COLUMN inserts text at one place.
+  let same = 0;
+  while (earlier.sql[same] === now.sql[same]) same++;
+  return now.columns.length === earlier.columns.length || !now.sql.endsWith(earlier.sql.slice(same));
 }
 
 /** SQLite's rules. INTEGER and NUMERIC store values alike. */
