@@ -96,6 +96,20 @@ test("work that has ended in time does not time out while its run has no worker"
   t.deepEqual(statuses, ["completed", "failed", "completed", "failed"]);
 });
 
+test("a job whose report is lost times out with a warning", async (t) => {
+  const { cluster, deploy, warnings } = await open(t);
+  const tasks = await cluster.tasks();
+  const objects = await deploy({ job: flow((run) => run.task("book", 1, { timeoutMs: 5_000 })) });
+  await connectTasks(objects, tasks);
+  await objects.get("job", "1").start();
+  await cluster.advance(500);
+  await (await cluster.queues()).existing("coterie.workflow-results.job").purge();
+  await tasks.work("book", () => 1);
+  await cluster.advance(320_000);
+  t.is(await statusOf(objects, "job", "1"), "failed");
+  t.regex(warnings.join(), /"book" times out.*report has not arrived/);
+});
+
 test("only cleanup follows a cancellation, and an earlier cancellation replays as it ran [slow]", async (t) => {
   const { cluster, deploy, warnings } = await open(t);
   const log = [];

@@ -77,7 +77,7 @@ export interface OpenStep {
   error?: ErrorInfo;
   /** The end of a sleep, of a backoff, or of a time limit. */
   until?: number | undefined;
-  /** Since when the run cannot learn whether the child or job has ended within its time limit. Earlier releases ignore it. */
+  /** Since when the run puts off the timeout of a child or job that may have ended in time. Earlier releases ignore it. */
   unsureSince?: number | undefined;
   /** The unconfirmed start of the task was begun by a release that has a queue of reports for each type. */
   reportsByType?: boolean | undefined;

@@ -194,7 +194,10 @@ test("retry: a parent that has compensated refuses its child's retry, and does n
   });
   broken.clear();
   const child = objects.get("child", (await inspect()).steps[0].child.id);
-  await t.throwsAsync(child.retry(), { code: "WORKFLOW_USAGE", message: /"undo" since.*from: "work"/ });
+  await t.throwsAsync(child.retry(), {
+    code: "WORKFLOW_USAGE",
+    message: /"undo" since.*Retry that run.*from: "work"/,
+  });
   await child.retry({ from: "work" });
   t.is((await inspect()).status, "failed");
   t.regex(objects.warnings.join(), /does not continue with its retried child/);
@@ -335,8 +338,64 @@ test("retry: a child is refused after a grandparent's cleanup, even one that has
   });
   await objects.advance(1_000);
   const child = await childAt(objects, await childAt(objects, flow, "middle"), "child");
-  await t.throwsAsync(child.retry(), { message: /"1" of flow has started "refund"/ });
+  await t.throwsAsync(child.retry(), {
+    message: /"1" of flow has started "refund".*steps\. That run is completed\..*from: "ship"/,
+  });
 });
+
+test("retry: the advice of from names a cancelled child and what it would repeat", async (t) => {
+  const { step } = bench("ship");
+  const { objects, flow } = await started(t, {
+    flow: (run) =>
+      Promise.all([run.child("pay", "child"), run.sleep("s", 1_000).then(() => step(run, "ship"))]).catch(
+        undoing(() => step(run, "mail")),
+      ),
+    child: (run) =>
+      step(run, "charge")
+        .then(() => run.sleep("s", 5_000))
+        .catch(undoing(() => step(run, "notice"))),
+  });
+  await objects.advance(1_000);
+  await t.throwsAsync(flow.retry(), { message: /from: "ship".*"mail".*start over.*"pay".*repeat "charge"/ });
+});
+
+test("retry: a child is not refused for work that has followed a handled failure", async (t) => {
+  const { broken, step } = bench("ship", "flaky");
+  const { objects, flow, inspect } = await started(t, {
+    flow: (run) =>
+      Promise.all([run.child("c", "child"), step(run, "flaky").catch(() => run.child("fallback", "slow"))]),
+    child: (run) => run.sleep("s", 1_000).then(() => step(run, "ship")),
+    slow: (run) => run.sleep("s", 3_000),
+  });
+  await objects.advance(3_000);
+  broken.clear();
+  t.true(await (await childAt(objects, flow, "child")).retry());
+  t.is((await inspect()).status, "completed");
+});
+
+for (const hasCharged of [true, false])
+  for (const fails of [true, false])
+    test(`retry: a child ${hasCharged ? "with" : "without"} work before a cleanup that ${fails ? "fails" : "completes"} starts over`, async (t) => {
+      const { broken, log, step, keysOf } = bench("ship", fails ? "unlock" : "");
+      const { objects, flow, inspect } = await started(t, {
+        flow: (run) =>
+          Promise.all([run.child("c", "child"), run.sleep("s", 1_000).then(() => step(run, "ship"))]),
+        async child(run) {
+          if (hasCharged) await step(run, "charge");
+          await run
+            .sleep("s", 5_000)
+            .catch(undoing(() => step(run, "release").then(() => step(run, "unlock"))));
+        },
+      });
+      await objects.advance(1_000);
+      broken.clear();
+      log.length = 0;
+      if (hasCharged) await t.throwsAsync(flow.retry(), { message: /repeat "charge" with.*from: "ship"/ });
+      t.deepEqual(log, []);
+      await flow.retry(hasCharged ? { from: "ship" } : {});
+      await objects.advance(5_000);
+      t.deepEqual([(await inspect()).status, keysOf("charge")], ["completed", hasCharged ? 2 : 0]);
+    });
 
 test("continueAsNew: a run lasts beyond stepsMax in bounded space, and loses no event", async (t) => {
   const keys = new Set();

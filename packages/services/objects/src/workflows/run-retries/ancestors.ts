@@ -5,7 +5,7 @@ import { infoOf } from "../limits.ts";
 import { itemsOf } from "../retention/repeated-work.ts";
 import { readRun } from "../search/run-index.ts";
 import { type Address, isTurn, type RunObject, type RunState, stepKeyOf, type Turn } from "../state.ts";
-import { cutAt, isCancelledByCaller, namesOf, readPast, type Target } from "./rewind.ts";
+import { cutAt, hasFailedRun, isCancelledByCaller, namesOf, readPast, type Target } from "./rewind.ts";
 
 export async function askAncestors(
   object: RunObject,
@@ -28,10 +28,10 @@ export async function askAncestors(
       break;
     }
     const deed = await deedSince(objects, parent, found.run, id);
+    const { status } = found.run;
+    const advice = status === "failed" || status === "blocked" ? "Retry that run." : `That run is ${status}.`;
     if (deed)
-      return {
-        objection: `The ancestor ${who} has ${deed}, which may have undone earlier steps. Retry that run.`,
-      };
+      return { objection: `The ancestor ${who} has ${deed}, which may have undone earlier steps. ${advice}` };
     isAncestorCancelled ||= own.cancellation !== undefined && isCancelledByCaller(found.run);
     [id, parent] = [parent.id, found.run.parent];
   }
@@ -55,7 +55,10 @@ async function deedSince(
   const ended = child.end?.ended ?? (cancel >= 0 ? cancel : isLeft ? past.last : child.started + 1);
   const since = Math.min(ended, cutAt(past, past.failed));
   // Cleanup that follows the failure of a sibling waits for the child, so it is older than the child's end.
-  const failures = new Set(past.work.map(({ end }) => end?.status === "failed" && end.ended));
+  // Each failure counts, unless the run has failed with one that is no later than that end.
+  const failed = past.work.filter(({ end }) => end?.status === "failed");
+  const fatal = failed.filter((step) => step.end!.ended <= ended && hasFailedRun(run, step));
+  const failures = new Set((fatal.length > 0 ? fatal : failed).map(({ end }) => end!.ended));
   const work = past.work.filter(
     ({ started, end }) =>
       started > child.started &&

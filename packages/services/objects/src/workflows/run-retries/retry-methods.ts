@@ -104,7 +104,8 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
     /** Returns the reason if a retry of the parent would start this run or a descendant over. */
     async _checkRestart(object) {
       const { run } = object.state;
-      const outcome = run !== null && mayBeRetried(run) && (await tryRewind(object, { isTrial: true }));
+      const outcome =
+        run !== null && mayBeRetried(run) && (await tryRewind(object, { isForParent: true, isTrial: true }));
       return typeof outcome === "boolean" ? undefined : outcome.reason;
     },
 
@@ -126,7 +127,12 @@ export function repairMethods(workflow: Workflow, driver: Driver): RunMethods {
         if (run.turns === 0 && !run.continuations) storeInput(object, given.value);
         const retries = mayRetry && run.status !== "completed";
         const invalid = retries ? await takeInput(object, workflow, given.value) : undefined;
-        const outcome = retries && !invalid && (await tryRewind(object, { mayStartOver: !isPlain }));
+        const outcome =
+          retries && !invalid && (await tryRewind(object, { isForParent: true, mayStartOver: !isPlain }));
+        if (retries && !invalid && !outcome)
+          runtimeOf(object).warn(
+            `The child "${object.name}" of ${object.type} stays cancelled. To revive it, pass from to the retry of the top run.`,
+          );
         const refusal = (error: StartOverError): Error =>
           error.reason
             ? new WorkflowUsageError(`${error.reason} To do that, pass from to the retry of the top run.`)

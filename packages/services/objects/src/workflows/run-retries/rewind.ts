@@ -39,6 +39,8 @@ export interface Target {
   /** Only tells whether the retry is possible. */
   readonly isTrial?: boolean;
   readonly version?: number | undefined;
+  /** The parent was retried, and waits for this run again. */
+  readonly isForParent?: boolean;
   /** An ancestor was retried with `from`, or by an earlier release. */
   readonly mayStartOver?: boolean;
   /** A caller has cancelled an ancestor. */
@@ -105,6 +107,10 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
     if (step === undefined) return false;
   } else step = past.failed;
   let cut = cutAt(past, step);
+  // A child that has failed in the cleanup of its parent's cancellation counts as cancelled.
+  const cancel = past.turns.slice(0, cut).findIndex(({ type }) => type === "cancel");
+  const isOrphan = !!target.isForParent && cancel >= 0 && !isCancelledByCaller(run);
+  if (isOrphan) cut = cancel;
   let { execution, mismatch } = await replay(object, workflow, version, cut);
   if (mismatch) {
     cut = mismatch.turn;
@@ -113,9 +119,11 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   }
   const repeated = past.work.filter(({ started }) => started >= cut);
   if (from === undefined && repeated.length > 0) {
-    if (run.status !== "cancelled") throw unclear(run, past, repeated, mismatch, step);
-    // A cancelled child has undone its work. The steps that directly follow the cancellation did that.
-    const done = past.work.filter((one) => one.started !== past.last && mayBeDone(run, one));
+    if (run.status !== "cancelled" && !isOrphan)
+      throw unclear(run, past, repeated, mismatch, step, await askChildren(object, execution));
+    // A cancelled child may have undone the work from before its cancellation.
+    const cancelled = isOrphan ? cancel : past.last;
+    const done = past.work.filter((one) => one.started < cancelled && mayBeDone(run, one));
     if (isPlain && done.length > 0)
       throw startOverError(
         `A retry would start the cancelled child "${object.name}" of ${object.type} over, and repeat ${namesOf(done)} with new idempotency keys.`,
@@ -125,8 +133,11 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   }
   if (target.objection) {
     const last = step ?? steps.at(-1);
-    const other = last ? ` To retry only this child, pass ${adviceFor(run, past, last, cut)}` : "";
-    throw new WorkflowUsageError(target.objection + other);
+    const advice = last && adviceFor(run, past, last, cut, await askChildren(object, execution));
+    const other = advice
+      ? `To retry this child anyway, pass ${advice}`
+      : "This child has no step to pass as from.";
+    throw new WorkflowUsageError(`${target.objection} ${other}`);
   }
   if (execution.turns !== cut) ({ execution } = await replay(object, workflow, version, cut));
   const events = eventsAfter(past, cut, run);
@@ -138,9 +149,12 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   // The run then gets its cancellation again, and continues no job or child.
   const isCancelledAgain = keepsCancellation && dropsCancel;
   if (needs && isCancelledAgain) return false;
-  const refusal = isPlain && !isCancelledAgain ? await askChildren(object, execution) : undefined;
+  const [refusal, ...others] = isPlain && !isCancelledAgain ? await askChildren(object, execution) : [];
   if (refusal)
-    throw startOverError(refusal.reason, adviceFor(run, past, step ?? past.steps.get(refusal.number)!, cut));
+    throw startOverError(
+      refusal.reason,
+      adviceFor(run, past, step ?? past.steps.get(refusal.number)!, cut, others),
+    );
   if (target.isTrial) return true;
   // The function of a failed run may have ended before it got its parent's cancellation.
   const isMissed =
@@ -155,11 +169,11 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   return true;
 }
 
-/** Finds a descendant that would start over. A child that does not answer now refuses later, at its restart. */
-async function askChildren(
-  { objects, state }: RunObject,
-  { open }: Execution,
-): Promise<{ readonly number: number; readonly reason: string } | undefined> {
+/** Why the child of a step, or one of its descendants, would start over. */
+type Restart = { readonly number: number; readonly reason: string };
+
+/** Finds the descendants that would start over. A child that does not answer now refuses later, at its restart. */
+async function askChildren({ objects, state }: RunObject, { open }: Execution): Promise<Restart[]> {
   const answers = [...open.values()].map(async (command) => {
     if (command.kind !== "child") return;
     const reason = await objects
@@ -167,7 +181,7 @@ async function askChildren(
       .catch(() => undefined);
     return typeof reason === "string" ? { number: command.number, reason } : undefined;
   });
-  return (await Promise.all(answers)).find(Boolean);
+  return (await Promise.all(answers)).filter((answer) => answer !== undefined);
 }
 
 function isStepOf(run: RunState, step: PastStep, { key, alias }: FailedWork): boolean {
@@ -234,36 +248,50 @@ const mayBeDone = ({ left, unseen }: RunState, { number, end, isChild }: PastSte
   !!left?.steps.some((step) => step.number === number && step.report) ||
   !!unseen?.some(({ step }) => step === number);
 
+/** Whether the error of this failed step is the run's error, or one of its causes. */
+export const hasFailedRun = ({ status, error }: RunState, { name, end }: PastStep): boolean =>
+  status === "failed" &&
+  chainOf(error!).some(({ message }) =>
+    message.startsWith(`Step "${name}" has failed: ${end!.error!.message}`),
+  );
+
 /** The latest step of the name, or a namesake that has failed the run after that step had started. */
 function stepNamed(run: RunState, past: Past, name: string): PastStep {
   const steps = [...past.steps.values()];
   const latest = steps.findLast((step) => step.name === name);
   if (!latest)
     throw new WorkflowUsageError(`The run has no step "${name}". Its steps are: ${namesOf(steps, 500)}.`);
-  const errors = run.status === "failed" ? chainOf(run.error!) : [];
-  const hasFailedRun = (step: PastStep): boolean =>
-    step === past.failed ||
-    errors.some(({ message }) =>
-      message.startsWith(`Step "${name}" has failed: ${step.end!.error!.message}`),
-    );
   const failed = steps
     .filter((step) => step.name === name && step.end?.status === "failed" && step.end.ended > latest.started)
     .sort((a, b) => a.end!.ended - b.end!.ended);
-  return failed.find(hasFailedRun) ?? latest;
+  return failed.find((step) => step === past.failed || hasFailedRun(run, step)) ?? latest;
 }
 
 /** Advises the step's name as `from`, and says what that repeats. `safeIf` ends an advice that repeats nothing. */
-function adviceFor(run: RunState, past: Past, step: PastStep, cutMax: number, safeIf = ""): string {
+function adviceFor(
+  run: RunState,
+  past: Past,
+  step: PastStep,
+  cutMax: number,
+  restarts: readonly Restart[],
+  safeIf = "",
+): string {
   const meant = stepNamed(run, past, step.name);
   const cut = Math.min(cutAt(past, meant), cutMax);
   const renewed = past.work.filter((one) =>
     one.started >= cut ? mayBeDone(run, one) : one === meant && one.end?.status === "completed",
   );
+  // Such a child may not have answered, or may still be cleaning up.
+  const cancelled = past.work.filter(({ isChild, started, end }) => isChild && started < cut && !end);
   const effects = [
     meant.number > step.number && meant.end?.status !== "failed" && " That means a later step of this name.",
     past.turns.slice(cut).some(({ type }) => type === "cancel") && " That drops the run's cancellation.",
     renewed.length > 0 &&
       ` With it, completed work gets new idempotency keys, and takes effect again if the function reaches it: ${namesOf(renewed)}.`,
+    run.status !== "blocked" &&
+      cancelled.length > 0 &&
+      ` Cancelled children may start over with new keys: ${namesOf(cancelled)}.`,
+    shortened(restarts.map(({ reason }) => ` ${reason}`).join(""), 600),
   ].filter(Boolean);
   return `{ from: "${step.name}" }${effects.length > 0 ? "" : safeIf}.${effects.join("")}`;
 }
@@ -296,12 +324,13 @@ function unclear(
   repeated: readonly PastStep[],
   mismatch: { readonly turn: number; readonly reason: string } | undefined,
   step: PastStep | undefined,
+  restarts: readonly Restart[],
 ): Error {
   const names = namesOf(repeated);
   return new WorkflowUsageError(
     mismatch
-      ? `${mismatch.reason} A retry would drop ${names} from the history. To do that, pass ${adviceFor(run, past, repeated[0]!, mismatch.turn)}`
-      : `The run has started ${names} after its failure, which may have undone earlier steps. Pass the first step to repeat as from, or ${adviceFor(run, past, step ?? repeated[0]!, past.last, " if nothing was undone")}`,
+      ? `${mismatch.reason} A retry would drop ${names} from the history. To do that, pass ${adviceFor(run, past, repeated[0]!, mismatch.turn, restarts)}`
+      : `The run has started ${names} after its failure, which may have undone earlier steps. Pass the first step to repeat as from, or ${adviceFor(run, past, step ?? repeated[0]!, past.last, restarts, " if nothing was undone")}`,
   );
 }
 

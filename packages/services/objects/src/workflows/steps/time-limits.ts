@@ -9,27 +9,33 @@ import { aliasOf, hasEnded, mayBeSent, type OpenStep, type RunObject, stepKeyOf 
 const wait = { timeoutMs: 2_000 };
 /** A worker that starts has its runs before it has its tasks. */
 const unsureMsMax = 30_000;
+/** After an outage, a report may wait behind many others. It may also be lost. */
+const reportMsMax = 300_000;
 
 interface JobHistory {
   get?(id: number, wait: object): Promise<{ readonly endedAt?: Date } | null>;
 }
 
-/** Lifts the time limits of work that has ended in time. Such a step then waits for its report. */
+/** Work that has ended in time does not time out while its report may still arrive. */
 export async function reviewTimeLimits(object: RunObject, now: number): Promise<void> {
+  const putOff = (step: OpenStep, msMax: number, why: string): void => {
+    step.unsureSince ??= now;
+    if (now - step.unsureSince < msMax) return;
+    step.unsureSince = undefined;
+    runtimeOf(object).warn(
+      `In run "${object.name}" of ${object.type}, "${step.name}" times out, but may have ended in time: ${why}`,
+    );
+  };
   const review = async (step: OpenStep): Promise<void> => {
     try {
       const at = await endOf(object, step);
+      if (at !== undefined && at <= step.until!) {
+        if (!step.report) return putOff(step, reportMsMax, "Its report has not arrived.");
+        step.report = { ...step.report, at };
+      }
       step.unsureSince = undefined;
-      if (at === undefined || at > step.until!) return;
-      step.until = undefined;
-      step.report &&= { ...step.report, at };
     } catch (error) {
-      step.unsureSince ??= now;
-      if (now - step.unsureSince < unsureMsMax) return;
-      step.unsureSince = undefined;
-      runtimeOf(object).warn(
-        `In run "${object.name}" of ${object.type}, "${step.name}" times out, but may have ended in time: ${errorText(error)}`,
-      );
+      putOff(step, unsureMsMax, errorText(error));
     }
   };
   const isOverdue = ({ until = Number.POSITIVE_INFINITY, report, stop }: OpenStep): boolean =>
