@@ -267,6 +267,7 @@ test("deployments: alarms wait while the program has no onAlarm, with one warnin
   const [handler, at] = [onAlarm, await call("n1", "box", "0", "alarm")];
   await deploy(undefined);
   t.is(await call("n1", "box", "0", "alarm"), at);
+  t.is(world.node("n1").objects.metrics().objects_alarms, 0);
   await deploy(handler);
   t.deepEqual(rang.toSorted(), names.toSorted());
   t.is(warnings.filter((text) => /alarm/.test(text)).length, 1);

@@ -384,7 +384,7 @@ export class Activation {
     if (changes)
       draft.apply(changes, options.broadcastsKept, this.#type.workflow !== undefined && !isLowered);
     if (request === undefined) {
-      counters.alarms++;
+      if (this.#type.definition.onAlarm) counters.alarms++;
       draft.hasEndedDue = true;
       if (isFailure(outcome)) {
         const { type, name } = this.keys;
