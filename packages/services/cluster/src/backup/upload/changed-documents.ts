@@ -13,6 +13,14 @@ const smallListBytes = 4_096;
 const digestOf = ({ name, bytes }: ExportedDocument): string =>
   createHash("sha256").update(JSON.stringify(name)).update(bytes).digest("base64").slice(0, digestLength);
 
+/** A document that cannot be read. */
+interface Failure {
+  /** A time before its first change that the backup lacks. */
+  readonly since: number;
+  readonly text: string;
+  retryAt: number;
+}
+
 /** Knows which documents the backup lacks. */
 export class ChangedDocuments {
   readonly #clock: Clock;
@@ -21,6 +29,8 @@ export class ChangedDocuments {
   #askedAt = 0;
   /** Set while documents are taken, and not in the bucket yet: a time before their changes. */
   #takenSince: number | undefined;
+  /** Whether the changes of the taken documents may be older than that. */
+  #areTakenInDoubt = false;
   /** For each document, a time before its first change that the backup lacks. */
   readonly #changed: Map<string, number> = new Map();
   /** Documents that an earlier uploader may have missed. They are compared with its digests when there is time. */
@@ -32,7 +42,7 @@ export class ChangedDocuments {
   #withBase: Map<string, string> | undefined;
   /** The size of the documents that were uploaded after the last list of digests. */
   #unlistedBytes = 0;
-  readonly #failed: Map<string, { readonly retryAt: number; readonly text: string }> = new Map();
+  readonly #failed: Map<string, Failure> = new Map();
 
   constructor(clock: Clock, server: () => DocumentServer | undefined) {
     this.#clock = clock;
@@ -68,6 +78,18 @@ export class ChangedDocuments {
     let oldest = Number.POSITIVE_INFINITY;
     for (const since of this.#changed.values()) oldest = Math.min(oldest, since);
     return oldest;
+  }
+
+  /** A time before all changes that the backup lacks, also those of unreadable documents. */
+  get missingSince(): number {
+    let oldest = this.areInDoubt ? Number.NEGATIVE_INFINITY : this.waitingSince;
+    for (const { since } of this.#failed.values()) oldest = Math.min(oldest, since);
+    return oldest;
+  }
+
+  /** Makes the unreadable documents due at once. */
+  retry(): void {
+    for (const failure of this.#failed.values()) failure.retryAt = this.#clock.now();
   }
 
   get areInDoubt(): boolean {
@@ -115,18 +137,24 @@ export class ChangedDocuments {
     this.#doubtful!.clear();
   }
 
-  /** Exports the next documents. Call `settle` once their upload has ended. */
-  async take(signal: AbortSignal): Promise<ExportedDocument[]> {
+  /** Exports the next documents that are doubtful, or have changed before `before`. Call `settle` once their upload has ended. */
+  async take(before: number, signal: AbortSignal): Promise<ExportedDocument[]> {
     const documents: ExportedDocument[] = [];
     if (!this.areDue) return documents;
     this.#takenSince = Math.min(this.waitingSince, this.#askedAt);
-    const endAt = this.#clock.now() + exportMs;
-    let bytes = 0;
-    for (const names of [this.#changed.keys(), this.#doubtful!])
+    this.#areTakenInDoubt = this.areInDoubt;
+    const due = [...this.#changed.keys()].filter((name) => this.#changed.get(name)! < before);
+    // Each kind has its own share, so that busy documents cannot hold up the comparison.
+    const share = due.length > 0 && this.areInDoubt ? 0.5 : 1;
+    for (const names of [due, this.#doubtful!]) {
+      const endAt = this.#clock.now() + share * exportMs;
+      let bytes = 0;
       for (const name of names) {
-        if (bytes >= objectBytes || this.#clock.now() >= endAt) return documents;
+        if (bytes >= share * objectBytes || this.#clock.now() >= endAt) break;
+        const since = this.#doubtful!.delete(name)
+          ? Number.NEGATIVE_INFINITY
+          : (this.#failed.get(name)?.since ?? this.#changed.get(name)!);
         const inherited = this.#changed.delete(name) ? undefined : this.#inherited;
-        this.#doubtful!.delete(name);
         try {
           for await (const one of this.#server()!.export({ names: [name], signal, timeoutMs: 5_000 })) {
             const digest = inherited?.size ? digestOf(one) : undefined;
@@ -136,20 +164,23 @@ export class ChangedDocuments {
               bytes += one.bytes.length;
             }
           }
-          this.#failed.delete(name);
+          if (this.#failed.delete(name)) this.#areTakenInDoubt = true;
         } catch (error) {
           signal.throwIfAborted();
           const text = `The document ${name} cannot be read: ${errorText(error)}`;
-          this.#failed.set(name, { retryAt: this.#clock.now() + retryMs, text });
+          this.#failed.set(name, { since, text, retryAt: this.#clock.now() + retryMs });
         }
       }
+    }
     return documents;
   }
 
   settle(taken: readonly ExportedDocument[], outcome: "failed" | "stored" | "listed"): void {
     for (const document of taken)
-      if (outcome === "failed") this.#add(document.name, this.#takenSince);
-      else {
+      if (outcome === "failed") {
+        this.#add(document.name, this.#takenSince);
+        if (this.#areTakenInDoubt) this.#doubtful!.add(document.name);
+      } else {
         const digest = digestOf(document);
         for (const digests of [this.#digests, this.#withBase]) digests?.set(document.name, digest);
         this.#unlistedBytes += document.bytes.length;

@@ -251,9 +251,11 @@ export class ContinuousBackup implements Disposable {
     this.#told = problem;
   }
 
-  #run(): Promise<void> {
+  /** With `scheduledAt`, this is an extra round for the documents that the round of that time has left. */
+  #run(scheduledAt?: number): Promise<void> {
     const uploader = this.#uploader;
-    const step = uploader ? this.#upload(uploader) : this.#follow();
+    const dueAt = scheduledAt ?? this.#parts.host.clock.now();
+    const step = uploader ? this.#upload(uploader, scheduledAt) : this.#follow();
     this.#step = step
       .then(
         () => undefined,
@@ -274,23 +276,27 @@ export class ContinuousBackup implements Disposable {
         else if (this.#isRefused) this.#stepAt = host.clock.now() + Math.max(refusedMs, settings.intervalMs);
         // A round that has missed its successor's turn does not wait for the turn after that.
         else if (uploader && !error && host.clock.now() >= this.#stepAt) void this.#run();
+        else if (
+          uploader &&
+          !error &&
+          (uploader.documents.areInDoubt || uploader.documents.waitingSince < dueAt)
+        )
+          void this.#run(dueAt);
       });
     return this.#step;
   }
 
-  async #upload(uploader: Uploader): Promise<void> {
+  async #upload(uploader: Uploader, changedBefore: number = Number.POSITIVE_INFINITY): Promise<void> {
     const { host, settings } = this.#parts;
     const began = host.clock.now();
     this.#stepAt = nextInstant(began, settings.intervalMs);
     this.#isRestorable = false;
-    this.#isRestorable = await uploader.round();
+    this.#isRestorable = await uploader.round(changedBefore);
     this.#isChecked = true;
     this.#writer.uploadedAt = began;
-    const { areInDoubt, waitingSince } = uploader.documents;
     if (this.#isRestorable) this.#safeAt = began;
-    if (this.#isRestorable && !areInDoubt)
-      this.#completeAt = Math.max(this.#completeAt, Math.min(began, waitingSince));
-    if (areInDoubt || Number.isFinite(waitingSince)) this.#stepAt = 0;
+    if (this.#isRestorable)
+      this.#completeAt = Math.max(this.#completeAt, Math.min(began, uploader.documents.missingSince));
     this.#ends = uploader.ends;
     this.#keepEntries();
   }
@@ -394,6 +400,7 @@ export class ContinuousBackup implements Disposable {
         ? sleep(clock, retryMs)
         : Promise.all([uploader.hasBase || uploader.idle(), sleep(clock, 1)]);
     const isDone = (): boolean => !this.#owesUpload && (isLast || uploader.hasBase);
+    if (isLast && this.#isAlone) uploader.documents.retry();
     await ends(
       uploader.hasAll().then(
         (hasAll) => {
@@ -409,6 +416,7 @@ export class ContinuousBackup implements Disposable {
     else if (this.#isAlone) {
       uploader.noteStop();
       if (!this.#owesUpload) await ends(round());
+      if (uploader.documents.problem !== undefined) this.#owesUpload = true;
       this.#hasEndedAlone = this.#parts.record.inspect().members.all.length === 1;
       this[Symbol.dispose]();
     }
@@ -426,7 +434,7 @@ export class ContinuousBackup implements Disposable {
     if (this.#hasEndedAlone && this.#uploader?.documents.areDue) this.#owesUpload = true;
     if (!this.#owesUpload || !this.#uploader) return;
     const cause = this.#error ?? this.#uploader.taskError;
-    const text = `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. Keep the folders until a node has uploaded them. ${cause ? errorText(cause) : "The upload has not ended in time."}`;
+    const text = `${host.id} stops before the backup at ${settings.bucket.url} has the latest writes. Keep the folders until a node has uploaded them. ${cause ? errorText(cause) : (this.#uploader.documents.problem ?? "The upload has not ended in time.")}`;
     tell(text, true);
     if (this.#isLastUploader) throw new ClusterBackupError(text, { cause });
   }

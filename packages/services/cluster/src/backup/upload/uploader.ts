@@ -113,7 +113,10 @@ export class Uploader implements Disposable {
     return this.#maintenance.problem ?? this.#ownership.problem;
   }
 
-  get documents(): Pick<ChangedDocuments, "problem" | "areDue" | "areInDoubt" | "waitingSince"> {
+  get documents(): Pick<
+    ChangedDocuments,
+    "problem" | "areDue" | "areInDoubt" | "waitingSince" | "missingSince" | "retry"
+  > {
     return this.#documents;
   }
 
@@ -143,9 +146,9 @@ export class Uploader implements Disposable {
 
   /**
    * Uploads what was committed before the call. Resolves with whether the backup can restore it, which also needs a base.
-   * Documents may be left for the next round. Calls must not overlap.
+   * Takes documents that have changed before `changedBefore`, and may leave some for the next round. Calls must not overlap.
    */
-  async round(): Promise<boolean> {
+  async round(changedBefore: number): Promise<boolean> {
     const isMaintenanceDue = this.#maintenance.isDue;
     // Unlike the next segment, the one that is found still names a base that has been lost.
     let found: Link | undefined;
@@ -159,7 +162,7 @@ export class Uploader implements Disposable {
       if ((await this.#hasPending()) || this.#ownership.owesAnswer || owesList) {
         await this.#confirm();
         const forks = this.isForking;
-        await this.#appendPoint();
+        await this.#appendPoint(changedBefore);
         if (forks) await this.#open();
       }
     } catch (error) {
@@ -306,7 +309,7 @@ export class Uploader implements Disposable {
   }
 
   /** Appends the entries up to a new restore point, in as many segments as they need. */
-  async #appendPoint(): Promise<void> {
+  async #appendPoint(changedBefore: number): Promise<void> {
     const [fork, writer] = [this.#fork, this.#writer];
     // Only a cut that begins after the upload is sure to come after the base.
     const uploaded = this.#uploaded;
@@ -358,6 +361,7 @@ export class Uploader implements Disposable {
           { ...common, isUnchanged: isUnchanged || undefined, lateSince },
           slice,
           uploaded?.run,
+          changedBefore,
         );
       else if (continues && !this.#base && this.#last?.header.run.followsGap)
         return this.#beginRunWithBase(common, author);
@@ -384,10 +388,11 @@ export class Uploader implements Disposable {
     common: PointHeader,
     { entries, bytes, ...end }: Slice,
     copied: Run | undefined,
+    changedBefore: number,
   ): Promise<void> {
     const [last, parent] = [this.#last, this.#fork?.parent];
     const run = last?.header.run ?? { ...this.#beginning!, parent, id: this.#writer.newId() };
-    const documents = end.isPoint ? await this.#documents.take(this.#stop.signal) : [];
+    const documents = end.isPoint ? await this.#documents.take(changedBefore, this.#stop.signal) : [];
     const added = documents.reduce((sum, document) => sum + document.bytes.length, bytes);
     const [number, endsBase] = [last ? last.number + 1 : run.first, copied?.id === run.id];
     // The new base may lack a document of the last list, and a restore reads nothing before its base.

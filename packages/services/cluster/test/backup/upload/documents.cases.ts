@@ -36,18 +36,31 @@ async function watchUploads(bucket) {
   };
 }
 
+/** Makes each export of the node wait for `before`. */
+async function beforeExports(nodes, before) {
+  const documents = await nodes.ask("a", (cluster) => cluster.documents());
+  const exportNow = documents.export;
+  documents.export = async function* (options) {
+    await before();
+    yield* exportNow(options);
+  };
+}
+
+/** A segment then takes only one changed document. */
+const slowExports = (nodes) => beforeExports(nodes, () => sleep(nodes.world.node("a"), 300));
+
+async function keepWriting(nodes, some, ms) {
+  for (const end = nodes.world.now + ms; nodes.world.now < end; await nodes.world.runFor(250))
+    await write(nodes, some);
+}
+
 test("documents that one segment cannot take follow at once, and count in the age until then", async (t) => {
   const bucket = new TestBucket();
   const nodes = await single("age", backupTo(bucket, { intervalMs: 5_000 }));
   const cluster = nodes.world.node("a");
   await write(nodes, ["first"]);
   await nodes.world.runFor(11_000);
-  const documents = await nodes.ask("a", () => cluster.documents());
-  const exportNow = documents.export;
-  documents.export = async function* (options) {
-    await sleep(cluster, 300);
-    yield* exportNow(options);
-  };
+  await slowExports(nodes);
   await write(nodes, names);
   const writtenAt = nodes.world.now;
   t.true(
@@ -55,6 +68,54 @@ test("documents that one segment cannot take follow at once, and count in the ag
   );
   t.is(await textsIn(bucket), "a,a,a,a,a,a");
 });
+
+test("a busy document is uploaded once in an interval", async (t) => {
+  const bucket = new TestBucket();
+  const nodes = await single("busy", backupTo(bucket, { intervalMs: 5_000 }));
+  await write(nodes, ["first"]);
+  await nodes.world.runFor(11_000);
+  await slowExports(nodes);
+  const uploaded = await watchUploads(bucket);
+  await keepWriting(nodes, ["u", "v"], 9_000);
+  t.regex((await uploaded()).join(""), /^(uv|vu){1,2}$/);
+});
+
+test("busy documents do not hold up the comparison after a restart", async (t) => {
+  const bucket = new TestBucket();
+  const nodes = await single("compare", backupTo(bucket));
+  await write(nodes, names);
+  await nodes.world.runFor(2_000);
+  bucket.before = () => Promise.reject(new Error("503 Slow Down"));
+  await write(nodes, ["z"]);
+  await nodes.world.runFor(1_000);
+  nodes.world.crash("a");
+  await nodes.start("a", { founders: ["a"], ...backupTo(bucket) });
+  await nodes.up("a");
+  await slowExports(nodes);
+  await write(nodes, ["u", "v"]);
+  bucket.before = () => {};
+  await keepWriting(nodes, ["u", "v"], 6_000);
+  t.regex(await textsIn(bucket), /,a,aa$/);
+});
+
+for (const recovers of [true, false])
+  test(`an unreadable document counts in the age, and close() ${recovers ? "reads it again" : "reports it"}`, async (t) => {
+    const bucket = new TestBucket();
+    const nodes = await single("unreadable", backupTo(bucket));
+    await write(nodes, names);
+    await nodes.world.runFor(2_000);
+    let tries = 0;
+    await beforeExports(nodes, () => {
+      if (++tries === 1 || !recovers) throw new Error("The disk is busy.");
+    });
+    await write(nodes, ["u"]);
+    await nodes.world.runFor(3_000);
+    t.true(nodes.world.node("a").status().backup.ageMs >= 3_000);
+    const error = await nodes.ask("a", (cluster) => cluster.close().catch((error) => error));
+    t.is(tries, 2);
+    if (recovers) t.deepEqual([error, await textsIn(bucket)], [undefined, "aa,a,a,a,a,a"]);
+    else t.regex(`${error.code} ${error.message}`, /^CLUSTER_BACKUP .*document u cannot be read/);
+  });
 
 test("a restart uploads only the documents that the backup lacks, also after a run without a backup", async (t) => {
   const bucket = new TestBucket();

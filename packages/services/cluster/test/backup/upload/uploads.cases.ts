@@ -51,10 +51,12 @@ test("each changed document is exported once, also if one alone uses up a segmen
     };
     const documents = new ChangedDocuments({ now: () => now }, () => server);
     const take = async () =>
-      (await documents.take(new AbortController().signal)).map(({ name }) => name).join();
+      (await documents.take(Number.POSITIVE_INFINITY, new AbortController().signal))
+        .map(({ name }) => name)
+        .join();
     t.is(await take(), "a");
     changed.push("d", "a");
-    for (const name of ["d", "a", "b", "c", ""]) t.is(await take(), name);
+    for (const names of ["d,b", "a,c", ""]) t.is(await take(), names);
   }
 });
 
