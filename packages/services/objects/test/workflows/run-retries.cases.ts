@@ -359,7 +359,7 @@ test("retry: the advice of from names a cancelled child and what it would repeat
   await t.throwsAsync(flow.retry(), { message: /from: "ship".*"mail".*start over.*"pay".*repeat "charge"/ });
 });
 
-test("retry: a child is not refused for work that has followed a handled failure", async (t) => {
+test("retry: a child is refused for work that has followed another failure, and outlasts the child", async (t) => {
   const { broken, step } = bench("ship", "flaky");
   const { objects, flow, inspect } = await started(t, {
     flow: (run) =>
@@ -369,13 +369,15 @@ test("retry: a child is not refused for work that has followed a handled failure
   });
   await objects.advance(3_000);
   broken.clear();
-  t.true(await (await childAt(objects, flow, "child")).retry());
+  const child = await childAt(objects, flow, "child");
+  await t.throwsAsync(child.retry(), { message: /has started "fallback"/ });
+  t.true(await child.retry({ from: "ship" }));
   t.is((await inspect()).status, "completed");
 });
 
 for (const hasCharged of [true, false])
   for (const fails of [true, false])
-    test(`retry: a child ${hasCharged ? "with" : "without"} work before a cleanup that ${fails ? "fails" : "completes"} starts over`, async (t) => {
+    test(`retry: a child ${hasCharged ? "with" : "without"} work before a cleanup that ${fails ? "fails" : "completes"} starts over only with from`, async (t) => {
       const { broken, log, step, keysOf } = bench("ship", fails ? "unlock" : "");
       const { objects, flow, inspect } = await started(t, {
         flow: (run) =>
@@ -390,9 +392,10 @@ for (const hasCharged of [true, false])
       await objects.advance(1_000);
       broken.clear();
       log.length = 0;
-      if (hasCharged) await t.throwsAsync(flow.retry(), { message: /repeat "charge" with.*from: "ship"/ });
+      const message = hasCharged ? /repeat "charge".*from: "ship"/ : /repeat .*"unlock".*from: "ship"/;
+      await t.throwsAsync(flow.retry(), { message });
       t.deepEqual(log, []);
-      await flow.retry(hasCharged ? { from: "ship" } : {});
+      await flow.retry({ from: "ship" });
       await objects.advance(5_000);
       t.deepEqual([(await inspect()).status, keysOf("charge")], ["completed", hasCharged ? 2 : 0]);
     });

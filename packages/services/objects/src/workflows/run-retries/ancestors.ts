@@ -5,7 +5,7 @@ import { infoOf } from "../limits.ts";
 import { itemsOf } from "../retention/repeated-work.ts";
 import { readRun } from "../search/run-index.ts";
 import { type Address, isTurn, type RunObject, type RunState, stepKeyOf, type Turn } from "../state.ts";
-import { cutAt, hasFailedRun, isCancelledByCaller, namesOf, readPast, type Target } from "./rewind.ts";
+import { cutAt, isCancelledByCaller, namesOf, readPast, type Target } from "./rewind.ts";
 
 export async function askAncestors(
   object: RunObject,
@@ -55,10 +55,8 @@ async function deedSince(
   const ended = child.end?.ended ?? (cancel >= 0 ? cancel : isLeft ? past.last : child.started + 1);
   const since = Math.min(ended, cutAt(past, past.failed));
   // Cleanup that follows the failure of a sibling waits for the child, so it is older than the child's end.
-  // Each failure counts, unless the run has failed with one that is no later than that end.
-  const failed = past.work.filter(({ end }) => end?.status === "failed");
-  const fatal = failed.filter((step) => step.end!.ended <= ended && hasFailedRun(run, step));
-  const failures = new Set((fatal.length > 0 ? fatal : failed).map(({ end }) => end!.ended));
+  // The history cannot tell such cleanup from a fallback, so each failure counts.
+  const failures = new Set(past.work.map(({ end }) => end?.status === "failed" && end.ended));
   const work = past.work.filter(
     ({ started, end }) =>
       started > child.started &&

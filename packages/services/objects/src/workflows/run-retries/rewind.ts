@@ -121,9 +121,8 @@ export async function rewind(object: RunObject, workflow: Workflow, target: Targ
   if (from === undefined && repeated.length > 0) {
     if (run.status !== "cancelled" && !isOrphan)
       throw unclear(run, past, repeated, mismatch, step, await askChildren(object, execution));
-    // A cancelled child may have undone the work from before its cancellation.
-    const cancelled = isOrphan ? cancel : past.last;
-    const done = past.work.filter((one) => one.started < cancelled && mayBeDone(run, one));
+    // The steps that directly follow the cancellation have undone the child's work. If the child then failed, any step may still count.
+    const done = past.work.filter((one) => isOrphan || (one.started !== past.last && mayBeDone(run, one)));
     if (isPlain && done.length > 0)
       throw startOverError(
         `A retry would start the cancelled child "${object.name}" of ${object.type} over, and repeat ${namesOf(done)} with new idempotency keys.`,
@@ -249,7 +248,7 @@ const mayBeDone = ({ left, unseen }: RunState, { number, end, isChild }: PastSte
   !!unseen?.some(({ step }) => step === number);
 
 /** Whether the error of this failed step is the run's error, or one of its causes. */
-export const hasFailedRun = ({ status, error }: RunState, { name, end }: PastStep): boolean =>
+const hasFailedRun = ({ status, error }: RunState, { name, end }: PastStep): boolean =>
   status === "failed" &&
   chainOf(error!).some(({ message }) =>
     message.startsWith(`Step "${name}" has failed: ${end!.error!.message}`),
