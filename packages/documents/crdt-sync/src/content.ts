@@ -39,6 +39,8 @@ interface Tally {
   readonly writer: string;
   readonly count: number;
   readonly rest?: string;
+  /** How often `apply` was called. Content of release 1.1.0 or earlier lacks this. */
+  readonly applies?: number;
 }
 
 /** Takes constant time, unlike `version()`. Content of an earlier release has no tally. */

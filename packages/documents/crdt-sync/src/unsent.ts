@@ -17,7 +17,8 @@ export class UnsentChanges {
   #count: number;
   /** The size of the pending updates, if none of them needs to be passed on. */
   #pendingBytes = 0;
-  #isReceiving = false;
+  /** Set while `receive` runs. `applies` is the tally's value that includes this update. */
+  receiving: { readonly isLocal: boolean; readonly applies: number } | undefined;
 
   constructor(content: Content) {
     this.#content = content;
@@ -25,16 +26,21 @@ export class UnsentChanges {
     this.#count = this.#total;
   }
 
-  /** False while `receive` runs, so ask again afterwards. */
+  /** While `receive` runs, tells only whether a listener has edited or called `apply`. So ask again afterwards. */
   get exist(): boolean {
-    return !this.#isReceiving && totalOf(this.#content) !== this.#count;
+    const content = this.#content;
+    if (!this.receiving) return totalOf(content) !== this.#count;
+    const [tally, { replica }] = [tallyOf(content), content];
+    if ((tally?.applies ?? 0) > this.receiving.applies) return true;
+    const own = tally ? (tally.writer === replica ? tally.count : 0) : seenIn(content.version()).get(replica);
+    return (own ?? 0) > (seenIn(this.#version).get(replica) ?? 0);
   }
 
   /** Applies an update without counting it as unsent. With `isLocal`, it does count if it has to wait for another update. */
   receive(update: Uint8Array, isLocal = false, apply?: (update: Uint8Array) => ApplyReport): ApplyReport {
     const content = this.#content;
     const { pendingBytes } = content;
-    this.#isReceiving = true;
+    this.receiving = { isLocal, applies: (tallyOf(content)?.applies ?? 0) + 1 };
     try {
       const report = apply ? apply(update) : content.apply(update);
       const left = content.pendingBytes;
@@ -45,7 +51,7 @@ export class UnsentChanges {
       if (totalOf(content) === this.#count && !this.#advance()) this.#readVersion();
       return report;
     } finally {
-      this.#isReceiving = false;
+      this.receiving = undefined;
     }
   }
 

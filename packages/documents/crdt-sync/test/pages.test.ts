@@ -16,3 +16,4 @@ import "./server/connections/thin-links.cases.ts";
 import "./client/unsent-changes.cases.ts";
 import "./catch-up.cases.ts";
 import "./past-writers.cases.ts";
+import "./client/closed-rooms.cases.ts";

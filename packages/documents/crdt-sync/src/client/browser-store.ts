@@ -12,6 +12,8 @@ interface Entry {
   readonly update: Uint8Array;
   readonly server?: string;
   readonly user?: User;
+  /** The keys of entries whose changes the server has stored. An entry that no entry names counts as unsent. */
+  readonly confirmed?: readonly number[];
 }
 
 interface WriteOptions {
@@ -130,13 +132,34 @@ export class BrowserStore {
     return key;
   }
 
-  /** Lists the documents that have entries of the selected users, by name. */
-  async list(isSelected: (user: User | undefined) => boolean): Promise<KeptDocument[]> {
-    const sizes = new Map<string, number>();
-    await this.#scan("readonly", ({ document, update, user }) => {
-      if (isSelected(user)) sizes.set(document, (sizes.get(document) ?? 0) + update.length);
+  /** Records that the server has the changes of these entries. Rewrites only the last one that still exists. */
+  confirm(keys: readonly number[]): Promise<void> {
+    const generation = this.#generation;
+    return this.#transact("readwrite", async (store) => {
+      if (generation !== this.#generation) return;
+      for (const key of [...keys].sort((a, b) => b - a)) {
+        const entry = await resultOf(store.get(key) as IDBRequest<Entry | undefined>);
+        if (entry === undefined) continue;
+        return void store.put({ ...entry, confirmed: [...(entry.confirmed ?? []), ...keys] }, key);
+      }
     });
-    return [...sizes.keys()].sort().map((name) => ({ name, bytes: sizes.get(name)! }));
+  }
+
+  /** Lists the documents that have entries of the selected users, by name. Those in `marked` count as unsent. */
+  async list(isSelected: (user: User | undefined) => boolean, marked: string[]): Promise<KeptDocument[]> {
+    const sizes = new Map<string, number>();
+    const unconfirmed = new Map<IDBValidKey, string>();
+    await this.#scan("readonly", ({ document, update, user, confirmed = [] }, { key }) => {
+      if (isSelected(user)) {
+        sizes.set(document, (sizes.get(document) ?? 0) + update.length);
+        unconfirmed.set(key, document);
+      }
+      for (const earlier of confirmed) unconfirmed.delete(earlier);
+    });
+    const unsent = new Set([...marked, ...unconfirmed.values()]);
+    return [...sizes.keys()]
+      .sort()
+      .map((name) => ({ name, bytes: sizes.get(name)!, hasUnsent: unsent.has(name) }));
   }
 
   /** Deletes all documents, or one. This page and other tabs store nothing more, or nothing more of their open rooms. */

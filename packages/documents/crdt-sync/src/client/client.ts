@@ -58,6 +58,9 @@ export interface DocumentConnection extends DocumentClient {
   deleteKept(document?: string): Promise<void>;
 }
 
+/** The copies to which this page's closed rooms are still writing. They may outlive their clients. */
+const closingIn = new WeakMap<IDBFactory, Map<LocalCopy, { place: string; name: string }>>();
+
 /**
  * Connects to a document server, and reconnects when the connection is lost. `url` may be relative to the page. Throws
  * `InvalidArgumentError` if `account` is not a string or is empty.
@@ -74,10 +77,26 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
   // Each account has its own database.
   const database = account === undefined ? keep : JSON.stringify(["coterie", keep, account]);
   let isStoring = keep !== undefined && typeof indexedDB !== "undefined";
+  const place = JSON.stringify([database, server]);
+  if (isStoring && !closingIn.has(indexedDB)) closingIn.set(indexedDB, new Map());
+  const closing = isStoring ? closingIn.get(indexedDB) : undefined;
+  const closingOf = (document?: string): LocalCopy[] =>
+    [...(closing ?? [])].flatMap(([copy, of]) =>
+      of.place === place && of.name === (document ?? of.name) ? [copy] : [],
+    );
+  const roomsOf = (document?: string): OpenRoom[] =>
+    [...rooms.values()].filter((room) => room.name === (document ?? room.name));
+  /** Finishes the writes that are waiting now, for one document or for all. */
+  const finishWrites = (document?: string): unknown[] => [
+    ...closingOf(document).map((copy) => copy.idle()),
+    ...roomsOf(document).map((room) => room.finishWrites()),
+  ];
   const storeLost: StoreLost = (isForGood, document) => {
     if (isForGood && document === undefined) isStoring = false;
-    for (const room of rooms.values())
-      if (room.name === (document ?? room.name)) room.local?.storeLost(isForGood);
+    for (const room of roomsOf(document)) room.local?.storeLost(isForGood);
+    for (const copy of closingOf(document))
+      if (isForGood) copy.stop();
+      else copy.forgetKeys();
   };
   const store = isStoring ? new BrowserStore(database!, server, storeLost) : undefined;
   const channelOf = (name: string) => (user: string) =>
@@ -121,19 +140,27 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
           "A rich text can only be shared as part of a document. Use createDocument(schema.richText(marks)), and give the server the same schema as its content.",
         );
       const own = number++;
+      const writes = isStoring ? finishWrites(name) : [];
+      const earlier = writes.length > 0 ? Promise.all(writes) : undefined;
+      const copy =
+        store && isStoring ? new LocalCopy(store, name, account !== undefined, earlier) : undefined;
       const room = new OpenRoom({
         number: own,
         name,
         content,
         token: () => (typeof token === "function" ? token() : (token ?? "")),
-        copy: store && isStoring ? new LocalCopy(store, name, account !== undefined) : undefined,
+        copy,
         channel: isStoring && typeof BroadcastChannel === "function" ? channelOf(name) : undefined,
         link,
         written() {
           const isOnlyCopy = isStoring && link.isUnreachable;
           if (isOnlyCopy && options.persist === undefined && !hasRequested) void checkPersistence(true);
         },
-        closed: () => rooms.delete(own),
+        closed() {
+          rooms.delete(own);
+          if (copy) closing?.set(copy, { place, name });
+          void copy?.idle().then(() => closing?.delete(copy));
+        },
       });
       rooms.set(own, room);
       room.setPersistent(isPersistent);
@@ -141,18 +168,26 @@ export function connectDocuments(url: string, options: ConnectOptions = {}): Doc
       return room;
     },
     async listKept() {
+      const open = roomsOf();
+      await Promise.all(finishWrites());
       const isShown = (user: unknown): boolean =>
-        account !== undefined ||
-        typeof user !== "string" ||
-        [...rooms.values()].some((room) => room.local?.user === user);
-      return store?.list(isShown) ?? [];
+        account !== undefined || typeof user !== "string" || open.some((room) => room.local?.user === user);
+      // After a failed write, the entries do not show the room's changes.
+      const failed = open.filter((room) => room.local?.writer.problem && !room.status.isStored);
+      return (
+        store?.list(
+          isShown,
+          failed.map(({ name }) => name),
+        ) ?? []
+      );
     },
     // As the listener of a button, this function gets an event.
     deleteKept: async (document) => store?.delete(typeof document === "string" ? document : undefined),
     [Symbol.dispose]() {
       for (const room of [...rooms.values()]) room[Symbol.dispose]();
       link.close();
-      void store?.close();
+      // Until then, the store must hear of deletions in other tabs.
+      void Promise.all(finishWrites()).then(() => store?.close());
     },
   };
 }

@@ -45,4 +45,6 @@ export interface KeptDocument {
   readonly name: string;
   /** The size of the stored updates. */
   readonly bytes: number;
+  /** False only if the server has confirmed all changes in the copy. True for copies that an earlier release has written to. */
+  readonly hasUnsent: boolean;
 }

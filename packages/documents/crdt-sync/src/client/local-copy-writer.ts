@@ -112,7 +112,7 @@ export class LocalCopyWriter {
       this.#changed();
     };
     this.#copy
-      .add(update, () => encodeAll(this.#content), isWhole)
+      .add(update, () => (this.#isClosed ? undefined : encodeAll(this.#content)), isWhole)
       .then(
         () => finished(true),
         (cause) => {

@@ -22,6 +22,8 @@ export class LocalCopy {
   readonly #isOfAccount: boolean;
   /** Keys of the stored updates that this tab's document contains, with their lengths. */
   #keys = new Map<number, number>();
+  /** Keys for which the store records that the server has their changes. */
+  #confirmed = new Set<number>();
   #withheld: readonly StoredUpdate[] = [];
   /** The user whose updates these are, if known. */
   user: User | undefined;
@@ -31,9 +33,13 @@ export class LocalCopy {
   #isStopped = false;
   /** Whether stored entries lack a server or user name. Writing the whole document adds the names. */
   isOutdated = false;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #earlier: Promise<unknown> | undefined;
+  #last: Promise<unknown>;
 
-  constructor(store: BrowserStore, document: string, isOfAccount: boolean) {
+  /** `earlier` resolves once the page's other rooms have written their changes to this document. */
+  constructor(store: BrowserStore, document: string, isOfAccount: boolean, earlier?: Promise<unknown>) {
+    this.#earlier = earlier;
+    this.#last = earlier ?? Promise.resolve();
     this.#store = store;
     this.#document = document;
     this.#isOfAccount = isOfAccount;
@@ -47,6 +53,7 @@ export class LocalCopy {
 
   /** Returns the updates stored since the last call. Withholds updates that may not be shown yet. */
   async load(): Promise<readonly StoredUpdate[]> {
+    if (this.#earlier) await this.#earlier;
     const found = (await this.#store.load(this.#document)).filter(({ key }) => key > this.#loadedTo);
     this.#loadedTo = found.at(-1)?.key ?? this.#loadedTo;
     if (!this.#isUserDecided && found.some(({ user }) => user !== null)) {
@@ -78,13 +85,15 @@ export class LocalCopy {
   }
 
   /** Records that this tab's document contains an update. The encoded document may then replace the stored update. */
-  markApplied({ key, update }: StoredUpdate): void {
+  markApplied({ key, update, confirmed = [] }: StoredUpdate): void {
+    for (const earlier of confirmed) this.#confirmed.add(earlier);
     this.#keys.set(key, update.length);
   }
 
   /** Called when the database may have been cleared. Its keys may then belong to other entries. */
   forgetKeys(): void {
     this.#keys = new Map();
+    this.#confirmed = new Set();
     this.#loadedTo = 0;
     this.#withheld = this.#withheld.map((entry) => ({ ...entry, key: NO_KEY }));
   }
@@ -118,7 +127,30 @@ export class LocalCopy {
   /** False if another tab has replaced updates on which this tab's next ones depend. */
   isIntact(): Promise<boolean> {
     const checking = this.#last.then(() => this.#store.areReplaced(this.#document, [...this.#keys.keys()]));
-    return checking.then((areReplaced) => !areReplaced).catch(() => false);
+    const isIntact = checking.then((areReplaced) => !areReplaced).catch(() => false);
+    this.#last = isIntact;
+    return isIntact;
+  }
+
+  /** After the waiting writes, records that the server has the updates that this tab's document contains, if `isStored`. */
+  confirm(isStored: () => boolean): Promise<unknown> {
+    const confirming = this.#last.then(async () => {
+      const [keys, all] = [this.#keys, [...this.#keys.keys()]];
+      const added = all.filter((key) => !this.#confirmed.has(key));
+      if (added.length === 0 || this.#isStopped || !isStored()) return;
+      await this.#store.confirm(added);
+      if (keys === this.#keys) this.#confirmed = new Set(all);
+    });
+    // If this fails, the copy still counts as unsent.
+    this.#last = confirming.catch(() => {});
+    return this.#last;
+  }
+
+  /** Resolves once no write is waiting. */
+  async idle(): Promise<void> {
+    const last = this.#last;
+    await last;
+    if (last !== this.#last) await this.idle();
   }
 
   #shouldCombine(): boolean {

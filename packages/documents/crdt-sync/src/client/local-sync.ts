@@ -8,6 +8,8 @@ import { Tabs } from "./tabs.ts";
 
 /** How long to wait for the browser's database, and for the server before a withheld copy is shown. */
 const COPY_TIMEOUT_MS = 3_000;
+/** How long a room must be quiet before its copy records what the server has stored. Typing thus causes no further writes. */
+const CONFIRM_MS = 2_000;
 
 /** The effect of an update: it changed the document, depends on missing updates, was known, is of another epoch, or is invalid. */
 export type Applied = "changed" | "pending" | "known" | "other-epoch" | "rejected";
@@ -25,6 +27,7 @@ export interface LocalParts {
   /** Called when `isKept` may have changed. */
   changed(): void;
   isConnected(): boolean;
+  isStored(): boolean;
   /** False once the server has said that the user may not see the document. */
   mayShow(): boolean;
 }
@@ -43,6 +46,9 @@ export class LocalSync {
   readonly #tabs: Tabs | undefined;
   /** The stored updates that could not be applied yet. */
   #unapplied: (EpochUpdate & { readonly applied: Applied })[] = [];
+  /** Whether the content has changes from before the room was opened. The copy lacks them. */
+  readonly #hadChanges: boolean;
+  #confirmTimer: ReturnType<typeof setTimeout> | undefined;
   #hasWritten = false;
   #isLoaded = false;
   #isClosed = false;
@@ -50,6 +56,7 @@ export class LocalSync {
   constructor(parts: LocalParts) {
     this.#parts = parts;
     this.#copy = parts.copy;
+    this.#hadChanges = !isEmpty(parts.content);
     this.writer = new LocalCopyWriter(parts.copy, parts.content, parts.changed);
     this.#tabs = parts.channel && new Tabs(parts.channel, parts.receiveFromTab);
     this.ready = Promise.race([this.#load(), new Promise((resolve) => setTimeout(resolve, COPY_TIMEOUT_MS))]);
@@ -125,16 +132,29 @@ export class LocalSync {
     else this.problem = undefined;
   }
 
+  /** Finishes the waiting writes. If the server has all changes, the copy then records that. */
+  confirm(): Promise<unknown> {
+    clearTimeout(this.#confirmTimer);
+    // A stored update may have a pending part, which the room has not sent.
+    return this.#copy.confirm(() => this.#parts.isStored() && this.#parts.content.pendingBytes === 0);
+  }
+
+  confirmLater(): void {
+    clearTimeout(this.#confirmTimer);
+    if (!this.#isClosed) this.#confirmTimer = setTimeout(() => this.confirm(), CONFIRM_MS);
+  }
+
   close(): void {
     this.#isClosed = true;
     this.writer.close();
+    if (!this.#isLoaded && this.#hadChanges) this.writer.writeAll();
+    void this.confirm();
     this.#tabs?.close();
   }
 
   async #load(): Promise<void> {
-    const { content, link, changed, isConnected } = this.#parts;
-    // The content may have changes from before the room was opened. The copy lacks them.
-    let isIncomplete = !isEmpty(content);
+    const { link, changed, isConnected } = this.#parts;
+    let isIncomplete = this.#hadChanges;
     try {
       this.#applyStored(await this.#copy.load());
     } catch {
@@ -142,9 +162,9 @@ export class LocalSync {
       isIncomplete = true;
     }
     this.#isLoaded = true;
-    if (isIncomplete) this.writer.writeAll();
+    if (isIncomplete && !this.#isClosed) this.writer.writeAll();
     changed();
-    if (!this.#copy.isWithheld) return;
+    if (!this.#copy.isWithheld || this.#isClosed) return;
     if (this.user !== undefined || isConnected()) this.showOwn();
     else if (link.isUnreachable) this.#showWithheld(undefined);
     else setTimeout(() => this.serverUnreachable(), COPY_TIMEOUT_MS);
@@ -153,7 +173,7 @@ export class LocalSync {
   /** Applies the updates that were stored since the last reading. */
   async loadMore(): Promise<void> {
     const updates = await this.#copy.load().catch(() => undefined);
-    if (updates !== undefined && !this.#isClosed) this.#applyStored(updates);
+    if (updates !== undefined) this.#applyStored(updates);
   }
 
   #showWithheld(user: User | undefined): void {
@@ -166,6 +186,8 @@ export class LocalSync {
   #applyAll(updates: readonly EpochUpdate[]): boolean {
     let hasChanged = false;
     for (const found of updates) {
+      // A listener may have closed the room.
+      if (this.#isClosed) break;
       const applied = this.#parts.apply(found.update);
       hasChanged ||= applied === "changed";
       if (applied === "changed" || applied === "known") this.#copy.markApplied(found);
@@ -175,6 +197,7 @@ export class LocalSync {
   }
 
   #applyStored(updates: readonly StoredUpdate[]): void {
+    if (this.#isClosed) return;
     const hasChanged = this.#applyAll(inEpochOrder(this.#parts.content, updates));
     if (this.#copy.isOutdated) this.writer.writeAll();
     if (updates.length > 0) this.#parts.loaded(hasChanged);
@@ -182,7 +205,7 @@ export class LocalSync {
 
   /** Exchanges updates with the tabs of this user from now on. */
   #switchTabs(user: User | undefined): void {
-    if (!this.#tabs?.switchUser(user ?? "")) return;
+    if (this.#isClosed || !this.#tabs?.switchUser(user ?? "")) return;
     // Tabs lack each other's earlier changes, so this tab sends the whole document if it has written anything.
     const written = this.#hasWritten ? encodeAll(this.#parts.content) : undefined;
     if (written !== undefined) this.#tabs.send(written);

@@ -4,7 +4,7 @@ import { addListener, notify } from "@coterie/node-kit/web-client";
 export interface Presences<State> {
   /** States of the other clients by replica id. `user` is the name given by the server. */
   readonly states: ReadonlyMap<string, State & { readonly user?: string }>;
-  /** Sends this client's state to the other clients. */
+  /** Sends this client's state to the other clients. `null` or `undefined` withdraws it. */
   set(state: State): void;
   /** Calls `listener` whenever `states` changes; returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
@@ -18,18 +18,20 @@ export class RemotePresences implements Presences<object> {
   /** This client's state as JSON; empty if it has none. */
   own = "";
 
-  /** Calls `send` when `own` has changed. */
   /** Keeps Vue's proxies away from the private fields. */
   get [Symbol.toStringTag](): string {
     return "Presences";
   }
 
+  /** Calls `send` when `own` has changed. */
   constructor(send: () => void) {
     this.#send = send;
   }
 
   readonly set = (state: object): void => {
-    this.own = JSON.stringify(state) ?? "";
+    const json = JSON.stringify(state) ?? "";
+    // The other clients ignore a state that is not an object, and would keep the previous one.
+    this.own = json.startsWith("{") ? json : "";
     this.#send();
   };
 

@@ -38,7 +38,7 @@ const ACCESS_QUERY = new Uint8Array();
 /** Synchronizes one document with the server. */
 export class OpenRoom implements RetryableRoom {
   readonly loaded: Promise<void>;
-  readonly others: RemotePresences = new RemotePresences(() => this.#sendPresence());
+  readonly others: RemotePresences = new RemotePresences(() => this.#sendPresence(true));
   /** Receives the server's replies, and undefined when the room is closed or the connection is lost. Set by `requestIn`. */
   onReply: ((reply: (ToClient & { readonly kind: "reply" }) | undefined) => void) | undefined;
   /** The number of connections that were lost. */
@@ -101,11 +101,14 @@ export class OpenRoom implements RetryableRoom {
         receiveFromTab: (update) => this.#receiveFromTab(update),
         loaded: (hasChanged) => {
           // The copy was loaded after joining, so the server may lack some of its changes.
+          this.#isBehind ||= hasChanged;
           if (hasChanged && this.#isConnected) this.#markBehind();
+          else this.updateStatus();
           this.#resolveLoaded();
         },
         changed: () => this.updateStatus(),
         isConnected: () => this.#isConnected,
+        isStored: () => this.status.isStored,
         mayShow: () => !this.#isForbidden,
       });
     this.#joiner = new Joiner({
@@ -136,6 +139,10 @@ export class OpenRoom implements RetryableRoom {
       this.#status.correct({ isStored: false, isKept: false });
       queueMicrotask(() => this.#send());
     }
+    // A listener hears of an update before the room has passed it on.
+    const { receiving } = this.#unsent;
+    if (receiving && this.#status.value.isKept) this.#status.correct({ isKept: false });
+    if (receiving?.isLocal && this.#status.value.isStored) this.#status.correct({ isStored: false });
     return this.#status.value;
   }
 
@@ -220,6 +227,14 @@ export class OpenRoom implements RetryableRoom {
     this.#suspend("refused");
   }
 
+  /** Resolves once the changes so far are written to the browser's copy, or have failed. */
+  async finishWrites(): Promise<void> {
+    // The program may be in a transaction or a listener.
+    await Promise.resolve();
+    this.#send();
+    await this.local?.confirm();
+  }
+
   setPersistent(isPersistent: boolean | undefined): void {
     this.#status.set({ isPersistent });
   }
@@ -241,6 +256,7 @@ export class OpenRoom implements RetryableRoom {
         this.#presenceProblem ??
         this.local?.problem,
     });
+    if (this.#status.value.isStored) this.local?.confirmLater();
   }
 
   [Symbol.dispose](): void {
@@ -377,8 +393,9 @@ export class OpenRoom implements RetryableRoom {
 
   #send(): void {
     if (this.#isClosed) return;
+    const wasScheduled = this.#isSendScheduled;
     this.#isSendScheduled = false;
-    if (!this.#unsent.exist) return;
+    if (!this.#unsent.exist) return wasScheduled ? this.updateStatus() : undefined;
     const update = this.#unsent.take(this.#isCompact);
     this.#parts.written?.();
     // The program itself has begun an epoch, without which the copy's later updates cannot be applied.
@@ -527,14 +544,15 @@ export class OpenRoom implements RetryableRoom {
     this.others.clear();
   }
 
-  #sendPresence(): void {
+  #sendPresence(isChanged = false): void {
     const { link, number } = this.#parts;
     const { own } = this.others;
     if (!this.#isConnected) return;
     const max = link.presenceBytesMax ?? own.length;
     const reason = `The presence state is not shared: the server's presenceBytesMax allows ${max} characters of JSON.`;
     this.#presenceProblem = own.length > max ? new SyncProblemError("presence-too-large", reason) : undefined;
-    if (own !== "") link.send({ kind: "present", room: number, state: own.length > max ? "" : own });
+    if (own !== "" || isChanged)
+      link.send({ kind: "present", room: number, state: own.length > max ? "" : own });
     this.updateStatus();
   }
 }

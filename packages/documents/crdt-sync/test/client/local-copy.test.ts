@@ -9,7 +9,7 @@ import { needs, temporaryFolder, until } from "@coterie/test-support";
 import anyTest, { type ExecutionContext, type TestFn } from "ava";
 import { build } from "esbuild";
 import { type Browser, chromium as browser, type Page } from "playwright-core";
-import type { ConnectOptions, DocumentClient, Room } from "../../src/client.ts";
+import type { ConnectOptions, DocumentConnection, Room } from "../../src/client.ts";
 import type { ServeOptions } from "../../src/index.ts";
 import { nginx, startNginx } from "../support/nginx.ts";
 import { serve } from "../support/served.ts";
@@ -21,11 +21,12 @@ interface Context {
 
 /** Globals set by the page's program. */
 declare global {
-  var client: DocumentClient;
+  var client: DocumentConnection;
   var room: Room;
   var text: Text;
   var wasLost: boolean;
   function begin(url: string, options: ConnectOptions): Promise<void>;
+  function reopen(): void;
   function fill(isFull: boolean): void;
 }
 
@@ -41,6 +42,10 @@ const program = `
       const text = createText({ replica: Math.random().toString(36).slice(2, 10) });
       const client = connectDocuments(url, { keep: "app", ...options });
       Object.assign(window, { text, client, room: client.open("notes", text) });
+    },
+    reopen() {
+      window.text = createText({ replica: Math.random().toString(36).slice(2, 10) });
+      window.room = client.open("notes", text);
     },
     fill(isFull) {
       IDBObjectStore.prototype.add = isFull ? function (...values) {
@@ -160,6 +165,36 @@ inBrowser(
     t.is(await countKept(page), 0);
   },
 );
+
+inBrowser("a real browser orders the writes of closed rooms, and marks unsent copies", async (t) => {
+  const { url } = await served(t);
+  const page = await (await profile(t))(url, { account: "ann" });
+  await is(page, "isStored");
+  const seen = await page.evaluate(async () => {
+    const marks = async (): Promise<boolean[]> => (await client.listKept()).map(({ hasUnsent }) => hasUnsent);
+    const typeAndClose = async (): Promise<void> => {
+      for (const letter of "abcdef") await text.insert(text.length, letter);
+      room[Symbol.dispose]();
+    };
+    await typeAndClose();
+    const seen: unknown[] = [];
+    reopen();
+    await room.loaded;
+    seen.push(`${text}`);
+    await new Promise((resolve) =>
+      room.status.isStored ? resolve(0) : room.onStatus((now) => now.isStored && resolve(0)),
+    );
+    seen.push(await marks());
+    await typeAndClose();
+    seen.push(await marks());
+    reopen();
+    await room.loaded;
+    await typeAndClose();
+    await client.deleteKept("notes");
+    return [...seen, await marks()];
+  });
+  t.deepEqual(seen, ["abcdef", [false], [true], []]);
+});
 
 needs(
   "nginx and Chromium",

@@ -375,6 +375,8 @@ class Browser {
           change((all) => all.set(key, copy));
           return key;
         }),
+      get: (key) => ask(() => structuredClone(entries.get(key))),
+      put: (entry, key) => ask(() => change((all) => all.has(key) && all.set(key, structuredClone(entry)))),
       delete: (key) => ask(() => remove(key)),
       index: () => ({
         getAllKeys: (document) => ask(() => of(document).map(([key]) => key)),
@@ -386,6 +388,7 @@ class Browser {
           const found = all.shift();
           if (found === undefined) return null;
           return {
+            key: found[0],
             value: found[1],
             delete: () => remove(found[0]),
             continue: () => {

@@ -31,6 +31,7 @@ export class DocumentReplica {
   readonly replica: string;
   readonly root: unknown;
   readonly #state: DocumentState;
+  #applies = 0;
   /**
    * Set when the first remote update arrives while `takeUpdate` still has to return local operations: the number of local
    * operations at that time, and what they may depend on.
@@ -169,11 +170,10 @@ export class DocumentReplica {
   }
 
   apply(bytes: Uint8Array): ApplyReport {
+    this.#applies++;
     this.#assertClosed();
     if (Array.isArray(bytes))
-      throw new InvalidArgumentError(
-        "A document applies one update at a time: call apply for each. Their order does not matter.",
-      );
+      throw new InvalidArgumentError("Give a document one update at a time, in any order.");
     const state = this.#state;
     const { history, replica, taken, pending, events, epoch } = state;
     if (this.#beforeRemote === undefined && history.next(replica) > taken)
@@ -206,7 +206,7 @@ export class DocumentReplica {
     const { history, epoch, raw, awaitsLengths } = this.#state;
     const { size: total, lastWriter: writer } = history;
     const rest = `${epoch.number} ${epoch.mark} ${awaitsLengths || raw !== undefined}`;
-    return { total, writer, count: history.next(writer), rest };
+    return { total, writer, count: history.next(writer), rest, applies: this.#applies };
   }
 
   encode(options: DocumentEncodeOptions = {}): Uint8Array {

@@ -46,6 +46,7 @@ export class Engine {
   readonly #elementsMax: number;
   readonly #short: boolean;
   #stage: Stage | undefined;
+  #applies = 0;
   readonly #pending: Pending;
   readonly #updates: UpdateWriter;
   #taken: number;
@@ -113,7 +114,8 @@ export class Engine {
   tally(): Tally | undefined {
     if (this.#stage?.reused.size) return undefined;
     const { replicas, log } = this.sequence;
-    return { total: log.total, writer: replicas.id(log.lastWriter), count: log.next(log.lastWriter) };
+    const { total, lastWriter } = log;
+    return { total, writer: replicas.id(lastWriter), count: log.next(lastWriter), applies: this.#applies };
   }
 
   get pendingBytes(): number {
@@ -201,6 +203,7 @@ export class Engine {
   }
 
   apply(updates: Uint8Array | readonly Uint8Array[]): ApplyReport {
+    this.#applies++;
     const own = this.sequence.log.next(this.self);
     if (own > this.#taken && this.staging.arrived === undefined) {
       this.staging.arrived = new Map();

@@ -16,6 +16,8 @@ export interface Tally {
   readonly count: number;
   /** Changes if anything but the numbers of operations changes in the version, such as its epoch. */
   readonly rest?: string;
+  /** How often `apply` was called. */
+  readonly applies: number;
 }
 
 const VERSION = 0xc3;

@@ -72,7 +72,7 @@ export class PackedContent {
   /** Returns the program's changes, in the compact encoding. */
   take(): Uint8Array | undefined {
     if (this.#unsent === undefined) return this.#open?.source.take({ compact: true });
-    return this.#unsent.exist ? this.#unsent.take(true) : undefined;
+    return !this.#unsent.receiving && this.#unsent.exist ? this.#unsent.take(true) : undefined;
   }
 
   since(version: Uint8Array): Uint8Array | undefined {
