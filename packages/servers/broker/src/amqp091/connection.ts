@@ -178,6 +178,8 @@ class Connection implements ClientConnection {
       if (method === closeChannel) this.#output.method(number, "channel.close-ok", {});
       return;
     }
+    // If both sides have closed the channel at the same time, the client's answer comes after the channel is gone.
+    if (method === closeOk && channel === undefined) return;
     if (method === openChannel) this.#openChannel(number, channel);
     else if (channel === undefined) throw new AmqpError(504, "expected 'channel.open'");
     if (method === publish && this.#server.isFull) this.#server.block(this);

@@ -43,6 +43,12 @@ test("a transaction that is too large for the log closes its channel, and other 
   t.is(world.node("n1").metrics().messages, 25);
 });
 
+test("the connection goes on if both sides close a channel at the same time", async (t) => {
+  const client = await VirtualClient.open(await startBrokers(1));
+  t.deepEqual(await client.send([1, "basic.ack", { tag: 9, multiple: false }]), ["channel.close 406"]);
+  t.deepEqual(await client.send(close, closeOk, open), ["channel.close-ok", "channel.open-ok"]);
+});
+
 test("a channel that the broker has closed ignores requests, and can be opened again", async (t) => {
   const world = await startBrokers(1, { messageBytesMax: 1_024 });
   const client = await VirtualClient.open(world);
