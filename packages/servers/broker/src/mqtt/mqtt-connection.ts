@@ -146,7 +146,8 @@ export class MqttConnection implements ClientConnection, ClientLink {
     const method = server.logins.enter(login, { ...about, salt: server.newSalt(), properties });
     server.submit([{ connection: this.number, channel: 0, method }]);
     this.call("channel.open", {});
-    const subscriber = new Subscriber(this, clientId, expirySeconds === 0, packet.properties?.receiveMaximum);
+    const { receiveMaximum } = packet.properties ?? {};
+    const subscriber = new Subscriber(this, clientId, expirySeconds === 0, server.random, receiveMaximum);
     const publisher = new Publisher(this, (key) => subscriber.markOf(key));
     this.#client = { packet, vhost, args, publisher, subscriber };
     this.call("mqtt.connect", args, will);

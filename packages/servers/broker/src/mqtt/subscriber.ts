@@ -1,3 +1,4 @@
+import type { Random } from "@coterie/host";
 import type {
   IPublishPacket,
   ISubscribePacket,
@@ -40,13 +41,21 @@ export class Subscriber {
   readonly #answers: Packet[] = [];
   /** Delivery tags by packet identifier. */
   readonly #unacked: Map<number, number> = new Map();
-  #packetId = 0;
+  #packetId: number;
 
   /** `isTemporary`: the session ends with the connection. */
-  constructor(link: ClientLink, clientId: string, isTemporary: boolean, receiveMax: number = unackedMax) {
+  constructor(
+    link: ClientLink,
+    clientId: string,
+    isTemporary: boolean,
+    random: Random,
+    receiveMax: number = unackedMax,
+  ) {
     this.#link = link;
     this.#clientId = clientId;
     this.#isTemporary = isTemporary;
+    // A late PUBACK for the previous connection must not match a message of this one.
+    this.#packetId = random.uint32() % packetIdMax;
     link.call("basic.qos", { size: 0, count: Math.min(receiveMax, unackedMax), global: false });
   }
 

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Cancel, Chosen, Clock, Host, NodeId, Wait } from "@coterie/host";
+import type { Cancel, Chosen, Clock, Host, NodeId, Random, Wait } from "@coterie/host";
 import type { ConsensusStatus } from "@coterie/log-engine";
 import {
   addServerMetrics,
@@ -196,9 +196,12 @@ export class Server implements BrokerHandle, ClientOutput {
     return ++this.#last;
   }
 
+  get random(): Random {
+    return this.#host.random;
+  }
+
   newSalt(): string {
-    const { random } = this.#host;
-    return [1, 2, 3].map(() => random.uint32().toString(36)).join("");
+    return [1, 2, 3].map(() => this.random.uint32().toString(36)).join("");
   }
 
   // --- Connections ---------------------------------------------------------------------------------------------------------

@@ -195,13 +195,26 @@ test("a session that its queue belongs to is resumed, and ignores bindings of ot
   t.is(node.queue(queue), undefined, "a clean start deletes a queue without a session");
 });
 
+test("a late PUBACK for the previous connection does not acknowledge another message", async (t) => {
+  const node = await HeldNode.start();
+  const [client, sender] = [await node.mqtt("c", lasting), await node.mqtt("o")];
+  await client.ask(filter("a"));
+  for (const messageId of [1, 2, 3])
+    await sender.ask({ cmd: "publish", topic: "a", payload: "x", qos: 1, messageId });
+  const [first, second] = await client.ask();
+  await client.ask({ cmd: "puback", messageId: first.messageId });
+  const again = await node.mqtt("c", lasting);
+  await again.ask({ cmd: "puback", messageId: second.messageId });
+  t.is(node.server.metrics().held, 2);
+});
+
 test("packet identifiers wrap around, and skip those of unacknowledged messages", (t) => {
   const [ids, acknowledged] = [[], []];
   const link = {
     write: ({ messageId }) => ids.push(messageId) > 0,
     call: (_, { tag }) => acknowledged.push(tag),
   };
-  const subscriber = new Subscriber(link, "c", true);
+  const subscriber = new Subscriber(link, "c", true, { uint32: () => 0 });
   const content = { properties: writeProperties({ deliveryMode: 2 }), body: Buffer.alloc(0) };
   for (let tag = 1; tag <= 65_537; tag++) {
     subscriber.deliver({ consumer: "qos1", tag, key: "t", redelivered: false }, content);
