@@ -233,3 +233,8 @@ export function methodBytes<Name extends MethodName>(name: Name, args: Arguments
   writeMethod(writer, name, args);
   return writer.finish();
 }
+
+/** In a transaction, these methods are buffered until the commit. */
+export const inTransaction: ReadonlySet<number> = new Set(
+  (["basic.publish", "basic.ack", "basic.nack", "basic.reject"] as const).map((name) => methodId(name)),
+);

@@ -1,6 +1,6 @@
 import { AmqpError, MalformedError } from "../amqp/codes.ts";
 import { DecodeCache } from "../amqp/decode-cache.ts";
-import { idOf, methodBytes, methodId } from "../amqp/methods.ts";
+import { idOf, inTransaction, methodBytes, methodId } from "../amqp/methods.ts";
 import { readProperties, writeProperties } from "../amqp/properties.ts";
 import { Reader } from "../amqp/reader.ts";
 import { shortenedTable } from "../amqp/table.ts";
@@ -14,11 +14,6 @@ const id = {
   rollback: methodId("tx.rollback"),
   select: methodId("tx.select"),
 } as const;
-
-/** In a transaction, these methods are buffered until the commit. */
-const inTransaction: ReadonlySet<number> = new Set(
-  (["basic.publish", "basic.ack", "basic.nack", "basic.reject"] as const).map((name) => methodId(name)),
-);
 
 interface PartialMessage {
   readonly method: Uint8Array;

@@ -26,6 +26,10 @@ export function deadLetter(state: State, queue: Queue, message: DeadLetter, reas
   const { headers = nothing } = known;
   const deaths = deathsOf(headers);
   const deathsNow = withDeath(state, deaths, queue, message, reason, known);
+  // The entries that the publisher has sent cannot form a cycle. They are behind all others.
+  const earlier = deaths.slice(0, message.ownDeaths ?? 0);
+  const ownDeaths =
+    state.rules >= 5 ? 1 + earlier.filter((one) => !isAt(one, queue, reason)).length : undefined;
   const death = { exchange: message.exchange, queue: queue.name, reason };
   const headersOf = (which: "first" | "last"): readonly (readonly [string, Value])[] =>
     Object.entries(death).map(([name, value]) => [`x-${which}-death-${name}`, value]);
@@ -38,16 +42,16 @@ export function deadLetter(state: State, queue: Queue, message: DeadLetter, reas
     headers: [...first, ...last, ["x-death", deathsNow]],
   });
   const key = deadLetterKey ?? message.key;
-  const blindKeys = keepsKeys ? message.blindKeys : undefined;
+  const blindKeys = keepsKeys && message.blindKeys?.length ? message.blindKeys : undefined;
   const keys = keepsKeys ? [key, ...carbonCopies(headers), ...(blindKeys ?? [])] : [key];
-  const letter = { exchange: deadLetterExchange, key, properties, body: message.body, blindKeys };
+  const letter = { exchange: deadLetterExchange, key, properties, body: message.body, blindKeys, ownDeaths };
   // A dead letter cannot be refused. If there is no room to delay it, it is routed at once.
   const delaying: Exchange[] | undefined = state.delayed.bytes < delayedBytesMax ? [] : undefined;
   const targets = route(queue.vhost, exchange, keys, () => headers, delaying, properties);
   for (const delayed of delaying ?? []) delay(state, queue.vhost, delayed, letter, keys);
   for (const target of targets) {
     // Drops the message if it would otherwise circulate between queues forever.
-    if (isCycle(deathsNow, target.name)) continue;
+    if (isCycle(deathsNow.slice(0, ownDeaths), target.name)) continue;
     enqueue(state, target, letter, {
       expiryMs: Number.POSITIVE_INFINITY,
       priority: message.priority,
@@ -65,6 +69,10 @@ function carbonCopies(headers: Table): readonly string[] {
   return Array.isArray(copies) ? copies.filter((copy) => typeof copy === "string") : [];
 }
 
+function isAt(death: Table, queue: Queue, reason: Reason): boolean {
+  return death.get("queue") === queue.name && death.get("reason") === reason;
+}
+
 /** The `x-death` header: one entry for each queue and reason, the latest first. */
 function withDeath(
   state: State,
@@ -74,9 +82,7 @@ function withDeath(
   reason: Reason,
   { expiration, headers = nothing }: Pick<Properties, "expiration" | "headers">,
 ): readonly Table[] {
-  const isSame = (death: Table): boolean =>
-    death.get("queue") === queue.name && death.get("reason") === reason;
-  const before = deaths.find(isSame);
+  const before = deaths.find((death) => isAt(death, queue, reason));
   const known = before?.get("count");
   const counted = typeof known === "bigint" ? shortened(known) : known;
   const count = countValue(state.rules, typeof counted === "number" ? counted + 1 : 1);
@@ -92,7 +98,7 @@ function withDeath(
           ...(expiration === undefined ? [] : [["original-expiration", expiration] as const]),
         ])
       : new Map([...before, ["count", count]]);
-  return [death, ...deaths.filter((other) => !isSame(other))];
+  return [death, ...deaths.filter((other) => !isAt(other, queue, reason))];
 }
 
 /** Whether a message has been in this queue before, and no client has rejected it since. */

@@ -9,7 +9,7 @@ import { expire, processChanges } from "./delivery/delivering.ts";
 import { type Entry, entries } from "./entries.ts";
 import type { ClientOutput, Node } from "./model.ts";
 import { expireSessions } from "./mqtt/sessions.ts";
-import { perform } from "./perform.ts";
+import { performAll } from "./perform.ts";
 import { publishDelayed } from "./publishing/publishing.ts";
 import { deleteQueue, endNode } from "./removing.ts";
 import { latestRules } from "./rules.ts";
@@ -66,11 +66,7 @@ export abstract class BrokerMachine {
       publishDelayed(state);
       processChanges(state);
     }
-    if (node !== undefined)
-      for (const operation of entry.operations) {
-        perform(state, node, operation);
-        processChanges(state);
-      }
+    if (node !== undefined) performAll(state, node, entry.operations);
     expireSessions(state);
     this.onChange();
     return null;

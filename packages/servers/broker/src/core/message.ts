@@ -19,6 +19,8 @@ export interface Message {
   readonly failures: number;
   /** The routing keys of the header BCC. Consumers do not see them, but a dead letter follows them. */
   readonly blindKeys?: readonly string[] | undefined;
+  /** How many of the first entries of `x-death` were added since the message was published. Since version 5 of the rules. */
+  readonly ownDeaths?: number | undefined;
   /** When the message was appended to its stream: in log time, and in milliseconds since 1970. */
   readonly appended?: { readonly time: number; readonly wall: number } | undefined;
 }
@@ -41,6 +43,8 @@ const never = 0;
 /** Bits above the number of failures, which announce further fields. Since version 3 of the rules. */
 const hasBlindKeys = 0x8000_0000;
 const hasAppended = 0x4000_0000;
+/** A bit above the number of blind keys, because stored numbers of failures may use all other bits. Since version 5. */
+const hasOwnDeaths = 0x8000_0000;
 
 /** Encodes messages for snapshots and segments. */
 export function packMessages(messages: Iterable<Message>): Uint8Array {
@@ -54,13 +58,15 @@ export function packMessages(messages: Iterable<Message>): Uint8Array {
     writer.u8(message.priority);
     writer.u64(message.expiresAt === Number.POSITIVE_INFINITY ? never : message.expiresAt + 1);
     writer.u32(message.returns);
-    const { failures, blindKeys, appended } = message;
+    const { failures, blindKeys, ownDeaths, appended } = message;
+    const keys = blindKeys ?? (ownDeaths ? [] : undefined);
     writer.u32(
-      Math.min(failures, hasAppended - 1) + (blindKeys ? hasBlindKeys : 0) + (appended ? hasAppended : 0),
+      Math.min(failures, hasAppended - 1) + (keys ? hasBlindKeys : 0) + (appended ? hasAppended : 0),
     );
-    if (blindKeys !== undefined) {
-      writer.u32(blindKeys.length);
-      for (const key of blindKeys) writer.longString(key);
+    if (keys !== undefined) {
+      writer.u32(keys.length + (ownDeaths ? hasOwnDeaths : 0));
+      if (ownDeaths) writer.u32(ownDeaths);
+      for (const key of keys) writer.longString(key);
     }
     if (appended !== undefined) {
       writer.u64(appended.time);
@@ -91,10 +97,14 @@ function readMessage(reader: Reader): Message {
   };
   const bits = reader.u32();
   message.failures = bits & (hasAppended - 1);
-  if ((bits & hasBlindKeys) !== 0)
-    message.blindKeys = Array.from({ length: reader.u32() }, () =>
-      Buffer.from(reader.longString()).toString(),
-    );
+  if ((bits & hasBlindKeys) !== 0) {
+    const count = reader.u32();
+    if (count >= hasOwnDeaths) message.ownDeaths = reader.u32();
+    if (count !== hasOwnDeaths)
+      message.blindKeys = Array.from({ length: count % hasOwnDeaths }, () =>
+        Buffer.from(reader.longString()).toString(),
+      );
+  }
   if ((bits & hasAppended) !== 0) message.appended = { time: reader.u64(), wall: reader.u64() };
   return message;
 }

@@ -55,6 +55,7 @@ export interface Connection {
 export interface Channel {
   readonly connection: Connection;
   readonly number: number;
+  /** In the order in which their queues may use the prefetch count of the whole channel. */
   readonly consumers: Map<string, Consumer>;
   /** Unacknowledged messages by delivery tag. */
   readonly unacked: Map<number, UnackedMessage>;

@@ -1,15 +1,24 @@
 import { AmqpError, MalformedError } from "../amqp/codes.ts";
 import { DecodeCache } from "../amqp/decode-cache.ts";
-import { type Arguments, idOf, type Method, type MethodName, methodId, readMethod } from "../amqp/methods.ts";
+import {
+  type Arguments,
+  idOf,
+  inTransaction,
+  type Method,
+  type MethodName,
+  methodBytes,
+  methodId,
+  readMethod,
+} from "../amqp/methods.ts";
 import { checkRequest } from "./access/checking.ts";
 import { performForNode } from "./access/node-requests.ts";
 import { acknowledge, nack, recover } from "./delivery/acknowledging.ts";
 import { consume, get, setPrefetch, startDelivery } from "./delivery/consuming.ts";
-import { markReady } from "./delivery/delivering.ts";
+import { markReady, processChanges } from "./delivery/delivering.ts";
 import type { Operation } from "./entries.ts";
 import type { Channel, Connection, Node } from "./model.ts";
 import { performMqtt } from "./mqtt/sessions.ts";
-import { publish } from "./publishing/publishing.ts";
+import { publish, validatesAhead } from "./publishing/publishing.ts";
 import {
   bindExchange,
   bindQueue,
@@ -28,8 +37,49 @@ import type { State } from "./state.ts";
 const publishes = new DecodeCache(readMethod);
 const readPublish = (bytes: Uint8Array): Method => publishes.get(bytes);
 
+/** Carries out the requests of an entry. Those of a transaction are in a row, before their commit. */
+export function performAll(state: State, node: Node, operations: readonly Operation[]): void {
+  let validated = 0;
+  for (const [at, operation] of operations.entries()) {
+    const channel = node.connections.get(operation.connection)?.channels.get(operation.channel);
+    if (at >= validated && channel !== undefined && validatesAhead(state, channel))
+      validated = validate(state, channel, operations, at);
+    perform(state, node, operation);
+    processChanges(state);
+  }
+}
+
+/** Validates the transaction that begins at `at`, and returns where it ends. An error closes the channel, so nothing is applied. */
+function validate(state: State, channel: Channel, operations: readonly Operation[], at: number): number {
+  const settled = new Set<number>();
+  let settledUpTo = 0;
+  try {
+    for (; at < operations.length; at++) {
+      const { connection, channel: number, method: payload, properties = noProperties } = operations[at]!;
+      if (connection !== channel.connection.number || number !== channel.number) break;
+      if (!inTransaction.has(idOf(payload))) break;
+      const method = readMethod(payload);
+      checkRequest(state, channel, method, properties);
+      if (method.name === "basic.publish")
+        publish(state, channel, method.args, { properties, body: noBody }, true);
+      else {
+        const { tag, multiple } = method.args as Arguments<"basic.ack">;
+        if (multiple && tag === 0) settledUpTo = channel.lastTag;
+        else if (tag <= settledUpTo || settled.has(tag) || !channel.unacked.has(tag))
+          throw new AmqpError(406, `unknown delivery tag ${tag}`);
+        else if (multiple) settledUpTo = tag;
+        else settled.add(tag);
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof AmqpError)) throw error;
+    refuseClient(state, channel.connection, operations[at]!, error);
+  }
+  return at;
+}
+
 /** Carries out a client's request and sends the response. An invalid request closes the channel or the connection. */
-export function perform(state: State, node: Node, operation: Operation): void {
+function perform(state: State, node: Node, operation: Operation): void {
   const connection = node.connections.get(operation.connection);
   if (connection === undefined) return performForNode(state, node, operation);
   const channel = connection.channels.get(operation.channel);
@@ -120,12 +170,13 @@ function performOnChannel(state: State, channel: Channel, method: Method, operat
   };
   checkRequest(state, channel, method, operation.properties);
   switch (method.name) {
-    case "basic.publish":
-      return publish(state, channel, method.args, {
-        properties: operation.properties ?? noProperties,
-        body: operation.body ?? noBody,
-        versions: operation.versions,
-      });
+    case "basic.publish": {
+      const { properties = noProperties, body = noBody, versions } = operation;
+      const isAccepted = publish(state, channel, method.args, { properties, body, versions });
+      if (isAccepted || !validatesAhead(state, channel)) return;
+      const commit = { ...operation, method: methodBytes("tx.commit", {}) };
+      return refuseClient(state, channel.connection, commit, new AmqpError(406, "partial tx completion"));
+    }
     case "basic.ack":
       return acknowledge(state, channel, method.args);
     case "basic.nack":

@@ -9,15 +9,29 @@ import type { Value } from "../amqp/table.ts";
  * shortest integer type; and there are no `x-last-death-*` headers. Version 2 adds delayed exchanges, and
  * dead-letters expired messages that are not at the head of their queue. Version 3 adds replicated users, virtual hosts,
  * permissions and policies, streams, and consistent-hash exchanges. Version 4 keeps transient queues and exchanges when one of
- * several nodes ends.
+ * several nodes ends. Version 5 checks each message's expiry before its delivery, validates a transaction as a whole, shares a
+ * channel's prefetch count among its queues, and looks for a cycle only among the deaths since a message was published.
  */
-export const latestRules = 4;
+export const latestRules = 5;
 
 /** The version that an upgrade activates by itself. A later one would prevent the rollback to versions 0.3.0 and 0.3.1. */
 export const automaticRules = 3;
 
-/** The feature flag with which an operator activates the latest version. */
-export const latestFlag = "keep_transient";
+/** The feature flags with which an operator activates the later versions. Each includes the earlier ones. */
+export const ruleFlags = [
+  {
+    name: "keep_transient",
+    rules: 4,
+    needs: "0.3.2 or later",
+    desc: "Transient queues and exchanges outlast the node that declared them",
+  },
+  {
+    name: "strict_delivery",
+    rules: 5,
+    needs: "newer than 1.0.1",
+    desc: "Corrections to expiry, transactions, per-channel prefetch and cycles of dead letters",
+  },
+] as const;
 
 /** A count in a header. RabbitMQ uses 64 bits. */
 export function countValue(rules: number, count: number): Value {

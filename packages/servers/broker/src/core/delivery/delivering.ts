@@ -65,6 +65,7 @@ function deliverAll(state: State, queue: Queue): void {
     if (!canReceive(consumer)) continue;
     deliver(state, queue, consumer, queue.shift());
     markReady(state, consumer);
+    if (state.rules >= 5) expire(state, queue, state.time - 1);
   }
 }
 
@@ -91,12 +92,23 @@ function deliver(state: State, queue: Queue, consumer: Consumer, message: Messag
     queue.unacked++;
     consumer.delivered++;
     channel.delivered++;
+    if (state.rules >= 5 && channel.delivered === channel.prefetchOfAll) endTurn(consumer);
   }
   const content = contentOf(state, queue, message);
   channel.connection.unsent += costOf(content);
   const { exchange, key, returns } = message;
   const about = { consumer: consumer.tag, tag, redelivered: returns > 0, exchange, key };
   state.output.send(channel.connection, channel.number, "basic.deliver", about, content);
+}
+
+/** Puts the queue last in its channel's order. All its consumers move, because any of them would wake the queue first. */
+function endTurn(consumer: Consumer): void {
+  const { consumers } = consumer.channel;
+  const others = [...consumers.values()].filter(({ queue }) => queue === consumer.queue);
+  for (const moved of [...others, consumer]) {
+    consumers.delete(moved.tag);
+    consumers.set(moved.tag, moved);
+  }
 }
 
 /** The message as consumers receive it. Quorum queues add the header `x-delivery-count`, and streams `x-stream-offset`. */

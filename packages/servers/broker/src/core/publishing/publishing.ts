@@ -33,13 +33,14 @@ function copied(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** `basic.publish`: routes a message to its queues, and confirms or returns it. */
+/** `basic.publish`: routes a message, and confirms or returns it. Returns false if a queue rejects it. A dry run only validates. */
 export function publish(
   state: State,
   channel: Channel,
   { exchange: name, key, mandatory, immediate }: Arguments<"basic.publish">,
   content: Content & Pick<Operation, "versions">,
-): void {
+  isDryRun = false,
+): boolean {
   const { vhost, user } = channel.connection;
   if (immediate) throw new AmqpError(540, "immediate=true");
   const exchange = exchangeOf(vhost, name);
@@ -65,7 +66,9 @@ export function publish(
     listener === undefined
       ? route(vhost, exchange, keys, () => known.headers ?? empty, delaying, properties)
       : [];
-  if (delaying.length > 0) checkRoomToDelay(state);
+  // A transaction that had room in its dry run must not fail halfway.
+  if (delaying.length > 0 && (isDryRun || !validatesAhead(state, channel))) checkRoomToDelay(state);
+  if (isDryRun) return true;
   for (const delayed of delaying) delay(state, vhost, delayed, message, keys);
   let isAccepted = true;
   let reached = delaying.length;
@@ -92,6 +95,12 @@ export function publish(
       message,
     );
   if (number > 0) state.output.confirm(channel, number, isAccepted);
+  return isAccepted;
+}
+
+/** Whether the channel's publishes and acknowledgements are validated together, before the first is applied. */
+export function validatesAhead({ rules }: State, { mode }: Channel): boolean {
+  return rules >= 5 && mode === "tx";
 }
 
 /** Adds a published message to a queue. Returns false if the queue has rejected it. */

@@ -1,6 +1,7 @@
 import { AmqpError } from "../../amqp/codes.ts";
 import type { Arguments } from "../../amqp/methods.ts";
 import { readProperties } from "../../amqp/properties.ts";
+import { expire } from "../delivery/delivering.ts";
 import type { Channel } from "../model.ts";
 import { expiryOf } from "../publishing/publishing.ts";
 import { enqueue } from "../routing/routing.ts";
@@ -26,9 +27,12 @@ export function move(
   let moved = 0;
   for (let next = queue.first; next !== undefined && moved < stepMax; next = queue.first) {
     const expiryMs = expiryOf(readProperties(next.properties));
-    if (!enqueue(state, target, next, { expiryMs, priority: next.priority })) break;
+    if (!enqueue(state, target, { ...next, ownDeaths: undefined }, { expiryMs, priority: next.priority }))
+      break;
     queue.shift();
     moved++;
+    // A message gets a new TTL in the target queue, which must not revive an expired one.
+    if (state.rules >= 5) expire(state, queue, state.time);
   }
   state.changedQueues.add(queue);
   return moved;

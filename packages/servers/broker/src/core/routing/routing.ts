@@ -5,7 +5,7 @@ import type { State } from "../state.ts";
 import { delayedType, Exchange, hashType } from "./exchange.ts";
 import { delayOf } from "./headers.ts";
 
-export type Publish = Pick<Message, "exchange" | "key" | "properties" | "body" | "blindKeys">;
+export type Publish = Pick<Message, "exchange" | "key" | "properties" | "body" | "blindKeys" | "ownDeaths">;
 
 /** The queues that a message is routed to, without duplicates. Exchanges that delay the message are added to `delaying`. */
 export function route(
@@ -53,7 +53,7 @@ export function route(
 export function enqueue(
   state: State,
   queue: Queue,
-  { exchange, key, properties, body, blindKeys }: Publish,
+  { exchange, key, properties, body, blindKeys, ownDeaths }: Publish,
   { expiryMs, priority }: { readonly expiryMs: number; readonly priority: number },
 ): boolean {
   const { overflow, lengthMax, bytesMax, ttlMs, priorityMax } = queue.settings;
@@ -71,6 +71,7 @@ export function enqueue(
       returns: 0,
       failures: 0,
       blindKeys: isStream ? undefined : blindKeys,
+      ownDeaths: isStream ? undefined : ownDeaths,
       appended: isStream ? { time: Math.floor(state.time), wall: state.wall } : undefined,
     },
     state.expiresInAnyOrder(queue),

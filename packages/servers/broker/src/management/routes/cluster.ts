@@ -1,6 +1,6 @@
 import { availableParallelism, totalmem } from "node:os";
 import { delayedType, exchangeTypes, hashType } from "../../core/routing/exchange.ts";
-import { latestFlag, latestRules } from "../../core/rules.ts";
+import { ruleFlags } from "../../core/rules.ts";
 import { clusterName, rabbitVersion } from "../../node/access/handshake.ts";
 import type { Server } from "../../node/server.ts";
 import { badRequest, notFound } from "../http-error.ts";
@@ -142,19 +142,21 @@ async function removeNode({ server, params, wait }: Request): Promise<Reply> {
 
 function listFeatureFlags(request: Request): Reply {
   const about = { doc_url: "", state: "enabled", stability: "required", provided_by: "rabbit" };
-  const desc = "Transient queues and exchanges outlast the node that declared them";
-  const state = request.server.machine.state.rules < latestRules ? "disabled" : "enabled";
   return listed(request, [
     ...Object.entries(featureFlags).map(([name, desc]) => ({ name, desc, ...about })),
-    { name: latestFlag, desc, ...about, state, stability: "stable" },
+    ...ruleFlags.map(({ name, desc, rules }) => {
+      const state = request.server.machine.state.rules < rules ? "disabled" : "enabled";
+      return { name, desc, ...about, state, stability: "stable" };
+    }),
   ]);
 }
 
 async function enableFeatureFlag({ server, params: { name }, wait }: Request): Promise<Reply> {
-  if (name !== latestFlag) return Object.hasOwn(featureFlags, name) ? noContent : notFound();
-  if (await server.rules!.activateLatest(wait)) return noContent;
+  const flag = ruleFlags.find((flag) => flag.name === name);
+  if (flag === undefined) return Object.hasOwn(featureFlags, name) ? noContent : notFound();
+  if (await server.rules!.activate(flag.rules, wait)) return noContent;
   return badRequest(
-    `${name} needs @coterie/broker 0.3.2 or later on every node. Upgrade and start all nodes, and try again.`,
+    `${name} needs @coterie/broker ${flag.needs} on every node. Upgrade and start all nodes, and try again.`,
   );
 }
 

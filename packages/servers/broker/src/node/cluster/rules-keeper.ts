@@ -1,7 +1,7 @@
 import type { Host, Wait } from "@coterie/host";
 import { rulesEntry } from "../../core/entries.ts";
 import type { BrokerMachine } from "../../core/machine.ts";
-import { automaticRules, latestFlag, latestRules } from "../../core/rules.ts";
+import { automaticRules, latestRules } from "../../core/rules.ts";
 import type { BrokerLog } from "../../options.ts";
 
 /** How long members have to report that they support the latest rules. */
@@ -28,7 +28,7 @@ export class RulesKeeper {
 
   /** Whether the cluster is new, and still lacks the rules that it begins with. */
   get isFounding(): boolean {
-    return this.#rules === 0 || (this.#wanted === latestRules && this.hasWork);
+    return this.#rules === 0 || (this.#wanted > automaticRules && this.hasWork);
   }
 
   get hasWork(): boolean {
@@ -39,10 +39,12 @@ export class RulesKeeper {
   async step(): Promise<void> {
     // A node with an empty folder must not take its cluster for a new one.
     if (this.#rules === 0) await this.#log.barrier();
-    if (this.#rules === 0) this.#wanted = latestRules;
+    // The first releases had no versions. If clients have used their cluster, only an operator raises it beyond version 4.
+    const isUsed = this.#machine.state.vhosts.size > 0;
+    if (this.#rules === 0) this.#wanted = Math.max(this.#wanted, isUsed ? 4 : latestRules);
     if (this.#rules < automaticRules) await this.#log.propose(rulesEntry(automaticRules));
-    // All founders have now reported their versions.
-    if (this.#wanted === latestRules && !(await this.activateLatest())) this.#wanted = automaticRules;
+    // All founders have now reported their versions. The cluster rises to the latest that all of them support.
+    while (this.hasWork) if (!(await this.activate(this.#rules + 1))) this.#wanted = automaticRules;
   }
 
   /** Warns once if the cluster waits for its operator. Call it every few seconds. */
@@ -57,14 +59,14 @@ export class RulesKeeper {
     this.#isChecking = false;
     if (isCurrent && this.#rules === automaticRules && ++this.#checks === checksMax)
       host.warn?.(
-        `This cluster deletes transient queues and exchanges when the node that declared them stops, even if clients use them. Once all nodes run @coterie/broker 0.3.2 or later, send PUT /api/feature-flags/${latestFlag}/enable to the HTTP API. After that, you cannot roll back to an earlier version.`,
+        `This cluster deletes transient queues and exchanges when the node that declared them stops, even if clients use them. Once all nodes run @coterie/broker 0.3.2 or later, send PUT /api/feature-flags/keep_transient/enable to the HTTP API. After that, you cannot roll back to an earlier version.`,
       );
   }
 
-  /** Resolves with false if a member does not support the latest rules. */
-  async activateLatest({ signal }: Wait = {}): Promise<boolean> {
+  /** Resolves with false if a member does not support this version of the rules. */
+  async activate(rules: number, { signal }: Wait = {}): Promise<boolean> {
     try {
-      if (this.#rules < latestRules) await this.#log.propose(rulesEntry(latestRules), { signal, timeoutMs });
+      if (this.#rules < rules) await this.#log.propose(rulesEntry(rules), { signal, timeoutMs });
       return true;
     } catch (error) {
       if ((error as Error).name === "MembersBehindError") return false;

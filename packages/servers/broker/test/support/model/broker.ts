@@ -38,7 +38,9 @@ export class BrokerModel extends Queues {
     }
     this.settle();
     this.publishDelayed();
-    for (const operation of node ? operations : []) {
+    const validated = new Set();
+    for (const [at, operation] of node ? operations.entries() : []) {
+      if (!validated.has(operation)) this.#validate(node, operations.slice(at), validated);
       this.#perform(node, operation);
       this.settle();
     }
@@ -131,6 +133,41 @@ export class BrokerModel extends Queues {
     return queue.messages.splice(0).length;
   }
 
+  /** Tries a transaction on a copy of its channel. The first invalid request is refused before any is carried out. */
+  #validate(node, operations, validated) {
+    const [first] = operations;
+    const channel = node.connections.get(first.connection)?.channels.get(first.channel);
+    if (channel?.mode !== "tx") return;
+    const copy = { ...channel, unacked: new Map(channel.unacked), prefetchOfAll: 1, consumers: new Map() };
+    for (const operation of operations) {
+      const { name, args } = readMethod(operation.method);
+      if (operation.connection !== first.connection || operation.channel !== first.channel) return;
+      if (!/^basic\.(publish|ack|nack|reject)$/.test(name)) return;
+      validated.add(operation);
+      try {
+        if (name === "basic.publish") this.#checkPublish(channel, args, operation);
+        else this.#takeUnacked(copy, args.tag, args.multiple);
+      } catch (error) {
+        return this.#refuse(channel.connection, channel, name, error);
+      }
+    }
+  }
+
+  #refuse(connection, channel, name, error) {
+    if (!(error instanceof Refusal)) throw error;
+    const { code } = error;
+    const id = name === "client.refuse" ? 0 : methodId(name);
+    const about = { code, classId: id >>> 16, methodId: id % 65_536 };
+    this.reach(`refused with ${code}`);
+    if (code > 500) {
+      this.#closeConnection(connection);
+      this.send({ connection, number: 0 }, "connection.close", about);
+    } else if (channel !== undefined) {
+      this.#closeChannel(channel);
+      this.send(channel, "channel.close", about);
+    }
+  }
+
   #perform(node, operation) {
     const { name, args } = readMethod(operation.method);
     const connection = node.connections.get(operation.connection);
@@ -153,18 +190,7 @@ export class BrokerModel extends Queues {
         this.#requests(channel, args, operation, answer)[name]?.();
       }
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      const { code } = error;
-      const id = name === "client.refuse" ? 0 : methodId(name);
-      const about = { code, classId: id >>> 16, methodId: id % 65_536 };
-      this.reach(`refused with ${code}`);
-      if (code > 500) {
-        this.#closeConnection(connection);
-        this.send({ connection, number: 0 }, "connection.close", about);
-      } else if (channel !== undefined) {
-        this.#closeChannel(channel);
-        this.send(channel, "channel.close", about);
-      }
+      this.#refuse(connection, channel, error.method ?? name, error);
     }
   }
 
@@ -286,8 +312,14 @@ export class BrokerModel extends Queues {
         const [queue, target] = [queueOf(), this.#queue(channel, args.target)];
         refuseIf(queue === target || queue.type === "stream", 406);
         let messages = 0;
-        for (; queue.messages.length > 0 && this.enqueue(target, queue.messages[0]); messages++)
+        for (
+          ;
+          queue.messages.length > 0 && this.enqueue(target, { ...queue.messages[0], history: [] });
+          messages++
+        ) {
           queue.messages.shift();
+          this.expire(queue, this.time);
+        }
         this.changed.add(queue);
         answer({ messages });
       },
@@ -380,7 +412,7 @@ export class BrokerModel extends Queues {
   replyAddressOf = ({ connection, number }) => `${replyTo}.${connection.salt}.${number}`;
   replyConsumerOf = ({ consumers }) => [...consumers.values()].findLast(({ queue }) => queue === undefined);
 
-  #publish(channel, { exchange: name, key, mandatory, immediate }, operation) {
+  #checkPublish(channel, { exchange: name, immediate }, operation) {
     const { vhost } = channel.connection;
     refuseIf(immediate, 540);
     const exchange = vhost.exchange(name);
@@ -391,6 +423,13 @@ export class BrokerModel extends Queues {
       refuseIf(this.replyConsumerOf(channel) === undefined, 406);
       properties.replyTo = this.replyAddressOf(channel);
     }
+    return { exchange, properties };
+  }
+
+  #publish(channel, args, operation) {
+    const { vhost } = channel.connection;
+    const { exchange: name, key, mandatory } = args;
+    const { exchange, properties } = this.#checkPublish(channel, args, operation);
     const blindKeys = properties.headers?.get("BCC") ?? [];
     properties.headers?.delete("BCC");
     const body = `${Buffer.from(operation.body)}`;
@@ -418,6 +457,8 @@ export class BrokerModel extends Queues {
       this.reach("a message is returned", isReturned);
       if (isReturned) this.send(channel, "basic.return", { code: 312, exchange: name, key }, message);
     }
+    if (channel.mode === "tx" && !isAccepted)
+      throw Object.assign(new Refusal(), { code: 406, method: "tx.commit" });
     if (channel.mode === "confirm")
       this.send(channel, isAccepted ? "ack" : "nack", { published: ++channel.published });
   }

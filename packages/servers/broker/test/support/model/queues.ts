@@ -123,12 +123,13 @@ export class Queues {
     const blindKeys = ownKey === undefined ? message.blindKeys : [];
     const key = ownKey ?? message.key;
     const properties = withHeaders(kept, ...headers, ["x-death", deaths]);
-    const letter = { ...message, exchange: exchange.exchange, key, blindKeys, properties };
+    const history = [about, ...(message.history ?? [])];
+    const letter = { ...message, exchange: exchange.exchange, key, blindKeys, properties, history };
     const keys = ownKey === undefined ? [key, ...copies, ...blindKeys] : [key];
     for (const target of this.route(vhost, exchange, keys, letter).queues) {
       // A message returns to a queue only if a client has rejected it on the way.
-      const since = deaths.slice(0, deaths.findIndex((one) => one.get("queue") === target.name) + 1);
-      const isCycle = since.length > 0 && since.every((one) => one.get("reason") !== "rejected");
+      const since = history.slice(0, history.findIndex((one) => one.queue === target.name) + 1);
+      const isCycle = since.length > 0 && since.every((one) => one.reason !== "rejected");
       this.reach(isCycle ? "a cycle of dead letters" : `a dead letter: ${reason}`);
       this.reach(
         "a dead letter follows a blind copy",
@@ -219,6 +220,12 @@ export class Queues {
       consumer,
       ...consumer,
     });
+    // The queue that takes the channel's last free place goes to the back, and so does the consumer.
+    const { channel } = consumer;
+    const held = [...channel.unacked.values()].filter((one) => one.consumer !== undefined);
+    if (consumer.noAck || held.length !== channel.prefetchOfAll) return;
+    const rank = ([, one]) => Number(one.queue === queue) + Number(one === consumer);
+    channel.consumers = new Map([...channel.consumers].sort((a, b) => rank(a) - rank(b)));
   }
 
   #deliverAll(queue) {
@@ -228,6 +235,7 @@ export class Queues {
       this.reach("consumers take turns", queue.turns.length > 0);
       this.#deliver(queue, consumer, queue.messages.shift());
       this.queueUp(consumer);
+      this.expire(queue, this.time - 1);
     }
   }
 
