@@ -34,6 +34,14 @@ test("only a new cluster of new members activates the rules that prevent a rollb
   }
 });
 
+test("a new cluster of new members gets the latest rules with its first entry", async (t) => {
+  const { state, log, keeper } = start(0, 5);
+  const { propose } = log;
+  log.propose = (entry) => propose(entry).then(() => Promise.reject(new Error("The node has crashed.")));
+  await t.throwsAsync(keeper.step());
+  t.is(state.rules, 5);
+});
+
 test("an operator can activate the latest rules once all members support them", async (t) => {
   const { state, log, keeper } = start(3, 3);
   await keeper.step();

@@ -42,9 +42,11 @@ export class RulesKeeper {
     // The first releases had no versions. If clients have used their cluster, only an operator raises it beyond version 4.
     const isUsed = this.#machine.state.vhosts.size > 0;
     if (this.#rules === 0) this.#wanted = Math.max(this.#wanted, isUsed ? 4 : latestRules);
+    // One entry, if possible: nodes that restart between two versions would take their cluster for an upgraded one.
+    if (this.#rules === 0 && this.#wanted === latestRules) await this.activate(latestRules);
     if (this.#rules < automaticRules) await this.#log.propose(rulesEntry(automaticRules));
     // All founders have now reported their versions. The cluster rises to the latest that all of them support.
-    while (this.hasWork) if (!(await this.activate(this.#rules + 1))) this.#wanted = automaticRules;
+    while (this.hasWork) if (!(await this.activate(this.#wanted))) this.#wanted--;
   }
 
   /** Warns once if the cluster waits for its operator. Call it every few seconds. */
