@@ -6,7 +6,6 @@ import {
   inTransaction,
   type Method,
   type MethodName,
-  methodBytes,
   methodId,
   readMethod,
 } from "../amqp/methods.ts";
@@ -18,7 +17,7 @@ import { markReady, processChanges } from "./delivery/delivering.ts";
 import type { Operation } from "./entries.ts";
 import type { Channel, Connection, Node } from "./model.ts";
 import { performMqtt } from "./mqtt/sessions.ts";
-import { publish, validatesAhead } from "./publishing/publishing.ts";
+import { contentOf, publish, validatesAhead } from "./publishing/publishing.ts";
 import {
   bindExchange,
   bindQueue,
@@ -33,49 +32,39 @@ import {
 import { move } from "./queues/moving.ts";
 import { closeChannel, closeConnection, removeConsumer } from "./removing.ts";
 import type { State } from "./state.ts";
+import { commit } from "./transactions.ts";
 
 const publishes = new DecodeCache(readMethod);
 const readPublish = (bytes: Uint8Array): Method => publishes.get(bytes);
 
 /** Carries out the requests of an entry. Those of a transaction are in a row, before their commit. */
 export function performAll(state: State, node: Node, operations: readonly Operation[]): void {
-  let validated = 0;
-  for (const [at, operation] of operations.entries()) {
-    const channel = node.connections.get(operation.connection)?.channels.get(operation.channel);
-    if (at >= validated && channel !== undefined && validatesAhead(state, channel))
-      validated = validate(state, channel, operations, at);
-    perform(state, node, operation);
+  for (let at = 0; at < operations.length; ) {
+    const first = operations[at]!;
+    const channel = node.connections.get(first.connection)?.channels.get(first.channel);
+    const length = channel && validatesAhead(state, channel) ? transactionLength(operations, at) : 0;
+    if (length === 0) perform(state, node, first);
+    else {
+      const refusal = commit(state, channel!, operations.slice(at, at + length));
+      if (refusal)
+        refuseClient(state, channel!.connection, { ...first, method: refusal.method }, refusal.error);
+    }
     processChanges(state);
+    at += Math.max(1, length);
   }
 }
 
-/** Validates the transaction that begins at `at`, and returns where it ends. An error closes the channel, so nothing is applied. */
-function validate(state: State, channel: Channel, operations: readonly Operation[], at: number): number {
-  const settled = new Set<number>();
-  let settledUpTo = 0;
-  try {
-    for (; at < operations.length; at++) {
-      const { connection, channel: number, method: payload, properties = noProperties } = operations[at]!;
-      if (connection !== channel.connection.number || number !== channel.number) break;
-      if (!inTransaction.has(idOf(payload))) break;
-      const method = readMethod(payload);
-      checkRequest(state, channel, method, properties);
-      if (method.name === "basic.publish")
-        publish(state, channel, method.args, { properties, body: noBody }, true);
-      else {
-        const { tag, multiple } = method.args as Arguments<"basic.ack">;
-        if (multiple && tag === 0) settledUpTo = channel.lastTag;
-        else if (tag <= settledUpTo || settled.has(tag) || !channel.unacked.has(tag))
-          throw new AmqpError(406, `unknown delivery tag ${tag}`);
-        else if (multiple) settledUpTo = tag;
-        else settled.add(tag);
-      }
-    }
-  } catch (error) {
-    if (!(error instanceof AmqpError)) throw error;
-    refuseClient(state, channel.connection, operations[at]!, error);
-  }
-  return at;
+/** The number of publishes and acknowledgements of one channel that begin at `at`. */
+function transactionLength(operations: readonly Operation[], at: number): number {
+  const { connection, channel } = operations[at]!;
+  const belongs = (one: Operation | undefined): boolean =>
+    one?.connection === connection &&
+    one.channel === channel &&
+    one.method.length >= 4 &&
+    inTransaction.has(idOf(one.method));
+  let length = 0;
+  while (belongs(operations[at + length])) length++;
+  return length;
 }
 
 /** Carries out a client's request and sends the response. An invalid request closes the channel or the connection. */
@@ -160,9 +149,6 @@ function failedMethodOf(payload: Uint8Array): { readonly classId: number; readon
   return { classId, methodId: method };
 }
 
-const noProperties = new Uint8Array(2);
-const noBody = new Uint8Array();
-
 function performOnChannel(state: State, channel: Channel, method: Method, operation: Operation): void {
   const answer = <Name extends MethodName>(name: Name, args: Arguments<Name>): void => {
     if (!("nowait" in method.args && method.args.nowait))
@@ -170,13 +156,8 @@ function performOnChannel(state: State, channel: Channel, method: Method, operat
   };
   checkRequest(state, channel, method, operation.properties);
   switch (method.name) {
-    case "basic.publish": {
-      const { properties = noProperties, body = noBody, versions } = operation;
-      const isAccepted = publish(state, channel, method.args, { properties, body, versions });
-      if (isAccepted || !validatesAhead(state, channel)) return;
-      const commit = { ...operation, method: methodBytes("tx.commit", {}) };
-      return refuseClient(state, channel.connection, commit, new AmqpError(406, "partial tx completion"));
-    }
+    case "basic.publish":
+      return void publish(state, channel, method.args, contentOf(operation));
     case "basic.ack":
       return acknowledge(state, channel, method.args);
     case "basic.nack":
@@ -233,7 +214,7 @@ function performOnChannel(state: State, channel: Channel, method: Method, operat
       return answer("queue.delete-ok", { messages: dropQueue(state, channel, method.args) });
     default:
       if (method.name.startsWith("mqtt.")) {
-        const { properties = noProperties, body = noBody } = operation;
+        const { properties, body } = contentOf(operation);
         return performMqtt(state, channel, method, { properties, body });
       }
       return performChannelControl(state, channel, method, answer);

@@ -110,6 +110,14 @@ test("each transaction of an entry is validated by itself", (t) => {
   t.deepEqual([client.bodies("jobs"), client.bodies("results")], [["2"], ["1"]]);
 });
 
+test("acknowledging all messages in a transaction leaves those that its commit delivers", (t) => {
+  const client = inTransaction(5);
+  client.consume("results");
+  t.is(client.send(client.publishing("", "results", "next"), ack(0, true), commit), undefined);
+  client.send(request("channel.close", { code: 200, text: "", classId: 0, methodId: 0 }));
+  t.deepEqual([client.bodies("jobs"), client.bodies("results")], [[], ["next"]]);
+});
+
 test("the room for delayed messages is checked once for a whole transaction", (t) => {
   const client = inTransaction(5);
   const { delayed } = client.harness.machine.state;
@@ -122,15 +130,15 @@ test("the room for delayed messages is checked once for a whole transaction", (t
   t.deepEqual([delayed.size, client.bodies("jobs")], [2, ["1", "2"]]);
 });
 
-test("a commit fails at the message that a full queue rejects", (t) => {
+test("a commit that a full queue refuses publishes the rest, and acknowledges nothing", (t) => {
   for (const overflow of ["reject-publish", "reject-publish-dlx"])
     for (const [rules, answer, jobs] of [
-      [4, /tx.commit-ok/, []],
-      [5, /406.*partial tx completion","classId":90,"methodId":20}$/, ["1", "2"]],
+      [4, /tx.commit-ok/, ["3"]],
+      [5, /406.*partial tx completion","classId":90,"methodId":20}$/, ["1", "2", "3"]],
     ]) {
       const client = inTransaction(rules, { "x-max-length": 1, "x-overflow": overflow });
       const results = ["a", "b"].map((body) => client.publishing("", "results", body));
-      client.send(...results, ack(2, true), commit);
+      client.send(ack(2, true), ...results, client.publishing("", "jobs", "3"), commit);
       t.regex(client.lines.join(), answer);
       t.deepEqual([client.bodies("results"), client.bodies("jobs")], [["a"], jobs]);
     }

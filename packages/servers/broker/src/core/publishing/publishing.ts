@@ -33,6 +33,14 @@ function copied(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
+const noProperties = new Uint8Array(2);
+const noBody = new Uint8Array();
+
+export function contentOf(operation: Operation): Content & Pick<Operation, "versions"> {
+  const { properties = noProperties, body = noBody, versions } = operation;
+  return { properties, body, versions };
+}
+
 /** `basic.publish`: routes a message, and confirms or returns it. Returns false if a queue rejects it. A dry run only validates. */
 export function publish(
   state: State,
