@@ -1,13 +1,14 @@
-// Since version 5 of the rules, a commit validates all its requests, then publishes, and acknowledges last. So a commit that fails
-// keeps the messages that it would have acknowledged.
+// Since version 5 of the rules, a commit validates all its requests before it applies them in order. It holds the messages that it
+// acknowledges until all its publishes are accepted. So a commit that fails requeues them.
 import { AmqpError } from "../amqp/codes.ts";
 import { type Arguments, methodBytes, readMethod } from "../amqp/methods.ts";
 import { checkRequest } from "./access/checking.ts";
-import { acknowledge, nack } from "./delivery/acknowledging.ts";
+import { discard, takeUnacked } from "./delivery/acknowledging.ts";
 import { processChanges } from "./delivery/delivering.ts";
 import type { Operation } from "./entries.ts";
-import type { Channel } from "./model.ts";
+import type { Channel, UnackedMessage } from "./model.ts";
 import { contentOf, publish } from "./publishing/publishing.ts";
+import { requeueMessage } from "./removing.ts";
 import type { State } from "./state.ts";
 
 /** Why a commit has failed, and at which method. */
@@ -16,16 +17,19 @@ export interface Refusal {
   readonly error: AmqpError;
 }
 
+const commitBytes = methodBytes("tx.commit", {});
+
 /** Applies the publishes and acknowledgements of one transaction. */
 export function commit(
   state: State,
   channel: Channel,
   operations: readonly Operation[],
 ): Refusal | undefined {
-  const publishes: (() => boolean)[] = [];
-  const settlements: (() => void)[] = [];
+  const steps: (() => void)[] = [];
+  const held: { readonly unacked: UnackedMessage; readonly isAcknowledged: boolean }[] = [];
   const settle = tagChecker(channel);
-  let payload = methodBytes("tx.commit", {});
+  let payload = commitBytes;
+  let isAccepted = true;
   try {
     for (const operation of operations) {
       payload = operation.method;
@@ -34,29 +38,34 @@ export function commit(
       checkRequest(state, channel, method, content.properties);
       if (method.name === "basic.publish") {
         publish(state, channel, method.args, { ...content, body: new Uint8Array() }, true);
-        publishes.push(() => publish(state, channel, method.args, content));
+        steps.push(() => {
+          if (!publish(state, channel, method.args, content)) isAccepted = false;
+        });
         continue;
       }
       const { tag: named, multiple = false, requeue } = method.args as Arguments<"basic.nack">;
       const tag = settle(named, multiple);
       if (tag === undefined) continue;
-      const apply = method.name === "basic.ack" ? acknowledge : nack;
-      settlements.push(() => apply(state, channel, { tag, multiple, requeue }));
+      steps.push(() => {
+        for (const unacked of takeUnacked(state, channel, tag, multiple))
+          if (requeue) requeueMessage(state, unacked, "nacked");
+          else held.push({ unacked, isAcknowledged: method.name === "basic.ack" });
+      });
     }
-    payload = methodBytes("tx.commit", {});
-    let isAccepted = true;
-    for (const apply of publishes) {
-      if (!apply()) isAccepted = false;
+    payload = commitBytes;
+    for (const step of steps) {
+      step();
       processChanges(state);
     }
     if (!isAccepted) throw new AmqpError(406, "partial tx completion");
-    for (const apply of settlements) {
-      apply();
-      processChanges(state);
-    }
   } catch (error) {
     if (!(error instanceof AmqpError)) throw error;
+    for (const { unacked } of held) requeueMessage(state, unacked, "closed");
     return { method: payload, error };
+  }
+  for (const { unacked, isAcknowledged } of held) {
+    discard(state, unacked, isAcknowledged);
+    processChanges(state);
   }
 }
 

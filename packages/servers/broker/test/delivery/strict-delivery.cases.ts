@@ -118,6 +118,26 @@ test("acknowledging all messages in a transaction leaves those that its commit d
   t.deepEqual([client.bodies("jobs"), client.bodies("results")], [[], ["next"]]);
 });
 
+test("an acknowledgement makes room for a later publish of its transaction", (t) => {
+  for (const overflow of ["drop-head", "reject-publish"]) {
+    const client = start();
+    client.declare("jobs", { "x-max-length": 2, "x-overflow": overflow });
+    client.send(request("channel.close", { code: 200, text: "", classId: 0, methodId: 0 }));
+    client.send(request("channel.open"), request("tx.select"));
+    client.prefetch(1);
+    client.consume("jobs");
+    for (const body of "abc") client.send(client.publishing("", "jobs", body), commit);
+    t.is(client.send(ack(1), client.publishing("", "jobs", "d"), commit), undefined);
+    t.deepEqual(
+      [client.texts(), client.bodies("jobs")],
+      [
+        ["a", "b"],
+        ["c", "d"],
+      ],
+    );
+  }
+});
+
 test("the room for delayed messages is checked once for a whole transaction", (t) => {
   const client = inTransaction(5);
   const { delayed } = client.harness.machine.state;

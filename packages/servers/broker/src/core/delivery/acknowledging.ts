@@ -7,7 +7,7 @@ import type { State } from "../state.ts";
 import { markReady } from "./delivering.ts";
 
 /** Removes the message with this delivery tag. With `multiple`, removes all messages up to the tag, or all if the tag is 0. */
-function takeUnacked(
+export function takeUnacked(
   state: State,
   channel: Channel,
   tag: number,
@@ -38,11 +38,15 @@ function takeUnacked(
   return taken;
 }
 
+/** Ends a message that `takeUnacked` has returned. */
+export function discard(state: State, { queue, message }: UnackedMessage, isAcknowledged: boolean): void {
+  queue.unacked--;
+  if (isAcknowledged) queue.totals.acknowledged++;
+  else if (!queue.isDeleted) deadLetter(state, queue, message, "rejected");
+}
+
 export function acknowledge(state: State, channel: Channel, { tag, multiple }: Arguments<"basic.ack">): void {
-  for (const { queue } of takeUnacked(state, channel, tag, multiple)) {
-    queue.unacked--;
-    queue.totals.acknowledged++;
-  }
+  for (const unacked of takeUnacked(state, channel, tag, multiple)) discard(state, unacked, true);
 }
 
 export function nack(
@@ -52,10 +56,7 @@ export function nack(
 ): void {
   for (const unacked of takeUnacked(state, channel, tag, multiple)) {
     if (requeue) requeueMessage(state, unacked, "nacked");
-    else {
-      unacked.queue.unacked--;
-      if (!unacked.queue.isDeleted) deadLetter(state, unacked.queue, unacked.message, "rejected");
-    }
+    else discard(state, unacked, false);
   }
 }
 
