@@ -122,7 +122,7 @@ export interface ConsensusGroupsOptions {
   readonly journalBytesMax?: number;
   /**
    * Called for each message to a group that is not open on this host. The message is dropped, but the sender will repeat it, so
-   * the callback may open the group. The callback should be fast. For six election timeouts after `destroy`, it is called only if
+   * the callback may open the group. The callback should be fast. For up to six seconds after `destroy`, it is called only if
    * several voters found that group again.
    */
   readonly onUnknownGroup?: (group: string, from: NodeId) => void;

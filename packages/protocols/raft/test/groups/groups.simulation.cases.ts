@@ -315,6 +315,26 @@ test("the closing members of a destroyed group cause no call of onUnknownGroup, 
   t.true(await world.until(() => unknown.length > 0, 1_000));
 });
 
+test("with a long election timeout, a host hears of a destroyed group again before addVoter would time out", async (t) => {
+  const world = start(7, ["a"], { electionTimeoutMs: 2_000 });
+  await world.until(() => rooms(world).length === 3, 10_000);
+  await world.runFor(8_000);
+  const leader = world.node("n1")!.members.get("a")!.status().leader!;
+  const other = world.ids.find((id) => id !== leader)!;
+  await ask(world, leader, (room) => room.members.get("a")!.remove(other));
+  await world.runFor(8_000);
+  const { unknown } = world.node(other)!;
+  unknown.length = 0;
+  await ask(world, other, (room) => room.groups.destroy("a"));
+  world.on(leader, (room) =>
+    room.members
+      .get("a")!
+      .addVoter(other)
+      .catch(() => {}),
+  );
+  t.true(await world.until(() => unknown.length > 0, 9_000));
+});
+
 test("an interrupted deletion of a group is completed at the next start", async (t) => {
   const world = start(8, ["a"]);
   await world.until(() => rooms(world).length === 3, 5_000);
