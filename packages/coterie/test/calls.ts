@@ -129,7 +129,11 @@ export const uses: Readonly<Record<string, Use>> = {
   createSharedLedger: { calls: methods({ append: [bytes], follow: [9], publish: [] }), cutOff },
   createStack: { calls: methods({ join: [], checkReady: [{}], remove: ["b"] }) },
   createStore: {
-    calls: methods({ put: ["key", "value"], get: ["key"], watch: ["other"], lease: [{ ttlMs: 5_000 }] }),
+    calls: (store) => ({
+      ...methods({ put: ["key", "value"], get: ["key"], watch: ["other"] })(store),
+      // A lease that is still held keeps one timer after the store's close, to abort `lost` at its deadline.
+      lease: async () => (await store.lease({ ttlMs: 5_000 }))[Symbol.asyncDispose](),
+    }),
     part: (store) => store.lease({ ttlMs: 5_000 }),
     cutOff,
   },
