@@ -27,6 +27,7 @@ export function commit(
 ): Refusal | undefined {
   const steps: (() => void)[] = [];
   const held: { readonly unacked: UnackedMessage; readonly isAcknowledged: boolean }[] = [];
+  const { lastTag } = channel;
   const settle = tagChecker(channel);
   let payload = commitBytes;
   let isAccepted = true;
@@ -61,12 +62,20 @@ export function commit(
   } catch (error) {
     if (!(error instanceof AmqpError)) throw error;
     for (const { unacked } of held) requeueMessage(state, unacked, "closed");
+    excuseDeliveriesAfter(channel, lastTag);
     return { method: payload, error };
   }
   for (const { unacked, isAcknowledged } of held) {
     discard(state, unacked, isAcknowledged);
     processChanges(state);
   }
+}
+
+/** Closing the channel counts one failure against each message. A message that the failed commit has just delivered is not to blame. */
+function excuseDeliveriesAfter({ unacked }: Channel, lastTag: number): void {
+  for (const [tag, one] of unacked)
+    if (tag > lastTag)
+      unacked.set(tag, { ...one, message: { ...one.message, failures: one.message.failures - 1 } });
 }
 
 /**

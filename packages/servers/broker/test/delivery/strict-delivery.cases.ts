@@ -138,6 +138,19 @@ test("an acknowledgement makes room for a later publish of its transaction", (t)
   }
 });
 
+test("a refused commit counts no failure against the next job, which it has delivered", (t) => {
+  const client = start();
+  client.declare("jobs", { "x-delivery-limit": 0 });
+  client.declare("results", { "x-max-length": 0, "x-overflow": "reject-publish" });
+  client.put("jobs", "bad", "good");
+  client.send(request("channel.close", { code: 200, text: "", classId: 0, methodId: 0 }));
+  client.send(request("channel.open"), request("tx.select"));
+  client.prefetch(1);
+  client.consume("jobs");
+  t.is(client.send(ack(1), client.publishing("", "results", "a"), commit), 406);
+  t.deepEqual([client.texts(), client.bodies("jobs")], [["bad", "good"], ["good"]]);
+});
+
 test("the room for delayed messages is checked once for a whole transaction", (t) => {
   const client = inTransaction(5);
   const { delayed } = client.harness.machine.state;
