@@ -189,12 +189,12 @@ export async function openConsensusGroups<Body extends MessageBody>(
     protocol,
     messages: protocol.messages,
     weigh: weighMessage,
-    onUnknownGroup: (group, from, message) => {
+    onUnknownGroup: (group, from, message, wasJustDestroyed) => {
       earlier.heard(group);
       laterMembers.heard(group, from);
       // The other members of a destroyed group would bring it back while they close. A founder begins a new group.
       const isFromFounder = message?.newborn === true && message.term === 0;
-      if (groups.wasJustDestroyed(group) && !isFromFounder) return;
+      if (wasJustDestroyed && !isFromFounder) return;
       guarded("The function given as onUnknownGroup", () => settings.onUnknownGroup(group, from));
     },
     start: async (groupHost, group, groupOptions, open) => {

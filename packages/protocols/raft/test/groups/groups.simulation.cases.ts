@@ -1,6 +1,6 @@
 import { divertWarnings, type Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
-import { type NetworkModel, World } from "@coterie/simulation";
+import { type DiskModel, type NetworkModel, World } from "@coterie/simulation";
 import test from "ava";
 import {
   createRaftGroups,
@@ -48,11 +48,13 @@ function start(
   groups: readonly string[],
   options: RaftGroupsOptions = {},
   network: Partial<NetworkModel> = {},
+  disk: Partial<DiskModel> = {},
 ): World<Room> {
   return new World<Room>({
     seed,
     nodes: 3,
     network,
+    disk,
     async start(host: Host, voters) {
       const unknown: string[] = [];
       const timing = { electionTimeoutMs: 500, heartbeatIntervalMs: 50, quiesceAfterMs: 200 };
@@ -347,6 +349,19 @@ test("an interrupted deletion of a group is completed at the next start", async 
   await world.until(() => rooms(world).length === 3, 5_000);
   // The restart has created the group again, without its old data.
   t.is(world.node("n2")!.members.get("a")!.status().snapshotIndex, 0);
+});
+
+test("a host gets messages while its start completes an interrupted deletion", async (t) => {
+  const slow = { minMs: 100, meanMs: 100 };
+  const world = start(8, ["a", "b"], { quiesceAfterMs: 60_000 }, {}, { read: slow, write: slow });
+  await world.until(() => rooms(world).length === 3, 60_000);
+  await world.runFor(3_000);
+  world.crashAt("n2", "raft-groups:after-destroy", 1);
+  world.on("n2", (room) => void room.groups.destroy("a"));
+  t.true(await world.until(() => world.node("n2") === undefined, 5_000));
+  world.start("n2");
+  t.true(await world.until(() => rooms(world).length === 3, 60_000));
+  t.true(world.node("n2")!.unknown.length > 0);
 });
 
 test("a listener learns of messages for groups that are not open, and may open them", async (t) => {
