@@ -137,7 +137,10 @@ test.serial("the commands for runs name the flag that a run needs [slow]", async
   const objects = await cluster.objects({ order: paying("check") });
   await objects.get("order", "1").send("never");
   await until(async () => (await ask("runs list order")).startsWith("1 blocked"));
-  t.regex(await ask("runs retry order 1"), /pass --from 'pay now'\.$/);
+  t.regex(
+    await ask("runs retry order 1"),
+    /pass --from 'pay now'\. With it, completed work gets new idempotency keys/,
+  );
   for (const type of ["order", "gone"]) {
     t.regex(await ask(`runs cancel ${type} 1`), /^1 cancelled\n.*cannot end.*--force/);
     t.regex(await ask(`runs cancel ${type} 1`), /^failed.*--force/);
