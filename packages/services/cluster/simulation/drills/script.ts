@@ -23,7 +23,7 @@ type Settings = {
   readonly fault: Fault;
   readonly at: (typeof places)[number];
   readonly shards?: number;
-  /** How long a new cluster settles before the fault. No seed draws this. A saved plan shortens it to show a known issue. */
+  /** How long a new cluster settles before the fault. No seed draws this. A trial shortens it to meet a move of replicas. */
   readonly settleMs?: number;
 };
 
