@@ -134,32 +134,35 @@ test.serial("without CURVE, a node refuses peers that have no TLS, and says why"
 });
 
 for (const sockets of ["net", "libzmq"] as const)
-  test.serial(`with ${sockets}, a node that connects reports a wrong secret or key once`, async (t) => {
-    const [own, right, wrong] = await Promise.all([generateKeys(), generateKeys(), generateKeys()]);
-    for (const [mine, theirs] of [
-      [old, next],
-      [
-        {
-          ...own,
-          peers: new Map([
-            ["b", wrong.publicKey],
-            ["c", own.publicKey],
-          ]),
-        },
-        { ...right, peers: new Map([["a", own.publicKey]]) },
-      ],
-    ]) {
-      const [a, b] = [
-        await node(t, "a", { security: mine, sockets }),
-        await node(t, "b", { security: theirs }),
-      ];
-      a.greet(b);
-      await until(t, () => b.metrics().refusedHandshakes > 12 && a.refusals.length > 0, "it reports");
-      t.deepEqual(a.refusals, [`there: ${cutOffReason}`]);
-      a.discover(b.address, { timeoutMs: 60_000 }).catch(() => {});
-      await until(t, () => a.refusals.length === 2, "the discovery reports too");
-    }
-  });
+  test.serial(
+    `with ${sockets}, a node that connects reports a wrong secret or key once [slow]`,
+    async (t) => {
+      const [own, right, wrong] = await Promise.all([generateKeys(), generateKeys(), generateKeys()]);
+      for (const [mine, theirs] of [
+        [old, next],
+        [
+          {
+            ...own,
+            peers: new Map([
+              ["b", wrong.publicKey],
+              ["c", own.publicKey],
+            ]),
+          },
+          { ...right, peers: new Map([["a", own.publicKey]]) },
+        ],
+      ]) {
+        const [a, b] = [
+          await node(t, "a", { security: mine, sockets }),
+          await node(t, "b", { security: theirs }),
+        ];
+        a.greet(b);
+        await until(t, () => b.metrics().refusedHandshakes > 12 && a.refusals.length > 0, "it reports");
+        t.deepEqual(a.refusals, [`there: ${cutOffReason}`]);
+        a.discover(b.address, { timeoutMs: 60_000 }).catch(() => {});
+        await until(t, () => a.refusals.length === 2, "the discovery reports too");
+      }
+    },
+  );
 
 for (const curve of [true, false])
   test.serial(`both nodes report a wrong secret, ${curve ? "with" : "without"} CURVE`, async (t) => {

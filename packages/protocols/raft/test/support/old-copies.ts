@@ -126,8 +126,9 @@ export function testOldCopies(name, create, createGroups) {
   };
   for (const [what, copy] of Object.entries(copies)) {
     const { founders = "a" } = copy;
+    const mark = what === "a sole voter with learners" ? "" : " [slow]";
 
-    test(`${name}: the old copy of ${what} catches up with a group that it reaches`, async (t) => {
+    test(`${name}: the old copy of ${what} catches up with a group that it reaches${mark}`, async (t) => {
       for (const restarts of [false, true]) {
         const { scene, later } = await restored(copy);
         if (restarts) scene.stop(later);
@@ -138,7 +139,7 @@ export function testOldCopies(name, create, createGroups) {
       }
     });
 
-    test(`${name}: later voters ignore the old copy of ${what} that has gone on alone, and it stops`, async (t) => {
+    test(`${name}: later voters ignore the old copy of ${what} that has gone on alone, and it stops${mark}`, async (t) => {
       const { scene, later } = await restored(copy);
       const term = scene.termOf(later[0]);
       scene.stop(later);
