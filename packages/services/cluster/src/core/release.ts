@@ -14,7 +14,7 @@ export const oldestWritable = 5;
 
 export const thisRelease: Release = {
   // `npm run release:version` sets the name.
-  name: "1.1.0",
+  name: "1.2.0",
   latest: 7,
   versions: {
     5: { format: 1, release: "0.3.0" },
