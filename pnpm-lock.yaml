@@ -896,9 +896,6 @@ importers:
       '@coterie/raft':
         specifier: workspace:^
         version: link:../protocols/raft
-      '@coterie/replicated-log':
-        specifier: workspace:^
-        version: link:../protocols/replicated-log
       '@coterie/server':
         specifier: workspace:*
         version: link:../servers/server
@@ -908,9 +905,6 @@ importers:
       '@coterie/service-blocks':
         specifier: workspace:*
         version: link:../foundation/service-blocks
-      '@coterie/service-kit':
-        specifier: workspace:^
-        version: link:../foundation/service-kit
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../testing/simulation
@@ -1259,6 +1253,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine
@@ -1281,6 +1278,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine
@@ -1413,6 +1413,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:*
         version: link:../log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../state-machine
@@ -1423,9 +1426,6 @@ importers:
         specifier: workspace:^
         version: link:../transport
     devDependencies:
-      '@coterie/node-kit':
-        specifier: workspace:^
-        version: link:../node-kit
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../../../tools/test-support
@@ -1433,32 +1433,14 @@ importers:
         specifier: 'catalog:'
         version: 1.10.0
 
-  packages/foundation/service-kit:
+  packages/foundation/stack:
     dependencies:
-      '@coterie/client-protocol':
-        specifier: workspace:*
-        version: link:../client-protocol
-      '@coterie/disk-state':
-        specifier: workspace:*
-        version: link:../disk-state
       '@coterie/host':
         specifier: workspace:^
         version: link:../host
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../node-kit
-      '@coterie/server-shell':
-        specifier: workspace:*
-        version: link:../server-shell
-      '@coterie/service-blocks':
-        specifier: workspace:*
-        version: link:../service-blocks
-
-  packages/foundation/stack:
-    dependencies:
-      '@coterie/host':
-        specifier: workspace:^
-        version: link:../host
       '@coterie/storage':
         specifier: workspace:^
         version: link:../storage
@@ -1743,6 +1725,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
@@ -1783,6 +1768,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -1809,19 +1797,6 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/protocols/replicated-log:
-    dependencies:
-      '@coterie/log-engine':
-        specifier: workspace:^
-        version: link:../../foundation/log-engine
-      '@coterie/raft':
-        specifier: workspace:^
-        version: link:../raft
-    devDependencies:
-      '@coterie/simulation':
-        specifier: workspace:^
-        version: link:../../testing/simulation
-
   packages/protocols/zab:
     dependencies:
       '@bufbuild/protobuf':
@@ -1833,6 +1808,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/raft':
         specifier: workspace:^
         version: link:../raft
@@ -2228,6 +2206,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/service-blocks':
         specifier: workspace:*
         version: link:../../foundation/service-blocks
@@ -2366,6 +2347,9 @@ importers:
       '@coterie/host':
         specifier: workspace:*
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/queue':
         specifier: workspace:^
         version: link:../queue
@@ -2485,6 +2469,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/service-blocks':
         specifier: workspace:*
         version: link:../../foundation/service-blocks
@@ -2586,6 +2573,9 @@ importers:
       '@coterie/log-engine':
         specifier: workspace:^
         version: link:../../foundation/log-engine
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/state-machine':
         specifier: workspace:^
         version: link:../../foundation/state-machine
@@ -2648,6 +2638,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
     devDependencies:
       '@coterie/clocks':
         specifier: workspace:^
@@ -2667,6 +2660,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
     devDependencies:
       '@coterie/bench':
         specifier: workspace:*
@@ -2692,6 +2688,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -2723,6 +2722,9 @@ importers:
       '@coterie/host':
         specifier: workspace:^
         version: link:../../foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:^
+        version: link:../../foundation/node-kit
       '@coterie/storage':
         specifier: workspace:^
         version: link:../../foundation/storage
@@ -2957,18 +2959,12 @@ importers:
       '@coterie/raft':
         specifier: workspace:*
         version: link:../../packages/protocols/raft
-      '@coterie/replicated-log':
-        specifier: workspace:*
-        version: link:../../packages/protocols/replicated-log
       '@coterie/server-shell':
         specifier: workspace:*
         version: link:../../packages/foundation/server-shell
       '@coterie/service-blocks':
         specifier: workspace:*
         version: link:../../packages/foundation/service-blocks
-      '@coterie/service-kit':
-        specifier: workspace:*
-        version: link:../../packages/foundation/service-kit
       '@coterie/simulation':
         specifier: workspace:*
         version: link:../../packages/testing/simulation
@@ -3180,15 +3176,15 @@ importers:
       '@coterie/mutex':
         specifier: workspace:^
         version: link:../../packages/teaching/mutex
+      '@coterie/node-kit':
+        specifier: workspace:*
+        version: link:../../packages/foundation/node-kit
       '@coterie/paxos':
         specifier: workspace:^
         version: link:../../packages/protocols/paxos
       '@coterie/raft':
         specifier: workspace:^
         version: link:../../packages/protocols/raft
-      '@coterie/replicated-log':
-        specifier: workspace:^
-        version: link:../../packages/protocols/replicated-log
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../packages/testing/simulation
@@ -3238,6 +3234,9 @@ importers:
       '@coterie/host':
         specifier: workspace:*
         version: link:../../packages/foundation/host
+      '@coterie/node-kit':
+        specifier: workspace:*
+        version: link:../../packages/foundation/node-kit
       '@coterie/raft':
         specifier: workspace:*
         version: link:../../packages/protocols/raft

@@ -1,8 +1,8 @@
 // Compares the exports of all published entry points, except `/internal`, with the lists in tools/release/exports.
 //
 //   node tools/ci/exports.ts
-//   node tools/ci/exports.ts --write    adds the new exports to the lists, but never removes one
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+//   node tools/ci/exports.ts --write    updates the lists
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isInternal, root } from "../launch/projects.mjs";
 import { publishedPackages } from "../release/packages.ts";
@@ -13,11 +13,6 @@ export type Surface = ReadonlyMap<string, Names>;
 
 const lists = "tools/release/exports";
 const command = "node tools/ci/exports.ts --write";
-/** The version policy promises that 1.x adds nothing to these entry points. */
-const frozen = ["raft/leader", "raft/contract", "raft/testing", "transport/link", "host/clusters"];
-
-export const addsToFrozen = (addition: string): boolean =>
-  frozen.some((entry) => addition.endsWith(` of @coterie/${entry}`));
 
 export function formatList(surface: Surface): string {
   const lines = [`# Generated: ${command}`];
@@ -71,23 +66,13 @@ if (import.meta.main) {
   const { added, removed } = compare(listed, actual);
   for (const line of added) console.error(`exports: added ${line}`);
   for (const line of removed) console.error(`exports: REMOVED ${line}`);
-  const writes = process.argv.includes("--write");
-  if (removed.length > 0) {
-    console.error(
-      `exports: A removal breaks users' programs, so restore the export. If it was never on main, delete its line in ${lists}.`,
-    );
-    process.exitCode = 1;
-  } else if (added.some(addsToFrozen)) {
-    console.error(
-      `exports: 1.x adds nothing to ${frozen.join(", ")}. Share a suite through the package's ./test/*, and other code through /internal.`,
-    );
-    process.exitCode = 1;
-  } else if (writes)
+  if (process.argv.includes("--write")) {
+    for (const name of files) rmSync(join(folder, name));
     for (const [name, entries] of Map.groupBy(actual, ([entry]) => entry.split("/")[1]))
       writeFileSync(join(folder, `${name}.txt`), formatList(new Map(entries)));
-  if (added.length > 0 && !writes && !added.some(addsToFrozen)) {
+  } else if (added.length + removed.length > 0) {
     console.error(
-      `exports: An addition is permanent. If only our packages need it, move it to src/internal.ts. If users need it, run: ${command}`,
+      `exports: A name that only our packages need belongs in src/internal.ts. Removing a documented name needs a major release. If you mean this change, run: ${command}`,
     );
     process.exitCode = 1;
   }

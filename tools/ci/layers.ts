@@ -27,7 +27,6 @@ const basicProtocols = ["@coterie/clocks", "@coterie/hashing"];
 /** Protocols that are built on another protocol: the logs of Paxos and Zab replicate entries like Raft. */
 const builtOn: Readonly<Record<string, string>> = {
   "@coterie/paxos": "@coterie/raft",
-  "@coterie/replicated-log": "@coterie/raft",
   "@coterie/zab": "@coterie/raft",
 };
 

@@ -22,7 +22,7 @@ const excused = [
   "ledger/src/core/signatures/keys.ts",
 ];
 /** These packages run nothing on a host, so they have no core and no node. */
-const libraries = ["clocks", "crdt", "hashing", "replicated-log"];
+const libraries = ["clocks", "crdt", "hashing"];
 
 const manifestOf = (folder: string) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
 

@@ -2,7 +2,6 @@ import { isInternal } from "../../../tools/launch/projects.mjs";
 
 /** Entry points that only connect our packages, but are older than `/internal`. They keep working. Do not add new ones. */
 const older = [
-  /^(service-kit|replicated-log)(\/|$)/,
   /^node-kit\//,
   /^(coordination|objects|queue|store|tasks)\/remote$/,
   /^cluster\/(client|thread)$/,

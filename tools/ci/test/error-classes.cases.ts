@@ -58,10 +58,6 @@ const load = (text: string = code): Copy =>
 const ours = load();
 const distinct = [...new Map(Object.entries(ours).map(([key, Class]) => [Class, key])).values()];
 
-/** A copy like the releases up to 0.2.0: its classes have names, but neither our marks nor their own `instanceof`. */
-const loadUnmarked = (): Copy =>
-  load(code.replaceAll("Symbol.for(", "Symbol(").replaceAll("Symbol.hasInstance", "Symbol()"));
-
 function errorOf(Class: ErrorClass): Error {
   for (const value of [
     Class.name === "EtcdError" ? 1 : "invalid",
@@ -100,18 +96,6 @@ test("every exported error class calls shareClass with its own name", (t) => {
 test("instanceof gives the same answers between two minified copies as within one", (t) => {
   t.deepEqual(wrongPairs(ours, distinct), []);
   t.deepEqual(wrongPairs(load(), distinct), []);
-});
-
-test("instanceof recognizes the errors of releases without marks", (t) => {
-  const newer = namesIn(/shareClass\(\s*\w+,\s*"([^"]+)",?\s*\)/g);
-  const abstract = namesIn(/abstract class (\w+)/g);
-  const released = distinct.filter(
-    (key) =>
-      !abstract.has(ours[key]!.name) &&
-      !newer.has(Object.getOwnPropertySymbols(ours[key]!.prototype)[0]!.description!.replace("coterie.", "")),
-  );
-  t.true(released.length > 250);
-  t.deepEqual(wrongPairs(loadUnmarked(), released), []);
 });
 
 test("instanceof rejects values that only resemble an error", (t) => {
@@ -153,5 +137,8 @@ test("a user's subclass accepts only its own errors", (t) => {
 
 test("a bundler drops unused error classes", async (t) => {
   const one = await minified(exported.filter((line) => line.includes('"clocks.TooLargeError"')));
-  t.deepEqual(new Set(one.match(/(?<=static shared=[^"`]+["`])\w+/g)), new Set(["Clocks", "TooLarge"]));
+  t.deepEqual(
+    new Set(one.match(/(?<=static shared=[^"`]+["`]clocks\.)\w+/g)),
+    new Set(["ClocksError", "TooLargeError"]),
+  );
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { exportedNames } from "../exported-names.ts";
-import { addsToFrozen, compare, formatList, parseList } from "../exports.ts";
+import { compare, formatList, parseList } from "../exports.ts";
 import { internalImports, violations } from "../internal.ts";
 
 test("exports of every form are listed as values or types", (t) => {
@@ -33,14 +33,6 @@ test("additions are told from removals", (t) => {
     added: ["the value Raised of a", "the value fresh of a", "the entry point a/new"],
     removed: ["the type Gone of a", "the value Lowered of a", "the entry point a/old"],
   });
-});
-
-test("an addition to a frozen entry point is recognized", (t) => {
-  const listed = "@coterie/raft\n@coterie/raft/contract\n  kept";
-  const actual = "@coterie/raft\n  fresh\n@coterie/raft/contract\n  kept\n  newSuite";
-  t.deepEqual(compare(parseList(listed), parseList(actual)).added.filter(addsToFrozen), [
-    "the value newSuite of @coterie/raft/contract",
-  ]);
 });
 
 test("an import of /internal needs the exact version, and no protocol needs that of the host", (t) => {

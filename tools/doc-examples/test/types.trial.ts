@@ -34,7 +34,6 @@ const annotations: Readonly<Record<string, readonly Annotation[]>> = {
   crdt: [["takeUpdate()", "takeUpdate()!"]],
   host: [command],
   raft: [command],
-  "replicated-log": [command],
   transport: [["request: jsonCodec()", "request: jsonCodec<{ name: string }>()"]],
   zab: [
     ["lines: []", "lines: [] as string[]"],

@@ -1,14 +1,6 @@
 // Runs in Node.js, and as a bundle in Chromium.
-import {
-  compareBytes,
-  concatBytes,
-  createHost,
-  FastWriter,
-  type Host,
-  type NodeId,
-  systemClock,
-  utf8Length,
-} from "@coterie/host";
+import { createHost, FastWriter, type Host, type NodeId, systemClock } from "@coterie/host";
+import { compareBytes, concatBytes, utf8Length } from "@coterie/node-kit";
 import { createPaxos } from "@coterie/paxos";
 import { createRaft } from "@coterie/raft";
 import { collectionSizes, registers, type Suite, simulate, World } from "@coterie/simulation";

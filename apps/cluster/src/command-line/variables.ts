@@ -1,4 +1,4 @@
-import { warnOfSetting, warnOfUnknownVariables } from "@coterie/host";
+import { warnOfSetting, warnOfUnknownVariables } from "@coterie/node-kit";
 import type { Command } from "commander";
 
 /** `openCluster` has other names for these settings. */

@@ -219,7 +219,7 @@ export class ReplicatedStore {
         if (name.startsWith(prefix)) return plain + name.slice(prefix.length);
       return name;
     };
-    const all = Object.entries(host.metrics?.() ?? {}).map(([name, value]) => [named(name), value]);
+    const all = Object.entries(host.metrics() ?? {}).map(([name, value]) => [named(name), value]);
     const own = Object.entries(this.#keys.store.metrics()).filter(([name]) => name.startsWith("store_"));
     return Object.fromEntries([...all, ...own]);
   }

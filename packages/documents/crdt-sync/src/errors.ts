@@ -1,6 +1,4 @@
-import { classSharer } from "@coterie/node-kit/web-client";
-
-const share = /* @__PURE__ */ classSharer("crdt-sync", "SYNC_");
+import { shareClass } from "@coterie/node-kit/web-client";
 
 /**
  * The server cannot open another document, because `openMax` documents are in use or because the server is shutting down.
@@ -19,7 +17,10 @@ export class DocumentsFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(DocumentsFullError, "DocumentsFull");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    DocumentsFullError,
+    "crdt-sync.DocumentsFullError",
+  );
 }
 
 /** The server has closed a document for this client, and reconnecting will not help. The client keeps its changes. */
@@ -31,11 +32,7 @@ export class RefusedError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(
-    RefusedError,
-    "Refused",
-    /^(forbidden|replaced|invalid|too-large|limit|account|deleted|origin)$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(RefusedError, "crdt-sync.RefusedError");
 }
 
 /** Something does not work at the moment. The client keeps trying, and the room stays open. */
@@ -47,10 +44,9 @@ export class SyncProblemError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     SyncProblemError,
-    "SyncProblem",
-    (e) => "code" in e,
+    "crdt-sync.SyncProblemError",
   );
 }
 
@@ -66,7 +62,10 @@ export class DocumentDeletedError extends Error {
     super(`The document ${document} was deleted. Its name cannot be used again: choose another one.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(DocumentDeletedError, "DocumentDeleted");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    DocumentDeletedError,
+    "crdt-sync.DocumentDeletedError",
+  );
 }
 
 /**
@@ -77,7 +76,10 @@ export class DocumentDeletedError extends Error {
 export class DocumentCopyError extends Error {
   readonly code = "SYNC_DOCUMENT_COPY";
   override readonly name = "DocumentCopyError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(DocumentCopyError, "DocumentCopy");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    DocumentCopyError,
+    "crdt-sync.DocumentCopyError",
+  );
 }
 
 /** A request for a document's versions or attachments has failed. The document stays open. */
@@ -89,11 +91,7 @@ export class RequestError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(
-    RequestError,
-    "Request",
-    /^(forbidden|not-found|invalid|too-large|limit|unavailable|timeout|closed)$/,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(RequestError, "crdt-sync.RequestError");
 }
 
 /** The values of `RefusedError.code`. */

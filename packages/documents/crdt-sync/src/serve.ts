@@ -169,7 +169,7 @@ export async function serveDocuments(
       await documents.close().finally(() => claim[Symbol.dispose]());
     },
   };
-  const stop = host.measure?.("sync", server.metrics, {
+  const stop = host.measure("sync", server.metrics, {
     prefix: "sync",
     gauges: {
       connections: "Number of WebSocket connections from browsers.",

@@ -1,5 +1,5 @@
-import * as kit from "@coterie/host";
 import * as log from "@coterie/log-engine";
+import * as kit from "@coterie/node-kit";
 import { AnswerForgottenError, SessionExpiredError } from "@coterie/state-machine";
 
 /**
@@ -11,10 +11,9 @@ export class AccessDeniedError extends Error {
   readonly code = "COTERIE_ACCESS_DENIED";
   override readonly name = "AccessDeniedError";
   readonly mayCommit: boolean = false;
-  static readonly shared?: unknown = /* @__PURE__ */ kit.shareOldClass(
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
     AccessDeniedError,
     "client-protocol.AccessDeniedError",
-    "COTERIE_ACCESS_DENIED",
   );
 }
 

@@ -159,7 +159,7 @@ export function simulatedLink(host: Host, nodes: readonly NodeId[]): { link: Lin
   const dialer = simulatedDialer(host);
   const random = host.random.fork(`client/${processIdOf(host)}`);
   const dial = async (): Promise<Carrier> => dialer.connect(nodes[random.between(0, nodes.length - 1)]!);
-  const link = new Link({ clock: host.clock, random, dial, warn: (text) => host.warn?.(text) });
+  const link = new Link({ clock: host.clock, random, dial, warn: (text) => host.warn(text) });
   link.stopped.addEventListener("abort", () => queueMicrotask(() => dialer[Symbol.dispose]()));
   return { link, cut: dialer.cut };
 }

@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
-import { type Cancel, type Clock, errorText, type Host, type StateDisk } from "@coterie/host";
+import type { Cancel, Clock, Host, StateDisk } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { DiskError, DiskFullError } from "@coterie/storage/errors";
 import { FileRebuild } from "./file-rebuild.ts";
 import type { LazyCommits, OpenState } from "./lazy-commits.ts";
@@ -91,9 +92,7 @@ export class Shrinker {
   #failed(error: unknown): number | undefined {
     if (this.#isStopped || this.#file.isDamaged) return undefined;
     if (!this.#hasWarned)
-      this.#parts.host.warn?.(
-        `${this.#file.path} cannot give its unused space back yet. ${errorText(error)}`,
-      );
+      this.#parts.host.warn(`${this.#file.path} cannot give its unused space back yet. ${errorText(error)}`);
     this.#hasWarned = true;
     return retryMs;
   }

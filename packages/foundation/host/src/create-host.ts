@@ -16,11 +16,11 @@ import {
   openLog,
   type Random,
   refuseAsync,
+  refuseUnknown,
   reportRepair,
   seededRandom,
   syncResult,
   systemClock,
-  warnOfUnknown,
   withoutContext,
 } from "@coterie/node-kit";
 import type { AllowUndefined } from "@coterie/options";
@@ -107,7 +107,7 @@ function checkOptions(options: HostOptions): void {
     throw new HostOptionError(
       'createHost takes an object of options: { id: "a", listen: "tcp://127.0.0.1:*", directory: "data/a" }.',
     );
-  warnOfUnknown("createHost", options, optionNames);
+  refuseUnknown("createHost", options, optionNames);
   const { id, directory, cluster = "coterie", sameClusterOnly = false, peers = {} } = options;
   if (!isNodeId(id)) throw new InvalidNodeIdError(id);
   if (typeof directory !== "string" || directory === "")

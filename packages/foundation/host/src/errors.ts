@@ -1,6 +1,4 @@
-import { classSharer, OptionError } from "@coterie/options";
-
-const share = /* @__PURE__ */ classSharer("host", "HOST_");
+import { OptionError, shareClass } from "@coterie/options";
 
 /**
  * The data folder belongs to another node or another cluster.
@@ -17,7 +15,10 @@ export class ForeignFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(ForeignFolderError, "ForeignFolder");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ForeignFolderError,
+    "host.ForeignFolderError",
+  );
 }
 
 /**
@@ -34,7 +35,7 @@ export class WornFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(WornFolderError, "WornFolder", "HOST_FOLDER_WORN");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(WornFolderError, "host.WornFolderError");
 }
 
 /**
@@ -52,7 +53,7 @@ export class NewerDataError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NewerDataError, "NewerData");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NewerDataError, "host.NewerDataError");
 }
 
 /**
@@ -63,7 +64,10 @@ export class NewerDataError extends Error {
 export class HostOptionError extends OptionError {
   override readonly code = "HOST_OPTION";
   override readonly name = "HostOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(HostOptionError, "HostOption");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    HostOptionError,
+    "host.HostOptionError",
+  );
 }
 
 /**
@@ -81,9 +85,8 @@ export class OutdatedFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     OutdatedFolderError,
-    "OutdatedFolder",
-    "HOST_FOLDER_OUTDATED",
+    "host.OutdatedFolderError",
   );
 }

@@ -47,11 +47,11 @@ test("a bundle for the browser drives a core where there is no Node.js", async (
 test("a bundle for Node.js initializes the names that an entry only re-exports", async (t) => {
   const contents = `
     import { OptionError } from "@coterie/host";
-    import { FOREIGN_ORIGIN } from "@coterie/service-kit/page-server";
+    import { FOREIGN_ORIGIN } from "@coterie/node-kit/web-server";
     export const found = [new OptionError("no").message, FOREIGN_ORIGIN.code];
     export const load = () => import("@coterie/node-kit/web-server");`;
   const { outputFiles } = await build({
-    stdin: { contents, resolveDir: `${import.meta.dirname}/../../service-kit` },
+    stdin: { contents, resolveDir: import.meta.dirname },
     bundle: true,
     write: false,
     platform: "node",

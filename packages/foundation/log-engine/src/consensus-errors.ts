@@ -1,7 +1,5 @@
-import { classSharer } from "@coterie/node-kit";
+import { shareClass } from "@coterie/node-kit";
 import { GroupError } from "./errors.ts";
-
-const share = /* @__PURE__ */ classSharer("log-engine", "LOG_", "RAFT_", "PAXOS_", "ZAB_", "BFT_");
 
 // Errors of logs that elect a leader, in addition to those of any log. Protocols extend these classes.
 
@@ -33,7 +31,10 @@ export class FirstMembersError extends GroupError {
     this.there = there;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(FirstMembersError, "FirstMembers");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    FirstMembersError,
+    "log-engine.FirstMembersError",
+  );
 }
 
 /**
@@ -55,7 +56,7 @@ export class LostDiskError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(LostDiskError, "LostDisk");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(LostDiskError, "log-engine.LostDiskError");
 }
 
 /**
@@ -76,7 +77,7 @@ export class NotLeaderError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NotLeaderError, "NotLeader");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NotLeaderError, "log-engine.NotLeaderError");
 }
 
 const refusals = {
@@ -135,7 +136,10 @@ export class MembersChangeError extends Error {
     this.mayCommit = reason === "leadership-lost";
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(MembersChangeError, "MembersChange");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    MembersChangeError,
+    "log-engine.MembersChangeError",
+  );
 }
 
 const failures = {
@@ -169,5 +173,8 @@ export class TransferFailedError extends Error {
     this.reason = reason;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(TransferFailedError, "TransferFailed");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TransferFailedError,
+    "log-engine.TransferFailedError",
+  );
 }

@@ -1,7 +1,5 @@
-import * as kit from "@coterie/host";
-import { classSharer, isError } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("log-engine", "LOG_", "RAFT_", "PAXOS_", "ZAB_", "BFT_");
+import * as kit from "@coterie/node-kit";
+import { isError, shareClass } from "@coterie/node-kit";
 
 // The errors of any replicated log. Each protocol extends these classes with its own codes and passes them in with its
 // `Protocol`, so that users can catch the classes that the protocol's package exports.
@@ -17,7 +15,10 @@ export class InvariantError extends kit.InvariantError {
     super(`Invariant broken: ${what}. This member has stopped; keep its folder and replace the node.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvariantError, "Invariant");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvariantError,
+    "log-engine.InvariantError",
+  );
 }
 
 /**
@@ -28,7 +29,10 @@ export class InvariantError extends kit.InvariantError {
 export class OptionError extends kit.OptionError {
   override readonly code: string = "LOG_OPTION";
   override readonly name: string = "OptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(OptionError, "Option");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    OptionError,
+    "log-engine.OptionError",
+  );
 }
 
 /** If a disk sync takes at least this long, a `TimeoutError` mentions the slow disk as a possible cause. */
@@ -63,7 +67,10 @@ export class TimeoutError extends kit.TimeoutError {
     this.leader = leader;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TimeoutError, "Timeout");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TimeoutError,
+    "log-engine.TimeoutError",
+  );
 }
 
 /**
@@ -88,7 +95,7 @@ export class StaleError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(StaleError, "Stale");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(StaleError, "log-engine.StaleError");
 }
 
 /**
@@ -103,7 +110,7 @@ export class BusyError extends kit.BusyError {
     super(`${what} Wait for earlier calls to complete, then retry.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(BusyError, "Busy");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(BusyError, "log-engine.BusyError");
 }
 
 /**
@@ -123,7 +130,10 @@ export class CommandTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(CommandTooLargeError, "CommandTooLarge");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CommandTooLargeError,
+    "log-engine.CommandTooLargeError",
+  );
 }
 
 /**
@@ -142,12 +152,15 @@ export class OutcomeUnknownError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(OutcomeUnknownError, "OutcomeUnknown");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    OutcomeUnknownError,
+    "log-engine.OutcomeUnknownError",
+  );
 }
 
 /** An error that concerns a single group: this member of the group has stopped, and everything else on the host continues. */
 export abstract class GroupError extends Error {
-  static readonly shared?: unknown = /* @__PURE__ */ share(GroupError, "Group", /^(LOG|RAFT|PAXOS|ZAB|BFT)_/);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(GroupError, "log-engine.GroupError");
 }
 
 const diskCodes = /^(DISK_\w+|FILE_NOT_FOUND|JOURNAL_FAILED|EIO|ENOSPC|EDQUOT|EROFS|EMFILE|ENFILE)$/;
@@ -196,7 +209,10 @@ export class StateMachineError extends GroupError {
     this.term = term;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StateMachineError, "StateMachine");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    StateMachineError,
+    "log-engine.StateMachineError",
+  );
 }
 
 /**
@@ -218,7 +234,10 @@ export class MembersBehindError extends Error {
     this.members = members;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(MembersBehindError, "MembersBehind");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    MembersBehindError,
+    "log-engine.MembersBehindError",
+  );
 }
 
 /**
@@ -243,7 +262,10 @@ export class DivergedError extends GroupError {
     this.index = index;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(DivergedError, "Diverged");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    DivergedError,
+    "log-engine.DivergedError",
+  );
 }
 
 /**
@@ -262,10 +284,9 @@ export class StateCorruptError extends GroupError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     StateCorruptError,
-    "StateCorrupt",
-    "LOG_STATE_CORRUPT",
+    "log-engine.StateCorruptError",
   );
 }
 
@@ -284,7 +305,10 @@ export class StoppedError extends kit.StoppedError {
     });
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StoppedError, "Stopped");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    StoppedError,
+    "log-engine.StoppedError",
+  );
 }
 
 /**
@@ -296,7 +320,10 @@ export class StoppedError extends kit.StoppedError {
 export class GroupStateError extends Error {
   readonly code: string = "LOG_GROUP_STATE";
   override readonly name = "GroupStateError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(GroupStateError, "GroupState");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    GroupStateError,
+    "log-engine.GroupStateError",
+  );
 }
 
 /**
@@ -317,7 +344,7 @@ export class WitnessError extends Error {
     this.leader = leader;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(WitnessError, "Witness");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(WitnessError, "log-engine.WitnessError");
 }
 
 /**
@@ -336,9 +363,8 @@ export class MemberRefusedError extends Error {
     this.reason = reason;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     MemberRefusedError,
-    "MemberRefused",
-    "LOG_MEMBER_REFUSED",
+    "log-engine.MemberRefusedError",
   );
 }

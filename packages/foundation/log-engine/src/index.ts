@@ -1,5 +1,5 @@
 export type { Closable } from "@coterie/host";
-export { sleepUntil } from "@coterie/host";
+export { sleepUntil } from "@coterie/node-kit";
 export type * from "./consensus.ts";
 export * from "./consensus-errors.ts";
 export {

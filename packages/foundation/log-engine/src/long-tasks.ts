@@ -1,4 +1,5 @@
-import { type Clock, sleepUntil } from "@coterie/host";
+import type { Clock } from "@coterie/host";
+import { sleepUntil } from "@coterie/node-kit";
 
 /** How long a task may keep the event loop busy. */
 const turnMs = 4;

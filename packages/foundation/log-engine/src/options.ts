@@ -1,12 +1,5 @@
-import {
-  chooseOptions,
-  errorText,
-  type Host,
-  type NodeId,
-  type OptionTable,
-  requireHost,
-  type Wait,
-} from "@coterie/host";
+import type { Host, NodeId, Wait } from "@coterie/host";
+import { chooseOptions, errorText, type OptionTable, requireHost } from "@coterie/node-kit";
 import type { AnyStateMachine, SessionOptions } from "@coterie/state-machine";
 import { checkCallbacks } from "@coterie/state-machine/internal";
 import { isNodeId } from "@coterie/transport";

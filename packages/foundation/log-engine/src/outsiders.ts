@@ -1,5 +1,5 @@
-import { type Channel, errorText, type Host, type NodeId, refuseAsync, syncResult } from "@coterie/host";
-import { shareOldClass } from "@coterie/node-kit";
+import type { Channel, Host, NodeId } from "@coterie/host";
+import { errorText, refuseAsync, shareClass, syncResult } from "@coterie/node-kit";
 import { RemoteError, StreamFailedError } from "@coterie/transport";
 import { MemberRefusedError } from "./errors.ts";
 import type { LogErrors } from "./protocol.ts";
@@ -23,11 +23,7 @@ export class OutsiderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    OutsiderError,
-    "log-engine.OutsiderError",
-    "LOG_OUTSIDER",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(OutsiderError, "log-engine.OutsiderError");
 }
 
 /** The refusal that a member has sent to a node that it does not trust; undefined for any other error. */

@@ -1,4 +1,5 @@
-import { errorText, type Host, type NodeId, StoppedError } from "@coterie/host";
+import { type Host, type NodeId, StoppedError } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import type { Consensus } from "./consensus.ts";
 
 /**
@@ -17,13 +18,11 @@ export async function readmitVoters(host: Host, log: object, voters: () => reado
     const missing = voters().filter((id) => id !== host.id && !learners.includes(id));
     if (missing.length === 0 || !isAlone()) return;
     await member.changeMembers({ voters: [host.id], learners: [...learners, ...missing], expect });
-    host.warn?.(
+    host.warn(
       `${host.id} is the only voter. Start ${missing.join(", ")} with empty folders, one at a time. Keep their old folders, which may have writes that ${host.id} lacks.`,
     );
   } catch (error) {
     if (!(error instanceof StoppedError))
-      host.warn?.(
-        `The other voters could not be added. Restart ${host.id} to try again. ${errorText(error)}`,
-      );
+      host.warn(`The other voters could not be added. Restart ${host.id} to try again. ${errorText(error)}`);
   }
 }

@@ -1,4 +1,5 @@
-import { emitWarning, errorText, fieldsOfError, type Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { emitWarning, errorText, fieldsOfError } from "@coterie/node-kit";
 
 /** Tells the operator why a group has stopped. `host.fail` is not enough, because it logs only the host's first failure. */
 export function reportFailure(host: Pick<Host, "warn" | "info">, group: string, error: Error): void {
@@ -6,13 +7,13 @@ export function reportFailure(host: Pick<Host, "warn" | "info">, group: string, 
   const text = `${stopped} ${error.name}: ${error.message}`;
   const cause = error.cause === undefined ? undefined : errorText(error.cause, "stack");
   // Only a host with a logger has `info`. Other hosts drop the fields.
-  if (host.info) host.warn?.(text, { group, ...fieldsOfError(error), cause });
+  if (host.info) host.warn(text, { group, ...fieldsOfError(error), cause });
   else console.error(cause === undefined ? `${stopped} ${errorText(error, "stack")}` : `${text}\n${cause}`);
 }
 
 /** For faults of the user's state machine, which must also show on a host that prints no warnings, such as a simulated one. */
 export function warnOfMachine(host: Pick<Host, "warn">, text: string): void {
-  host.warn?.(text);
+  host.warn(text);
   if (!host.warn || "simulated" in host.warn) emitWarning(text, "CoterieStateMachineWarning");
 }
 

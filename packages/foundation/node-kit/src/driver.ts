@@ -14,7 +14,8 @@ const soonMs = 1;
 const resolved: Promise<void> = Promise.resolve();
 
 /** The members of a host that a driver uses. */
-export type DrivingHost = Pick<Host, "clock" | "failed" | "fail" | "reach" | "measure" | "clusterNames">;
+export type DrivingHost = Pick<Host, "clock" | "failed" | "fail" | "reach" | "clusterNames"> &
+  Partial<Pick<Host, "measure">>;
 
 export interface DriverParts<Message, Record, Own extends { readonly type: string }> {
   /** Names the crash points: `<name>:before-send`, `:after-send`, `:before-persist`, `:after-persist`. */

@@ -1,7 +1,5 @@
-import { classSharer } from "@coterie/options";
+import { shareClass } from "@coterie/options";
 import { isError } from "./values/value-kind.ts";
-
-const share = /* @__PURE__ */ classSharer("node-kit");
 
 /** What is known about a failed call in addition to its `cause`. */
 export interface FailureOptions extends ErrorOptions {
@@ -31,7 +29,7 @@ abstract class Failure extends Error {
 export class TimeoutError extends Failure {
   readonly code: string = "COTERIE_TIMEOUT";
   override readonly name = "TimeoutError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(TimeoutError, "Timeout", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(TimeoutError, "node-kit.TimeoutError");
 }
 
 /**
@@ -47,7 +45,7 @@ export class StoppedError extends Failure {
     super(message, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(StoppedError, "Stopped", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(StoppedError, "node-kit.StoppedError");
 }
 
 /**
@@ -58,7 +56,7 @@ export class StoppedError extends Failure {
 export class BusyError extends Failure {
   readonly code: string = "COTERIE_BUSY";
   override readonly name = "BusyError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(BusyError, "Busy", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(BusyError, "node-kit.BusyError");
 }
 
 /**
@@ -69,11 +67,7 @@ export class BusyError extends Failure {
 export class InvariantError extends Failure {
   readonly code: string = "COTERIE_INVARIANT";
   override readonly name = "InvariantError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(
-    InvariantError,
-    "Invariant",
-    (e) => "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(InvariantError, "node-kit.InvariantError");
 }
 
 /** Asserts an invariant, also in production. If a core throws this error, the node stops instead of guessing. */

@@ -1,7 +1,5 @@
-import { classSharer } from "@coterie/options";
+import { shareClass } from "@coterie/options";
 import type { NodeId } from "@coterie/ports";
-
-const share = /* @__PURE__ */ classSharer("node-kit", "ERR_");
 
 /** The base class of the errors of @coterie/transport. `code` is stable across versions. */
 export abstract class TransportError extends Error {
@@ -12,7 +10,7 @@ export abstract class TransportError extends Error {
     this.name = new.target.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(TransportError, "Transport", /^ERR_/);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(TransportError, "node-kit.TransportError");
 }
 
 /**
@@ -22,7 +20,10 @@ export abstract class TransportError extends Error {
  */
 export class InvalidOptionError extends TransportError {
   readonly code = "ERR_INVALID_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidOptionError, "InvalidOption");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidOptionError,
+    "node-kit.InvalidOptionError",
+  );
 }
 
 /**
@@ -39,9 +40,9 @@ export class UnencodableMessageError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     UnencodableMessageError,
-    "UnencodableMessage",
+    "node-kit.UnencodableMessageError",
   );
 }
 
@@ -59,7 +60,10 @@ export class TransportClosedError extends TransportError {
     if (mayCommit !== undefined) this.mayCommit = mayCommit;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TransportClosedError, "TransportClosed");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TransportClosedError,
+    "node-kit.TransportClosedError",
+  );
 }
 
 /**
@@ -79,7 +83,10 @@ export class CallTimeoutError extends TransportError {
     this.mayCommit = mayCommit;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(CallTimeoutError, "CallTimeout");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CallTimeoutError,
+    "node-kit.CallTimeoutError",
+  );
 }
 
 /**
@@ -95,7 +102,10 @@ export class UnreachableError extends TransportError {
     super(`cannot send ${method} to "${to}": ${why}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(UnreachableError, "Unreachable");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnreachableError,
+    "node-kit.UnreachableError",
+  );
 }
 
 /**
@@ -110,7 +120,10 @@ export class TooManyCallsError extends TransportError {
     super(`${limit} calls are waiting for answers: wait for some of them, or raise callsMax`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TooManyCallsError, "TooManyCalls");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TooManyCallsError,
+    "node-kit.TooManyCallsError",
+  );
 }
 
 /**
@@ -128,7 +141,10 @@ export class MethodInUseError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(MethodInUseError, "MethodInUse");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    MethodInUseError,
+    "node-kit.MethodInUseError",
+  );
 }
 
 /**
@@ -151,7 +167,7 @@ export class RemoteError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(RemoteError, "Remote");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(RemoteError, "node-kit.RemoteError");
 }
 
 /**
@@ -165,7 +181,10 @@ export class StreamInUseError extends TransportError {
     super(`the stream "${name}" is already offered: dispose of the first offer, or choose another name`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StreamInUseError, "StreamInUse");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    StreamInUseError,
+    "node-kit.StreamInUseError",
+  );
 }
 
 /**
@@ -183,7 +202,10 @@ export class StreamFailedError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StreamFailedError, "StreamFailed");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    StreamFailedError,
+    "node-kit.StreamFailedError",
+  );
 }
 
 /**
@@ -201,9 +223,9 @@ export class StreamInterruptedError extends TransportError {
     this.offset = offset;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     StreamInterruptedError,
-    "StreamInterrupted",
+    "node-kit.StreamInterruptedError",
   );
 }
 
@@ -276,5 +298,8 @@ export class UnsupportedNodeError extends TransportError {
     super(`Coterie does not run on Node.js ${version}: install Node.js ${least} or later.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(UnsupportedNodeError, "UnsupportedNode");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnsupportedNodeError,
+    "node-kit.UnsupportedNodeError",
+  );
 }

@@ -1,6 +1,5 @@
 // A promise is truthy, and encodes as an empty object. So a callback whose result is used at once must not return one.
-import { OptionError } from "./errors.ts";
-import type { OptionErrorClass } from "./table.ts";
+import { OptionError, type OptionErrorClass } from "./errors.ts";
 
 /**
  * Throws if the option `name` is an `async` function. Other functions can return a promise too, so also use `syncResult`.

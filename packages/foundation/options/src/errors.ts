@@ -1,6 +1,4 @@
-import { classSharer } from "./share-class.ts";
-
-const share = /* @__PURE__ */ classSharer("options", "COTERIE_");
+import { shareClass } from "./share-class.ts";
 
 /**
  * An option or argument is invalid. Most packages' option errors extend this class.
@@ -11,8 +9,11 @@ export class OptionError extends Error {
   readonly code: string = "COTERIE_OPTION";
   override readonly name: string = "OptionError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(OptionError, "Option", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(OptionError, "options.OptionError");
 }
+
+/** The class of the error to throw for an invalid option. */
+export type OptionErrorClass = new (message: string) => Error;
 
 /**
  * A bundle for browsers called a function that needs Node.js, for example to open a file or a socket.
@@ -27,5 +28,5 @@ export class NodeOnlyError extends Error {
     super(`${what} needs Node.js, but this code was bundled for browsers. ${advice}`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NodeOnlyError, "NodeOnly");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NodeOnlyError, "options.NodeOnlyError");
 }

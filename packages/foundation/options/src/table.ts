@@ -1,5 +1,5 @@
-import { OptionError } from "./errors.ts";
-import { warnOfUnknown } from "./unknown.ts";
+import { OptionError, type OptionErrorClass } from "./errors.ts";
+import { refuseUnknown } from "./unknown.ts";
 
 /** The allowed values of one option. */
 export interface OptionRule<Value = unknown> {
@@ -28,11 +28,8 @@ export type Chosen<Options> = {
   readonly [Name in keyof Options]-?: Exclude<Options[Name], undefined>;
 };
 
-/** The class of the error to throw for an invalid option. */
-export type OptionErrorClass = new (message: string) => Error;
-
 /**
- * Fills in defaults, checks every value, and warns about names that are not in the table. `call` is the function's name for
+ * Fills in defaults, checks every value, and refuses names that are not in the table. `call` is the function's name for
  * error messages, for instance `createMembership`. Throws `OptionError`, or the given error class.
  */
 export function chooseOptions<Options extends object>(
@@ -43,7 +40,7 @@ export function chooseOptions<Options extends object>(
 ): Chosen<Options> {
   if (typeof given !== "object" || given === null)
     throw new ErrorClass(`${call} takes an object of options, not ${shown(given)}.`);
-  warnOfUnknown(call, given, table);
+  refuseUnknown(call, given, table, ErrorClass);
   const chosen: Partial<Record<keyof Options, unknown>> = {};
   for (const name of Object.keys(table) as (keyof Options & string)[]) {
     const rule = table[name] as OptionRule;

@@ -1,43 +1,36 @@
+import { OptionError, type OptionErrorClass } from "./errors.ts";
 import { emitWarning } from "./warnings.ts";
 
 /**
- * The warnings emitted so far. Each warning is emitted only once, because a program may make the same call thousands of times.
+ * Throws for an option that the call does not have, and suggests the name that was probably meant. An option whose value is
+ * `undefined` counts as omitted. `known` is a list of names, or a table with the names as keys. `hints` replaces the suggestion
+ * for names whose most similar option would mislead.
  */
-const emitted: Set<string> = new Set();
-const emittedMax = 1_000;
-
-/**
- * Warns about every unknown option and suggests the name that was probably meant. This is not an error, because programs may
- * pass on more options than a call has. `known` is a list of names, or a table with the names as keys. `hints`
- * replaces the suggestion for names whose most similar option would mislead.
- */
-export function warnOfUnknown(
+export function refuseUnknown(
   call: string,
   options: object | undefined,
   known: readonly string[] | object,
+  ErrorClass: OptionErrorClass = OptionError,
   hints?: ReadonlyMap<string, string>,
 ): void {
   if (typeof options !== "object" || options === null) return;
   const names = Array.isArray(known) ? (known as readonly string[]) : Object.keys(known);
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || names.includes(name)) continue;
-    const about = `${call}: ${name}`;
-    if (emitted.has(about) || emitted.size >= emittedMax) continue;
-    emitted.add(about);
     const meant = nearest(name, names);
     const advice = meant === undefined ? `The options are ${names.join(", ")}.` : `Did you mean ${meant}?`;
-    warn(`${call} has no option ${JSON.stringify(name)} and ignores it. ${hints?.get(name) ?? advice}`);
+    throw new ErrorClass(`${call} has no option ${JSON.stringify(name)}. ${hints?.get(name) ?? advice}`);
   }
 }
+
+/** The warnings emitted so far. A program may make the same call thousands of times. */
+const emitted: Set<string> = new Set();
+const emittedMax = 1_000;
 
 /** Emits a `CoterieOptionWarning`, unless this process has already emitted the same text. */
 export function warnOfSetting(text: string): void {
   if (emitted.has(text) || emitted.size >= emittedMax) return;
   emitted.add(text);
-  warn(text);
-}
-
-function warn(text: string): void {
   emitWarning(text, "CoterieOptionWarning");
 }
 

@@ -1,5 +1,5 @@
 import test from "ava";
-import { chooseOptions, nearest, OptionError, type OptionTable, warnOfUnknown } from "../src/index.ts";
+import { chooseOptions, nearest, OptionError, type OptionTable, refuseUnknown } from "../src/index.ts";
 import "./settings.cases.ts";
 
 interface Settings {
@@ -75,8 +75,8 @@ test("a mistyped option causes one warning, which suggests the right name", asyn
   process.on("warning", listen);
   t.teardown(() => process.off("warning", listen));
   for (let i = 0; i < 3; i++) choose({ nodes: ["a"], interval: 5, left: undefined }, start);
-  warnOfUnknown(open, { zzz: 1 }, ["folder", "size"]);
-  warnOfUnknown(open, undefined, ["folder"]);
+  refuseUnknown(open, { zzz: 1 }, ["folder", "size"]);
+  refuseUnknown(open, undefined, ["folder"]);
   await new Promise((resolve) => setImmediate(resolve));
   t.deepEqual(warnings, [
     `${start} has no option "interval" and ignores it. Did you mean intervalMs?`,
@@ -149,7 +149,7 @@ test.serial(
     const listen = (): void => void warned++;
     process.on("warning", listen);
     t.teardown(() => process.off("warning", listen));
-    for (let i = 0; i < 1_500; i++) fresh.warnOfUnknown("many", { [`made up ${i}`]: 1 }, ["folder"]);
+    for (let i = 0; i < 1_500; i++) fresh.refuseUnknown("many", { [`made up ${i}`]: 1 }, ["folder"]);
     await new Promise((resolve) => setImmediate(resolve));
     t.true(warned > 900 && warned <= 1_000, `${warned}`);
   },

@@ -1,13 +1,8 @@
 // Input arrives exactly or is refused.
 
 import { parseArgs } from "node:util";
-import {
-  divertWarnings,
-  parseExactJson,
-  seededRandom,
-  TimeoutError,
-  warnOfRepeatedFlags,
-} from "@coterie/host";
+import { seededRandom, TimeoutError } from "@coterie/host";
+import { divertWarnings, parseExactJson, warnOfRepeatedFlags } from "@coterie/node-kit";
 import test from "ava";
 import { parseChanges, problemOf } from "../src/internal-http.ts";
 

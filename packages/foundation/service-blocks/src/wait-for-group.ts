@@ -1,5 +1,6 @@
-import { endsWithin, type Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
 import type { LogStatus } from "@coterie/log-engine";
+import { endsWithin } from "@coterie/node-kit";
 
 interface Log {
   status(): Pick<LogStatus, "leader" | "appliedIndex">;

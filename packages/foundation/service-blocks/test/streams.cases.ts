@@ -1,4 +1,4 @@
-import { sleepUntil } from "@coterie/host";
+import { sleepUntil } from "@coterie/node-kit";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { abortableStream, ChunkWriter, eventStream, type StreamEvent } from "../src/internal.ts";

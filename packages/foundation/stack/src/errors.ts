@@ -1,6 +1,5 @@
-import { classSharer, type NodeId } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("stack", "STACK_");
+import type { NodeId } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 /**
  * A part of the stack needs `group`, which has not begun, because the nodes in `missing` do not run it or do not answer.
@@ -25,7 +24,7 @@ export class NotBegunError extends Error {
     this.missing = missing;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NotBegunError, "NotBegun");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NotBegunError, "stack.NotBegunError");
 }
 
 /**
@@ -44,5 +43,5 @@ export class MembershipError extends Error {
     this.isFinal = options?.isFinal ?? false;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(MembershipError, "Membership");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(MembershipError, "stack.MembershipError");
 }

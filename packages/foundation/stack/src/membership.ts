@@ -1,5 +1,6 @@
 // Joining and removal. Both can be repeated after any failure.
-import { errorText, type NodeId, sleep, type Wait } from "@coterie/host";
+import { type NodeId, sleep, type Wait } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { MembershipError, NotBegunError } from "./errors.ts";
 import { quickCall } from "./methods.ts";
 import type { Hook, OpeningPart } from "./parts.ts";
@@ -38,7 +39,7 @@ async function repeat(
       const reason = errorText(error);
       if (logged.includes(reason)) continue;
       logged = [reason, ...logged].slice(0, reasonsMax);
-      host.warn?.(`${text}: ${reason}`);
+      host.warn(`${text}: ${reason}`);
     }
   }
 }
@@ -136,7 +137,7 @@ async function catchUp(
     if (part.failed) return;
     await runHook(pieces, hook, possible, wait).catch((error: unknown) => {
       if (!mayDoWithout || wait.signal?.aborted) throw error;
-      link.host.warn?.(
+      link.host.warn(
         `Part "${part.name}" catches up without the nodes that may lack it: ${errorText(error)}`,
       );
       return runHook(pieces, hook, known, wait);
@@ -217,7 +218,7 @@ function warnOfAbsentGroups({ link, founding, parts }: Pieces, consequence: stri
   const { groups, all } = parts;
   for (const [group] of founding.lists("chosen"))
     if (!groups.includes(group))
-      link.host.warn?.(
+      link.host.warn(
         `${all.some(({ names }) => names.includes(group)) ? "A part has failed with" : "This release lacks"} group "${group}", so ${consequence}. Run the release with that group on all nodes before you change another member, or the group may lose its majority.`,
       );
 }

@@ -1,4 +1,5 @@
-import { chooseOptions, isNodeId, type NodeId, OptionError, type OptionTable } from "@coterie/host";
+import { isNodeId, type NodeId, OptionError } from "@coterie/host";
+import { chooseOptions, type OptionTable } from "@coterie/node-kit";
 import type { Rpc } from "@coterie/transport";
 import type { Part } from "./parts.ts";
 

@@ -1,4 +1,5 @@
-import { errorText, fieldsOfError, type NodeId, OptionError, type Wait, within } from "@coterie/host";
+import { type NodeId, OptionError, type Wait } from "@coterie/host";
+import { errorText, fieldsOfError, within } from "@coterie/node-kit";
 import { MembershipError } from "./errors.ts";
 import type { Founders, Founding } from "./groups/founding.ts";
 import type { Group } from "./groups/open-groups.ts";
@@ -189,7 +190,7 @@ export class Parts implements AsyncDisposable {
   #warnOfLate(part: OpeningPart, group: string): void {
     const { host, closed } = this.#context.link;
     if (closed.aborted) return;
-    host.warn?.(
+    host.warn(
       `Group "${group}" is not kept in step with the roster, because it opens after the function of part "${part.name}" has returned. A node can be ready before it votes there, so a change of members may cost the group its majority. Await the group in that function.`,
       { group, part: part.name },
     );
@@ -204,13 +205,13 @@ export class Parts implements AsyncDisposable {
     // The function may have thrown before it has awaited these calls, which now reject.
     for (const call of part.calls.values()) call.catch(() => {});
     if (!this.hasStarted) return;
-    host.warn?.(
+    host.warn(
       `Part "${part.name}" has failed on ${host.id}, and the other parts keep running. If the cause was temporary, restart this node. Otherwise, correct or roll back the release before you restart a node or change a member: ${errorText(error)}`,
       { part: part.name, ...fieldsOfError(error) },
     );
     failed(part.names);
     await disposeAll(takeGroups(part)).catch((cause: unknown) =>
-      host.warn?.(`A group of part "${part.name}" has failed to close: ${errorText(cause)}`),
+      host.warn(`A group of part "${part.name}" has failed to close: ${errorText(cause)}`),
     );
   }
 

@@ -1,13 +1,5 @@
-import {
-  type Closable,
-  closable,
-  type Host,
-  type NodeId,
-  OptionError,
-  requireHost,
-  StoppedError,
-  type Wait,
-} from "@coterie/host";
+import { type Closable, type Host, type NodeId, OptionError, StoppedError, type Wait } from "@coterie/host";
+import { closable, requireHost } from "@coterie/node-kit";
 import { MembershipError, NotBegunError } from "./errors.ts";
 import { Census } from "./groups/census.ts";
 import { Founding } from "./groups/founding.ts";

@@ -1,6 +1,4 @@
-import { classSharer, shareClass } from "./share-class.ts";
-
-const share = /* @__PURE__ */ classSharer("state-machine", "STATE_MACHINE_");
+import { shareClass } from "./share-class.ts";
 
 /**
  * A log entry cannot be decoded as a command.
@@ -14,7 +12,10 @@ export class CommandFormatError extends Error {
     super(`${what}. Every member of a group must run compatible versions of its state machine.`, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(CommandFormatError, "CommandFormat");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CommandFormatError,
+    "state-machine.CommandFormatError",
+  );
 }
 
 /**
@@ -32,7 +33,7 @@ export class NoJsonError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NoJsonError, "NoJson");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NoJsonError, "state-machine.NoJsonError");
 }
 
 const keepAdvice =
@@ -51,7 +52,10 @@ export class SnapshotFormatError extends Error {
     super(`${what}. ${keepAdvice}`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(SnapshotFormatError, "SnapshotFormat");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    SnapshotFormatError,
+    "state-machine.SnapshotFormatError",
+  );
 }
 
 /**
@@ -69,7 +73,10 @@ export class RecordFormatError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(RecordFormatError, "RecordFormat");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    RecordFormatError,
+    "state-machine.RecordFormatError",
+  );
 }
 
 /**
@@ -87,7 +94,10 @@ export class SessionExpiredError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(SessionExpiredError, "SessionExpired");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    SessionExpiredError,
+    "state-machine.SessionExpiredError",
+  );
 }
 
 /**
@@ -105,7 +115,10 @@ export class AnswerForgottenError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(AnswerForgottenError, "AnswerForgotten");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    AnswerForgottenError,
+    "state-machine.AnswerForgottenError",
+  );
 }
 
 /** Messages contain only the beginning of a longer path. */
@@ -130,7 +143,7 @@ export class NotKeptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NotKeptError, "NotKept");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NotKeptError, "state-machine.NotKeptError");
 }
 
 /**
@@ -148,7 +161,10 @@ export class ValueFormatError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(ValueFormatError, "ValueFormat");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ValueFormatError,
+    "state-machine.ValueFormatError",
+  );
 }
 
 /**

@@ -1,6 +1,4 @@
-import { classSharer, OptionError } from "@coterie/options";
-
-const share = /* @__PURE__ */ classSharer("storage", "");
+import { OptionError, shareClass } from "@coterie/options";
 
 /** The reason for a permanent failure. Retrying does not help; the machine's configuration must be changed. */
 export type DiskFault =
@@ -27,7 +25,7 @@ export class DiskError extends Error {
     this.fault = options?.fault;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(DiskError, "Disk", /^(DISK_|FILE_NOT_FOUND$)/);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(DiskError, "storage.DiskError");
 }
 
 /**
@@ -38,7 +36,10 @@ export class DiskError extends Error {
 export class DiskFullError extends DiskError {
   override readonly code: string = "DISK_FULL";
   override readonly name: string = "DiskFullError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(DiskFullError, "DiskFull");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    DiskFullError,
+    "storage.DiskFullError",
+  );
 }
 
 /**
@@ -49,7 +50,10 @@ export class DiskFullError extends DiskError {
 export class FileNotFoundError extends DiskError {
   override readonly code: string = "FILE_NOT_FOUND";
   override readonly name: string = "FileNotFoundError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(FileNotFoundError, "FileNotFound");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    FileNotFoundError,
+    "storage.FileNotFoundError",
+  );
 }
 
 /** Whether the error or one of its causes reports a full disk. Compares codes, as `isFileNotFound` does. */
@@ -84,7 +88,7 @@ export class InvalidPathError extends Error {
     super(`path ${JSON.stringify(path)} is invalid: use names joined by "/", relative to the disk's root`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(InvalidPathError, "InvalidPath");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(InvalidPathError, "storage.InvalidPathError");
 }
 
 /**
@@ -95,7 +99,10 @@ export class InvalidPathError extends Error {
 export class InvalidOptionError extends OptionError {
   override readonly code = "INVALID_OPTION";
   override readonly name = "InvalidOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidOptionError, "InvalidOption");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidOptionError,
+    "storage.InvalidOptionError",
+  );
 }
 
 /**
@@ -118,7 +125,10 @@ export class JournalCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(JournalCorruptError, "JournalCorrupt");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    JournalCorruptError,
+    "storage.JournalCorruptError",
+  );
 }
 
 /**
@@ -129,7 +139,10 @@ export class JournalCorruptError extends Error {
 export class JournalMismatchError extends Error {
   readonly code = "JOURNAL_MISMATCH";
   override readonly name = "JournalMismatchError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(JournalMismatchError, "JournalMismatch");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    JournalMismatchError,
+    "storage.JournalMismatchError",
+  );
 }
 
 /**
@@ -141,7 +154,10 @@ export class JournalMismatchError extends Error {
 export class JournalFailedError extends Error {
   readonly code = "JOURNAL_FAILED";
   override readonly name = "JournalFailedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(JournalFailedError, "JournalFailed");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    JournalFailedError,
+    "storage.JournalFailedError",
+  );
 }
 
 /**
@@ -153,7 +169,7 @@ export class JournalFailedError extends Error {
 export class JournalFullError extends Error {
   readonly code = "JOURNAL_FULL";
   override readonly name = "JournalFullError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(JournalFullError, "JournalFull");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(JournalFullError, "storage.JournalFullError");
 }
 
 /**
@@ -164,7 +180,10 @@ export class JournalFullError extends Error {
 export class JournalOverloadedError extends Error {
   readonly code = "JOURNAL_OVERLOADED";
   override readonly name = "JournalOverloadedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(JournalOverloadedError, "JournalOverloaded");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    JournalOverloadedError,
+    "storage.JournalOverloadedError",
+  );
 }
 
 /**
@@ -175,7 +194,10 @@ export class JournalOverloadedError extends Error {
 export class RecordTooLargeError extends Error {
   readonly code = "RECORD_TOO_LARGE";
   override readonly name = "RecordTooLargeError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(RecordTooLargeError, "RecordTooLarge");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    RecordTooLargeError,
+    "storage.RecordTooLargeError",
+  );
 }
 
 /**
@@ -191,7 +213,10 @@ export class JournalClosedError extends Error {
     super("the journal is closed: open it again to append");
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(JournalClosedError, "JournalClosed");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    JournalClosedError,
+    "storage.JournalClosedError",
+  );
 }
 
 /**
@@ -216,7 +241,10 @@ export class SnapshotCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(SnapshotCorruptError, "SnapshotCorrupt");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    SnapshotCorruptError,
+    "storage.SnapshotCorruptError",
+  );
 }
 
 /**
@@ -227,7 +255,10 @@ export class SnapshotCorruptError extends Error {
 export class SnapshotStateError extends Error {
   readonly code = "SNAPSHOT_STATE";
   override readonly name = "SnapshotStateError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(SnapshotStateError, "SnapshotState");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    SnapshotStateError,
+    "storage.SnapshotStateError",
+  );
 }
 
 /**
@@ -245,7 +276,10 @@ export class AtomicFileCorruptError extends Error {
     this.file = file;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(AtomicFileCorruptError, "AtomicFileCorrupt");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    AtomicFileCorruptError,
+    "storage.AtomicFileCorruptError",
+  );
 }
 
 /**
@@ -256,7 +290,10 @@ export class AtomicFileCorruptError extends Error {
 export class AtomicFileFailedError extends Error {
   readonly code = "ATOMIC_FILE_FAILED";
   override readonly name = "AtomicFileFailedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(AtomicFileFailedError, "AtomicFileFailed");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    AtomicFileFailedError,
+    "storage.AtomicFileFailedError",
+  );
 }
 
 /**
@@ -274,11 +311,7 @@ export class FolderInUseError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(
-    FolderInUseError,
-    "FolderInUse",
-    "HOST_FOLDER_IN_USE",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(FolderInUseError, "storage.FolderInUseError");
 }
 
 /**
@@ -296,5 +329,5 @@ export class FolderLockError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(FolderLockError, "FolderLock", "HOST_FOLDER_LOCK");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(FolderLockError, "storage.FolderLockError");
 }

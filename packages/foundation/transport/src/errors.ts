@@ -1,8 +1,6 @@
-import { classSharer, errorText } from "@coterie/node-kit";
+import { errorText, shareClass } from "@coterie/node-kit";
 import { type RemoteCode, TransportError } from "@coterie/node-kit/rpc";
 import type { NodeId } from "@coterie/ports";
-
-const share = /* @__PURE__ */ classSharer("transport", "ERR_");
 
 export {
   CallTimeoutError,
@@ -32,7 +30,10 @@ export class InvalidNodeIdError extends TransportError {
     super(`"${id}" is not a valid node id: use 1 to 64 characters of A-Z a-z 0-9 . _ -`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidNodeIdError, "InvalidNodeId");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidNodeIdError,
+    "transport.InvalidNodeIdError",
+  );
 }
 
 /**
@@ -49,7 +50,10 @@ export class InvalidAddressError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidAddressError, "InvalidAddress");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidAddressError,
+    "transport.InvalidAddressError",
+  );
 }
 
 /**
@@ -63,7 +67,10 @@ export class AddressInUseError extends TransportError {
     super(`${address} is in use: stop the process that listens there, or choose another address`, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(AddressInUseError, "AddressInUse");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    AddressInUseError,
+    "transport.AddressInUseError",
+  );
 }
 
 /**
@@ -82,7 +89,10 @@ export class InsecureAddressError extends TransportError {
     super(`${address} can be reached from other machines: ${advice}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InsecureAddressError, "InsecureAddress");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InsecureAddressError,
+    "transport.InsecureAddressError",
+  );
 }
 
 /**
@@ -96,7 +106,10 @@ export class UnknownKeyError extends TransportError {
     super(`the public key of "${peer}" is unknown: add it to security.peers first`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(UnknownKeyError, "UnknownKey");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnknownKeyError,
+    "transport.UnknownKeyError",
+  );
 }
 
 /**
@@ -115,7 +128,10 @@ export class ChannelInUseError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(ChannelInUseError, "ChannelInUse");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ChannelInUseError,
+    "transport.ChannelInUseError",
+  );
 }
 
 /**
@@ -132,7 +148,10 @@ export class NobodyAnsweredError extends TransportError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(NobodyAnsweredError, "NobodyAnswered");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    NobodyAnsweredError,
+    "transport.NobodyAnsweredError",
+  );
 }
 
 /**
@@ -146,7 +165,10 @@ export class PeerRefusedError extends TransportError {
     super(`"${peer}" at ${address} is refused: ${reason}`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(PeerRefusedError, "PeerRefused");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    PeerRefusedError,
+    "transport.PeerRefusedError",
+  );
 }
 
 /**
@@ -165,7 +187,10 @@ export class GroupCallError extends TransportError {
     this.failures = failures;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(GroupCallError, "GroupCall");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    GroupCallError,
+    "transport.GroupCallError",
+  );
 }
 
 /**
@@ -179,7 +204,10 @@ export class QueueFullError extends TransportError {
     super(`${limit} tasks are waiting for a worker: wait for some of them, add workers, or raise queueMax`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(QueueFullError, "QueueFull");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    QueueFullError,
+    "transport.QueueFullError",
+  );
 }
 
 /**
@@ -197,5 +225,8 @@ export class TaskFailedError extends TransportError {
     this.remoteCode = remoteCode;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TaskFailedError, "TaskFailed");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TaskFailedError,
+    "transport.TaskFailedError",
+  );
 }

@@ -1,4 +1,4 @@
-import { parseSwitch, plainValue, warnOfUnknown } from "@coterie/options";
+import { parseSwitch, plainValue, refuseUnknown } from "@coterie/options";
 import { isNodeId, type NodeId } from "@coterie/ports";
 import type { ReceiverErrorListener } from "./channels.ts";
 import {
@@ -175,7 +175,7 @@ function checkCertificateOptions(
   certificates: CertificateOptions,
   security: SecurityOptions | undefined,
 ): void {
-  warnOfUnknown("certificates", certificates, { cert: true, key: true, ca: true, name: true });
+  refuseUnknown("certificates", certificates, { cert: true, key: true, ca: true, name: true });
   for (const name of ["cert", "key", "ca"] as const) {
     const path = certificates?.[name];
     // The message must not repeat the value, which may be a private key.
@@ -224,7 +224,7 @@ const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
 
 /** Fills in defaults and checks all values. Throws `InvalidNodeIdError`, `InvalidAddressError` or `InvalidOptionError`. */
 export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
-  warnOfUnknown("createZmqTransport", options, optionNames);
+  refuseUnknown("createZmqTransport", options, optionNames);
   const { id, listen, advertise } = options;
   if (!isNodeId(id)) throw new InvalidNodeIdError(id);
   checkAddress(listen);

@@ -1,6 +1,4 @@
-import { classSharer } from "./share-class.ts";
-
-const share = /* @__PURE__ */ classSharer("clocks", "CLOCKS_");
+import { shareClass } from "./share-class.ts";
 
 /** The base class of all errors in this package. */
 export abstract class ClocksError extends Error {
@@ -9,7 +7,7 @@ export abstract class ClocksError extends Error {
     return this.constructor.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(ClocksError, "Clocks", /^CLOCKS_/);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ClocksError, "clocks.ClocksError");
 }
 
 /**
@@ -19,7 +17,10 @@ export abstract class ClocksError extends Error {
  */
 export class InvalidArgumentError extends ClocksError {
   readonly code = "CLOCKS_INVALID_ARGUMENT";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidArgumentError, "InvalidArgument");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidArgumentError,
+    "clocks.InvalidArgumentError",
+  );
 }
 
 /**
@@ -29,7 +30,10 @@ export class InvalidArgumentError extends ClocksError {
  */
 export class CounterOverflowError extends ClocksError {
   readonly code = "CLOCKS_COUNTER_OVERFLOW";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(CounterOverflowError, "CounterOverflow");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CounterOverflowError,
+    "clocks.CounterOverflowError",
+  );
 }
 
 /**
@@ -39,7 +43,10 @@ export class CounterOverflowError extends ClocksError {
  */
 export class TooLargeError extends ClocksError {
   readonly code = "CLOCKS_TOO_LARGE";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TooLargeError, "TooLarge");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TooLargeError,
+    "clocks.TooLargeError",
+  );
 }
 
 /**
@@ -57,7 +64,10 @@ export class MalformedBytesError extends ClocksError {
     this.offset = offset;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(MalformedBytesError, "MalformedBytes");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    MalformedBytesError,
+    "clocks.MalformedBytesError",
+  );
 }
 
 /**
@@ -80,10 +90,9 @@ export class ClockDriftError extends ClocksError {
     this.driftMaxMs = driftMaxMs;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     ClockDriftError,
-    "ClockDrift",
-    "CLOCKS_DRIFT",
+    "clocks.ClockDriftError",
   );
 }
 
@@ -94,7 +103,10 @@ export class ClockDriftError extends ClocksError {
  */
 export class CeilingReachedError extends ClocksError {
   readonly code = "CLOCKS_CEILING_REACHED";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(CeilingReachedError, "CeilingReached");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CeilingReachedError,
+    "clocks.CeilingReachedError",
+  );
 }
 
 /**
@@ -104,10 +116,9 @@ export class CeilingReachedError extends ClocksError {
  */
 export class AnonymousClockError extends ClocksError {
   readonly code = "CLOCKS_ANONYMOUS";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     AnonymousClockError,
-    "AnonymousClock",
-    "CLOCKS_ANONYMOUS",
+    "clocks.AnonymousClockError",
   );
 }
 
@@ -118,9 +129,9 @@ export class AnonymousClockError extends ClocksError {
  */
 export class IdentityConflictError extends ClocksError {
   readonly code = "CLOCKS_IDENTITY_CONFLICT";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     IdentityConflictError,
-    "IdentityConflict",
+    "clocks.IdentityConflictError",
   );
 }
 
@@ -139,5 +150,8 @@ export class InvalidHistoryError extends ClocksError {
     this.index = index;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidHistoryError, "InvalidHistory");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidHistoryError,
+    "clocks.InvalidHistoryError",
+  );
 }

@@ -1,6 +1,4 @@
-import { classSharer, isError } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("commit", "COMMIT_");
+import { isError, shareClass } from "@coterie/node-kit";
 
 /**
  * The transaction was aborted because it conflicted with another one, for example an older transaction that needed one of
@@ -22,7 +20,7 @@ export class ConflictError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(ConflictError, "Conflict");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ConflictError, "commit.ConflictError");
 }
 
 /**
@@ -42,7 +40,7 @@ export class EndedError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(EndedError, "Ended");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(EndedError, "commit.EndedError");
 }
 
 /**
@@ -65,7 +63,7 @@ export class UnavailableError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(UnavailableError, "Unavailable");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(UnavailableError, "commit.UnavailableError");
 }
 
 /**
@@ -86,5 +84,5 @@ export class LostError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(LostError, "Lost");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(LostError, "commit.LostError");
 }

@@ -1,4 +1,5 @@
-import { type Cancel, errorText, type Host } from "@coterie/host";
+import type { Cancel, Host } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { isDamage, type RecordJournal } from "@coterie/storage";
 
 /**

@@ -1,14 +1,6 @@
-import {
-  type Chosen,
-  chooseOptions,
-  type Host,
-  isNodeId,
-  type NodeId,
-  OptionError,
-  type OptionTable,
-  type Wait,
-} from "@coterie/host";
+import { type Host, isNodeId, type NodeId, OptionError, type Wait } from "@coterie/host";
 import type { LogOptions, ReplicatedLog } from "@coterie/log-engine";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 import type { Termination } from "./core/commit-core.ts";
 import type { DecisionCommand, DecisionCounts } from "./core/replicated/decision-machine.ts";
 import type { Participant } from "./participants/participant.ts";

@@ -1,11 +1,9 @@
-import { classSharer } from "./share-class.ts";
-
-const share = /* @__PURE__ */ classSharer("crdt", "CRDT_");
+import { shareClass } from "./share-class.ts";
 
 /** Base class of all errors of this package. `code` is stable; use it in a `switch`. */
 export abstract class CrdtError extends Error {
   abstract readonly code: string;
-  static readonly shared?: unknown = /* @__PURE__ */ share(CrdtError, "Crdt", /^CRDT_/);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(CrdtError, "crdt.CrdtError");
 }
 
 /**
@@ -21,7 +19,10 @@ export class CorruptBytesError extends CrdtError {
     this.name = "CorruptBytesError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(CorruptBytesError, "CorruptBytes");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CorruptBytesError,
+    "crdt.CorruptBytesError",
+  );
 }
 
 /**
@@ -41,7 +42,10 @@ export class InvalidUpdateError extends CrdtError {
     this.name = "InvalidUpdateError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidUpdateError, "InvalidUpdate");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidUpdateError,
+    "crdt.InvalidUpdateError",
+  );
 }
 
 /**
@@ -69,7 +73,10 @@ export class ReplicaReusedError extends CrdtError {
     this.sequence = sequence;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(ReplicaReusedError, "ReplicaReused");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ReplicaReusedError,
+    "crdt.ReplicaReusedError",
+  );
 }
 
 /**
@@ -89,7 +96,10 @@ export class PendingFullError extends CrdtError {
     this.name = "PendingFullError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(PendingFullError, "PendingFull");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    PendingFullError,
+    "crdt.PendingFullError",
+  );
 }
 
 /**
@@ -109,9 +119,9 @@ export class HistoryForgottenError extends CrdtError {
     this.name = "HistoryForgottenError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     HistoryForgottenError,
-    "HistoryForgotten",
+    "crdt.HistoryForgottenError",
   );
 }
 
@@ -133,7 +143,10 @@ export class HistoryNotKeptError extends CrdtError {
     this.name = "HistoryNotKeptError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(HistoryNotKeptError, "HistoryNotKept");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    HistoryNotKeptError,
+    "crdt.HistoryNotKeptError",
+  );
 }
 
 /**
@@ -155,7 +168,10 @@ export class UnknownVersionError extends CrdtError {
     this.replica = replica;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(UnknownVersionError, "UnknownVersion");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnknownVersionError,
+    "crdt.UnknownVersionError",
+  );
 }
 
 /**
@@ -175,7 +191,10 @@ export class RemovedValueError extends CrdtError {
     this.name = "RemovedValueError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(RemovedValueError, "RemovedValue");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    RemovedValueError,
+    "crdt.RemovedValueError",
+  );
 }
 
 /**
@@ -192,7 +211,10 @@ export class InvalidArgumentError extends CrdtError {
     this.name = "InvalidArgumentError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidArgumentError, "InvalidArgument");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidArgumentError,
+    "crdt.InvalidArgumentError",
+  );
 }
 
 /** A value that was assigned to a document does not fit its schema or its state. */
@@ -206,10 +228,9 @@ export class InvalidValueError extends InvalidArgumentError {
     this.path = path;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     InvalidValueError,
-    "InvalidValue",
-    "CRDT_INVALID_ARGUMENT",
+    "crdt.InvalidValueError",
   );
 }
 
@@ -226,5 +247,8 @@ export class LimitExceededError extends CrdtError {
     this.name = "LimitExceededError";
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(LimitExceededError, "LimitExceeded");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    LimitExceededError,
+    "crdt.LimitExceededError",
+  );
 }

@@ -1,5 +1,6 @@
 // Checks the results of the application's functions.
-import { type Codec, type NodeId, OptionError, refuseAsync, syncResult, warnOfSetting } from "@coterie/host";
+import { type Codec, type NodeId, OptionError } from "@coterie/host";
+import { refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
 
 /** Only warns of a promise from `decode`, because the application gets it unchanged and may await it. */
 export function checkedCodec<Value>(codec: Codec<Value>): Codec<Value> {

@@ -1,6 +1,5 @@
-import { classSharer, type NodeId, TimeoutError } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("dht", "DHT_");
+import { type NodeId, TimeoutError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 // The errors that only this package has. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -54,7 +53,10 @@ export class TooFewHoldersError extends TimeoutError {
     this.answered = answered;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TooFewHoldersError, "TooFewHolders");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TooFewHoldersError,
+    "dht.TooFewHoldersError",
+  );
 }
 
 /**
@@ -74,7 +76,7 @@ export class TableFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(TableFullError, "TableFull", "DHT_FULL");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(TableFullError, "dht.TableFullError");
 }
 
 /**
@@ -93,7 +95,7 @@ export class ValueTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(ValueTooLargeError, "ValueTooLarge");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ValueTooLargeError, "dht.ValueTooLargeError");
 }
 
 /**
@@ -109,5 +111,8 @@ export class UndecodableValueError extends Error {
     super(`The value of ${JSON.stringify(key)} cannot be decoded. Use the same codec on all nodes.`, options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(UndecodableValueError, "UndecodableValue");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UndecodableValueError,
+    "dht.UndecodableValueError",
+  );
 }

@@ -1,14 +1,11 @@
+import { type Codec, isNodeId, type NodeId, OptionError } from "@coterie/host";
 import {
   type Chosen,
-  type Codec,
   chooseOptions,
-  isNodeId,
-  type NodeId,
-  OptionError,
   type OptionRule,
   type OptionTable,
   refuseAsync,
-} from "@coterie/host";
+} from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import { checkedCodec } from "./callbacks.ts";
 import { defaultKeepDeletedMs } from "./core/storage/replica.ts";

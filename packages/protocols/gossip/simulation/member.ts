@@ -81,6 +81,10 @@ export function changed(host: Host, parts: Partial<Host>): Host {
     failed: host.failed,
     fail: (error) => host.fail(error),
     reach: (point) => host.reach(point),
+    warn: (text, fields) => host.warn(text, fields),
+    metrics: () => host.metrics(),
+    measure: () => () => {},
+    measured: () => [],
     [Symbol.asyncDispose]: () => host[Symbol.asyncDispose](),
     ...parts,
   };

@@ -1,6 +1,4 @@
-import * as kit from "@coterie/host";
-
-const share = /* @__PURE__ */ kit.classSharer("gossip", "GOSSIP_");
+import * as kit from "@coterie/node-kit";
 
 // The errors of this package. Each extends the @coterie/host class with the same name, so a check for either class works.
 
@@ -12,7 +10,10 @@ const share = /* @__PURE__ */ kit.classSharer("gossip", "GOSSIP_");
 export class OptionError extends kit.OptionError {
   override readonly code = "GOSSIP_OPTION";
   override readonly name = "OptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(OptionError, "Option");
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    OptionError,
+    "gossip.OptionError",
+  );
 }
 
 /**
@@ -27,7 +28,10 @@ export class InvariantError extends kit.InvariantError {
     super(`Invariant broken: ${what}. This node has stopped; start it again.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvariantError, "Invariant");
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    InvariantError,
+    "gossip.InvariantError",
+  );
 }
 
 /**
@@ -43,7 +47,10 @@ export class TimeoutError extends kit.TimeoutError {
     super(`${what} within ${timeoutMs} ms.`, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TimeoutError, "Timeout");
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    TimeoutError,
+    "gossip.TimeoutError",
+  );
 }
 
 /**
@@ -60,7 +67,7 @@ export class BusyError extends kit.BusyError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(BusyError, "Busy");
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(BusyError, "gossip.BusyError");
 }
 
 /**
@@ -75,7 +82,10 @@ export class StoppedError extends kit.StoppedError {
     super("The node has stopped.", options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StoppedError, "Stopped");
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    StoppedError,
+    "gossip.StoppedError",
+  );
 }
 
 /**
@@ -93,7 +103,10 @@ export class MessageTooLargeError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(MessageTooLargeError, "MessageTooLarge");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    MessageTooLargeError,
+    "gossip.MessageTooLargeError",
+  );
 }
 
 /**
@@ -109,10 +122,9 @@ export class MalformedMessageError extends Error {
     super(`Malformed message: ${what}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
     MalformedMessageError,
-    "MalformedMessage",
-    "GOSSIP_MALFORMED",
+    "gossip.MalformedMessageError",
   );
 }
 
@@ -132,7 +144,10 @@ export class UndecodableValueError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(UndecodableValueError, "UndecodableValue");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    UndecodableValueError,
+    "gossip.UndecodableValueError",
+  );
 }
 
 /**
@@ -150,5 +165,5 @@ export class MapFullError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(MapFullError, "MapFull");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(MapFullError, "gossip.MapFullError");
 }

@@ -1,4 +1,5 @@
-import { type Disk, type Host, NodeHealth, withHost } from "@coterie/host";
+import { type Disk, type Host, withHost } from "@coterie/host";
+import { NodeHealth } from "@coterie/node-kit";
 import { jsonCodec, World } from "@coterie/simulation";
 import test from "ava";
 import { createMembership, createReplicatedMap } from "../src/index.ts";

@@ -1,6 +1,4 @@
-import { classSharer } from "@coterie/options";
-
-const share = /* @__PURE__ */ classSharer("hashing", "HASHING_");
+import { shareClass } from "@coterie/options";
 
 /** The base class of this package's errors: each has a stable `code`, and a message that says what to do. */
 export abstract class HashingError extends Error {
@@ -12,7 +10,7 @@ export abstract class HashingError extends Error {
     this.name = new.target.name;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(HashingError, "Hashing", /^HASHING_/);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(HashingError, "hashing.HashingError");
 }
 
 /**
@@ -27,7 +25,10 @@ export class NoNodesError extends HashingError {
     super("The placement has no nodes: add a node before you look up owners.");
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(NoNodesError, "NoNodes");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    NoNodesError,
+    "hashing.NoNodesError",
+  );
 }
 
 /**
@@ -44,7 +45,10 @@ export class DuplicateNodeError extends HashingError {
     this.id = id;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(DuplicateNodeError, "DuplicateNode");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    DuplicateNodeError,
+    "hashing.DuplicateNodeError",
+  );
 }
 
 /**
@@ -65,7 +69,10 @@ export class UnknownNodeError extends HashingError {
     this.id = id;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(UnknownNodeError, "UnknownNode");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnknownNodeError,
+    "hashing.UnknownNodeError",
+  );
 }
 
 /**
@@ -75,7 +82,10 @@ export class UnknownNodeError extends HashingError {
  */
 export class InvalidNodeError extends HashingError {
   readonly code = "HASHING_INVALID_NODE";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidNodeError, "InvalidNode");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidNodeError,
+    "hashing.InvalidNodeError",
+  );
 }
 
 /**
@@ -85,7 +95,10 @@ export class InvalidNodeError extends HashingError {
  */
 export class InvalidKeyError extends HashingError {
   readonly code = "HASHING_INVALID_KEY";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidKeyError, "InvalidKey");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidKeyError,
+    "hashing.InvalidKeyError",
+  );
 }
 
 /**
@@ -95,7 +108,10 @@ export class InvalidKeyError extends HashingError {
  */
 export class InvalidOptionError extends HashingError {
   readonly code = "HASHING_INVALID_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvalidOptionError, "InvalidOption");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvalidOptionError,
+    "hashing.InvalidOptionError",
+  );
 }
 
 /**
@@ -105,7 +121,10 @@ export class InvalidOptionError extends HashingError {
  */
 export class CapacityError extends HashingError {
   readonly code = "HASHING_CAPACITY";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(CapacityError, "Capacity");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CapacityError,
+    "hashing.CapacityError",
+  );
 }
 
 /**
@@ -115,7 +134,10 @@ export class CapacityError extends HashingError {
  */
 export class MismatchedHashError extends HashingError {
   readonly code = "HASHING_MISMATCHED_HASH";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(MismatchedHashError, "MismatchedHash");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    MismatchedHashError,
+    "hashing.MismatchedHashError",
+  );
 }
 
 /**
@@ -130,7 +152,10 @@ export class StalePlanError extends HashingError {
     super("The placement has changed since the migration was planned: make a new plan.");
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StalePlanError, "StalePlan");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    StalePlanError,
+    "hashing.StalePlanError",
+  );
 }
 
 /**
@@ -145,5 +170,8 @@ export class UnknownStepError extends HashingError {
     super(`Step ${step} is not under way: report each step that next() returned exactly once.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(UnknownStepError, "UnknownStep");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnknownStepError,
+    "hashing.UnknownStepError",
+  );
 }

@@ -1,4 +1,5 @@
-import { type Chosen, chooseOptions, isNodeId, type NodeId, type OptionTable } from "@coterie/host";
+import { isNodeId, type NodeId } from "@coterie/host";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 import type { ConsensusGroupsOptions, ConsensusOptions } from "@coterie/raft/leader";
 import { type ByteCodec, json } from "@coterie/state-machine";
 import { type Quorums, quorumsOf } from "./core/quorums.ts";

@@ -1,7 +1,5 @@
-import { classSharer } from "@coterie/host";
 import { type ProtocolErrors, protocolErrors } from "@coterie/log-engine";
-
-const share = /* @__PURE__ */ classSharer("raft", "RAFT_");
+import { shareClass } from "@coterie/node-kit";
 
 // The errors of a replicated log with a leader, with Raft's codes.
 const errors: ProtocolErrors<"RAFT"> = protocolErrors("RAFT");
@@ -12,7 +10,10 @@ const errors: ProtocolErrors<"RAFT"> = protocolErrors("RAFT");
  * - What to do: Replace the node, keep its data folder for analysis, and report the bug.
  */
 export class InvariantError extends errors.InvariantError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvariantError, "Invariant");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvariantError,
+    "raft.InvariantError",
+  );
 }
 
 /**
@@ -21,7 +22,7 @@ export class InvariantError extends errors.InvariantError {
  * - What to do: Correct the value named in the message.
  */
 export class OptionError extends errors.OptionError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(OptionError, "Option");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(OptionError, "raft.OptionError");
 }
 
 /**
@@ -31,7 +32,7 @@ export class OptionError extends errors.OptionError {
  *   idempotent, or if it uses an id or a session for deduplication.
  */
 export class TimeoutError extends errors.TimeoutError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TimeoutError, "Timeout");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(TimeoutError, "raft.TimeoutError");
 }
 
 /**
@@ -40,7 +41,7 @@ export class TimeoutError extends errors.TimeoutError {
  * - What to do: Retry, raise `maxStalenessMs`, or read from the member named in `leader`.
  */
 export class StaleError extends errors.StaleError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StaleError, "Stale");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(StaleError, "raft.StaleError");
 }
 
 /**
@@ -49,7 +50,7 @@ export class StaleError extends errors.StaleError {
  * - What to do: Wait for earlier calls to complete, then retry.
  */
 export class BusyError extends errors.BusyError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(BusyError, "Busy");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(BusyError, "raft.BusyError");
 }
 
 /**
@@ -60,7 +61,10 @@ export class BusyError extends errors.BusyError {
  *   also raise `commandBytesMax` on all nodes. With `openCluster`, the limit is fixed.
  */
 export class CommandTooLargeError extends errors.CommandTooLargeError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(CommandTooLargeError, "CommandTooLarge");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CommandTooLargeError,
+    "raft.CommandTooLargeError",
+  );
 }
 
 /**
@@ -70,7 +74,10 @@ export class CommandTooLargeError extends errors.CommandTooLargeError {
  *   duplicate is detected.
  */
 export class OutcomeUnknownError extends errors.OutcomeUnknownError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(OutcomeUnknownError, "OutcomeUnknown");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    OutcomeUnknownError,
+    "raft.OutcomeUnknownError",
+  );
 }
 
 /**
@@ -83,7 +90,10 @@ export class OutcomeUnknownError extends errors.OutcomeUnknownError {
  *   this member.
  */
 export class StateMachineError extends errors.StateMachineError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StateMachineError, "StateMachine");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    StateMachineError,
+    "raft.StateMachineError",
+  );
 }
 
 /**
@@ -92,7 +102,10 @@ export class StateMachineError extends errors.StateMachineError {
  * - What to do: Upgrade or start the nodes listed in `members`. If the message names the cluster version, raise it. Then retry.
  */
 export class MembersBehindError extends errors.MembersBehindError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(MembersBehindError, "MembersBehind");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    MembersBehindError,
+    "raft.MembersBehindError",
+  );
 }
 
 /**
@@ -106,7 +119,7 @@ export class MembersBehindError extends errors.MembersBehindError {
  *   add the node again.
  */
 export class DivergedError extends errors.DivergedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(DivergedError, "Diverged");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(DivergedError, "raft.DivergedError");
 }
 
 /**
@@ -115,7 +128,7 @@ export class DivergedError extends errors.DivergedError {
  * - What to do: Restart the node, or send the call to another node. If `mayCommit` is true, retry only if the write is idempotent.
  */
 export class StoppedError extends errors.StoppedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StoppedError, "Stopped");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(StoppedError, "raft.StoppedError");
 }
 
 /**
@@ -125,7 +138,10 @@ export class StoppedError extends errors.StoppedError {
  *   have a leader without this node, move the folder aside and let the node catch up.
  */
 export class GroupStateError extends errors.GroupStateError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(GroupStateError, "GroupState");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    GroupStateError,
+    "raft.GroupStateError",
+  );
 }
 
 /**
@@ -134,7 +150,7 @@ export class GroupStateError extends errors.GroupStateError {
  * - What to do: Send the call to another member, such as the one named in `leader`.
  */
 export class WitnessError extends errors.WitnessError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(WitnessError, "Witness");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(WitnessError, "raft.WitnessError");
 }
 
 /**
@@ -146,7 +162,10 @@ export class WitnessError extends errors.WitnessError {
  *   then add them with `addVoter`.
  */
 export class FirstMembersError extends errors.FirstMembersError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(FirstMembersError, "FirstMembers");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    FirstMembersError,
+    "raft.FirstMembersError",
+  );
 }
 
 /**
@@ -157,7 +176,7 @@ export class FirstMembersError extends errors.FirstMembersError {
  *   For a witness, call `remove(id)` and then `addWitness(id)` on the leader.
  */
 export class LostDiskError extends errors.LostDiskError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(LostDiskError, "LostDisk");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(LostDiskError, "raft.LostDiskError");
 }
 
 /**
@@ -166,7 +185,10 @@ export class LostDiskError extends errors.LostDiskError {
  * - What to do: Repeat the call on the member named in `leader`. If `leader` is `null`, wait until a leader is elected.
  */
 export class NotLeaderError extends errors.NotLeaderError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(NotLeaderError, "NotLeader");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    NotLeaderError,
+    "raft.NotLeaderError",
+  );
 }
 
 /**
@@ -175,7 +197,10 @@ export class NotLeaderError extends errors.NotLeaderError {
  * - What to do: Follow the advice in the message. If `mayCommit` is true, check the current members before you retry.
  */
 export class MembersChangeError extends errors.MembersChangeError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(MembersChangeError, "MembersChange");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    MembersChangeError,
+    "raft.MembersChangeError",
+  );
 }
 
 /**
@@ -184,5 +209,8 @@ export class MembersChangeError extends errors.MembersChangeError {
  * - What to do: Make sure that the target node is a running voter, then retry. Alternatively, transfer leadership to a different node.
  */
 export class TransferFailedError extends errors.TransferFailedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TransferFailedError, "TransferFailed");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TransferFailedError,
+    "raft.TransferFailedError",
+  );
 }

@@ -1,6 +1,5 @@
-import { classSharer, OptionError } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("broker", "BROKER_");
+import { OptionError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 /** `conflict`: the request does not fit the present state, or a limit. `upgrading`: not all nodes know this kind of request. */
 export type RefusalReason = "invalid" | "not-found" | "access-refused" | "conflict" | "upgrading";
@@ -30,7 +29,10 @@ export class BrokerRefusedError extends Error {
     this.replyCode = options.replyCode;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(BrokerRefusedError, "BrokerRefused");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    BrokerRefusedError,
+    "broker.BrokerRefusedError",
+  );
 }
 
 /**
@@ -40,7 +42,10 @@ export class BrokerRefusedError extends Error {
  */
 export class BrokerOptionError extends OptionError {
   override readonly code = "BROKER_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(BrokerOptionError, "BrokerOption");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    BrokerOptionError,
+    "broker.BrokerOptionError",
+  );
 }
 
 /**
@@ -62,5 +67,8 @@ export class BrokerCorruptError extends Error {
     this.offset = offset;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(BrokerCorruptError, "BrokerCorrupt");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    BrokerCorruptError,
+    "broker.BrokerCorruptError",
+  );
 }

@@ -1,5 +1,6 @@
-import { type Chosen, chooseOptions, type NodeId, type OptionTable } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
 import type { ReplicatedLog } from "@coterie/log-engine";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 import type { ListenerTls } from "@coterie/server-shell/internal";
 import type * as kit from "@coterie/service-blocks/internal";
 import type { Entry } from "./core/entries.ts";

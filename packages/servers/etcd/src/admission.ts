@@ -18,7 +18,7 @@ export class Admission implements Disposable {
     this.#backend = backend;
     const { host } = backend;
     this.#cancelWarning = host.clock.wake(host.clock.now() + warnMs, () =>
-      host.warn?.(
+      host.warn(
         "This member answers no gRPC calls, such as those of etcdctl, until it has caught up. Check that it can reach a majority of the members. /readyz and POST /v3/maintenance/status show its state.",
       ),
     );

@@ -1,6 +1,4 @@
-import { classSharer } from "@coterie/node-kit";
-
-const share = /* @__PURE__ */ classSharer("etcd", "ETCD_");
+import { shareClass } from "@coterie/node-kit";
 
 /** An error that is sent to a client. It has the same text as in etcd, because clients compare the text. */
 export class EtcdError extends Error {
@@ -13,11 +11,7 @@ export class EtcdError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(
-    EtcdError,
-    "Etcd",
-    (e) => typeof e.code === "number",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(EtcdError, "etcd.EtcdError");
 }
 
 /**
@@ -28,5 +22,5 @@ export class EtcdError extends Error {
 export class EtcdOptionError extends Error {
   override readonly name = "EtcdOptionError";
   readonly code = "ETCD_OPTION";
-  static readonly shared?: unknown = /* @__PURE__ */ share(EtcdOptionError, "EtcdOption");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(EtcdOptionError, "etcd.EtcdOptionError");
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { parseExactJson } from "@coterie/host";
+import { parseExactJson } from "@coterie/node-kit";
 import { isFromPage, readBody } from "@coterie/node-kit/web-server";
 import { decodeBody } from "@coterie/server-shell/internal/http";
 import type { Calls, ServerCall } from "./calls.ts";

@@ -1,4 +1,4 @@
-import type { OptionTable } from "@coterie/host";
+import type { OptionTable } from "@coterie/node-kit";
 import type { ListenerTls } from "@coterie/server-shell/internal";
 
 /** Certificate and private key for TLS, each in PEM. */

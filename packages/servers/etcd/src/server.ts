@@ -1,6 +1,7 @@
 import type { RequestListener } from "node:http";
 import { networkInterfaces } from "node:os";
-import { type Closable, chooseOptions, closable, type Host, requireHost } from "@coterie/host";
+import type { Closable, Host } from "@coterie/host";
+import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
 import { ListenerCertificates } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import { addAuth } from "./access/auth.ts";

@@ -1,6 +1,5 @@
-import { classSharer, OptionError } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("zookeeper");
+import { OptionError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 /**
  * An option of `createZooKeeper` or a line in `zoo.cfg` is invalid.
@@ -9,10 +8,9 @@ const share = /* @__PURE__ */ classSharer("zookeeper");
  */
 export class ZooKeeperOptionError extends OptionError {
   override readonly code = "ZOOKEEPER_OPTION";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     ZooKeeperOptionError,
-    "ZooKeeperOption",
-    "ZOOKEEPER_OPTION",
+    "zookeeper.ZooKeeperOptionError",
   );
 }
 
@@ -24,9 +22,8 @@ export class ZooKeeperOptionError extends OptionError {
 export class ZooKeeperImportError extends Error {
   readonly code = "ZOOKEEPER_IMPORT";
   override readonly name = "ZooKeeperImportError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     ZooKeeperImportError,
-    "ZooKeeperImport",
-    "ZOOKEEPER_IMPORT",
+    "zookeeper.ZooKeeperImportError",
   );
 }

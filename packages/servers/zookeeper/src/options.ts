@@ -1,5 +1,6 @@
-import { type Chosen, chooseOptions, type Host, type NodeId, type OptionTable } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 import type { FollowedLog, LogOptions } from "@coterie/log-engine";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 import type { ListenerTls } from "@coterie/server-shell/internal";
 import type { StateMachine } from "@coterie/state-machine";
 import type { Command, Result } from "./core/commands.ts";

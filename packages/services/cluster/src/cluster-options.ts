@@ -1,5 +1,6 @@
-import { type Log, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/host";
 import { printable } from "@coterie/host/internal";
+import type { Log } from "@coterie/node-kit";
 import type { ClientOptions } from "./client/connect.ts";
 import type { ReportingOptions, VotingOptions } from "./options.ts";
 import type { ServicesOptions } from "./services/options.ts";

@@ -1,6 +1,5 @@
-import { classSharer, OptionError } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("cluster", "CLUSTER_");
+import { OptionError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 /**
  * An option, an environment variable or an argument passed to the cluster is invalid.
@@ -10,7 +9,10 @@ const share = /* @__PURE__ */ classSharer("cluster", "CLUSTER_");
 export class ClusterOptionError extends OptionError {
   override readonly code = "CLUSTER_OPTION";
   override readonly name = "ClusterOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(ClusterOptionError, "ClusterOption");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ClusterOptionError,
+    "cluster.ClusterOptionError",
+  );
 }
 
 /**
@@ -23,7 +25,10 @@ export class ClusterOptionError extends OptionError {
 export class ClusterMemberError extends Error {
   readonly code = "CLUSTER_MEMBER";
   override readonly name = "ClusterMemberError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(ClusterMemberError, "ClusterMember");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ClusterMemberError,
+    "cluster.ClusterMemberError",
+  );
 }
 
 /**
@@ -35,5 +40,8 @@ export class ClusterMemberError extends Error {
 export class ClusterBackupError extends Error {
   readonly code = "CLUSTER_BACKUP";
   override readonly name = "ClusterBackupError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(ClusterBackupError, "ClusterBackup");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    ClusterBackupError,
+    "cluster.ClusterBackupError",
+  );
 }

@@ -1,7 +1,8 @@
 // What the handles of a node and of a client have in common.
 import { drainMs } from "@coterie/client-protocol/internal";
 import type { CoordinationNode } from "@coterie/coordination/internal";
-import { type Clock, Deadline, errorText, type Host, TimeoutError, type Wait } from "@coterie/host";
+import { type Clock, type Host, TimeoutError, type Wait } from "@coterie/host";
+import { Deadline, errorText } from "@coterie/node-kit";
 import type { BaseQueues } from "@coterie/queue/internal";
 import type { Tasks } from "@coterie/tasks";
 import type { Cluster, ClusterServices, HandleServices } from "./cluster.ts";
@@ -82,7 +83,7 @@ export async function finishBeforeLeaving(
   try {
     await deadline.race(Promise.all([finish(), finishOthers?.(deadline)]), "The time is over.");
   } catch (error) {
-    host.warn?.(
+    host.warn(
       `${host.id} leaves before it could finish its work, which other nodes get when its leases end. ${errorText(error)}`,
     );
   }
@@ -118,7 +119,7 @@ export async function closeServices(
     await deadline.step(timeoutMs - reserveMs / 2).race(close(), "The services did not close in time.");
   } catch (error) {
     if (!(error instanceof TimeoutError)) throw error;
-    host.warn?.(
+    host.warn(
       `Node ${host.id} stops before it could release all locks and messages. Other nodes get them when their leases end.`,
     );
   }

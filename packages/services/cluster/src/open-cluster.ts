@@ -1,5 +1,5 @@
-import { checkNode, openLog, warnOfSetting, warnOfUnknown } from "@coterie/host";
 import { checkMiddleware } from "@coterie/host/internal";
+import { checkNode, openLog, refuseUnknown, warnOfSetting } from "@coterie/node-kit";
 import { connectTo, urlsOf } from "./client/connect.ts";
 import type { ClusterHandle } from "./cluster.ts";
 import { type ClusterOptions, informing, optionNames } from "./cluster-options.ts";
@@ -67,7 +67,7 @@ async function openHandle(
   inform: (line: string) => void,
   scope: ReloadScope | undefined,
 ): Promise<ClusterHandle> {
-  warnOfUnknown("openCluster", options, optionNames);
+  refuseUnknown("openCluster", options, optionNames);
   checkRole(options);
   checkMiddleware(options.middleware);
   // A test that asks for a node in memory must not reach the cluster of its environment.

@@ -1,5 +1,6 @@
-import type { NodeId, OptionTable } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
 import { parseSize } from "@coterie/host/internal";
+import type { OptionTable } from "@coterie/node-kit";
 import type { ShardCounts } from "./core/shard-nodes.ts";
 import { ClusterOptionError } from "./errors.ts";
 

@@ -1,4 +1,5 @@
-import { errorText, systemClock, warnOfSetting, withTimeLimit } from "@coterie/host";
+import { systemClock } from "@coterie/host";
+import { errorText, warnOfSetting, withTimeLimit } from "@coterie/node-kit";
 import type { GroupsRecoveryReport } from "@coterie/raft";
 import { inStoppedNode } from "@coterie/server-shell/internal";
 import { Archive } from "./backup/format/archive.ts";

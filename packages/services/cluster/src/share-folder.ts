@@ -3,15 +3,8 @@ import type { IncomingMessage } from "node:http";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import type { Carrier, Link } from "@coterie/client-protocol/internal";
-import {
-  emitWarning,
-  errorText,
-  folderOwner,
-  StoppedError,
-  sleep,
-  systemClock,
-  type Wait,
-} from "@coterie/host";
+import { folderOwner, StoppedError, sleep, systemClock, type Wait } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/node-kit";
 import { FolderInUseError } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import { createLink } from "./client/client-host.ts";

@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkNode, errorText, systemClock, type Wait, withTimeLimit } from "@coterie/host";
+import { systemClock, type Wait } from "@coterie/host";
+import { checkNode, errorText, withTimeLimit } from "@coterie/node-kit";
 import { SnapshotFormatError } from "@coterie/state-machine";
 import { Archive, type ArchiveSettings, BucketError, foreignSegment } from "./backup/format/archive.ts";
 import { checkBackup } from "./backup/format/backup-file.ts";

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { type Clock, errorText, withTimeLimit } from "@coterie/host";
+import type { Clock } from "@coterie/host";
+import { errorText, withTimeLimit } from "@coterie/node-kit";
 import { FOREIGN_ORIGIN } from "@coterie/node-kit/web-server";
 import {
   type Access,

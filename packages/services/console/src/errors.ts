@@ -1,4 +1,5 @@
-import { OptionError, shareOldClass } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 /**
  * An argument of `createConsole` is invalid.
@@ -8,9 +9,8 @@ import { OptionError, shareOldClass } from "@coterie/host";
 export class ConsoleOptionError extends OptionError {
   override readonly code = "CONSOLE_OPTION";
   override readonly name = "ConsoleOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     ConsoleOptionError,
     "console.ConsoleOptionError",
-    "CONSOLE_OPTION",
   );
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { warnOfUnknown } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 import type { Access } from "./access.ts";
 import type { ActionRecord } from "./actions/action-log.ts";
 import { ConsoleOptionError } from "./errors.ts";
@@ -23,7 +23,7 @@ export interface ConsoleOptions {
 export function checkOptions(options: ConsoleOptions): void {
   if (typeof options !== "object" || options === null)
     throw new ConsoleOptionError("createConsole takes a cluster and options, or only options with panels.");
-  warnOfUnknown("createConsole", options, ["title", "panels", "authorize", "onAction"]);
+  refuseUnknown("createConsole", options, ["title", "panels", "authorize", "onAction"]);
   for (const name of ["authorize", "onAction"] as const)
     if (!["undefined", "function"].includes(typeof options[name]))
       throw new ConsoleOptionError(`${name} must be a function.`);

@@ -1,4 +1,5 @@
-import { type Clock, endsWithin, sleep } from "@coterie/host";
+import { type Clock, sleep } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 
 /** Looks through a long list in short steps. After each step, it yields what it has found so far. */
 export type Scan<Found> = AsyncGenerator<Found, Found>;

@@ -1,7 +1,5 @@
-import { classSharer } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 import type { Result, Target } from "./core/machine.ts";
-
-const share = /* @__PURE__ */ classSharer("coordination", "COORDINATION_");
 
 /**
  * The lock is already held, and the call asked not to wait for it. Your function was not called.
@@ -20,7 +18,7 @@ export class LockBusyError extends Error {
     this.holder = holder;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(LockBusyError, "LockBusy");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(LockBusyError, "coordination.LockBusyError");
 }
 
 /**
@@ -45,7 +43,10 @@ export class LockTimeoutError extends Error {
     this.holder = holder;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(LockTimeoutError, "LockTimeout");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    LockTimeoutError,
+    "coordination.LockTimeoutError",
+  );
 }
 
 /**
@@ -68,7 +69,7 @@ export class LockLostError extends Error {
     this.token = token;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(LockLostError, "LockLost");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(LockLostError, "coordination.LockLostError");
 }
 
 /**
@@ -88,7 +89,10 @@ export class StaleTokenError extends Error {
     super(`Token ${token} is out of date. ${later}: stop, and acquire the lock again.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(StaleTokenError, "StaleToken");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    StaleTokenError,
+    "coordination.StaleTokenError",
+  );
 }
 
 /**
@@ -110,7 +114,7 @@ export class ConflictError extends Error {
     this.revision = revision;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(ConflictError, "Conflict");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ConflictError, "coordination.ConflictError");
 }
 
 /**
@@ -126,7 +130,7 @@ export class NotEmptyError extends Error {
     super(path === "/" ? "The root cannot be removed." : `${path} has children: remove them first.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NotEmptyError, "NotEmpty");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NotEmptyError, "coordination.NotEmptyError");
 }
 
 /**
@@ -145,7 +149,10 @@ export class EphemeralError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(EphemeralError, "Ephemeral");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    EphemeralError,
+    "coordination.EphemeralError",
+  );
 }
 
 /**
@@ -169,7 +176,7 @@ export class DeniedError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(DeniedError, "Denied");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(DeniedError, "coordination.DeniedError");
 }
 
 /**
@@ -185,7 +192,7 @@ export class FullError extends Error {
     super(`A limit has been reached: ${what}. See "Limits" in docs/reference.md of @coterie/coordination.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(FullError, "Full");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(FullError, "coordination.FullError");
 }
 
 /**
@@ -203,7 +210,10 @@ export class WatchBehindError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(WatchBehindError, "WatchBehind");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    WatchBehindError,
+    "coordination.WatchBehindError",
+  );
 }
 
 /** The error for a change of files that the group refused. */

@@ -1,13 +1,6 @@
-import {
-  type Chosen,
-  isBytes,
-  type NodeId,
-  OptionError,
-  type OptionTable,
-  type Wait,
-  warnOfUnknown,
-} from "@coterie/host";
+import { type NodeId, OptionError, type Wait } from "@coterie/host";
 import type { FollowedLog } from "@coterie/log-engine";
+import { type Chosen, isBytes, type OptionTable, refuseUnknown } from "@coterie/node-kit";
 import type * as kit from "@coterie/service-blocks/internal";
 import { limits } from "./core/limits.ts";
 import type { Answer, Command, Query, Result } from "./core/machine.ts";
@@ -137,7 +130,7 @@ export interface LockOptions extends Wait {
 
 /** Throws `OptionError`. */
 export function checkLock(name: unknown, run: unknown, options: LockOptions): void {
-  warnOfUnknown("withLock", options, ["signal", "timeoutMs", "holders", "delayMs"]);
+  refuseUnknown("withLock", options, ["signal", "timeoutMs", "holders", "delayMs"]);
   const { signal, timeoutMs, holders = 1, delayMs = 0 } = options;
   if (typeof name !== "string" || name === "" || name.length > limits.pathLengthMax || !name.isWellFormed())
     throw new OptionError(
@@ -243,5 +236,5 @@ const known: Readonly<Record<string, readonly string[]>> = {
 
 /** Warns about unknown options, and suggests similar names. */
 export function warnOfUnknownOptions(call: string, options: object | undefined): void {
-  warnOfUnknown(call, options, known[call]!);
+  refuseUnknown(call, options, known[call]!);
 }

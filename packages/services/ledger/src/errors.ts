@@ -1,13 +1,11 @@
 import {
   BusyError,
-  classSharer,
   type FailureOptions,
   OptionError,
   StoppedError,
+  shareClass,
   TimeoutError,
 } from "@coterie/node-kit";
-
-const share = /* @__PURE__ */ classSharer("ledger", "LEDGER_");
 
 /** Errors quote invalid values, and a secret key that was passed in the wrong place must not reach a log file. */
 const withoutSecrets = (message: string): string =>
@@ -25,7 +23,10 @@ export class LedgerOptionError extends OptionError {
     super(withoutSecrets(message), options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(LedgerOptionError, "LedgerOption");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    LedgerOptionError,
+    "ledger.LedgerOptionError",
+  );
 }
 
 /**
@@ -40,7 +41,7 @@ export class NoteFormatError extends Error {
     super(withoutSecrets(message), options);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NoteFormatError, "NoteFormat");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NoteFormatError, "ledger.NoteFormatError");
 }
 
 /**
@@ -51,7 +52,7 @@ export class NoteFormatError extends Error {
 export class NotProvenError extends Error {
   readonly code = "LEDGER_NOT_PROVEN";
   override readonly name = "NotProvenError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(NotProvenError, "NotProven");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NotProvenError, "ledger.NotProvenError");
 }
 
 /**
@@ -62,7 +63,10 @@ export class NotProvenError extends Error {
 export class LedgerDamagedError extends Error {
   readonly code = "LEDGER_DAMAGED";
   override readonly name = "LedgerDamagedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(LedgerDamagedError, "LedgerDamaged");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    LedgerDamagedError,
+    "ledger.LedgerDamagedError",
+  );
 }
 
 /**
@@ -72,7 +76,10 @@ export class LedgerDamagedError extends Error {
  */
 export class LedgerBusyError extends BusyError {
   override readonly code = "LEDGER_BUSY";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(LedgerBusyError, "LedgerBusy");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    LedgerBusyError,
+    "ledger.LedgerBusyError",
+  );
 }
 
 /**
@@ -86,7 +93,10 @@ export class LedgerStoppedError extends StoppedError {
     super(message, options);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(LedgerStoppedError, "LedgerStopped");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    LedgerStoppedError,
+    "ledger.LedgerStoppedError",
+  );
 }
 
 /**
@@ -96,7 +106,10 @@ export class LedgerStoppedError extends StoppedError {
  */
 export class LedgerTimeoutError extends TimeoutError {
   override readonly code = "LEDGER_TIMEOUT";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(LedgerTimeoutError, "LedgerTimeout");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    LedgerTimeoutError,
+    "ledger.LedgerTimeoutError",
+  );
 }
 
 /**
@@ -108,7 +121,10 @@ export class LedgerTimeoutError extends TimeoutError {
 export class LedgerForkedError extends Error {
   readonly code = "LEDGER_FORKED";
   override readonly name = "LedgerForkedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(LedgerForkedError, "LedgerForked");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    LedgerForkedError,
+    "ledger.LedgerForkedError",
+  );
 }
 
 /**
@@ -119,5 +135,5 @@ export class LedgerForkedError extends Error {
 export class WitnessError extends Error {
   readonly code = "LEDGER_WITNESS";
   override readonly name = "WitnessError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(WitnessError, "Witness");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(WitnessError, "ledger.WitnessError");
 }

@@ -1,5 +1,6 @@
 // The checks of what an application passes to calls.
-import { type Wait, warnOfUnknown } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 import { idLengthMax, pageMax } from "./core/limits.ts";
 import type { CallOptions } from "./definition.ts";
 import { ObjectOptionError } from "./errors.ts";
@@ -8,7 +9,7 @@ import { ObjectOptionError } from "./errors.ts";
 export function checkWait(call: string, options: Wait, others: readonly string[] = []): void {
   if (typeof options !== "object" || options === null)
     throw new ObjectOptionError(`The options of ${call} must be an object, not ${String(options)}.`);
-  warnOfUnknown(call, options, ["signal", "timeoutMs", ...others]);
+  refuseUnknown(call, options, ["signal", "timeoutMs", ...others]);
   const { signal, timeoutMs = 0 } = options;
   if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
     throw new ObjectOptionError(`timeoutMs must be a number of at least 0, not ${String(timeoutMs)}.`);

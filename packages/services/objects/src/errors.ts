@@ -1,6 +1,5 @@
-import { classSharer, OptionError, shareClass } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("objects", "OBJECTS_");
+import { OptionError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 /**
  * A definition, an option, a name or an argument is invalid.
@@ -10,10 +9,9 @@ const share = /* @__PURE__ */ classSharer("objects", "OBJECTS_");
 export class ObjectOptionError extends OptionError {
   override readonly code = "OBJECTS_OPTION";
   override readonly name = "ObjectOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     ObjectOptionError,
-    "ObjectOption",
-    "OBJECTS_OPTION",
+    "objects.ObjectOptionError",
   );
 }
 
@@ -27,7 +25,10 @@ export class UnknownMethodError extends Error {
   readonly code = "OBJECTS_UNKNOWN_METHOD";
   override readonly name = "UnknownMethodError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(UnknownMethodError, "UnknownMethod");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnknownMethodError,
+    "objects.UnknownMethodError",
+  );
 }
 
 /**
@@ -40,12 +41,7 @@ export class ObjectValueError extends Error {
   readonly code = "OBJECTS_VALUE";
   override readonly name = "ObjectValueError";
   readonly mayCommit = false;
-  // Not `classSharer`, which would exceed the size limit of the client for pages.
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    ObjectValueError,
-    "objects.ObjectValueError",
-    (e) => e.stack && e.constructor?.name === "ObjectValueError" && "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ObjectValueError, "objects.ObjectValueError");
 }
 
 /**
@@ -58,12 +54,7 @@ export class ObjectLimitError extends Error {
   readonly code = "OBJECTS_LIMIT";
   override readonly name = "ObjectLimitError";
   readonly mayCommit = false;
-  // Not `classSharer`, which would exceed the size limit of the client for pages.
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    ObjectLimitError,
-    "objects.ObjectLimitError",
-    (e) => e.stack && e.constructor?.name === "ObjectLimitError" && "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ObjectLimitError, "objects.ObjectLimitError");
 }
 
 /**
@@ -75,7 +66,7 @@ export class CallCycleError extends Error {
   readonly code = "OBJECTS_CALL_CYCLE";
   override readonly name = "CallCycleError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(CallCycleError, "CallCycle");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(CallCycleError, "objects.CallCycleError");
 }
 
 /**
@@ -87,10 +78,9 @@ export class ObjectVersionError extends Error {
   readonly code = "OBJECTS_VERSION";
   override readonly name = "ObjectVersionError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     ObjectVersionError,
-    "ObjectVersion",
-    "OBJECTS_VERSION",
+    "objects.ObjectVersionError",
   );
 }
 
@@ -103,7 +93,10 @@ export class OutcomeUnknownError extends Error {
   readonly code = "OBJECTS_OUTCOME_UNKNOWN";
   override readonly name = "OutcomeUnknownError";
   readonly mayCommit = true;
-  static readonly shared?: unknown = /* @__PURE__ */ share(OutcomeUnknownError, "OutcomeUnknown");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    OutcomeUnknownError,
+    "objects.OutcomeUnknownError",
+  );
 }
 
 /**
@@ -123,7 +116,10 @@ export class BroadcastsLostError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(BroadcastsLostError, "BroadcastsLost");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    BroadcastsLostError,
+    "objects.BroadcastsLostError",
+  );
 }
 
 /**
@@ -141,5 +137,5 @@ export class MethodError extends Error {
     this.code = code;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(MethodError, "Method", (e) => "mayCommit" in e);
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(MethodError, "objects.MethodError");
 }

@@ -1,4 +1,4 @@
-import type { OptionTable } from "@coterie/host";
+import type { OptionTable } from "@coterie/node-kit";
 
 export interface ObjectsOptions {
   /** Whether this process runs its share of the objects. With `false`, it only calls objects and starts workflows. */

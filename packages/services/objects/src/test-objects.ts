@@ -1,6 +1,7 @@
 // Frozen: `testObjects` gets fixes, but no new features. Add those to `testCluster` of @coterie/cluster.
-import { type Clock, type Host, seededRandom, sleepUntil, systemClock } from "@coterie/host";
+import { type Clock, type Host, seededRandom, systemClock } from "@coterie/host";
 import { createFixedLeaderLog } from "@coterie/log-engine/testing";
+import { sleepUntil } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
 import { createStore, type Store } from "@coterie/store";
 import { memoryNetwork } from "@coterie/transport";
@@ -188,6 +189,9 @@ function memoryHost(clock: Clock, warn: (text: string) => void): Host {
     failed: failure.signal,
     fail: (error) => failure.abort(error),
     reach: () => {},
+    metrics: () => ({}),
+    measure: () => () => {},
+    measured: () => [],
     [Symbol.asyncDispose]: async () => transport[Symbol.asyncDispose](),
   };
 }

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { type Clock, isError, OptionError, type Wait } from "@coterie/host";
+import { type Clock, OptionError, type Wait } from "@coterie/host";
+import { isError } from "@coterie/node-kit";
 import type { PutOptions, QueueOptions, Queues } from "@coterie/queue";
 import { continuing, keyedBy, rawInput } from "@coterie/service-blocks/internal";
 import { bodyOf, type Row } from "./table.ts";

@@ -1,6 +1,4 @@
-import { classSharer } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("outbox", "OUTBOX_");
+import { shareClass } from "@coterie/node-kit";
 
 /**
  * The relay could not confirm that a row was put into its queue. The row is still in the table.
@@ -25,7 +23,10 @@ export class OutboxDeliveryError extends Error {
     this.isFinal = isFinal;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(OutboxDeliveryError, "OutboxDelivery");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    OutboxDeliveryError,
+    "outbox.OutboxDeliveryError",
+  );
 }
 
 /**
@@ -44,7 +45,10 @@ export class OutboxDuplicateError extends Error {
     this.id = id;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(OutboxDuplicateError, "OutboxDuplicate");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    OutboxDuplicateError,
+    "outbox.OutboxDuplicateError",
+  );
 }
 
 /**
@@ -64,5 +68,5 @@ export class OutboxTableError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(OutboxTableError, "OutboxTable");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(OutboxTableError, "outbox.OutboxTableError");
 }

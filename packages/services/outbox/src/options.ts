@@ -1,4 +1,5 @@
-import { isDate, OptionError, type OptionTable, warnOfUnknown } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { isDate, type OptionTable, refuseUnknown } from "@coterie/node-kit";
 import { checkTags } from "@coterie/service-blocks/internal";
 
 export interface OutboxOptions {
@@ -98,7 +99,7 @@ export function checkMessage(call: string, queue: string, options: MessageOption
     typeof options === "object" && options !== null,
     'an object such as { key: "a" }',
   );
-  warnOfUnknown(call, options, ["key", "priority", "delayMs", "at", "ttlMs", "tags"]);
+  refuseUnknown(call, options, ["key", "priority", "delayMs", "at", "ttlMs", "tags"]);
   if (options.tags !== undefined) checkTags(options.tags);
   const { key, priority = 0, delayMs = 0, at, ttlMs = 1 } = options;
   if (key !== undefined) checkText("key", key);

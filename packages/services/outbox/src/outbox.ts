@@ -1,4 +1,5 @@
-import { chooseOptions, emitWarning, type Host, OptionError } from "@coterie/host";
+import { type Host, OptionError } from "@coterie/host";
+import { chooseOptions, emitWarning } from "@coterie/node-kit";
 import {
   activeTracer,
   parseInput,

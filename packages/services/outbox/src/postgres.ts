@@ -1,4 +1,5 @@
-import { chooseOptions, OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { chooseOptions } from "@coterie/node-kit";
 import { isAdapter, type TransactionAdapter } from "./adapters.ts";
 import { type OutboxOptions, outboxTable } from "./options.ts";
 import { type Outbox, type OutboxWrites, openOutbox, queryMs } from "./outbox.ts";

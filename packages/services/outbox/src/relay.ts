@@ -1,16 +1,6 @@
-import {
-  type Chosen,
-  chooseOptions,
-  endsWithin,
-  guarded,
-  type Host,
-  OptionError,
-  StoppedError,
-  TimeoutError,
-  type Wait,
-  withoutContext,
-} from "@coterie/host";
+import { type Host, OptionError, StoppedError, TimeoutError, type Wait, withoutContext } from "@coterie/host";
 import { hookOf, type Poller } from "@coterie/host/internal";
+import { type Chosen, chooseOptions, endsWithin, guarded } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { Destination, isUnreachable, type Services } from "./destination.ts";
 import { OutboxDeliveryError, OutboxDuplicateError } from "./errors.ts";
@@ -73,7 +63,7 @@ export class TableRelay implements Relay {
     this.#destination = new Destination(services, host.clock, this.#options.rememberMs);
     this.#written = new ChangeWaiter(host.clock);
     this.#pauses = new ChangeWaiter(host.clock);
-    const unmeasure = host.measure?.("outbox", () => this.metrics());
+    const unmeasure = host.measure("outbox", () => this.metrics());
     const poller: Poller = {
       title: "the outbox's relay",
       hasNews: () => this.#hasNews,
@@ -233,7 +223,7 @@ export class TableRelay implements Relay {
     const now = this.#host.clock.now();
     if (now - this.#warnedAt < warnEveryMs) return;
     this.#warnedAt = now;
-    this.#host.warn?.(`The outbox's relay: ${error.message}`);
+    this.#host.warn(`The outbox's relay: ${error.message}`);
   }
 
   metrics(): Readonly<Record<string, number>> {

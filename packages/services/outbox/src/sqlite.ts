@@ -1,11 +1,5 @@
-import {
-  chooseOptions,
-  isSqliteLocked,
-  OptionError,
-  retryWhileSqliteIsLocked,
-  sleep,
-  systemClock,
-} from "@coterie/host";
+import { OptionError, sleep, systemClock } from "@coterie/host";
+import { chooseOptions, isSqliteLocked, retryWhileSqliteIsLocked } from "@coterie/node-kit";
 import { isAdapter, type TransactionAdapter } from "./adapters.ts";
 import { type OutboxOptions, outboxTable } from "./options.ts";
 import { type Outbox, type OutboxWrites, openOutbox, queryMs, type Write } from "./outbox.ts";

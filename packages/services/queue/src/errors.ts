@@ -1,8 +1,6 @@
-import { classSharer } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 import type { Refusal, Result } from "./core/commands.ts";
 import { capitalized, type Noun } from "./node/nouns.ts";
-
-const share = /* @__PURE__ */ classSharer("queue", "QUEUE_");
 
 /**
  * The queue does not exist, or was removed.
@@ -17,7 +15,7 @@ export class NoQueueError extends Error {
     super(`There is no queue ${queue}: open it first, with \`await queues.open(${JSON.stringify(queue)})\`.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NoQueueError, "NoQueue", "QUEUE_NONE");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NoQueueError, "queue.NoQueueError");
 }
 
 /**
@@ -33,7 +31,7 @@ export class NoMessageError extends Error {
     super(`There is no message ${id}. It was never put, or it has ended and is no longer kept.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(NoMessageError, "NoMessage");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(NoMessageError, "queue.NoMessageError");
 }
 
 /**
@@ -61,7 +59,7 @@ export class QueueFullError extends Error {
     super(`${full} full: its limit is ${limit} bytes. Nothing was added: ${advice}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(QueueFullError, "QueueFull");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(QueueFullError, "queue.QueueFullError");
 }
 
 /**
@@ -82,7 +80,7 @@ export class FlowConflictError extends Error {
     this.mayCommit = mayCommit;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(FlowConflictError, "FlowConflict");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(FlowConflictError, "queue.FlowConflictError");
 }
 
 /**
@@ -101,7 +99,7 @@ export class QueueCorruptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(QueueCorruptError, "QueueCorrupt");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(QueueCorruptError, "queue.QueueCorruptError");
 }
 
 /**
@@ -117,7 +115,7 @@ export class GroupLimitError extends Error {
     super(`The group may have at most ${limit} ${what}. Remove or close unused ones.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(GroupLimitError, "GroupLimit");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(GroupLimitError, "queue.GroupLimitError");
 }
 
 /**
@@ -134,7 +132,7 @@ export class QueueInUseError extends Error {
     super(`The queue ${queue} still has consumers or messages: close the consumers first.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(QueueInUseError, "QueueInUse");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(QueueInUseError, "queue.QueueInUseError");
 }
 
 /**
@@ -150,7 +148,10 @@ export class QueueElsewhereError extends Error {
     super(`The queue ${queue} belongs to another cluster: consume its messages there.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(QueueElsewhereError, "QueueElsewhere");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    QueueElsewhereError,
+    "queue.QueueElsewhereError",
+  );
 }
 
 /**
@@ -182,7 +183,7 @@ export class DeliveryLostError extends Error {
     this.mayCommit = mayCommit;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(DeliveryLostError, "DeliveryLost");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(DeliveryLostError, "queue.DeliveryLostError");
 }
 
 /**
@@ -198,7 +199,10 @@ export class DeliveryCancelledError extends Error {
     super(`${capitalized(noun)} ${id} of ${queue} was cancelled.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(DeliveryCancelledError, "DeliveryCancelled");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    DeliveryCancelledError,
+    "queue.DeliveryCancelledError",
+  );
 }
 
 /** The error for a command on this queue that the group refused. */

@@ -1,4 +1,4 @@
-export type { ErrorInfo } from "@coterie/host";
+export type { ErrorInfo } from "@coterie/node-kit";
 export type { Found } from "./core/commands.ts";
 export type { AttemptOutcome, LifeState } from "./core/history/life.ts";
 export type { MessageState } from "./core/inspection.ts";

@@ -1,14 +1,6 @@
-import {
-  chooseOptions,
-  type Host,
-  isDate,
-  type NodeId,
-  OptionError,
-  type OptionTable,
-  type Wait,
-  warnOfUnknown,
-} from "@coterie/host";
+import { type Host, type NodeId, OptionError, type Wait } from "@coterie/host";
 import type { FollowedLog, ReadOptions } from "@coterie/log-engine";
+import { chooseOptions, isDate, type OptionTable, refuseUnknown } from "@coterie/node-kit";
 import type * as kit from "@coterie/service-blocks/internal";
 import { checkTags } from "@coterie/service-blocks/internal";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
@@ -315,7 +307,7 @@ const putNames = [
 const waitNames = ["signal", "timeoutMs"] as const;
 
 export function checkWait(call: string, wait: Wait | undefined): void {
-  warnOfUnknown(call, wait, waitNames);
+  refuseUnknown(call, wait, waitNames);
   checkTimeout(wait?.timeoutMs ?? 0);
 }
 
@@ -332,7 +324,7 @@ function shown(value: unknown): string {
 // The functions below warn about unknown options, and throw `OptionError` for invalid ones.
 
 export function checkPut(options: PutOptions): void {
-  warnOfUnknown("put", options, putNames);
+  refuseUnknown("put", options, putNames);
   checkTimeout(options.timeoutMs ?? 0);
   const { key, priority = 0, delayMs = 0, ttlMs, id, whenFull = "wait" } = options;
   if (key !== undefined && !isName(key)) throw new OptionError(`key must be ${name}, not ${String(key)}.`);
@@ -436,7 +428,7 @@ export interface RequeueOptions extends Wait {
 export type RefuseOptions = RejectOptions;
 
 export function checkRejection(options: RejectOptions & Wait): void {
-  warnOfUnknown("reject", options, ["retryAfterMs", "reason", "cause", ...waitNames]);
+  refuseUnknown("reject", options, ["retryAfterMs", "reason", "cause", ...waitNames]);
   const { retryAfterMs, reason } = options;
   if (retryAfterMs !== undefined && !(typeof retryAfterMs === "number" && retryAfterMs >= 0))
     throw new OptionError(`retryAfterMs must be a number from 0 on, not ${shown(retryAfterMs)}.`);

@@ -1,4 +1,4 @@
-import { isBytes } from "@coterie/host";
+import { isBytes } from "@coterie/node-kit";
 import { isAscii, toLatin1 } from "./core/encoding/codec.ts";
 import { allKeys, type Bytes, common, type KeyRange, keysWithPrefix, oneKey } from "./core/key-range.ts";
 import { StoreOptionError } from "./errors.ts";

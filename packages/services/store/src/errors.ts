@@ -1,7 +1,5 @@
-import * as kit from "@coterie/host";
+import * as kit from "@coterie/node-kit";
 import type { Done, Refusal } from "./core/commands.ts";
-
-const share = /* @__PURE__ */ kit.classSharer("store", "STORE_");
 
 /**
  * An option or argument is invalid, such as an empty key or a page size above the limit.
@@ -11,7 +9,10 @@ const share = /* @__PURE__ */ kit.classSharer("store", "STORE_");
 export class StoreOptionError extends kit.OptionError {
   override readonly code = "STORE_OPTION";
   override readonly name = "StoreOptionError";
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StoreOptionError, "StoreOption");
+  static override readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    StoreOptionError,
+    "store.StoreOptionError",
+  );
 }
 
 /**
@@ -32,7 +33,7 @@ export class CompactedError extends Error {
     this.compacted = compacted;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(CompactedError, "Compacted");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(CompactedError, "store.CompactedError");
 }
 
 /**
@@ -50,7 +51,10 @@ export class FutureRevisionError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(FutureRevisionError, "FutureRevision");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    FutureRevisionError,
+    "store.FutureRevisionError",
+  );
 }
 
 /**
@@ -67,7 +71,7 @@ export class LeaseLostError extends Error {
     super(`Lease ${lease} has ended, and its keys are deleted. Create a new lease, and put the keys again.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(LeaseLostError, "LeaseLost");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(LeaseLostError, "store.LeaseLostError");
 }
 
 /**
@@ -91,7 +95,7 @@ export class StoreValueError extends Error {
     this.revision = revision;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(StoreValueError, "StoreValue");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(StoreValueError, "store.StoreValueError");
 }
 
 /**
@@ -104,7 +108,7 @@ export class StoreLimitError extends Error {
   readonly code = "STORE_LIMIT";
   override readonly name = "StoreLimitError";
   readonly mayCommit = false;
-  static readonly shared?: unknown = /* @__PURE__ */ share(StoreLimitError, "StoreLimit");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(StoreLimitError, "store.StoreLimitError");
 }
 
 /**
@@ -123,7 +127,10 @@ export class StoreCorruptError extends Error {
     this.path = path;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(StoreCorruptError, "StoreCorrupt");
+  static readonly shared?: unknown = /* @__PURE__ */ kit.shareClass(
+    StoreCorruptError,
+    "store.StoreCorruptError",
+  );
 }
 
 const fullText = "The store is full";

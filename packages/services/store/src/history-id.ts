@@ -1,5 +1,6 @@
 import { publicMarkOf } from "@coterie/client-protocol/internal";
-import { asRunningWork, type Host, type Wait } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
+import { asRunningWork } from "@coterie/node-kit";
 import { StoreOptionError } from "./errors.ts";
 import { given } from "./options.ts";
 import type { Store } from "./store.ts";

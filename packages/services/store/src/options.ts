@@ -1,4 +1,4 @@
-import { warnOfUnknown } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 import { StoreOptionError } from "./errors.ts";
 
 const wait: readonly string[] = ["timeoutMs", "signal"];
@@ -35,7 +35,7 @@ export function given<Options extends object>(call: Call, options: Options | und
   if (options === undefined) return {} as Options;
   if (typeof options !== "object" || options === null)
     throw new StoreOptionError(`The options of ${call} must be an object, not ${String(options)}.`);
-  warnOfUnknown(call, options, names[call]);
+  refuseUnknown(call, options, names[call]);
   const { signal } = options as { readonly signal?: unknown };
   if (signal !== undefined && typeof (signal as AbortSignal | null)?.throwIfAborted !== "function")
     throw new StoreOptionError(`signal must be an AbortSignal, not ${String(signal)}.`);

@@ -1,4 +1,4 @@
-import { warnOfUnknown } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 import { bytesOf, type Data, type Keys, keyOf, rangeOf } from "./bytes.ts";
 import type { Answer, Comparison, Operation, Relation, Transaction } from "./core/commands.ts";
 import { contains, isOneKey } from "./core/key-range.ts";
@@ -71,7 +71,7 @@ const stepNames: readonly (readonly string[])[] = [
 export function transactionOf(txn: Txn<readonly Step[], readonly Step[]>): Transaction {
   if (typeof txn !== "object" || txn === null || Array.isArray(txn))
     throw new StoreOptionError("A transaction is { if, do, else }.");
-  warnOfUnknown("txn", txn, ["if", "do", "else"]);
+  refuseUnknown("txn", txn, ["if", "do", "else"]);
   const parts = { if: txn.if ?? [], do: txn.do ?? [], else: txn.else ?? [] };
   for (const [name, list] of Object.entries(parts)) {
     if (!Array.isArray(list)) throw new StoreOptionError(`${name} must be a list.`);
@@ -119,7 +119,7 @@ export function demandDistinct(operations: Operation[]): Operation[] {
 function operationOf(step: Step): Operation {
   if (typeof step === "object" && step !== null) {
     const kind = stepNames.find(([name]) => name! in step);
-    if (kind) warnOfUnknown(`A step that has ${kind[0]}`, step, kind);
+    if (kind) refuseUnknown(`A step that has ${kind[0]}`, step, kind);
     if ("put" in step) return putOf(step.put, step.value, step);
     if ("delete" in step) return { type: "delete", keys: rangeOf(step.delete) };
     if ("get" in step) return { type: "get", keys: rangeOf(keyOf(step.get) && step.get), limit: 1 };

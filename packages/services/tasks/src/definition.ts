@@ -1,4 +1,5 @@
-import { type NoFaults, OptionError, type Storable, type Wait } from "@coterie/host";
+import { OptionError, type Storable, type Wait } from "@coterie/host";
+import type { NoFaults } from "@coterie/node-kit";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import { isStandardSchema, parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
 import { knownOptions } from "./known-options.ts";

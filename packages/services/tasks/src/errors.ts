@@ -1,7 +1,6 @@
-import { classSharer, type ErrorInfo, rebuildError, shareClass, TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/host";
+import { type ErrorInfo, rebuildError, shareClass } from "@coterie/node-kit";
 import type { MessageOutcome } from "@coterie/queue/internal";
-
-const share = /* @__PURE__ */ classSharer("tasks", "TASK_");
 
 /** What is known about a job without an output. */
 export type Outcome = "failed" | "done" | "unknown";
@@ -41,7 +40,7 @@ export class TaskFailedError extends Error {
     this.isDone = outcome === "done";
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(TaskFailedError, "TaskFailed");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(TaskFailedError, "tasks.TaskFailedError");
 }
 
 /**
@@ -61,7 +60,10 @@ export class TaskCancelledError extends Error {
     this.mayCommit = attempts > 0 || hasChildren;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(TaskCancelledError, "TaskCancelled");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TaskCancelledError,
+    "tasks.TaskCancelledError",
+  );
 }
 
 /**
@@ -78,7 +80,7 @@ export class TaskNotFoundError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(TaskNotFoundError, "TaskNotFound");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(TaskNotFoundError, "tasks.TaskNotFoundError");
 }
 
 /**
@@ -111,7 +113,10 @@ export class TaskTimeoutError extends TimeoutError {
 export class TaskPostponedError extends Error {
   readonly code = "TASK_POSTPONED";
   override readonly name = "TaskPostponedError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(TaskPostponedError, "TaskPostponed");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    TaskPostponedError,
+    "tasks.TaskPostponedError",
+  );
 }
 
 /** Why a job that has ended has no output. Undefined if it has one. */

@@ -1,4 +1,5 @@
-import { type Wait, warnOfSetting, warnOfUnknown } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import { refuseUnknown, warnOfSetting } from "@coterie/node-kit";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import type { TaskWorkOptions } from "./options.ts";
 
@@ -173,6 +174,12 @@ export function knownOptions<Options extends object>(call: Call, options: Option
   const isKept = ([name]: [string, unknown]): boolean =>
     Object.hasOwn(names, name) || (name === "id" && "whenFull" in names);
   const entries = Object.entries(options);
-  warnOfUnknown(call, Object.fromEntries(entries.filter((entry) => !isKept(entry))), names, hintsOf(call));
+  refuseUnknown(
+    call,
+    Object.fromEntries(entries.filter((entry) => !isKept(entry))),
+    names,
+    undefined,
+    hintsOf(call),
+  );
   return Object.fromEntries(entries.filter(isKept)) as Options;
 }

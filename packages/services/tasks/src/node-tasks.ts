@@ -1,4 +1,5 @@
-import { chooseOptions, type Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { chooseOptions } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { Assigner } from "./assignment/assigner.ts";
 import { ReplyQueue } from "./legacy/replies.ts";

@@ -1,11 +1,5 @@
-import {
-  type Chosen,
-  chooseOptions,
-  type Host,
-  OptionError,
-  type OptionTable,
-  type Wait,
-} from "@coterie/host";
+import { type Host, OptionError, type Wait } from "@coterie/host";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 import type { Delivery, NotifyOptions, Queues } from "@coterie/queue";
 import { checkTags } from "@coterie/service-blocks/internal";
 import type { Policy } from "./assignment/policies.ts";

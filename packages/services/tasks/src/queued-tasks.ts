@@ -1,5 +1,6 @@
-import { Deadline, errorText, type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
+import { type Host, OptionError, StoppedError, type Wait } from "@coterie/host";
 import { hookOf, ownHandler } from "@coterie/host/internal";
+import { Deadline, errorText } from "@coterie/node-kit";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
 import { NamedQueue } from "@coterie/queue/internal";
 import { eitherName, type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
@@ -109,7 +110,7 @@ export class QueuedTasks implements TasksHandle {
 
   /** A lost run must be reported even on a host that shows no warnings. */
   #warn(text: string): void {
-    this.#host.warn?.(text);
+    this.#host.warn(text);
     if (!this.#host.warn || "simulated" in this.#host.warn) process.emitWarning(text, "CoterieWarning");
   }
 

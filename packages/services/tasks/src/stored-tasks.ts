@@ -1,4 +1,5 @@
-import { type Clock, Deadline, endsWithin, isDate, OptionError, type Wait } from "@coterie/host";
+import { type Clock, OptionError, type Wait } from "@coterie/host";
+import { Deadline, endsWithin, isDate } from "@coterie/node-kit";
 import type {
   Counts,
   ErrorInfo,

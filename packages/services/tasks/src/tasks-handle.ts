@@ -1,4 +1,5 @@
-import type { NoFaults, Storable, Wait } from "@coterie/host";
+import type { Storable, Wait } from "@coterie/host";
+import type { NoFaults } from "@coterie/node-kit";
 import type { Consumer, PutOptions } from "@coterie/queue";
 import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
 import type { AddAllOptions } from "./adding/task-producer.ts";

@@ -1,4 +1,5 @@
-import type { NoFaults, Storable, Wait } from "@coterie/host";
+import type { Storable, Wait } from "@coterie/host";
+import type { NoFaults } from "@coterie/node-kit";
 import type { Consumer, PutOptions, QueueOptions } from "@coterie/queue";
 import type { AddedTask } from "./adding/flows.ts";
 import type { AddAllOptions } from "./adding/task-producer.ts";

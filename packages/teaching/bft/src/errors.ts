@@ -1,16 +1,17 @@
-import { classSharer } from "@coterie/host";
 import { type ProtocolErrors, protocolErrors } from "@coterie/log-engine";
-
-const share = /* @__PURE__ */ classSharer("bft", "BFT_");
+import { shareClass } from "@coterie/node-kit";
 
 // The common errors of replicated logs, with this package's error codes, and errors caused by Byzantine members.
 const errors: ProtocolErrors<"BFT"> = protocolErrors("BFT");
 
 export class InvariantError extends errors.InvariantError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(InvariantError, "Invariant");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    InvariantError,
+    "bft.InvariantError",
+  );
 }
 export class OptionError extends errors.OptionError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(OptionError, "Option");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(OptionError, "bft.OptionError");
 }
 
 /** A proposal or read was not completed in time. */
@@ -23,38 +24,53 @@ export class TimeoutError extends errors.TimeoutError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(TimeoutError, "Timeout");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(TimeoutError, "bft.TimeoutError");
 }
 
 export class StaleError extends errors.StaleError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StaleError, "Stale");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(StaleError, "bft.StaleError");
 }
 export class BusyError extends errors.BusyError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(BusyError, "Busy");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(BusyError, "bft.BusyError");
 }
 export class CommandTooLargeError extends errors.CommandTooLargeError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(CommandTooLargeError, "CommandTooLarge");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    CommandTooLargeError,
+    "bft.CommandTooLargeError",
+  );
 }
 export class OutcomeUnknownError extends errors.OutcomeUnknownError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(OutcomeUnknownError, "OutcomeUnknown");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    OutcomeUnknownError,
+    "bft.OutcomeUnknownError",
+  );
 }
 export class StateMachineError extends errors.StateMachineError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StateMachineError, "StateMachine");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    StateMachineError,
+    "bft.StateMachineError",
+  );
 }
 export class MembersBehindError extends errors.MembersBehindError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(MembersBehindError, "MembersBehind");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    MembersBehindError,
+    "bft.MembersBehindError",
+  );
 }
 export class DivergedError extends errors.DivergedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(DivergedError, "Diverged");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(DivergedError, "bft.DivergedError");
 }
 export class StoppedError extends errors.StoppedError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(StoppedError, "Stopped");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(StoppedError, "bft.StoppedError");
 }
 export class GroupStateError extends errors.GroupStateError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(GroupStateError, "GroupState");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    GroupStateError,
+    "bft.GroupStateError",
+  );
 }
 export class WitnessError extends errors.WitnessError {
-  static override readonly shared?: unknown = /* @__PURE__ */ share(WitnessError, "Witness");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(WitnessError, "bft.WitnessError");
 }
 
 /**
@@ -73,7 +89,7 @@ export class OlderFolderError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(OlderFolderError, "OlderFolder");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(OlderFolderError, "bft.OlderFolderError");
 }
 
 /**
@@ -97,5 +113,5 @@ export class ForkedError extends Error {
     this.guilty = guilty;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(ForkedError, "Forked");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ForkedError, "bft.ForkedError");
 }

@@ -1,12 +1,6 @@
-import {
-  type Chosen,
-  chooseOptions,
-  isNodeId,
-  type NodeId,
-  type OptionTable,
-  warnOfUnknown,
-} from "@coterie/host";
+import { isNodeId, type NodeId } from "@coterie/host";
 import { type LogOptions, limitsTable, optionsOf } from "@coterie/log-engine";
+import { type Chosen, chooseOptions, type OptionTable, refuseUnknown } from "@coterie/node-kit";
 import { OptionError } from "./errors.ts";
 import type { Validator } from "./gen/bft.ts";
 
@@ -79,7 +73,7 @@ const optionNames: Readonly<Record<keyof BftOptions<never, never, never, never>,
 /** Validates the options and adds defaults. Throws `OptionError`. */
 export function chooseBftOptions(options: BftOptions<never, never, never, never>): Chosen<BftRules> {
   // Services that support any log also pass `voters`.
-  warnOfUnknown("createBft", options, { ...optionNames, voters: true });
+  refuseUnknown("createBft", options, { ...optionNames, voters: true });
   const chosen = chooseOptions("createBft", optionsOf(options, bftTable), bftTable, OptionError);
   if (chosen.blockBytesMax < chosen.commandBytesMax + 4_096)
     throw new OptionError("blockBytesMax must be at least 4,096 more than commandBytesMax.");

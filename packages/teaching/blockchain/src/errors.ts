@@ -1,6 +1,4 @@
-import { classSharer } from "@coterie/node-kit";
-
-const share = /* @__PURE__ */ classSharer("blockchain", "BLOCKCHAIN_");
+import { shareClass } from "@coterie/node-kit";
 
 /** Why a header, transaction or block was rejected. */
 export type Reason =
@@ -51,7 +49,7 @@ export class RefusedError extends Error {
     this.isForNow = temporary.includes(reason);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(RefusedError, "Refused");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(RefusedError, "blockchain.RefusedError");
 }
 
 /** Runs a function that may throw `RefusedError`. Returns whether it succeeded. */
@@ -73,5 +71,5 @@ export function attempt(act: () => void): boolean {
 export class ProofError extends Error {
   readonly code = "BLOCKCHAIN_PROOF";
   override readonly name = "ProofError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(ProofError, "Proof");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ProofError, "blockchain.ProofError");
 }

@@ -1,4 +1,5 @@
-import { shareOldClass, TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -14,9 +15,8 @@ export class NoLeaderError extends TimeoutError {
     super(`No leader was elected within ${timeoutMs} ms. Check that the nodes can reach each other.`);
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     NoLeaderError,
     "election.NoLeaderError",
-    "ELECTION_NO_LEADER",
   );
 }

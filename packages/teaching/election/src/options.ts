@@ -1,11 +1,5 @@
-import {
-  type Chosen,
-  chooseOptions,
-  type NodeId,
-  OptionError,
-  type OptionTable,
-  refuseAsync,
-} from "@coterie/host";
+import { type NodeId, OptionError } from "@coterie/host";
+import { type Chosen, chooseOptions, type OptionTable, refuseAsync } from "@coterie/node-kit";
 
 /** Options of `createElection`. They must be the same on every node. Durations are in milliseconds. */
 export interface ElectionOptions {

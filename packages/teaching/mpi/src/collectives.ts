@@ -1,4 +1,4 @@
-import { isBytes } from "@coterie/host";
+import { isBytes } from "@coterie/node-kit";
 import type { Combine } from "./communicator.ts";
 import { isNumbers, type Members, recvList, sendList } from "./lists.ts";
 import type { Numbers } from "./operators.ts";

@@ -1,6 +1,5 @@
-import { BusyError, classSharer, TimeoutError } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("mpi", "MPI_");
+import { BusyError, TimeoutError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -18,7 +17,7 @@ export class DeadlockError extends Error {
     super(`This would wait forever: ${why}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(DeadlockError, "Deadlock");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(DeadlockError, "mpi.DeadlockError");
 }
 
 /**
@@ -34,7 +33,7 @@ export class TruncatedError extends Error {
     super(`A message of ${length} bytes exceeds the receive's limit of ${bytesMax}. Raise bytesMax.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(TruncatedError, "Truncated");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(TruncatedError, "mpi.TruncatedError");
 }
 
 /**
@@ -51,7 +50,10 @@ export class BufferFullError extends BusyError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(BufferFullError, "BufferFull");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    BufferFullError,
+    "mpi.BufferFullError",
+  );
 }
 
 /**
@@ -66,7 +68,10 @@ export class UnfinishedError extends TimeoutError {
     super(`The operation was not complete within ${timeoutMs} ms. It continues.`, { mayCommit: true });
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(UnfinishedError, "Unfinished");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnfinishedError,
+    "mpi.UnfinishedError",
+  );
 }
 
 /**
@@ -82,5 +87,5 @@ export class CancelledError extends Error {
     super("The receive was cancelled.");
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(CancelledError, "Cancelled");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(CancelledError, "mpi.CancelledError");
 }

@@ -1,4 +1,5 @@
-import { isBytes, OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { isBytes } from "@coterie/node-kit";
 
 export type Numbers =
   | Int8Array

@@ -1,5 +1,5 @@
 // These tests are serial, because all tests of a process share its warnings.
-import { divertWarnings } from "@coterie/host";
+import { divertWarnings } from "@coterie/node-kit";
 import test from "ava";
 import { results } from "../simulation/program.ts";
 import { sum } from "../src/index.ts";

@@ -1,6 +1,5 @@
-import { classSharer, TimeoutError } from "@coterie/host";
-
-const share = /* @__PURE__ */ classSharer("mutex", "MUTEX_");
+import { TimeoutError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 // The errors of this package. Common errors, such as `OptionError` and `StoppedError`, are in @coterie/host.
 
@@ -18,7 +17,10 @@ export class NotEnteredError extends TimeoutError {
     );
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ share(NotEnteredError, "NotEntered");
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    NotEnteredError,
+    "mutex.NotEnteredError",
+  );
 }
 
 /**
@@ -38,5 +40,5 @@ export class ExpelledError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(ExpelledError, "Expelled");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ExpelledError, "mutex.ExpelledError");
 }

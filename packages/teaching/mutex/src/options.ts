@@ -1,4 +1,5 @@
-import { type Chosen, chooseOptions, type NodeId, OptionError, type OptionTable } from "@coterie/host";
+import { type NodeId, OptionError } from "@coterie/host";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 
 /** Options of `createMutex`. They must be the same on every node. Durations are in milliseconds. */
 export interface MutexOptions {

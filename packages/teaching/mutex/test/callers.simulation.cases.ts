@@ -1,5 +1,5 @@
 // Several callers on one node, and the end of a node.
-import { divertWarnings } from "@coterie/host";
+import { divertWarnings } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createMutex } from "../src/index.ts";

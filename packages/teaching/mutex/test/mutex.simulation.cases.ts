@@ -1,4 +1,5 @@
-import { NodeHealth, withHost } from "@coterie/host";
+import { withHost } from "@coterie/host";
+import { NodeHealth } from "@coterie/node-kit";
 import { simulate, World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";

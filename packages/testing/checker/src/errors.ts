@@ -1,6 +1,4 @@
-import { classSharer } from "./share-class.ts";
-
-const share = /* @__PURE__ */ classSharer("checker");
+import { shareClass } from "./share-class.ts";
 
 /**
  * The history is invalid. For example, a line cannot be parsed, timestamps go backward, or the model does not define an operation.
@@ -30,7 +28,7 @@ export class HistoryError extends Error {
     this.operation = place.operation;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(HistoryError, "History", "CHECKER_BAD_HISTORY");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(HistoryError, "checker.HistoryError");
 }
 
 /**
@@ -41,7 +39,7 @@ export class HistoryError extends Error {
 export class ModelError extends Error {
   override readonly name = "ModelError";
   readonly code = "CHECKER_BAD_MODEL";
-  static readonly shared?: unknown = /* @__PURE__ */ share(ModelError, "Model", "CHECKER_BAD_MODEL");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ModelError, "checker.ModelError");
 }
 
 /**
@@ -52,10 +50,9 @@ export class ModelError extends Error {
 export class CheckerOptionError extends Error {
   override readonly name = "CheckerOptionError";
   readonly code = "CHECKER_BAD_OPTION";
-  static readonly shared?: unknown = /* @__PURE__ */ share(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     CheckerOptionError,
-    "CheckerOption",
-    "CHECKER_BAD_OPTION",
+    "checker.CheckerOptionError",
   );
 }
 

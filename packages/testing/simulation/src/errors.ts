@@ -1,7 +1,5 @@
 // `plant` loads this file, and could not change a package that was imported here.
-import { classSharer } from "./share-class.ts";
-
-const share = /* @__PURE__ */ classSharer("simulation", "");
+import { shareClass } from "./share-class.ts";
 
 /**
  * Code in a simulation used the real clock or a global source of randomness, which would make the run unrepeatable.
@@ -18,7 +16,10 @@ export class AmbientUseError extends Error {
     );
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(AmbientUseError, "AmbientUse");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    AmbientUseError,
+    "simulation.AmbientUseError",
+  );
 }
 
 /**
@@ -29,7 +30,10 @@ export class AmbientUseError extends Error {
 export class WorldOptionsError extends Error {
   readonly code = "WORLD_OPTIONS";
   override readonly name = "WorldOptionsError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(WorldOptionsError, "WorldOptions");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    WorldOptionsError,
+    "simulation.WorldOptionsError",
+  );
 }
 
 /**
@@ -44,7 +48,10 @@ export class UnknownNodeError extends Error {
     super(`There is no node ${JSON.stringify(id)} in this world. Its nodes are ${known.join(", ")}.`);
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(UnknownNodeError, "UnknownNode");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    UnknownNodeError,
+    "simulation.UnknownNodeError",
+  );
 }
 
 /**
@@ -55,7 +62,7 @@ export class UnknownNodeError extends Error {
 export class PlanError extends Error {
   readonly code = "PLAN";
   override readonly name = "PlanError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(PlanError, "Plan");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(PlanError, "simulation.PlanError");
 }
 
 /**
@@ -66,7 +73,7 @@ export class PlanError extends Error {
 export class PlantError extends Error {
   readonly code = "PLANT";
   override readonly name = "PlantError";
-  static readonly shared?: unknown = /* @__PURE__ */ share(PlantError, "Plant");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(PlantError, "simulation.PlantError");
 }
 
 /** The values of `warning.code` in the simulator's process warnings. */

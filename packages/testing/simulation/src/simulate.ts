@@ -1,4 +1,4 @@
-import { checkNode } from "@coterie/host";
+import { checkNode } from "@coterie/node-kit";
 import { drawPlan } from "./plan/draw.ts";
 import type { Plan } from "./plan/plan.ts";
 import { type Outcome, runPlan } from "./plan/run.ts";

@@ -1,5 +1,6 @@
 import { Problem, timeoutMsOf } from "@coterie/console/api";
-import { OptionError, parseExactJson } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { parseExactJson } from "@coterie/node-kit";
 import { decodeBody } from "@coterie/server-shell/internal/http";
 import type { FastifyInstance } from "fastify";
 import { StoreUnavailableError } from "../../errors.ts";

@@ -170,7 +170,7 @@ export class Keeper {
   #warner(name: string): (error: unknown) => void {
     return (error) => {
       if (!(error instanceof DocumentDeletedError))
-        this.#host.warn?.(`The history of the document ${name} could not be stored: ${String(error)}`);
+        this.#host.warn(`The history of the document ${name} could not be stored: ${String(error)}`);
     };
   }
 }

@@ -1,9 +1,7 @@
 import {
   type Cancel,
   type Clock,
-  errorText,
   OptionError,
-  Patience,
   type Random,
   StoppedError,
   type WaitFailures,
@@ -11,6 +9,7 @@ import {
   withoutContext,
 } from "@coterie/host";
 import { CommandTooLargeError } from "@coterie/log-engine";
+import { errorText, Patience } from "@coterie/node-kit";
 import { encodePooled } from "@coterie/state-machine";
 import { AccessDeniedError, ClusterChangedError, receivedError } from "../errors.ts";
 import { type Feature, MissingFeatures } from "../features.ts";

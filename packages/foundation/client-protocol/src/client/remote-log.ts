@@ -1,4 +1,4 @@
-import { Deadline, type Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
 import {
   BusyError,
   type LogStatus,
@@ -8,6 +8,7 @@ import {
   type ReadOptions,
   Session,
 } from "@coterie/log-engine";
+import { Deadline } from "@coterie/node-kit";
 import {
   AnswerForgottenError,
   encodePooled,

@@ -1,4 +1,5 @@
-import { type Cancel, type Clock, Patience, type Random, withoutContext } from "@coterie/host";
+import { type Cancel, type Clock, type Random, withoutContext } from "@coterie/host";
+import { Patience } from "@coterie/node-kit";
 import type { Line } from "./line.ts";
 
 export interface SearchOwner {

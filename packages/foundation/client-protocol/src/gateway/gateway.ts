@@ -1,5 +1,6 @@
 import { createHmac } from "node:crypto";
-import { type Cancel, type Host, StoppedError, sleepUntil, type Wait } from "@coterie/host";
+import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
+import { sleepUntil } from "@coterie/node-kit";
 import type { Carrier } from "../carrier.ts";
 import { remoteLimits } from "../frames.ts";
 import { publicMarkOf } from "../public-mark.ts";
@@ -53,7 +54,7 @@ export class Gateway implements Disposable {
     this.#memory = new RequestMemory(memoryBytes);
     this.#spreader = new Spreader(host.clock);
     this.#services = services;
-    this.#unmeasure = host.measure?.("gateway", () => {
+    this.#unmeasure = host.measure("gateway", () => {
       const totals = Object.entries(this.counts).map(([name, count]) => [`${name}_total`, count]);
       return { clients: this.size, ...Object.fromEntries(totals) };
     });

@@ -1,12 +1,5 @@
-import {
-  allowingForLinks,
-  endsWithin,
-  type Host,
-  type NodeId,
-  Patience,
-  sleepUntil,
-  type Wait,
-} from "@coterie/host";
+import type { Host, NodeId, Wait } from "@coterie/host";
+import { allowingForLinks, endsWithin, Patience, sleepUntil } from "@coterie/node-kit";
 import { ResultNotKeptError } from "@coterie/state-machine";
 import {
   type CallOptions,

@@ -1,4 +1,5 @@
-import { allowingForLinks, BusyError, type Host, type NodeId, sleep } from "@coterie/host";
+import { BusyError, type Host, type NodeId, sleep } from "@coterie/host";
+import { allowingForLinks } from "@coterie/node-kit";
 import { silenceMs } from "./channels.ts";
 
 /** The time for commands that are on their way, in addition to the link's round trips. */

@@ -1,4 +1,5 @@
-import { deleteOldest, type NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
+import { deleteOldest } from "@coterie/node-kit";
 import type { Rpc } from "@coterie/transport";
 import type { RequestNumber } from "../gen/follow.ts";
 

@@ -34,7 +34,7 @@ export class FollowerVersions {
     const text = `Node ${node} cannot follow the group ${this.#group}, which needs version ${requiredVersion} of its state machine. Upgrade that node.`;
     if (now >= this.#warnAt) {
       this.#warnAt = now + warnEveryMs;
-      this.#host.warn?.(text);
+      this.#host.warn(text);
     }
     throw new Error(text);
   }

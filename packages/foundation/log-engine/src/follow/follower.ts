@@ -1,18 +1,12 @@
+import { type Closable, type Host, isNodeId, type NodeId, sleep, type Wait, Waiting } from "@coterie/host";
 import {
-  type Closable,
   chooseOptions,
   closable,
   concatBytes,
   Deadline,
   errorText,
-  type Host,
-  isNodeId,
-  type NodeId,
   type OptionTable,
-  sleep,
-  type Wait,
-  Waiting,
-} from "@coterie/host";
+} from "@coterie/node-kit";
 import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
 import { atOnce, checkedVersion, commandBytes, inOnePiece } from "@coterie/state-machine/internal";
 import { CallTimeoutError, RemoteError, StreamFailedError } from "@coterie/transport";
@@ -371,7 +365,7 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   #warnOnce(text: string): void {
     if (this.#warned.has(text)) return;
     this.#warned.add(text);
-    this.#host.warn?.(text);
+    this.#host.warn(text);
   }
 
   #newsOf(member: NodeId, after: number): Promise<FollowResponse> {

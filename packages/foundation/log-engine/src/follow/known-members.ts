@@ -1,4 +1,5 @@
-import { compareBytes, errorText, type Host, type NodeId } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
+import { compareBytes, errorText } from "@coterie/node-kit";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { CurrentMembers } from "../gen/follow.ts";
 
@@ -93,7 +94,7 @@ export class KnownMembers {
   }
 
   #warn(verb: string, error: unknown): void {
-    this.#host.warn?.(
+    this.#host.warn(
       `This node could not ${verb} ${folder}/${this.#name}, the list of its group's voters: ${errorText(error)}. If voters were replaced, give this node the current voters at its next start.`,
     );
   }

@@ -1,4 +1,5 @@
-import { allowingForLinks, type Cancel, type Host, type NodeId, Waiting } from "@coterie/host";
+import { type Cancel, type Host, type NodeId, Waiting } from "@coterie/host";
+import { allowingForLinks } from "@coterie/node-kit";
 import {
   type CallOptions,
   CallTimeoutError,

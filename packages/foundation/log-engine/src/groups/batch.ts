@@ -1,5 +1,5 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { isBytes } from "@coterie/host";
+import { isBytes } from "@coterie/node-kit";
 import type { Codec } from "@coterie/transport";
 import type { SnapshotMessage } from "../gen/log.ts";
 

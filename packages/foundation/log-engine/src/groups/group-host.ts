@@ -62,7 +62,7 @@ export function groupHost(shared: Shared, group: string): GroupHost {
     },
     // `host.metrics()` has only the totals of `Groups`. Prometheus also gets each group, under its label.
     measure: (name, values, description) =>
-      (description && shared.host.measure?.(`shared:${name}`, () => ({}), { values, ...description })) ??
+      (description && shared.host.measure(`shared:${name}`, () => ({}), { values, ...description })) ??
       (() => {}),
     async [Symbol.asyncDispose]() {},
   });

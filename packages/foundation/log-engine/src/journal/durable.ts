@@ -84,7 +84,7 @@ export async function openDurable<Command, Result, Query, Answer>(
     const recovered = recovery.finish(meta ?? logStart, members, meta?.configurationIndex ?? 0);
     const first = recovered.configurationIndex === 0 ? recovered.configuration : configuration;
     const warning = otherVoters(bootstrap, first, recovered);
-    if (warning !== undefined) host.warn?.(warning);
+    if (warning !== undefined) host.warn(warning);
     if (inbox) await snapshots.useInbox(inbox);
     const [{ errors, trustsMembers }, { group, witness }] = [protocol, bootstrap];
     const [isCofounder, isNew] = [configuration.voters.length > 1, recovered.log.lastIndex === 0];

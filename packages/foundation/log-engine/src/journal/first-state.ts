@@ -1,4 +1,5 @@
-import { concatBytes, type Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { concatBytes } from "@coterie/node-kit";
 import type { Replica } from "@coterie/state-machine";
 import { firstEntryHeadBytes } from "../core/bootstrap.ts";
 import { logStart, type Position, positionOf } from "../core/log.ts";

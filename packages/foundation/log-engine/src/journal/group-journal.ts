@@ -1,4 +1,5 @@
-import { type Host, journalExtent } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { journalExtent } from "@coterie/node-kit";
 import { diskRoomOf, type Journal, openJournal } from "@coterie/storage";
 import type { FastWriter } from "@coterie/transport";
 import { firstMembersOf } from "../core/bootstrap.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, errorText, type Health, type Host } from "@coterie/host";
+import type { Cancel, Health, Host } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { isDamage, type Journal } from "@coterie/storage";
 
 export interface JournalRepairParts {

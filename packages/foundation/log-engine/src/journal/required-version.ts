@@ -1,4 +1,5 @@
-import { errorText, type Host, NewerDataError } from "@coterie/host";
+import { type Host, NewerDataError } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import type { Disk } from "@coterie/storage";
 
 // A member notes which version its commands have required, in the name of an empty file in the group's folder. So a state machine
@@ -53,7 +54,7 @@ export class RequiredVersion {
     };
     this.#writing = this.#writing
       .then(write)
-      .catch((error: unknown) => this.#host.warn?.(`${path} could not be created: ${errorText(error)}`));
+      .catch((error: unknown) => this.#host.warn(`${path} could not be created: ${errorText(error)}`));
   }
 
   /** Resolves once the version is stored. */

@@ -59,7 +59,7 @@ export async function openOnDisk(
     if (host.health) {
       host.health.damaged(reason);
       host.health.repaired(text);
-    } else host.warn?.(`${reason} ${text}`);
+    } else host.warn(`${reason} ${text}`);
     return { applied };
   };
   const waitsForRoom = host.health !== undefined && replica.canClear;

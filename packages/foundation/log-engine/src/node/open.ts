@@ -104,7 +104,7 @@ export async function openLog<Message, Command, Result, Query, Answer, Node>(
     host.transport.open(`${protocol.name}/${options.group}`, messages),
     isMember,
     (node) =>
-      host.warn?.(
+      host.warn(
         `${node} sends messages as a member of group ${options.group}, and they are ignored, because isMember does not accept it. If it should be a member, accept it there; for coordination, in the option rights.`,
       ),
   );

@@ -21,7 +21,7 @@ export function compareWithLastStart(
 ): boolean {
   const text = differences(own, last);
   if (text)
-    host.warn?.(
+    host.warn(
       `The session limits of ${host.id} in group "${group}" differ from those of its last start: ${text}. If you have just restored them, ignore this. ${advice}`,
     );
   return text !== undefined || (own !== undefined && last === undefined);
@@ -69,7 +69,7 @@ export class LeaderLimits {
     const text = differences(own, limits);
     if (text === undefined || text === this.#warned) return;
     this.#warned = text;
-    host.warn?.(
+    host.warn(
       `The session limits of ${host.id} in group "${group}" differ from those of its leader ${from}: ${text}. ${advice}`,
     );
   }

@@ -1,4 +1,5 @@
-import { BusyError, type Cancel, type Channel, emitWarning, errorText, type NodeId } from "@coterie/host";
+import { BusyError, type Cancel, type Channel, type NodeId } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/node-kit";
 import { FileNotFoundError, isDamage } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
 import { compareHistories } from "../core/history.ts";
@@ -209,7 +210,7 @@ export class Snapshots {
   }
 
   #warn(of: NodeId, text: string): void {
-    if (this.#warned.get(of) !== text) this.#host.warn?.(text);
+    if (this.#warned.get(of) !== text) this.#host.warn(text);
     this.#warned.set(of, text);
   }
 
@@ -359,7 +360,7 @@ export class Snapshots {
       return pauseMs ?? soonMs;
     }
     // If this error stopped the node, one follower would stop each leader in turn.
-    this.#host.warn?.(
+    this.#host.warn(
       `Another member needs a copy of the state of group ${this.#opened.options.group}, but this node's disk has no room for the copy. The node tries again in a minute. ${errorText(error)}`,
     );
     return pauseMsMax;

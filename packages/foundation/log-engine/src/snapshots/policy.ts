@@ -149,7 +149,7 @@ export class SnapshotPolicy {
     }
     if (!isDiskFull(error) || !diskRoomOf(host)) return this.#parts.failed(error);
     if (!this.#noRoom)
-      host.warn?.(`A snapshot of group ${this.#opened.options.group} has to wait for room: ${error.message}`);
+      host.warn(`A snapshot of group ${this.#opened.options.group} has to wait for room: ${error.message}`);
     this.#noRoom = { error, retryAt: host.clock.now() + fullDiskMs };
   };
 

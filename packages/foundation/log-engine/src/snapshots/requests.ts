@@ -1,4 +1,5 @@
-import { sleepUntil, TimeoutError, type Wait, within } from "@coterie/host";
+import { TimeoutError, type Wait } from "@coterie/host";
+import { sleepUntil, within } from "@coterie/node-kit";
 import { inTurns } from "../long-tasks.ts";
 import type { OpenedLog } from "../node/open.ts";
 import type { CapturedState } from "./exchange.ts";

@@ -1,5 +1,6 @@
 import { inspect } from "node:util";
-import { isError, type Random, seededRandom, warnOfUnknown } from "@coterie/host";
+import { type Random, seededRandom } from "@coterie/host";
+import { isError, refuseUnknown } from "@coterie/node-kit";
 import type { LogPosition } from "@coterie/state-machine";
 import { OptionError } from "../errors.ts";
 import { type CheckRun, createRun, type SeededRun } from "./check-run.ts";
@@ -126,7 +127,7 @@ const optionNames = [
 
 /** A check with a wrong option could pass without having checked anything. */
 function checkOptions(check: { readonly seeds?: number; readonly commands?: number }): void {
-  warnOfUnknown("checkStateMachine", check, optionNames);
+  refuseUnknown("checkStateMachine", check, optionNames);
   for (const name of ["seeds", "commands"] as const)
     if (!((check[name] ?? 1) >= 1))
       throw new OptionError(`checkStateMachine: ${name} must be at least 1, not ${check[name]}`);

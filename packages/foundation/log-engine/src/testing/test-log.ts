@@ -1,5 +1,6 @@
 import type { Closable } from "@coterie/host";
-import { Events, type Host, jsonCodec, type NodeId, requireHost, seededRandom } from "@coterie/host";
+import { Events, type Host, jsonCodec, type NodeId, seededRandom } from "@coterie/host";
+import { emitWarning, requireHost } from "@coterie/node-kit";
 import type { AnyStateMachine } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
 import { memoryNetwork, systemClock } from "@coterie/transport";
@@ -58,6 +59,10 @@ export function createTestLog<Command, Result, Query, Answer>(
     failed: failure.signal,
     fail: (error) => failure.abort(error),
     reach: () => {},
+    warn: (text) => emitWarning(text),
+    metrics: () => ({}),
+    measure: () => () => {},
+    measured: () => [],
     async [Symbol.asyncDispose]() {},
   };
   // The smallest segments, because filling one of the default size takes longer than most unit tests.

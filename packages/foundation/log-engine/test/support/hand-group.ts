@@ -1,7 +1,8 @@
 // Real members with the smallest core, on a clock that the test advances and a network that the test cuts.
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
-import { Events, jsonCodec, NodeHealth, seededRandom } from "@coterie/host";
+import { Events, jsonCodec, seededRandom } from "@coterie/host";
+import { NodeHealth } from "@coterie/node-kit";
 import { json } from "@coterie/state-machine";
 import { memoryDisk } from "@coterie/storage";
 import { ManualClock, outcomeOf } from "@coterie/test-support";

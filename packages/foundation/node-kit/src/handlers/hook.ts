@@ -52,8 +52,7 @@ export function attachToHook(host: Host, members: HandlerHook): void {
 }
 
 export function useMiddleware(host: Host, list: readonly Middleware[] | undefined): void {
-  if (list?.length)
-    attachToHook(host, { middleware: new MiddlewareChain(list, (text) => host.warn?.(text)) });
+  if (list?.length) attachToHook(host, { middleware: new MiddlewareChain(list, (text) => host.warn(text)) });
 }
 
 /** Returns or throws what the handler does. The result may become a promise if something is attached. */

@@ -70,7 +70,7 @@ export interface Host extends AsyncDisposable {
     received(peer: NodeId, part: string): void;
   };
   /** Shows a warning to the operator. Only a logger gets `fields`. A simulation lists the warnings in its report. */
-  warn?(text: string, fields?: LogFields): void;
+  warn(text: string, fields?: LogFields): void;
   /**
    * Tells the operator of a change, such as a new leader. The field `event` names the kind of change. The real host has this
    * method only if it has a logger, and sums up the same event of many groups.
@@ -82,14 +82,14 @@ export interface Host extends AsyncDisposable {
   reach(point: string): void;
   /**
    * The metrics of everything that runs on the host, in snake_case and prefixed with the name of their source:
-   * `transport_dropped_outbox_full`. All hosts in this project provide them.
+   * `transport_dropped_outbox_full`.
    */
-  metrics?(): Readonly<Record<string, number>>;
+  metrics(): Readonly<Record<string, number>>;
   /**
    * Adds a source to `metrics`, under a unique name. Returns a function that removes it. `description` gives the values their
    * types, help texts and labels in `prometheusMetrics`.
    */
-  measure?(name: string, source: MetricsSource, description?: MetricsDescription): () => void;
-  /** What `measure` has added. Without this method, `prometheusMetrics` shows the plain values of `metrics`. */
-  measured?(): readonly MeasuredPart[];
+  measure(name: string, source: MetricsSource, description?: MetricsDescription): () => void;
+  /** What `measure` has added. */
+  measured(): readonly MeasuredPart[];
 }

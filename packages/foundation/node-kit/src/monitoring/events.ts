@@ -1,4 +1,4 @@
-import { emitWarning, shareOldClass, warnOfSetting } from "@coterie/options";
+import { emitWarning, shareClass, warnOfSetting } from "@coterie/options";
 import { withoutContext } from "#context";
 import { errorText } from "../errors.ts";
 
@@ -10,11 +10,7 @@ import { errorText } from "../errors.ts";
 export class ListenerError extends Error {
   readonly code = "COTERIE_LISTENER";
   override readonly name = "ListenerError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    ListenerError,
-    "node-kit.ListenerError",
-    "COTERIE_LISTENER",
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(ListenerError, "node-kit.ListenerError");
 }
 
 /**

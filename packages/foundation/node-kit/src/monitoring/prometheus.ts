@@ -22,7 +22,7 @@ export function prometheusMetrics(host: Host): string {
   const labels = new PartLabels();
   const peers = new Set<NodeId>();
   // A host without `measured` has only keys and values.
-  const parts = host.measured?.() ?? [{ name: "", source: () => host.metrics?.() ?? {} }];
+  const parts = host.measured() ?? [{ name: "", source: () => host.metrics() ?? {} }];
   for (const { name, source, description = ofEveryHost.find(({ prefix }) => prefix === name) } of parts) {
     if (description === undefined) {
       for (const [key, value] of Object.entries(source()))

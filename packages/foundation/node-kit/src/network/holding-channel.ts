@@ -168,7 +168,7 @@ export class HoldingChannel<Message> implements Channel<Message> {
     const isLate = now - heldAt > lateMs;
     held.quietUntil = isLate ? now + warningIntervalMs : heldAt + lateMs;
     if (isLate && group !== undefined)
-      this.#host.warn?.(
+      this.#host.warn(
         `"${this.name}" has a backlog for ${to}: a message of the group "${group}" has waited for ${Math.floor((now - heldAt) / 1_000)} seconds. Send more slowly, or use a faster link.`,
       );
   }
@@ -206,7 +206,7 @@ export class HoldingChannel<Message> implements Channel<Message> {
     const now = this.#host.clock.now();
     if (now - (this.#warnedAt.get(cause) ?? Number.NEGATIVE_INFINITY) < warningIntervalMs) return false;
     this.#warnedAt.set(cause, now);
-    this.#host.warn?.(
+    this.#host.warn(
       `"${this.name}" drops messages for ${to}, because ${causes[cause]}. metrics().dropped_total counts them.`,
     );
     return false;

@@ -1,4 +1,4 @@
-import { type AllowUndefined, warnOfUnknown } from "@coterie/options";
+import { type AllowUndefined, refuseUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { type Closable, closable } from "../closable.ts";
 import type { Host } from "../host/host.ts";
@@ -81,7 +81,7 @@ const accepted = [...callOptions, "need", "remaining"];
 function warnOfCallOptions(options: CallOptions, isStrict: boolean): void {
   for (const name in options)
     if (isStrict ? !accepted.includes(name) : name === "timeout")
-      warnOfUnknown("call", { [name]: options[name as keyof CallOptions] }, callOptions);
+      refuseUnknown("call", { [name]: options[name as keyof CallOptions] }, callOptions);
 }
 
 /** What `createRpc` returns. */
@@ -93,7 +93,7 @@ export function createRpc(
   options: AllowUndefined<RpcOptions> = {},
 ): RpcHandle {
   const { transport, clock } = requireDependencies("createRpc", dependencies);
-  warnOfUnknown("createRpc", options, ["channel", "timeoutMs", "callsMax", "servingMax", "answersMax"]);
+  refuseUnknown("createRpc", options, ["channel", "timeoutMs", "callsMax", "servingMax", "answersMax"]);
   // Services have channels of their own, and pass on their callers' options. There, only `timeout` is surely a mistake.
   const isStrict = options.channel === undefined;
   const { timeoutMs = 10_000, callsMax = 65_536, servingMax = 65_536, answersMax = 16_384 } = options;
@@ -121,7 +121,7 @@ export function createRpc(
     else if (envelope.kind === kinds.probe) server.probe(from, envelope);
     else if (envelope.kind === kinds.unknown) calls.unknown(from, envelope);
   });
-  const unmeasure = (dependencies as Pick<Host, "measure">).measure?.(`rpc:${name}`, () => ({}), {
+  const unmeasure = (dependencies as Partial<Pick<Host, "measure">>).measure?.(`rpc:${name}`, () => ({}), {
     ...description,
     label: ["channel", name],
     values: () => ({
@@ -136,7 +136,7 @@ export function createRpc(
     life: Math.floor(clock.wall()),
     incarnation,
     serve(method, handler, how) {
-      warnOfUnknown("serve", how, ["once"]);
+      refuseUnknown("serve", how, ["once"]);
       return server.serve(method, handler, how);
     },
     call(to, method, request, how) {

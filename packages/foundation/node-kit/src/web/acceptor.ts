@@ -108,7 +108,7 @@ export class WebSocketAcceptor {
         else sockets.handleUpgrade(request, socket, head, accept);
       })
       .catch((error: unknown) => {
-        this.#host.warn?.(`A client could not connect: ${errorText(error)}`);
+        this.#host.warn(`A client could not connect: ${errorText(error)}`);
         socket.destroy();
       });
   }
@@ -153,7 +153,7 @@ export class WebSocketAcceptor {
       this.#settings.isOpenToAll && isRebound(request)
         ? "set the option authorize, or open the page as localhost: a web site could point that name at this machine"
         : "or let the proxy send X-Forwarded-Host";
-    this.#host.warn?.(
+    this.#host.warn(
       `A page of the origin ${origin} was rejected, because it connected to ${host}. If the page is yours, add its origin to the option origins, ${advice}. Further rejections are not reported.`,
     );
   }
@@ -162,7 +162,7 @@ export class WebSocketAcceptor {
   readonly #noticePlainHandshake = (message: unknown): void => {
     if (!this.offersProtocol((message as { readonly request: IncomingMessage }).request)) return;
     this.#unsubscribe();
-    this.#host.warn?.(
+    this.#host.warn(
       `A client's WebSocket arrived as a plain HTTP request. Let the proxy pass on the headers Upgrade and Connection over HTTP/1.1, and call ${this.#settings.upgradeName} for the HTTP server's event upgrade. This is reported once.`,
     );
   };

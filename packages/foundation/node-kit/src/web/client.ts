@@ -1,5 +1,5 @@
 // The client's end of a WebSocket. This module also runs in browsers.
-export { classSharer, shareClass, shareOldClass } from "@coterie/options";
+export { shareClass } from "@coterie/options";
 export { POLICY } from "./handshake.ts";
 export { type LinkProblem, later, WebSocketLink, type WebSocketLinkSettings } from "./link.ts";
 export { addListener, notify, reportListenerError } from "./listeners.ts";

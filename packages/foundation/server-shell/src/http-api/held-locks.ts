@@ -1,4 +1,5 @@
-import { type Clock, errorText, type Host, OptionError, type Random, type Wait } from "@coterie/host";
+import { type Clock, type Host, OptionError, type Random, type Wait } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { Problem, unavailable } from "./problem.ts";
 
 /** Grants each lock to one holder at a time in the whole cluster, as @coterie/coordination does. */

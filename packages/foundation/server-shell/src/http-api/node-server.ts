@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
-import { isBytes } from "@coterie/host";
+import { isBytes } from "@coterie/node-kit";
 import { readBody, readChunks } from "@coterie/node-kit/web-server";
 import { Problem } from "./problem.ts";
 import { type ApiAnswer, bodyBytesMax, demandBody, demandPlainBody, isStream } from "./request.ts";

@@ -1,4 +1,5 @@
-import { OptionError, shareOldClass } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 import type { ApiCode } from "./codes.ts";
 
 /** A response that is not a success: its status and JSON body. */
@@ -22,11 +23,7 @@ export class Problem extends Error {
     return { error: { code: this.code, message: this.message, ...this.details } };
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    Problem,
-    "server-shell.Problem",
-    (e) => "status" in e && "code" in e && "details" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(Problem, "server-shell.Problem");
 }
 
 const waitMsDefault = 5_000;

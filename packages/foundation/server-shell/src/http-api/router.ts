@@ -1,4 +1,5 @@
-import { BusyError, emitWarning, errorText, OptionError, StoppedError, TimeoutError } from "@coterie/host";
+import { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/node-kit";
 import { Problem, timeoutMsOf } from "./problem.ts";
 import { type ApiAnswer, type ApiRequest, json, queryOf, type Routes } from "./request.ts";
 

@@ -1,4 +1,4 @@
-import { Deadline } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import type { ApiBackend, ApiEntry, ApiKeys, ApiMembers, Write, WriteResult } from "./backend.ts";
 import { parseChanges, unmetCondition } from "./changes.ts";
 import { type ConditionHeaders, entityTag, Preconditions } from "./conditions.ts";

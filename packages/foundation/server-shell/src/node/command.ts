@@ -1,7 +1,8 @@
 // What the commands of all servers have in common: signals, exit codes, and `recover`.
 import { parseArgs } from "node:util";
-import { errorText, type NodeId, plainValue } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
 import { printable } from "@coterie/host/internal";
+import { errorText, plainValue } from "@coterie/node-kit";
 import type { Disk } from "@coterie/storage";
 import { InsecureAddressError } from "@coterie/transport";
 import { type NodeOptions, RunningNode } from "./node.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, type Host, OptionError, parseSwitch, plainValue } from "@coterie/host";
+import { type Cancel, type Host, OptionError } from "@coterie/host";
+import { parseSwitch, plainValue } from "@coterie/node-kit";
 import type { Group } from "./groups.ts";
 
 const checkEveryMs = 100;
@@ -32,7 +33,7 @@ export function watchFounding(host: Host, group: Group, recovery: string): Cance
     const reason = lostDiskSeenBy
       ? `It has lost its data, and its cluster has no leader. Start the nodes that have their data.`
       : `A new cluster begins once all founders are up, so ${others} must answer. Only if this cluster has never run, you can begin with most of them: set COTERIE_BEGIN_WITH_MAJORITY=true for this start. If a recovered node refuses this node, empty this node's folder again.`;
-    host.warn?.(
+    host.warn(
       `Node ${id} is still waiting for its cluster. ${reason} If most nodes have lost their folders, ${recovery} on a node that has its data.`,
     );
   };

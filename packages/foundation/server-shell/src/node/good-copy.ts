@@ -1,4 +1,5 @@
-import { errorText, type Host, type NodeId, sleepUntil } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
+import { errorText, sleepUntil } from "@coterie/node-kit";
 import type { Rpc } from "@coterie/transport";
 import { collectReports, confirmLeader } from "./calls.ts";
 

@@ -30,7 +30,7 @@ export async function readTlsFiles(
 }
 
 type Listeners = Map<Server, SecureContextOptions>;
-type WatchingHost = Pick<Host, "clock" | "warn" | "measure">;
+type WatchingHost = Pick<Host, "clock" | "warn"> & Partial<Pick<Host, "measure">>;
 
 /** Renews the certificates of a server's ports, and reports when they expire. */
 export class ListenerCertificates implements Disposable {
@@ -70,7 +70,7 @@ export class ListenerCertificates implements Disposable {
       source: { names: { cert, key, ca }, read },
       clock: this.#host.clock,
       isForPeers: false,
-      warn: (text) => this.#host.warn?.(text),
+      warn: (text) => this.#host.warn(text),
       renew(pems) {
         // Node.js resets each option that is left out, such as the lowest version of TLS.
         for (const [listener, options] of listeners) listener.setSecureContext({ ...options, ...pems });

@@ -130,7 +130,7 @@ export class RunningNode implements AsyncDisposable {
       ...{ host, rpc: this.#rpc, group, needsAll: true, recovery, signal },
       others: () => [...others],
       isAlone: () => others.size === 0,
-      warn: (text) => host.warn?.(text),
+      warn: (text) => host.warn(text),
     });
     await discarding.set(host.disk);
   }
@@ -142,9 +142,7 @@ export class RunningNode implements AsyncDisposable {
     for (const parent of new Set(replicated.map((path) => posix.dirname(path))))
       await disk.syncFolder(parent === "." ? "" : parent);
     this.#isDiscarded = true;
-    this.host.warn?.(
-      `Node ${id} has deleted its damaged data, and fetches a good copy from the other nodes.`,
-    );
+    this.host.warn(`Node ${id} has deleted its damaged data, and fetches a good copy from the other nodes.`);
   }
 
   async #endDiscard(): Promise<void> {

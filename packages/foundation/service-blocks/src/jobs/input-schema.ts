@@ -1,4 +1,5 @@
-import { OptionError, shareOldClass } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { shareClass } from "@coterie/node-kit";
 
 interface SchemaIssue {
   readonly message: string;
@@ -46,10 +47,9 @@ export class InvalidInputError extends OptionError {
     this.issues = issues;
   }
 
-  static override readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+  static override readonly shared?: unknown = /* @__PURE__ */ shareClass(
     InvalidInputError,
     "service-blocks.InvalidInputError",
-    "COTERIE_INVALID_INPUT",
   );
 }
 

@@ -1,4 +1,5 @@
-import { guarded, OptionError, shareOldClass } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { guarded, shareClass } from "@coterie/node-kit";
 
 /**
  * Throw this error in a job, a step or a queue's handler to make it fail without further attempts.
@@ -8,10 +9,9 @@ import { guarded, OptionError, shareOldClass } from "@coterie/host";
 export class NonRetryableError extends Error {
   override readonly name = "NonRetryableError";
   readonly code = "WORKFLOW_NON_RETRYABLE";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     NonRetryableError,
     "objects.NonRetryableError",
-    "WORKFLOW_NON_RETRYABLE",
   );
 }
 

@@ -1,5 +1,6 @@
-import { type Cancel, type Channel, errorText, type Host, type NodeId } from "@coterie/host";
+import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
 import type { Consensus } from "@coterie/log-engine";
+import { errorText } from "@coterie/node-kit";
 import { jsonCodec } from "@coterie/transport";
 import { type MemberChange, type MemberPolicy, Reconciler } from "./reconciler.ts";
 
@@ -175,7 +176,7 @@ export class VoteKeeper implements Disposable {
   }
 
   #warn(text: string): void {
-    if (!this.#isClosed && text !== this.#warning) this.#host.warn?.(text);
+    if (!this.#isClosed && text !== this.#warning) this.#host.warn(text);
     this.#warning = text;
   }
 

@@ -1,5 +1,6 @@
 // Answers of the group that arrive after a session, a call or a leader has changed.
-import { endsWithin, StoppedError, TimeoutError } from "@coterie/host";
+import { StoppedError, TimeoutError } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 import { callAuthorize } from "@coterie/node-kit/web-server";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";

@@ -56,7 +56,7 @@ export class OpenGroups implements Groups {
   add(name: string, group: Group): void {
     // The protocol's own warning would ask the operator to call `addVoter`.
     group.on("lost-disk", () =>
-      this.#link.host.warn?.(`This node has lost its data of group "${name}". Joining restores its vote.`),
+      this.#link.host.warn(`This node has lost its data of group "${name}". Joining restores its vote.`),
     );
     this.#open.set(name, group);
   }

@@ -1,4 +1,5 @@
-import { errorText, guarded, type NodeId, sleep, type Wait } from "@coterie/host";
+import { type NodeId, sleep, type Wait } from "@coterie/host";
+import { errorText, guarded } from "@coterie/node-kit";
 import { MembershipError } from "../errors.ts";
 import { type JsonFile, openJsonFile } from "../json-file.ts";
 import type { Link } from "../link.ts";
@@ -225,7 +226,7 @@ async function firstCopy(link: Link, { addresses, signal }: Options): Promise<Co
       const reasons = textOf((error as AggregateError).errors);
       const cause = peers.length === 0 ? "`addresses` names no peer" : `none of ${peers.join(", ")} answers`;
       const text = `${host.id} has not joined yet: ${cause}. If this cluster is new, start all its nodes with founds: true. ${reasons}`;
-      if (text !== logged) host.warn?.(text.trimEnd());
+      if (text !== logged) host.warn(text.trimEnd());
       logged = text;
     }
   }

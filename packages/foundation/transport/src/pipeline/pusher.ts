@@ -1,4 +1,4 @@
-import { type Closable, closable, Fifo, warnOfUnknown } from "@coterie/node-kit";
+import { type Closable, closable, Fifo, refuseUnknown } from "@coterie/node-kit";
 import { waitForRoom } from "@coterie/node-kit/internal";
 import { idsOf, requireDependencies, Sending } from "@coterie/node-kit/rpc";
 import { FastWriter } from "@coterie/node-kit/wire";
@@ -97,7 +97,7 @@ export function createPusher<Task>(
   options: AllowUndefined<PusherOptions> = {},
 ): PusherHandle<Task> {
   const { transport, clock } = requireDependencies("createPusher", dependencies);
-  warnOfUnknown("createPusher", options, optionNames);
+  refuseUnknown("createPusher", options, optionNames);
   const { policy = "least-loaded", attemptsMax = 1, leaseMs = 15_000, queueMax = 10_000 } = options;
   for (const [name, value] of Object.entries({ attemptsMax, leaseMs, queueMax }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);

@@ -2,8 +2,8 @@ import {
   type Closable,
   closable,
   endsWithin,
+  refuseUnknown,
   warnOfSetting,
-  warnOfUnknown,
   withoutContext,
 } from "@coterie/node-kit";
 import { sendWhenRoom } from "@coterie/node-kit/internal";
@@ -65,7 +65,7 @@ export function createWorker<Task>(
   options: AllowUndefined<WorkerOptions> = {},
 ): PipelineWorkerHandle {
   const { transport, clock } = requireDependencies("createWorker", dependencies);
-  warnOfUnknown("createWorker", options, optionNames);
+  refuseUnknown("createWorker", options, optionNames);
   const { credit = 16, leaseMs = 15_000 } = options;
   for (const [name, value] of Object.entries({ credit, leaseMs }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
@@ -166,7 +166,7 @@ export function createWorker<Task>(
     Boolean(held.get(pusher)?.tasks.size || channel.isTransferring?.(pusher));
 
   const drain = async (wait: Wait = {}): Promise<void> => {
-    warnOfUnknown("drain", wait, ["timeoutMs", "signal"]);
+    refuseUnknown("drain", wait, ["timeoutMs", "signal"]);
     const { signal, timeoutMs = leaseMs } = wait;
     if (!(timeoutMs >= 0))
       throw new InvalidOptionError(`timeoutMs is ${timeoutMs}: use a number of at least 0`);

@@ -1,4 +1,4 @@
-import { type Closable, closable, warnOfUnknown, withoutContext } from "@coterie/node-kit";
+import { type Closable, closable, refuseUnknown, withoutContext } from "@coterie/node-kit";
 import { idsOf, requireDependencies } from "@coterie/node-kit/rpc";
 import { checkDecoded } from "@coterie/node-kit/wire";
 import type { AllowUndefined } from "@coterie/options";
@@ -82,7 +82,7 @@ export function createTopics<Message>(
   options: AllowUndefined<TopicsOptions> = {},
 ): TopicsHandle<Message> {
   const { transport, clock } = requireDependencies("createTopics", dependencies);
-  warnOfUnknown("createTopics", options, [
+  refuseUnknown("createTopics", options, [
     "channel",
     "lane",
     "leaseMs",

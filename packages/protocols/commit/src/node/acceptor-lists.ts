@@ -42,7 +42,7 @@ export class AcceptorLists {
     if (now < this.#warnedAt + repeatMs) return;
     this.#warnedAt = now;
     const other = from === undefined ? `its unfinished transaction ${id}` : `node ${from}`;
-    this.#host.warn?.(
+    this.#host.warn(
       `Node ${this.#host.id} has the acceptors [${own.join(", ")}], but ${other} has [${members.join(", ")}]. After a failure, a transaction can commit at only some of its participants. Give all nodes the same acceptors, and change them only while no transaction is unfinished.`,
     );
   }

@@ -1,4 +1,5 @@
-import { type Cancel, FastWriter, type Host, journalExtent } from "@coterie/host";
+import { type Cancel, FastWriter, type Host } from "@coterie/host";
+import { journalExtent } from "@coterie/node-kit";
 import { diskRoomOf, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { setLimited } from "../core/maps.ts";
 import { startOf, type TransactionId } from "../core/transaction-id.ts";

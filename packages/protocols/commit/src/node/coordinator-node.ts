@@ -1,7 +1,6 @@
 import {
   BusyError,
   type Channel,
-  type Chosen,
   type Driver,
   drive,
   Events,
@@ -13,6 +12,7 @@ import {
   type Wait,
   Waiting,
 } from "@coterie/host";
+import type { Chosen } from "@coterie/node-kit";
 import type { CommitCore } from "../core/commit-core.ts";
 import type { OwnEffect, StepState } from "../core/effects.ts";
 import { getOrCreate } from "../core/maps.ts";
@@ -546,7 +546,7 @@ export class CoordinatorNode implements Coordinator {
     if (!this.#hasStopped) await this.#drain();
     const [left] = [...this.#core.participants.unfinished, ...this.#core.coordinator.ids];
     if (left !== undefined)
-      this.#host.warn?.(
+      this.#host.warn(
         `Node ${this.id} closes with unfinished transactions, such as ${left}. They may stay prepared and in doubt, with their locks. Start the node again with its folder. If they remain, ${byHand(this.id)}`,
       );
     if (!this.#hasStopped) this.#log.appendLast(this.#host, this.#core.takeDeferred());

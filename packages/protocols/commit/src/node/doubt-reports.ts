@@ -1,4 +1,5 @@
-import { errorText, type Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { isTakeover } from "../core/transaction-id.ts";
 import type { InDoubt } from "../core/two-phase/participants-core.ts";
 import type { Commit } from "../gen/commit.ts";
@@ -38,7 +39,7 @@ export class DoubtReports {
     );
     if (due === undefined) return;
     this.#reportedAt = now;
-    this.#host.warn?.(
+    this.#host.warn(
       `Transaction ${due.transaction} has been in doubt at ${due.participant} for ${Math.round((now - due.since) / 1_000)} s, and holds its locks (${long.length} in doubt in all). ${advice(due, this.#host.id)} If that is impossible, ${byHand(this.#host.id)}`,
     );
   }
@@ -48,7 +49,7 @@ export class DoubtReports {
     const now = this.#host.clock.now();
     if (now < this.#lostAt + repeatMs) return;
     this.#lostAt = now;
-    this.#host.warn?.(
+    this.#host.warn(
       `Transaction ${transaction} is in doubt and holds its locks, because node ${this.#host.id} no longer has the folder with its decision. Let newer transactions finish, and start the node with that folder. If the folder is lost, ${byHand(node)}`,
     );
   }
@@ -56,7 +57,7 @@ export class DoubtReports {
   /** Called when the coordinator's decision contradicts the operator's. */
   contradicted(transaction: string, participant: string, commit: boolean): void {
     const [real, manual] = commit ? ["committed", "aborted"] : ["aborted", "committed"];
-    this.#host.warn?.(
+    this.#host.warn(
       `Transaction ${transaction} was ${real}, but a manual decision has ${manual} it at ${participant}. Repair the data of ${participant}.`,
     );
   }
@@ -66,7 +67,7 @@ export class DoubtReports {
     const now = this.#host.clock.now();
     if (now < this.#lostAt + repeatMs) return;
     this.#lostAt = now;
-    this.#host.warn?.(
+    this.#host.warn(
       `Transaction ${transaction} is in doubt and holds its locks, because the log of decisions does not know it under this node's deployment. If it began under another name, start the node with that name. If another deployment uses the same node ids and database, leave it. If the log was replaced, ${byHand(this.#host.id)}`,
     );
   }
@@ -76,7 +77,7 @@ export class DoubtReports {
     const now = this.#host.clock.now();
     if (now < this.#unconfirmedAt + repeatMs) return;
     this.#unconfirmedAt = now;
-    this.#host.warn?.(
+    this.#host.warn(
       `${participant} has not confirmed the commit of ${transaction}, so the node tries again. Check that it reaches its primary server, and that its commit accepts an unknown transaction. Cause: ${errorText(error)}`,
     );
   }
@@ -102,7 +103,7 @@ export function warnOfRemoved(host: Host, names: readonly string[], unconfirmed:
     .flatMap(({ participants }) => participants)
     .flatMap(({ node, name }) => (node === host.id && !names.includes(name) ? name : []));
   if (removed.length === 0) return;
-  host.warn?.(
+  host.warn(
     `Node ${host.id} has unconfirmed commits for participants that it no longer has: ${[...new Set(removed)].join(", ")}. Their changes may still be prepared, with their locks. Start the node once with these participants, and close it cleanly.`,
   );
 }

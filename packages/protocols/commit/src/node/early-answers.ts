@@ -188,7 +188,7 @@ export class EarlyAnswers {
     cancel?.();
     for (const [key, { resolve }] of sites) {
       if (!this.#late.has(key))
-        this.#host.warn?.(
+        this.#host.warn(
           `${key} has not confirmed the commit of ${id} in time. Its caller had answer: "decided", and later transactions no longer wait for it, so they may read the old state. Check that the participant is running, or raise timeoutMs.`,
         );
       this.#late.add(key);

@@ -1,12 +1,5 @@
-import {
-  type AllowUndefined,
-  type Closable,
-  closable,
-  type Host,
-  type NodeId,
-  nextOpening,
-  requireHost,
-} from "@coterie/host";
+import { type AllowUndefined, type Closable, type Host, type NodeId, nextOpening } from "@coterie/host";
+import { closable, requireHost } from "@coterie/node-kit";
 import { diskRoomOf } from "@coterie/storage";
 import { CommitCore } from "../core/commit-core.ts";
 import { decisionMachine } from "../core/replicated/decision-machine.ts";

@@ -1,4 +1,5 @@
-import { jsonCodec, within } from "@coterie/host";
+import { jsonCodec } from "@coterie/host";
+import { within } from "@coterie/node-kit";
 import { createRpc, type Method, type Rpc } from "@coterie/transport";
 import { type Site, siteKey, siteOf, type TransactionId } from "../core/transaction-id.ts";
 import { ConflictError, EndedError, UnavailableError } from "../errors.ts";

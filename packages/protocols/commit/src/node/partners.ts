@@ -1,4 +1,5 @@
-import { allowingForLinks, type Channel, type Host, type NodeId } from "@coterie/host";
+import type { Channel, Host, NodeId } from "@coterie/host";
+import { allowingForLinks } from "@coterie/node-kit";
 
 const partnersMax = 64;
 const measureEveryMs = 1_000;

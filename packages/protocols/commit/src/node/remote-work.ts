@@ -1,4 +1,5 @@
-import { type Host, jsonCodec, type NodeId, OptionError, within } from "@coterie/host";
+import { type Host, jsonCodec, type NodeId, OptionError } from "@coterie/host";
+import { within } from "@coterie/node-kit";
 import type { Method, Rpc } from "@coterie/transport";
 import type { CommitCore } from "../core/commit-core.ts";
 import { type Site, siteKey, type TransactionId } from "../core/transaction-id.ts";

@@ -1,4 +1,5 @@
-import { isError, type NodeId, OptionError } from "@coterie/host";
+import { type NodeId, OptionError } from "@coterie/host";
+import { isError } from "@coterie/node-kit";
 import type { Ending } from "../core/outcome.ts";
 import { originOf, siteKey, type TransactionId } from "../core/transaction-id.ts";
 import type { CoordinatorCore } from "../core/two-phase/coordinator-core.ts";

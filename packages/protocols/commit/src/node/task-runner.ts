@@ -1,4 +1,5 @@
-import { errorText, type Host, isError } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { errorText, isError } from "@coterie/node-kit";
 import type { Task } from "../core/effects.ts";
 import type { ParticipantsCore } from "../core/two-phase/participants-core.ts";
 import { LostError } from "../errors.ts";
@@ -104,7 +105,7 @@ export class TaskRunner {
     this.#warnedAt.set(name, now);
     const what =
       task.type === "recover" ? "list its prepared transactions" : `${task.type} ${task.transaction}`;
-    host.warn?.(
+    host.warn(
       `${name} has failed to ${what} for ${Math.round((now - first) / 1_000)} s, so locks may still be held. The node keeps trying. Cause: ${errorText(error)}`,
     );
   }
@@ -132,7 +133,7 @@ export class TaskRunner {
       await (task.type === "commit" ? participant.commit(transaction) : participant.abort(transaction));
     } catch (error) {
       if (!(error instanceof LostError)) throw error;
-      if (!core.isConfirming(name, transaction)) host.warn?.(error.message);
+      if (!core.isConfirming(name, transaction)) host.warn(error.message);
       else
         warnOnce(
           host,

@@ -1,4 +1,5 @@
-import { type Host, sleep, TimeoutError, within } from "@coterie/host";
+import { type Host, sleep, TimeoutError } from "@coterie/host";
+import { within } from "@coterie/node-kit";
 
 export const ignore = (): void => {};
 

@@ -1,4 +1,5 @@
-import { type NodeId, sleep, TimeoutError, within } from "@coterie/host";
+import { type NodeId, sleep, TimeoutError } from "@coterie/host";
+import { within } from "@coterie/node-kit";
 import type { TransactionId } from "../core/transaction-id.ts";
 import type { Edge } from "../core/wait-for-graph.ts";
 import { pauseMs } from "./database-server.ts";

@@ -1,4 +1,4 @@
-import { divertWarnings } from "@coterie/host";
+import { divertWarnings } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import {

@@ -1,5 +1,6 @@
 import type { HybridClock } from "@coterie/clocks";
-import type { Core, LateAnswers, NodeId } from "@coterie/host";
+import type { Core, NodeId } from "@coterie/host";
+import type { LateAnswers } from "@coterie/node-kit";
 import type { Contact, DhtRecord } from "../gen/dht.ts";
 import type { QuorumCall } from "./calls/quorum-call.ts";
 import type { LinkRate } from "./calls/write-backlog.ts";

@@ -1,4 +1,5 @@
-import { OptionError, type Wait, warnOfUnknown } from "@coterie/host";
+import { OptionError, type Wait } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 
 const names = ["timeoutMs", "signal"] as const;
 const further: Readonly<Record<string, readonly string[]>> = { put: ["seen", "ttlMs"], delete: ["seen"] };
@@ -7,7 +8,7 @@ const further: Readonly<Record<string, readonly string[]>> = { put: ["seen", "tt
 export function checkWait(call: string, wait: Wait): void {
   if (typeof wait !== "object" || wait === null)
     throw new OptionError(`The last argument of ${call} must be { timeoutMs, signal }, not ${String(wait)}.`);
-  warnOfUnknown(call, wait, [...names, ...(further[call] ?? [])]);
+  refuseUnknown(call, wait, [...names, ...(further[call] ?? [])]);
   const { timeoutMs, signal } = wait;
   if (timeoutMs !== undefined && !(typeof timeoutMs === "number" && timeoutMs >= 0))
     throw new OptionError(`timeoutMs must be a number of at least 0, not ${String(timeoutMs)}.`);

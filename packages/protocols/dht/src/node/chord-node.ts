@@ -1,22 +1,18 @@
 import {
   type Channel,
-  type Chosen,
   type Closable,
-  chooseOptions,
-  closable,
   type Driver,
   drive,
   type Host,
-  LateAnswers,
   type NodeId,
   nextOpening,
   OptionError,
   processIdOf,
-  requireHost,
   TimeoutError,
   type Wait,
   Waiting,
 } from "@coterie/host";
+import { type Chosen, chooseOptions, closable, LateAnswers, requireHost } from "@coterie/node-kit";
 import { ChordCore, type ChordOwn } from "../core/chord/chord-core.ts";
 import { type Identifier, identifierBits, identifierOf } from "../core/identifiers.ts";
 import type { Neighbours } from "../core/placement/ring-placement.ts";
@@ -64,7 +60,7 @@ class ChordNode implements Ring {
     const known = others.filter(({ node }) => node !== host.id);
     for (const contact of known)
       this.#connect(contact, (error) =>
-        host.warn?.(`The ring ${name} ignores the invalid address of ${contact.node}: ${String(error)}`),
+        host.warn(`The ring ${name} ignores the invalid address of ${contact.node}: ${String(error)}`),
       );
     this.#core = new ChordCore({
       ...settings,
@@ -170,7 +166,7 @@ class ChordNode implements Ring {
 
   #perform(effect: ChordOwn): void {
     if (effect.type === "taken")
-      this.#host.warn?.(`${effect.by.node} has the same identifier on the ring. Give this node another id.`);
+      this.#host.warn(`${effect.by.node} has the same identifier on the ring. Give this node another id.`);
     if (effect.type !== "found") return;
     const lookup = this.#lookups.get(effect.lookup);
     if (lookup === undefined) return;

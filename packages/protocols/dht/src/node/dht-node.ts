@@ -1,14 +1,5 @@
-import {
-  type Closable,
-  closable,
-  type Host,
-  type NodeId,
-  OptionError,
-  type OptionTable,
-  refuseAsync,
-  requireHost,
-  syncResult,
-} from "@coterie/host";
+import { type Closable, type Host, type NodeId, OptionError } from "@coterie/host";
+import { closable, type OptionTable, refuseAsync, requireHost, syncResult } from "@coterie/node-kit";
 import { DhtCore, type DhtCoreOptions } from "../core/dht-core.ts";
 import type { Identifier } from "../core/identifiers.ts";
 import { placementByMembers } from "../core/placement/member-placement.ts";

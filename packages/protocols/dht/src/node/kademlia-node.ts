@@ -1,4 +1,5 @@
-import { type Closable, closable, type Host, type OptionTable, requireHost, sleep } from "@coterie/host";
+import { type Closable, type Host, sleep } from "@coterie/host";
+import { closable, type OptionTable, requireHost } from "@coterie/node-kit";
 import { KademliaCore } from "../core/kademlia/kademlia-core.ts";
 import type { KademliaMessage } from "../gen/dht.ts";
 import { type KademliaOptions, kademliaTable, tableSettings } from "../options.ts";
@@ -66,7 +67,7 @@ async function contactSeed(
       node.touch();
     } catch (error) {
       if ((error as { readonly code?: unknown }).code === "ERR_INVALID_ADDRESS")
-        return host.warn?.(`A seed's address is invalid: ${(error as Error).message}.`);
+        return host.warn(`A seed's address is invalid: ${(error as Error).message}.`);
       // No node listens there at the moment.
       ownSeeds.delete(address);
       pauseMs = 100;

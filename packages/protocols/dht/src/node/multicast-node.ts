@@ -1,17 +1,14 @@
 import {
   type Closable,
-  closable,
   type Driver,
   drive,
-  guarded,
   type Host,
   type NodeId,
   nextOpening,
   OptionError,
   processIdOf,
-  requireHost,
 } from "@coterie/host";
-import { HoldingChannel } from "@coterie/node-kit";
+import { closable, guarded, HoldingChannel, requireHost } from "@coterie/node-kit";
 import { checkedDelay } from "../callbacks.ts";
 import { type Delivery, MulticastCore } from "../core/multicast/multicast-core.ts";
 import { ValueTooLargeError } from "../errors.ts";

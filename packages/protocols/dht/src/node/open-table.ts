@@ -1,19 +1,15 @@
 import { createHybridClock, hybridStamp } from "@coterie/clocks";
 import {
   type Channel,
-  type Chosen,
   type Codec,
   FastWriter,
-  guarded,
   type Host,
-  journalExtent,
-  LateAnswers,
   type NodeId,
   nextOpening,
   OptionError,
   processIdOf,
-  syncResult,
 } from "@coterie/host";
+import { type Chosen, guarded, journalExtent, LateAnswers, syncResult } from "@coterie/node-kit";
 import { type CompactingJournal, diskRoomOf, openCompactingJournal } from "@coterie/storage";
 import type { Content, Merge } from "../core/storage/entry.ts";
 import { contentOf, contextBytesMax, join, siblingsIn } from "../core/storage/siblings.ts";

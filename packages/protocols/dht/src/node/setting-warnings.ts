@@ -55,6 +55,6 @@ export class SettingWarnings {
   #warn(option: string, text: string): void {
     if (this.#warned.has(option)) return;
     this.#warned.add(option);
-    this.#host.warn?.(`The option ${option} of the table "${this.#name}" ${text}`);
+    this.#host.warn(`The option ${option} of the table "${this.#name}" ${text}`);
   }
 }

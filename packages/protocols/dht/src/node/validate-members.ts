@@ -1,4 +1,5 @@
-import { guarded, type NodeId, OptionError, refuseAsync, syncResult } from "@coterie/host";
+import { type NodeId, OptionError } from "@coterie/host";
+import { guarded, refuseAsync, syncResult } from "@coterie/node-kit";
 
 /**
  * Returns a function that returns the members. If the given function throws or returns an invalid value, the last valid members

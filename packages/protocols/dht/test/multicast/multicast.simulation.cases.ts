@@ -1,4 +1,5 @@
-import { divertWarnings, type NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
+import { divertWarnings } from "@coterie/node-kit";
 import { collectionSizes, jsonCodec, World, type WorldOptions } from "@coterie/simulation";
 import test from "ava";
 import { identifierOf } from "../../src/core/identifiers.ts";

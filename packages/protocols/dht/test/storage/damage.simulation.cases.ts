@@ -1,4 +1,5 @@
-import { NodeHealth, withHost } from "@coterie/host";
+import { withHost } from "@coterie/host";
+import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createDht } from "../../src/index.ts";

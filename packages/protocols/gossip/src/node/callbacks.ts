@@ -1,5 +1,6 @@
 // Checks the results of the application's functions.
-import { type Codec, type NodeId, refuseAsync, syncResult, warnOfSetting } from "@coterie/host";
+import type { Codec, NodeId } from "@coterie/host";
+import { refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
 import type { Peers } from "../core/peers.ts";
 import { OptionError } from "../errors.ts";
 

@@ -1,4 +1,5 @@
-import { type Channel, type Core, guarded, type Send } from "@coterie/host";
+import type { Channel, Core, Send } from "@coterie/host";
+import { guarded } from "@coterie/node-kit";
 
 /** Hands the unsent messages of a closing core to the transport, and drops its other effects. */
 export function sendLastMessages<Message>(

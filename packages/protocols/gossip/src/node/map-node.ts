@@ -3,22 +3,18 @@ import {
   type AllowUndefined,
   type Channel,
   type Closable,
-  closable,
   type Driver,
   drive,
   Events,
-  emitWarning,
   FastWriter,
   type Host,
-  journalExtent,
   nextOpening,
   type Opening,
-  requireHost,
   type Wait,
   type WaitFailures,
   Waiting,
-  warnOfUnknown,
 } from "@coterie/host";
+import { closable, emitWarning, journalExtent, refuseUnknown, requireHost } from "@coterie/node-kit";
 import { type CompactingJournal, openCompactingJournal } from "@coterie/storage";
 import { linksOf } from "../core/links.ts";
 import { compareTimes, type Time } from "../core/map/entry.ts";
@@ -246,7 +242,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     const { keyLengthMax } = this.#settings;
     if (typeof key !== "string" || key === "" || key.length > keyLengthMax)
       throw new OptionError(`A key must be a string of 1 to ${keyLengthMax} characters.`);
-    warnOfUnknown(value === null ? "delete" : "set", wait, ["timeoutMs", "signal"]);
+    refuseUnknown(value === null ? "delete" : "set", wait, ["timeoutMs", "signal"]);
     wait.signal?.throwIfAborted();
     if (this.#closed) throw new StoppedError({ cause: this.#host.failed.reason });
     const { replica } = this.#core;
@@ -271,7 +267,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     const { name, entriesMax } = this.#settings;
     if (this.#hasWarnedOfDormant || stored <= entriesMax || tombstones.dormant.size === 0) return;
     this.#hasWarnedOfDormant = true;
-    this.#host.warn?.(
+    this.#host.warn(
       `Map "${name}" holds ${stored} entries, more than its entriesMax of ${entriesMax}. That limit does not count its ${tombstones.dormant.size} dormant tombstones, which also take memory and disk space. Lower dormantMs or dormantCopies, or raise entriesMax if the node has room.`,
     );
   }
@@ -283,11 +279,11 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       case "durable":
         return this.#writes.answerUpTo(effect.ticket);
       case "slow":
-        return this.#host.warn?.(
+        return this.#host.warn(
           `Map "${this.#settings.name}": answers keep coming too late, last from ${effect.peer}. Syncs now wait longer. Check the network and that node's load.`,
         );
       case "discarded":
-        return this.#host.warn?.(
+        return this.#host.warn(
           `Map "${this.#settings.name}": discarded ${effect.count} old ${effect.count === 1 ? "value" : "values"} that ${effect.peer} does not have. Such values count as deleted, because they are dated before a deletion whose tombstone has expired. The nodes were apart for longer than tombstones are kept, or a clock was wrong and this node wrote before it had synced. Write them again if you need them, and let certificateMs and dormantMs cover the longest outage. On a new node, check the clock, and wait for the first sync before you write.`,
         );
       case "clocks":

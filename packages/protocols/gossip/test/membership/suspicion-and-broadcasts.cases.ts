@@ -1,4 +1,4 @@
-import { chooseOptions } from "@coterie/host";
+import { chooseOptions } from "@coterie/node-kit";
 import test from "ava";
 import fc from "fast-check";
 import { LocalHealth } from "../../src/core/failure-detector/local-health.ts";

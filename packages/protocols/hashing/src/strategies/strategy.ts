@@ -1,4 +1,4 @@
-import { warnOfUnknown } from "@coterie/options";
+import { refuseUnknown } from "@coterie/options";
 import { NoNodesError } from "../errors.ts";
 import { type HashOptions, type Key, KeyHash } from "../hash/key.ts";
 import { digest } from "../hash/murmur3.ts";
@@ -26,7 +26,7 @@ export abstract class Strategy implements Placement {
 
   /** @param known the names of the strategy's own options */
   constructor(options: HashOptions, known: readonly string[] = []) {
-    warnOfUnknown(`new ${new.target.name}`, options, ["hash", "seed", ...known]);
+    refuseUnknown(`new ${new.target.name}`, options, ["hash", "seed", ...known]);
     this.keys = new KeyHash(options);
     this.hashing = this.keys.name;
     this.roster = new Roster(this.keys);

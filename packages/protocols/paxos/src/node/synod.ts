@@ -1,21 +1,23 @@
 import {
   type AllowUndefined,
   type Channel,
-  type Chosen,
   type Closable,
-  closable,
   type Driver,
   drive,
   type Host,
-  LateAnswers,
   type MetricsDescription,
-  refuseAsync,
-  syncResult,
   type Wait,
   Waiting,
-  warnOfUnknown,
 } from "@coterie/host";
 import { Checks } from "@coterie/log-engine";
+import {
+  type Chosen,
+  closable,
+  LateAnswers,
+  refuseAsync,
+  refuseUnknown,
+  syncResult,
+} from "@coterie/node-kit";
 import { bytes as raw } from "@coterie/state-machine";
 import { openAtomicFile } from "@coterie/storage";
 import { type ChosenEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
@@ -60,14 +62,14 @@ export async function createSynod<Value>(
     const own = quorumsText(acceptors, quorums);
     const votedWith = ((record?.accepted ?? record?.chosen) && record?.quorums) || own;
     if (votedWith !== own)
-      host.warn?.(
+      host.warn(
         `Agreement ${name} has the acceptors and quorums ${own}, but this node has voted with ${votedWith}. Nodes may therefore get different values. Restore the earlier options, or use a new name.`,
       );
     let hasWarned = false;
     const ignored = (from: string, theirs: string): void => {
       if (hasWarned) return;
       hasWarned = true;
-      host.warn?.(
+      host.warn(
         `Agreement ${name} ignores ${from}, whose acceptors and quorums are ${theirs} instead of ${own}. Use the same options on every node.`,
       );
     };
@@ -142,7 +144,7 @@ class SynodNode<Value> implements Synod<Value> {
       perform: ({ value }) => this.#waiting.answerUpTo(this.#next, value),
       stopped: () => this.#stop(),
     });
-    this.#unmeasure = host.measure?.(`synod:${options.name}`, () => ({}), {
+    this.#unmeasure = host.measure(`synod:${options.name}`, () => ({}), {
       ...description,
       label: ["agreement", options.name],
       values: () => ({ chosen: Number(core.chosen !== undefined), pending_calls: this.#waiting.size }),
@@ -174,7 +176,7 @@ class SynodNode<Value> implements Synod<Value> {
 
   async #answer(wait: Wait, what: string, mayCommit: boolean, ask: (now: number) => void): Promise<Value> {
     if (this.#isClosed) throw this.#stopped(false);
-    warnOfUnknown(mayCommit ? "propose" : "learn", wait, ["signal", "timeoutMs"]);
+    refuseUnknown(mayCommit ? "propose" : "learn", wait, ["signal", "timeoutMs"]);
     wait.signal?.throwIfAborted();
     const { name, values, timeoutMs, acceptors } = this.#options;
     const { id, transport } = this.#host;

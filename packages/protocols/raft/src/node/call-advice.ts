@@ -1,5 +1,6 @@
-import { type Host, type NodeId, TimeoutError, type Wait, warnOfUnknown } from "@coterie/host";
+import { type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
 import type { ConsensusEvents } from "@coterie/log-engine";
+import { refuseUnknown } from "@coterie/node-kit";
 
 export const eventNames: Readonly<Record<keyof ConsensusEvents, true>> = {
   failed: true,
@@ -54,7 +55,7 @@ export class CallOptions {
     if (typeof options !== "object" || options === null) return options;
     if (!this.#isStrict && !("timeout" in options)) return options;
     for (const name in options)
-      if (!known.has(name)) warnOfUnknown(call, { [name]: options[name as keyof Wait] }, documented);
+      if (!known.has(name)) refuseUnknown(call, { [name]: options[name as keyof Wait] }, documented);
     return options;
   }
 

@@ -1,13 +1,4 @@
-import {
-  type AllowUndefined,
-  type Chosen,
-  chooseOptions,
-  guarded,
-  type Host,
-  type NodeId,
-  type OptionTable,
-  warnOfUnknown,
-} from "@coterie/host";
+import type { AllowUndefined, Host, NodeId } from "@coterie/host";
 import {
   Checks,
   type Consensus,
@@ -18,6 +9,7 @@ import {
   openGroups,
   type Protocol,
 } from "@coterie/log-engine";
+import { type Chosen, chooseOptions, guarded, type OptionTable, refuseUnknown } from "@coterie/node-kit";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import { TransferTurns } from "../core/election/preferred-leader.ts";
 import { checkHeartbeats } from "../core/leader-options.ts";
@@ -141,7 +133,7 @@ const groupsTable: OptionTable<ConsensusGroupsOptions> = {
   onUnknownGroup: { default: () => {} },
 };
 
-/** The valid option names, for `warnOfUnknown`. */
+/** The valid option names, for `refuseUnknown`. */
 export const groupsOptionNames: object = groupsTable;
 
 /** The options of one group, except for those that all groups on a host share. */
@@ -208,7 +200,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
           groupOptions.durable,
         );
       }
-      warnOfUnknown("groups.open", groupOptions, consensusOptionNames);
+      refuseUnknown("groups.open", groupOptions, consensusOptionNames);
       if (!groups.stored.includes(group)) await refuseOwnFolder(host, groupHost, protocol, group);
       const quiescence = {
         afterMs: quiesceAfterMs,

@@ -22,7 +22,7 @@ export function destroyerOf(
     // A member opens its channel first, so none can open while this call holds the channel.
     using channel = shared ? undefined : freeChannel(host, folder);
     if (nextOpening(host, name).last > opening.number || channel === null)
-      return host.warn?.(
+      return host.warn(
         `destroy() has deleted nothing, because ${folder} was opened again. Call it on the latest handle.`,
       );
     await (shared?.() ?? destroyLog(host.disk, folder, epoch));

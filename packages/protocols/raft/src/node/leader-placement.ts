@@ -152,7 +152,7 @@ export class LeaderPlacement {
       if (groups.length === 0) continue;
       const text = handoverText(this.#host.id, groups, choice);
       if (this.#policy) this.#policy.log(text, choice.kind !== "zone");
-      else this.#host.warn?.(text);
+      else this.#host.warn(text);
     }
   }
 

@@ -43,7 +43,7 @@ export class MemberHealth {
   wentBack(leader: NodeId): void {
     const { host, group } = this.#parts;
     const text = `Node ${host.id} has lost entries of group "${group}" that it had acknowledged to ${leader}. Its disk has gone back to an earlier state. The node does not vote in that group until it has caught up.`;
-    if (host.health === undefined) return host.warn?.(text);
+    if (host.health === undefined) return host.warn(text);
     if (this.#endProblem) return;
     this.#endProblem = host.health.impair(text, { isDamage: true });
     this.#check();

@@ -144,7 +144,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       durable.first,
       this.inspect().members.configuration,
     );
-    if (warning !== undefined) host.warn?.(warning);
+    if (warning !== undefined) host.warn(warning);
     this.committedLog = new CommittedLog(opened as never, () => this.#core.inspection);
     this.#transfers = new LeadershipTransfers(clock, this.#core, errors, group);
     const membership: MembershipParts = {
@@ -154,7 +154,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       core: this.#core,
       touch: () => this.#log.touch(),
       connect: (peer, address) => host.transport.connect(peer, address),
-      warn: (text) => host.warn?.(text),
+      warn: (text) => host.warn(text),
       heartbeatIntervalMs,
       timeoutFor: (peer) => coreOptions.links.timeoutMs(peer, electionTimeoutMs, clock.now()),
       get timeoutMs() {
@@ -183,7 +183,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       checks: () => this.#voterWarnings.checkVoters(),
     });
     // A host with many groups would repeat the warning for each group.
-    if (host.warn && coreOptions.quiescence === null)
+    if (coreOptions.quiescence === null)
       this.#noLeaderWarning = new NoLeaderWarning(
         host,
         group,
@@ -232,7 +232,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         lagOf: (member) => Math.max(0, this.inspect().commitIndex - this.inspect().matchIndex(member)),
       },
     });
-    this.#removeMetrics = host.measure?.(`${name}_${group}`, () => this.metrics(), description);
+    this.#removeMetrics = host.measure(`${name}_${group}`, () => this.metrics(), description);
   }
 
   readonly #explain = (error: unknown): never => {
@@ -324,7 +324,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     await remove();
     // It is no error, because programs repeat a removal whose outcome they do not know.
     if (!before.all.includes(id) && this.inspect().members.index === before.index)
-      this.#host.warn?.(
+      this.#host.warn(
         `Nothing was removed from group "${this.#group}": "${id}" is not a member. The members are ${before.all.join(", ")}.`,
       );
   }
@@ -471,7 +471,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       case "lost-disk":
         return this.#reportLostDisk(to);
       case "unconfirmed":
-        return host.warn?.(restoredFolderWarning(group, host.id, effect.waits!));
+        return host.warn(restoredFolderWarning(group, host.id, effect.waits!));
       case "diverged":
         return this.#log.fail(new this.#protocol.errors.DivergedError(group, effect.divergedAt!, [to]));
       case "stopped": {
@@ -485,12 +485,12 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
       case "before-recovery":
         return this.#warnOf(to, oldNodeWarning);
       case "joins":
-        return host.warn?.(joinWarning(group, host.id, to, this.#isWitness));
+        return host.warn(joinWarning(group, host.id, to, this.#isWitness));
     }
   }
 
   #warnOf(id: NodeId, warning: typeof oldNodeWarning): void {
-    if (!this.#oldNodes.has(id)) this.#host.warn?.(warning(this.#group, this.#host.id, id));
+    if (!this.#oldNodes.has(id)) this.#host.warn(warning(this.#group, this.#host.id, id));
     this.#oldNodes.add(id);
   }
 
@@ -527,7 +527,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     if (this.#events.count("lost-disk") === 0 && !this.#hasReportedLostDisk) {
       const text = `${error.name}: ${error.message}`;
       // Only a host with a logger has `info`.
-      if (this.#host.info) this.#host.warn?.(text, { group: this.#group, peer: member });
+      if (this.#host.info) this.#host.warn(text, { group: this.#group, peer: member });
       else console.error(text);
     }
     this.#hasReportedLostDisk = true;

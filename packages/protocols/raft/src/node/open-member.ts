@@ -1,5 +1,6 @@
-import { type Host, warnOfUnknown } from "@coterie/host";
+import type { Host } from "@coterie/host";
 import { bootstrap, drawGroupId, openLog } from "@coterie/log-engine";
+import { refuseUnknown } from "@coterie/node-kit";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import type { LeaderOptions } from "../core/leader-options.ts";
 import { ConsensusChecks, type ConsensusOptions, consensusOptionNames } from "./consensus-options.ts";
@@ -17,7 +18,7 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
   shared?: SharedParts,
 ): Promise<ConsensusNode<Body, Command, Result, Query, Answer>> {
   // For groups that share a host, the option names were already checked.
-  if (shared === undefined) warnOfUnknown(creatorOf(protocol), options, consensusOptionNames);
+  if (shared === undefined) refuseUnknown(creatorOf(protocol), options, consensusOptionNames);
   const checks = new ConsensusChecks(protocol.errors);
   checks.host(creatorOf(protocol), host);
   checks.firstMembers(host.id, options);

@@ -62,7 +62,7 @@ export class NoLeaderWarning {
     if (!voters.includes(id)) return;
     const silent = voters.filter((voter) => voter !== id && !this.#heard.has(voter));
     const who = silent.length > 0 ? `hears nothing from ${silent.join(", ")}` : "hears all others";
-    this.#host.warn?.(
+    this.#host.warn(
       this.#reason() ??
         `Group "${this.#group}" has had no leader for ${this.#patienceMs / 1_000} s. Most of ${voters.join(", ")} must agree on one, and ${id} ${who}. Are they up, with this group open, and are their addresses right?`,
     );
@@ -101,7 +101,7 @@ export class ElectionsWarning {
     const { clock } = this.#host;
     if (clock.now() - (warnedAt.get(clock) ?? Number.NEGATIVE_INFINITY) < 60_000) return;
     warnedAt.set(clock, clock.now());
-    this.#host.warn?.(
+    this.#host.warn(
       `${failedTermsMax} elections in a row have given group "${this.#group}" no working leader, so its members now wait longer for each other. Check their disks, their load and the network between them.`,
     );
   }

@@ -92,7 +92,7 @@ export class VoterWarnings {
     const [problems, now] = [found.get(links)!, this.#host.clock.now()];
     const isNews = now - (problems.get(problem) ?? Number.NEGATIVE_INFINITY) > sameProblemMs;
     problems.set(problem, now);
-    if (isNews) this.#host.warn?.(`${text} Check the other groups too: this host names only the first.`);
+    if (isNews) this.#host.warn(`${text} Check the other groups too: this host names only the first.`);
   }
 
   stop(): void {

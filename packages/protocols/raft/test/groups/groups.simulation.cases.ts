@@ -1,5 +1,6 @@
-import { divertWarnings, type Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
+import { divertWarnings } from "@coterie/node-kit";
 import { type DiskModel, type NetworkModel, World } from "@coterie/simulation";
 import test from "ava";
 import {

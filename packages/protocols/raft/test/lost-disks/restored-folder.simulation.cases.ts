@@ -1,5 +1,6 @@
-import { type Host, NodeHealth, withHost } from "@coterie/host";
+import { type Host, withHost } from "@coterie/host";
 import { type Command, Registers } from "@coterie/log-engine/contract";
+import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import type { RegistersMember as Member } from "../../src/contract/calls.ts";

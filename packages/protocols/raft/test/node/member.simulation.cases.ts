@@ -1,6 +1,7 @@
 // What a member tells its callers, its listeners and its host.
-import { NodeHealth, withHost } from "@coterie/host";
+import { withHost } from "@coterie/host";
 import { Registers } from "@coterie/log-engine/contract";
+import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";

@@ -1,5 +1,6 @@
-import { divertWarnings, withHost } from "@coterie/host";
+import { withHost } from "@coterie/host";
 import { Registers } from "@coterie/log-engine/contract";
+import { divertWarnings } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import { json, values } from "@coterie/state-machine";
 import test from "ava";

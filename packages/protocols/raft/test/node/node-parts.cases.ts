@@ -1,7 +1,7 @@
 // The parts of a member that wait for its core, with a core whose state the test sets.
 
-import { NodeHealth } from "@coterie/host";
 import { Configuration, EntryKind, Members } from "@coterie/log-engine";
+import { NodeHealth } from "@coterie/node-kit";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import * as errors from "../../src/errors.ts";

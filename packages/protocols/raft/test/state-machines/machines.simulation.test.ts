@@ -1,6 +1,6 @@
-import { sleepUntil } from "@coterie/host";
 import { followLog, openFollowed } from "@coterie/log-engine";
 import { checkStateMachine } from "@coterie/log-engine/testing";
+import { sleepUntil } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import { json, stateMachine, values } from "@coterie/state-machine";
 import test from "ava";

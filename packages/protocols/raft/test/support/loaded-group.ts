@@ -1,4 +1,5 @@
-import { sleepUntil, withHost } from "@coterie/host";
+import { withHost } from "@coterie/host";
+import { sleepUntil } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import { bytes, stateMachine } from "@coterie/state-machine";
 

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { OptionError, parseExactJson } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { parseExactJson } from "@coterie/node-kit";
 import { FOREIGN_ORIGIN, isCrossOrigin, isLocalRequest, readBody } from "@coterie/node-kit/web-server";
 import { decodeBody } from "@coterie/server-shell/internal/http";
 import type { Login } from "../node/access/logins.ts";

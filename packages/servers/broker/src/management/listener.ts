@@ -1,13 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import {
-  BusyError,
-  chooseOptions,
-  OptionError,
-  type OptionTable,
-  StoppedError,
-  TimeoutError,
-} from "@coterie/host";
+import { BusyError, OptionError, StoppedError, TimeoutError } from "@coterie/host";
+import { chooseOptions, type OptionTable } from "@coterie/node-kit";
 import { listenOn } from "@coterie/server-shell/internal";
 import { decodeQuery } from "@coterie/server-shell/internal/http";
 import { BrokerOptionError, BrokerRefusedError } from "../errors.ts";

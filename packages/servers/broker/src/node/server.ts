@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
-import type { Cancel, Chosen, Clock, Host, NodeId, Random, Wait } from "@coterie/host";
+import type { Cancel, Clock, Host, NodeId, Random, Wait } from "@coterie/host";
 import type { ConsensusStatus } from "@coterie/log-engine";
+import type { Chosen } from "@coterie/node-kit";
 import {
   addServerMetrics,
   ListenerCertificates,
@@ -143,7 +144,7 @@ export class Server implements BrokerHandle, ClientOutput {
     this.#logClock = logClock;
     proposer.keepAlive();
     this.#tick();
-    this.#removeMetrics = this.#host.measure?.("broker", () => this.metrics()) ?? (() => {});
+    this.#removeMetrics = this.#host.measure("broker", () => this.metrics()) ?? (() => {});
     this.#host.failed.addEventListener("abort", this.#onFailed, { once: true });
   }
 

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { unexpandedVariable, unquote, warnOfRepeatedFlags } from "@coterie/host";
+import { unexpandedVariable, unquote, warnOfRepeatedFlags } from "@coterie/node-kit";
 
 export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1] [--data FOLDER] [--user NAME:PASSWORD]... [--vhost NAME]...
                [--management 15672|off] [--management-address 127.0.0.1] [--definitions FILE] [--mqtt PORT]

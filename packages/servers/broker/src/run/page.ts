@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import type { ConsoleOptions } from "@coterie/console";
-import { parseExactJson } from "@coterie/host";
+import { parseExactJson } from "@coterie/node-kit";
 import { FOREIGN_HOST, hasFixedHost, readBody, refusalOf } from "@coterie/node-kit/web-server";
 import { decodeBody } from "@coterie/server-shell/internal/http";
 import { HttpError } from "../management/http-error.ts";

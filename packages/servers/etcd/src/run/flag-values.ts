@@ -1,5 +1,5 @@
 import { createRequire } from "node:module";
-import { unquote, warnOfRepeatedFlags } from "@coterie/host";
+import { unquote, warnOfRepeatedFlags } from "@coterie/node-kit";
 import { EtcdOptionError } from "../errors.ts";
 import { isKnown, switches } from "./flag-table.ts";
 

@@ -1,4 +1,4 @@
-import { nearest, unquote } from "@coterie/host";
+import { nearest, unquote } from "@coterie/node-kit";
 import { whyGuessable } from "@coterie/transport";
 import { followed, isKnown } from "./flag-table.ts";
 import { type FlagValues, flagOfVariable, type Variables } from "./flag-values.ts";

@@ -1,4 +1,5 @@
-import { type Closable, closable, type Host, requireHost } from "@coterie/host";
+import type { Closable, Host } from "@coterie/host";
+import { closable, requireHost } from "@coterie/node-kit";
 import { settingsOf, type ZooKeeperOptions } from "../options.ts";
 import { admit } from "./connection.ts";
 import { type Admit, plainListener, tlsListener } from "./listeners.ts";
@@ -45,6 +46,6 @@ async function listen(server: Server, host: Host): Promise<void> {
     await listeners.open("admin", adminListener(server, admin.path), admin.port, admin.address ?? address);
   } catch (error) {
     if (!admin.optional) throw error;
-    host.warn?.(`The admin server is not running. Give it another port: ${(error as Error).message}`);
+    host.warn(`The admin server is not running. Give it another port: ${(error as Error).message}`);
   }
 }

@@ -1,5 +1,6 @@
-import { type Chosen, type Host, type NodeId, StoppedError, TimeoutError } from "@coterie/host";
+import { type Host, type NodeId, StoppedError, TimeoutError } from "@coterie/host";
 import { type FollowedLog, MembersChangeError, NotLeaderError } from "@coterie/log-engine";
+import type { Chosen } from "@coterie/node-kit";
 import {
   type ChangeableGroup,
   ChangeWaiter,

@@ -1,13 +1,6 @@
-import {
-  type Cancel,
-  type Chosen,
-  type Clock,
-  type Host,
-  type NodeId,
-  nextOpening,
-  processIdOf,
-} from "@coterie/host";
+import { type Cancel, type Clock, type Host, type NodeId, nextOpening, processIdOf } from "@coterie/host";
 import { type Consensus, type ConsensusStatus, type LogStatus, readmitVoters } from "@coterie/log-engine";
+import type { Chosen } from "@coterie/node-kit";
 import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/server-shell/internal";
 import { LogClock, VoteKeeper } from "@coterie/service-blocks/internal";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";

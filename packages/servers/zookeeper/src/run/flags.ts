@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { warnOfRepeatedFlags } from "@coterie/host";
+import { warnOfRepeatedFlags } from "@coterie/node-kit";
 import { ZooKeeperOptionError } from "../errors.ts";
 
 export const usage = `coterie-zookeeper [zoo.cfg] [--port PORT] [--address ADDRESS] [--data FOLDER] [-Dzookeeper.KEY=VALUE]...

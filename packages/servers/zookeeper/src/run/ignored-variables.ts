@@ -1,4 +1,4 @@
-import { nearest } from "@coterie/host";
+import { nearest } from "@coterie/node-kit";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 

@@ -1,5 +1,6 @@
 import { join } from "node:path";
-import { dataFolderOf, decodeTextFile, unquote } from "@coterie/host";
+import { dataFolderOf } from "@coterie/host";
+import { decodeTextFile, unquote } from "@coterie/node-kit";
 import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { configurationOf } from "./configuration.ts";

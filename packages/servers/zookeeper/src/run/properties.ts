@@ -1,4 +1,4 @@
-import { unquote } from "@coterie/host";
+import { unquote } from "@coterie/node-kit";
 import { ZooKeeperOptionError } from "../errors.ts";
 
 /** Settings by their keys in `zoo.cfg`. Remembers which keys were read, so that no other key is ignored silently. */

@@ -2,7 +2,8 @@
 
 import { AccessDeniedError, type Carrier, Link } from "@coterie/client-protocol/internal";
 import { acceptSimulated, type SimulatedDialer } from "@coterie/client-protocol/internal/testing";
-import { errorText, type Host, type NodeId, type Random } from "@coterie/host";
+import type { Host, NodeId, Random } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import type { NodeGateway } from "../../src/gateway/node-gateway.ts";
 import { hashOf } from "../../src/tokens/tokens.ts";
 

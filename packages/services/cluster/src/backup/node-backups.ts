@@ -1,6 +1,7 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import type { Deadline, Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { deadlineOf, defaultWaitMs } from "../handle.ts";
 import { publishBackupFormat } from "../peers/metadata.ts";

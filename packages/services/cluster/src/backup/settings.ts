@@ -1,6 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { systemClock } from "@coterie/host";
 import {
   chooseOptions,
   isDate,
@@ -9,12 +10,11 @@ import {
   parseSwitch,
   parseTime,
   plainValue,
-  systemClock,
+  refuseUnknown,
   unexpandedVariable,
   unquote,
   warnOfSetting,
-  warnOfUnknown,
-} from "@coterie/host";
+} from "@coterie/node-kit";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { withHome } from "../settings/paths.ts";
@@ -117,7 +117,7 @@ export function backupSettings(
   if (options !== undefined && (typeof options !== "object" || options === null))
     throw new ClusterOptionError("backup must be an object such as { url, key }, or false.");
   const given = options ?? {};
-  warnOfUnknown("backup", given, { ...locationNames, ...limitsTable });
+  refuseUnknown("backup", given, { ...locationNames, ...limitsTable });
   const { retentionMs = retentionIn(env), intervalMs = intervalIn(env), backlogBytesMax } = given;
   const limits = { retentionMs, intervalMs, backlogBytesMax } as BackupLimits;
   const { bucket, key } = archiveSettings(given, env);
@@ -187,7 +187,7 @@ export function restoreSettings(
   env: Environment = process.env,
 ): RestoreSettings {
   const given = typeof restore === "string" ? { url: restore } : restore;
-  warnOfUnknown("restore", given, { ...locationNames, at: true, branch: true, paused: true });
+  refuseUnknown("restore", given, { ...locationNames, at: true, branch: true, paused: true });
   const defined = Object.entries(given).filter(([, value]) => value !== undefined);
   const url = given.url ?? variable(env, "COTERIE_RESTORE");
   const paused = String(given.paused ?? variable(env, "COTERIE_RESTORE_PAUSED") ?? false);

@@ -1,17 +1,7 @@
 import { scheduler } from "node:timers/promises";
 import { Link, type LinkOptions } from "@coterie/client-protocol/internal";
-import {
-  type Clock,
-  emitWarning,
-  fieldsOfError,
-  type Host,
-  type Logger,
-  MetricsRegistry,
-  openLog,
-  seededRandom,
-  systemClock,
-  withoutContext,
-} from "@coterie/host";
+import { type Clock, type Host, type Logger, seededRandom, systemClock, withoutContext } from "@coterie/host";
+import { emitWarning, fieldsOfError, MetricsRegistry, openLog } from "@coterie/node-kit";
 import { ClusterOptionError } from "../errors.ts";
 import { isFakeTimer } from "../fake-timers.ts";
 import type { LocalNode } from "./node-view.ts";

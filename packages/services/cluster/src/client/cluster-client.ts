@@ -2,7 +2,8 @@ import { Link } from "@coterie/client-protocol/internal";
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import { type Deadline, endsWithin, type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
+import { type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
+import { type Deadline, endsWithin } from "@coterie/node-kit";
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
 import { remoteObjects } from "@coterie/objects/remote";
@@ -107,7 +108,7 @@ export class ClusterClient implements ClusterHandle {
           });
         },
         onRejoined: () =>
-          host.warn?.(
+          host.warn(
             "The node has joined again, but this process stopped its work when the node left. Restart this process.",
           ),
       };
@@ -165,7 +166,7 @@ export class ClusterClient implements ClusterHandle {
   #tasksOptions(): ServicesOptions["tasks"] {
     const { tasks } = this.#options;
     if (typeof tasks?.assign !== "function") return tasks;
-    this.host.warn?.(
+    this.host.warn(
       "The option tasks.assign applies only to the workers of a node. This handle is a client, so its workers take jobs whenever they are free.",
     );
     return { ...tasks, assign: null };
@@ -258,7 +259,7 @@ export class ClusterClient implements ClusterHandle {
 
   /** No other process reports the metrics of a node that is shared, or in a thread. */
   metrics(): Readonly<Record<string, number>> {
-    return { ...this.#view.metrics, ...this.host.metrics?.() };
+    return { ...this.#view.metrics, ...this.host.metrics() };
   }
 
   prometheus(): string {

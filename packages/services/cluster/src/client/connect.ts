@@ -1,6 +1,7 @@
 import type { Link } from "@coterie/client-protocol/internal";
-import { type Logger, plainValue, splitList, TimeoutError, type Wait } from "@coterie/host";
+import { type Logger, TimeoutError, type Wait } from "@coterie/host";
 import { type Middleware, useMiddleware } from "@coterie/host/internal";
+import { plainValue, splitList } from "@coterie/node-kit";
 import { ClusterOptionError } from "../errors.ts";
 import { defaultWaitMs } from "../handle.ts";
 import type { ServicesOptions } from "../services/options.ts";

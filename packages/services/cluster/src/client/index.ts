@@ -1,8 +1,9 @@
 // All that `@coterie/client` exports. Its build fails if this file reaches the code of a node.
 
 import type { Coordination } from "@coterie/coordination";
-import { checkNode, type Host, openLog, type Wait, warnOfUnknown } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
 import { checkMiddleware } from "@coterie/host/internal";
+import { checkNode, openLog, refuseUnknown } from "@coterie/node-kit";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
@@ -99,7 +100,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
 }
 
 function connectWith(options: ConnectOptions): Promise<Client> {
-  warnOfUnknown("connect", options, optionNames);
+  refuseUnknown("connect", options, optionNames);
   checkMiddleware(options.middleware);
   const urls = urlsOf(options);
   if (urls.length === 0)

@@ -2,7 +2,7 @@ import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { AccessDeniedError, type Carrier } from "@coterie/client-protocol/internal";
-import { emitWarning, Patience } from "@coterie/host";
+import { emitWarning, Patience } from "@coterie/node-kit";
 import type { WebSocket } from "ws";
 import { sharedLookup } from "./name-lookup.ts";
 

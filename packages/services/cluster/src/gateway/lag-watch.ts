@@ -1,4 +1,5 @@
-import { allowingForLinks, type Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { allowingForLinks } from "@coterie/node-kit";
 import type { Group, OpenGroups } from "@coterie/server-shell/internal";
 
 /** A follower is late if catching up takes this long, plus some round trips to its leader. */

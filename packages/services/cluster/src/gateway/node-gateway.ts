@@ -10,17 +10,8 @@ import {
   type Methods,
   oneOf,
 } from "@coterie/client-protocol/internal/gateway";
-import {
-  BusyError,
-  type Cancel,
-  type Deadline,
-  errorText,
-  StoppedError,
-  sleep,
-  TimeoutError,
-  type Wait,
-  within,
-} from "@coterie/host";
+import { BusyError, type Cancel, StoppedError, sleep, TimeoutError, type Wait } from "@coterie/host";
+import { type Deadline, errorText, within } from "@coterie/node-kit";
 import { diskRoomOf } from "@coterie/storage";
 import type { WebSocketServer } from "ws";
 import { isConnectRequest, subprotocol, webSocketCarrier } from "../client/web-socket.ts";

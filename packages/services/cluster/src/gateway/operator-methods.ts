@@ -12,7 +12,8 @@ import {
   text,
   whole,
 } from "@coterie/client-protocol/internal/gateway";
-import { BusyError, sleepUntil, withoutContext } from "@coterie/host";
+import { BusyError, withoutContext } from "@coterie/host";
+import { sleepUntil } from "@coterie/node-kit";
 import type {
   Cluster,
   ClusterHandle,

@@ -10,7 +10,8 @@ import {
   optional,
   text,
 } from "@coterie/client-protocol/internal/gateway";
-import { errorText, isBytes, StoppedError, withoutContext } from "@coterie/host";
+import { StoppedError, withoutContext } from "@coterie/host";
+import { errorText, isBytes } from "@coterie/node-kit";
 import { isOwnViewRoute } from "@coterie/server-shell/internal";
 import {
   type ApiAnswer,

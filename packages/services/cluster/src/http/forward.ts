@@ -1,6 +1,6 @@
 import { addAbortListener } from "node:events";
 import { AccessDeniedError, Link, RequestMemory, UnsupportedError } from "@coterie/client-protocol/internal";
-import { errorText } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { type ApiAnswer, Problem } from "@coterie/server-shell/internal/http";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";

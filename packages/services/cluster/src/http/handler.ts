@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { emitWarning, errorText } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/node-kit";
 
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse) => boolean;
 

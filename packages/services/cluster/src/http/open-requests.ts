@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
-import { type Clock, endsWithin, StoppedError } from "@coterie/host";
+import { type Clock, StoppedError } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 
 /** The HTTP requests that a node or a client answers before it closes or leaves. */
 export class OpenRequests {

@@ -2,7 +2,8 @@
 // module use one registry, which holds only plain objects.
 import { realpathSync } from "node:fs";
 import { resolve } from "node:path";
-import { errorText, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import type { Definitions } from "@coterie/objects";
 import type { ClusterHandle } from "../cluster.ts";
 

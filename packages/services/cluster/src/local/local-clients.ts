@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { frameBytesMax } from "@coterie/client-protocol/internal";
-import { errorText, type Host, withoutContext } from "@coterie/host";
+import { type Host, withoutContext } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { isDiskFull } from "@coterie/storage/errors";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import { serveForwarded } from "./forwarding.ts";
@@ -56,7 +57,7 @@ export class LocalClients implements AsyncDisposable {
   }
 
   readonly #warn = (error: unknown): undefined =>
-    void this.#host.warn?.(`Other processes cannot share node ${this.#host.id}: ${errorText(error)}`);
+    void this.#host.warn(`Other processes cannot share node ${this.#host.id}: ${errorText(error)}`);
 
   serve(node: ClusterNode): void {
     const former = this.#former;

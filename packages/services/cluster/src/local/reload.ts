@@ -21,7 +21,7 @@ export interface ReloadParts {
 /** Attaches reloading to the hook of the handle's services. Returns the handle for the application. */
 export function replaceOnReload(handle: ClusterHandle, parts: ReloadParts): ClusterHandle {
   const { host } = handle;
-  const handlers = new Handlers(parts.key, parts.log, (text) => host.warn?.(text));
+  const handlers = new Handlers(parts.key, parts.log, (text) => host.warn(text));
   const reloader: Reloader = {
     consumer: (...args) => replaceableConsumer(...args, handlers),
     loop: (...args) => replaceableLoop(...args, handlers, host),

@@ -1,6 +1,7 @@
 // Handlers that a later handle can suspend. To their program, they seem to wait for work meanwhile, because it may exit when they end.
-import { errorText, type Host, isError, StoppedError, type Wait } from "@coterie/host";
+import { type Host, StoppedError, type Wait } from "@coterie/host";
 import { handlerSignal } from "@coterie/host/internal";
+import { errorText, isError } from "@coterie/node-kit";
 import type { Consumer } from "@coterie/queue";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import type { Handlers } from "./handles.ts";
@@ -146,7 +147,7 @@ export async function replaceableLead<Holding extends { readonly signal: AbortSi
         error !== turn.reason &&
         !(isError(error) && (error.cause === turn.reason || error.name === "AbortError"))
       )
-        host.warn?.(`The replaced work of lead(${JSON.stringify(name)}) has failed: ${errorText(error)}`);
+        host.warn(`The replaced work of lead(${JSON.stringify(name)}) has failed: ${errorText(error)}`);
       return replaced;
     }
   };

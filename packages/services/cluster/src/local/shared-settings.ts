@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { splitList, warnOfSetting } from "@coterie/host";
+import { splitList, warnOfSetting } from "@coterie/node-kit";
 import { FolderInUseError } from "@coterie/storage";
 import { hasBackup } from "../backup/settings.ts";
 import type { ClusterOptions } from "../cluster-options.ts";

@@ -1,5 +1,6 @@
-import { type Cancel, endsWithin, type Host } from "@coterie/host";
+import type { Cancel, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import { endsWithin } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { type JobWatch, type QueueLoad, timeJobs } from "@coterie/queue/remote";
 import {

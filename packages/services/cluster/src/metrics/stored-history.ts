@@ -1,4 +1,5 @@
-import { type Disk, errorText, type Host } from "@coterie/host";
+import type { Disk, Host } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import type { MetricsPeriod } from "../metrics-history.ts";
 import { HistoryTable, periods } from "./history-table.ts";
@@ -55,7 +56,7 @@ export class StoredHistory {
       this.table.decode(file.value!);
       this.#file = file;
     } catch (error) {
-      this.#host.warn?.(
+      this.#host.warn(
         `The charts of the last ${this.#period} begin again, because ${this.#path} cannot be read. No other data is affected. ${errorText(error)}`,
       );
     }
@@ -100,7 +101,7 @@ export class StoredHistory {
       // After a failure, an atomic file must be opened again.
       this.#file = undefined;
       if (!this.#hasWarned)
-        this.#host.warn?.(
+        this.#host.warn(
           `${this.#path} was not saved, so a restart would leave a gap in the charts. The node tries again later. ${errorText(error)}`,
         );
       this.#hasWarned = true;

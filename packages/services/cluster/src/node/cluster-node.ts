@@ -1,7 +1,8 @@
 import type { Coordination } from "@coterie/coordination";
 import type { DocumentOpener, DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import { allowingForLinks, type Host, type NodeId, type Wait } from "@coterie/host";
+import type { Host, NodeId, Wait } from "@coterie/host";
+import { allowingForLinks } from "@coterie/node-kit";
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
 import type { Queues } from "@coterie/queue";
@@ -239,7 +240,7 @@ export class ClusterNode implements ClusterHandle {
       Object.entries(group.metrics()).map(([metric, value]) => [`raft_${name}_${metric}`, value] as const),
     );
     return {
-      ...this.host.metrics?.(),
+      ...this.host.metrics(),
       ...Object.fromEntries(ofGroups),
       ...services.metrics(),
       ...quotas.disk.metrics(),

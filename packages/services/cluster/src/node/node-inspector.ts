@@ -1,4 +1,5 @@
-import { type Deadline, type Host, type NodeId, OptionError, type Wait, withoutContext } from "@coterie/host";
+import { type Host, type NodeId, OptionError, type Wait, withoutContext } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import { defaultPrefix, ObjectsInspector, ownKeysOf, prefixesOn, type Views } from "@coterie/objects/remote";
 import { type ListedProblem, nodeCall } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";

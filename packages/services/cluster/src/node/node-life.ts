@@ -1,4 +1,5 @@
-import { type Deadline, type Host, StoppedError, type Wait } from "@coterie/host";
+import { type Host, StoppedError, type Wait } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import { deadlineOf, defaultWaitMs } from "../handle.ts";
 
 export const closedError = (): Error => new StoppedError("The cluster node was closed.");

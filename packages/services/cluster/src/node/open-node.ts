@@ -3,8 +3,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
-import { createHost, errorText, type Host, OutdatedFolderError, openLog } from "@coterie/host";
+import { createHost, type Host, OutdatedFolderError } from "@coterie/host";
 import { PartStack, useMiddleware } from "@coterie/host/internal";
+import { errorText, openLog } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
 import { autoSettings, isAuto } from "../backup/restore/auto-restore.ts";
@@ -108,7 +109,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
       await locals.announce(directory, { ...notice, settings: sharedSettings(options, id, cluster) });
     const host = inStep(real);
     useMiddleware(host, options.middleware);
-    const seeded = withSeedLookup(host, (problem) => host.warn?.(problem));
+    const seeded = withSeedLookup(host, (problem) => host.warn(problem));
     // Raft notices a failed leader by itself, so gossip may take its time.
     const membership = createMembership(withoutMemberLines(seeded), {
       cluster,

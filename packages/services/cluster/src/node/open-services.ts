@@ -1,15 +1,8 @@
 import { realStateDisk } from "@coterie/disk-state/internal";
-import {
-  Deadline,
-  endsWithin,
-  errorText,
-  NewerDataError,
-  type NodeId,
-  type Wait,
-  withHost,
-} from "@coterie/host";
+import { NewerDataError, type NodeId, type Wait, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { hastenFirstElection } from "@coterie/log-engine";
+import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import type { RaftGroups } from "@coterie/raft";
 import { committedLogOf } from "@coterie/raft/leader";
 import type { Group } from "@coterie/server-shell/internal";
@@ -90,7 +83,7 @@ export class OpenServices implements AsyncDisposable {
           this.#opening.delete(name);
           if (error instanceof NewerDataError) return this.#parts.host.fail(error);
           if (!this.#failed.has(name))
-            this.#parts.host.warn?.(`The service ${name} did not open: ${errorText(error)}`);
+            this.#parts.host.warn(`The service ${name} did not open: ${errorText(error)}`);
           this.#failed.add(name);
         },
       );
@@ -114,7 +107,7 @@ export class OpenServices implements AsyncDisposable {
       signal.throwIfAborted();
       if (health?.problems.length) return;
       if (seconds === 10)
-        host.warn?.(
+        host.warn(
           `Node ${id} is still reading its data. After an upgrade or a restore, this can take minutes.`,
         );
     }

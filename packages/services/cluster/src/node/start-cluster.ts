@@ -1,6 +1,7 @@
 import type { Membership } from "@coterie/gossip";
-import { type Host, requireHost, withHost } from "@coterie/host";
+import { type Host, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
+import { requireHost } from "@coterie/node-kit";
 import { createRaftGroups, type RaftGroupsOptions } from "@coterie/raft";
 import { placeLeaders } from "@coterie/raft/internal";
 import { type Group, onOwnView, openCalls } from "@coterie/server-shell/internal";
@@ -79,7 +80,7 @@ export async function startNode(
     const log = stack.use(new DecisionLog(host, membership, settings.log, options.decisionLog));
     const tell: Tell = (text, isProblem = true, kind = undefined) => {
       log.write(text, isProblem, kind);
-      if (options.log === undefined) host.warn?.(text);
+      if (options.log === undefined) host.warn(text);
     };
     const damagedLogs = new DamagedLogs({ host, membership, rpc, origin, warn: tell });
     const quotas = stack.use(

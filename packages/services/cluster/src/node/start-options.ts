@@ -1,4 +1,5 @@
-import { type Chosen, type Clock, chooseOptions, type Log, type NodeId } from "@coterie/host";
+import type { Clock, NodeId } from "@coterie/host";
+import { type Chosen, chooseOptions, type Log } from "@coterie/node-kit";
 import type { RaftGroupsOptions } from "@coterie/raft";
 import type { OwnView, onOwnView } from "@coterie/server-shell/internal";
 import type { BackupSource, Restore } from "../backup/restore/restore.ts";

@@ -1,6 +1,7 @@
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Membership } from "@coterie/gossip";
-import { type Deadline, type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
+import { type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { finishReplay } from "../backup/restore/replay.ts";
 import { type ClusterRecord, founding, type RecordLog } from "../core/record.ts";

@@ -1,5 +1,6 @@
-import { type Clock, endsWithin, StoppedError, type Wait } from "@coterie/host";
+import { type Clock, StoppedError, type Wait } from "@coterie/host";
 import type { ProposeOptions } from "@coterie/log-engine";
+import { endsWithin } from "@coterie/node-kit";
 import { isWrite } from "../backup/ownership/own-writes.ts";
 
 interface Log {

@@ -1,4 +1,5 @@
-import { type Deadline, errorText, type NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
+import { type Deadline, errorText } from "@coterie/node-kit";
 import { type GroupStatus, transfer } from "@coterie/server-shell/internal";
 import { RemoteError, type Rpc } from "@coterie/transport";
 import { ClusterMemberError } from "../errors.ts";

@@ -1,4 +1,4 @@
-import type { Deadline } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import type { MessageInfo, Queue, QueueInfo, Queues } from "@coterie/queue";
 import { counted, type ListedProblem, numberText } from "@coterie/server-shell/internal";
 import { type InternalQueue, internalQueueOf } from "@coterie/service-blocks/internal";

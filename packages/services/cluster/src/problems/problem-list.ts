@@ -1,4 +1,5 @@
-import { type Clock, Deadline, errorText, type Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/host";
+import { Deadline, errorText } from "@coterie/node-kit";
 import { type ListedProblem, statusProblems } from "@coterie/server-shell/internal";
 import type { ClusterStatus } from "../cluster.ts";
 

@@ -1,6 +1,7 @@
 import type { Member, Membership } from "@coterie/gossip";
-import type { Cancel, Deadline, Host } from "@coterie/host";
+import type { Cancel, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import type { Deadline } from "@coterie/node-kit";
 import type { OpenGroups } from "@coterie/server-shell/internal";
 import { awaitsVote } from "../peers/groups.ts";
 import { publish } from "../peers/metadata.ts";

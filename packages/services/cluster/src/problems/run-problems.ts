@@ -1,4 +1,5 @@
-import type { Clock, Deadline } from "@coterie/host";
+import type { Clock } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import { HeldSlots, Reading } from "@coterie/objects/internal";
 import { defaultPrefix, type Views } from "@coterie/objects/remote";
 import type { Queues } from "@coterie/queue";

@@ -140,6 +140,6 @@ export class WorkProblems {
     );
     if (causes.every((cause) => now - (times.get(cause) ?? Number.NEGATIVE_INFINITY) < repeatMs)) return;
     for (const cause of causes) times.set(cause, now);
-    this.#host.warn?.(text, { kind, [subject === "workflow" ? "objectType" : subject]: name });
+    this.#host.warn(text, { kind, [subject === "workflow" ? "objectType" : subject]: name });
   }
 }

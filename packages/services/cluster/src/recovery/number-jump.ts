@@ -1,4 +1,5 @@
-import { errorText, type Host, StoppedError, sleep, withoutContext } from "@coterie/host";
+import { type Host, StoppedError, sleep, withoutContext } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import type { Group } from "@coterie/server-shell/internal";
 import type { RecordLog } from "../core/record.ts";
 import { groupsOf } from "../core/shard-nodes.ts";
@@ -57,7 +58,7 @@ export class NumberJump implements Disposable {
       await sleep(host.clock, retryMs, signal);
       if (host.clock.now() < warnAt) continue;
       warnAt = Number.POSITIVE_INFINITY;
-      host.warn?.(
+      host.warn(
         `The service ${service} opens for the first time since a restore or a recovery, and waits for its members. ${problem}`,
       );
     }

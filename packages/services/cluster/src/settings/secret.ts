@@ -1,5 +1,5 @@
 import { addressesOfSeed } from "@coterie/gossip";
-import { unquote, warnOfSetting } from "@coterie/host";
+import { unquote, warnOfSetting } from "@coterie/node-kit";
 import { fileDisk } from "@coterie/storage";
 import { createZmqTransport, keysFromSecret, whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";

@@ -1,8 +1,7 @@
 import { hostname } from "node:os";
 import { isSeed } from "@coterie/gossip";
+import { folderOwner, type NodeId, withoutContext } from "@coterie/host";
 import {
-  folderOwner,
-  type NodeId,
   parseDuration,
   plainValue,
   splitList,
@@ -10,8 +9,7 @@ import {
   unquote,
   warnOfSetting,
   warnOfUnknownVariables,
-  withoutContext,
-} from "@coterie/host";
+} from "@coterie/node-kit";
 import type { CertificateOptions } from "@coterie/transport";
 import type { BackupOptions, Environment, RestoreOptions } from "../backup/settings.ts";
 import { ClusterOptionError } from "../errors.ts";

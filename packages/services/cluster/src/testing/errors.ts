@@ -1,4 +1,4 @@
-import { shareOldClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/node-kit";
 
 /**
  * A test of `simulateCluster` has failed. The message tells which faults have led to the failure, and how to replay it.
@@ -16,9 +16,8 @@ export class SimulationFailedError extends Error {
     this.seed = seed;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
     SimulationFailedError,
     "cluster.SimulationFailedError",
-    "SIMULATION_FAILED",
   );
 }

@@ -1,4 +1,5 @@
-import { type Clock, type Host, MetricsRegistry, seededRandom } from "@coterie/host";
+import { type Clock, type Host, seededRandom } from "@coterie/host";
+import { MetricsRegistry } from "@coterie/node-kit";
 import { type Disk, memoryDisk } from "@coterie/storage";
 import { type Channel, type Codec, NobodyAnsweredError, type Transport } from "@coterie/transport";
 

@@ -1,6 +1,7 @@
 import { createMembership } from "@coterie/gossip";
-import { type Host, StoppedError, systemClock, type Wait, warnOfUnknown } from "@coterie/host";
+import { type Host, StoppedError, systemClock, type Wait } from "@coterie/host";
 import { attachToHook, checkMiddleware, decorated, useMiddleware } from "@coterie/host/internal";
+import { refuseUnknown } from "@coterie/node-kit";
 import { lengthenLeases } from "@coterie/store/internal";
 import type { ClientOptions } from "../client/connect.ts";
 import type { ClusterHandle } from "../cluster.ts";
@@ -67,7 +68,7 @@ const storeLeaseMs = 30 * 86_400_000;
 /** Starts an empty cluster for a test. It opens no socket and no file, and reads no environment variable. Throws `OptionError`. */
 export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   demandRealTimers("testCluster");
-  warnOfUnknown("testCluster", options, optionNames);
+  refuseUnknown("testCluster", options, optionNames);
   const { now = systemClock().wall(), workWaitMs, onTime, coordination, queues, documents } = options;
   const { onWarning = (text: string): void => process.emitWarning(text, "CoterieWarning") } = options;
   const start = typeof now === "object" ? Number(now ?? Number.NaN) : now;

@@ -1,7 +1,7 @@
 // A function cannot be passed to the node's thread. So that thread asks the application's thread for the bucket's credentials.
 import { once } from "node:events";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
-import { errorText } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import type { BackupCredentials, CredentialsProvider } from "../backup/buckets/credentials.ts";
 import type { BackupLocation } from "../backup/settings.ts";
 import type { ClusterOptions } from "../cluster-options.ts";

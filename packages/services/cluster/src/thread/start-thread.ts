@@ -3,16 +3,8 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { receivedError } from "@coterie/client-protocol/internal";
-import {
-  errorText,
-  ForeignFolderError,
-  guarded,
-  lockFolder,
-  NewerDataError,
-  openLog,
-  StoppedError,
-  withoutContext,
-} from "@coterie/host";
+import { ForeignFolderError, lockFolder, NewerDataError, StoppedError, withoutContext } from "@coterie/host";
+import { errorText, guarded, openLog } from "@coterie/node-kit";
 import { FolderInUseError } from "@coterie/storage";
 import { AddressInUseError, InsecureAddressError } from "@coterie/transport";
 import { clusterErrors } from "../client/node-view.ts";

@@ -7,7 +7,8 @@ import {
   type TokenLife,
   type Welcome,
 } from "@coterie/client-protocol/internal";
-import { type Cancel, errorText, OptionError, within, withoutContext } from "@coterie/host";
+import { type Cancel, OptionError, withoutContext } from "@coterie/host";
+import { errorText, within } from "@coterie/node-kit";
 import { checkedToken, type TokenSource } from "./token-source.ts";
 
 export type TokenDial = (signal: AbortSignal, token: string | undefined) => Promise<Carrier>;

@@ -2,15 +2,8 @@ import { timingSafeEqual } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import { Access } from "@coterie/client-protocol/internal/gateway";
-import {
-  allowingForLinks,
-  type Cancel,
-  type Host,
-  StoppedError,
-  sleep,
-  type Wait,
-  withoutContext,
-} from "@coterie/host";
+import { type Cancel, type Host, StoppedError, sleep, type Wait, withoutContext } from "@coterie/host";
+import { allowingForLinks } from "@coterie/node-kit";
 import type { ClusterRecord, RecordLog } from "../core/record.ts";
 import { hasExpired, type TokenTable } from "../core/token-table.ts";
 import type { KnownToken } from "./token-options.ts";
@@ -77,7 +70,7 @@ export class TokenKeeper implements Disposable {
     this.host = host;
     this.record = record;
     this.#declared = declared;
-    this.#unmeasure = host.measure?.("tokens", () => ({
+    this.#unmeasure = host.measure("tokens", () => ({
       expiring: [...this.#used.values()].filter(({ use }) => use.isExpiring).length,
     }));
   }

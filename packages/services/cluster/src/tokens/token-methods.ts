@@ -8,7 +8,8 @@ import {
   optional,
   text,
 } from "@coterie/client-protocol/internal/gateway";
-import type { Deadline, Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import { tokensMax } from "../core/token-table.ts";
 import { ClusterOptionError } from "../errors.ts";
 import { deadlineOf } from "../handle.ts";

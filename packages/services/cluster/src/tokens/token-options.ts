@@ -1,5 +1,5 @@
 import { defaultLimits, type GatewayLimits } from "@coterie/client-protocol/internal/gateway";
-import { chooseOptions, type OptionTable, warnOfSetting } from "@coterie/host";
+import { chooseOptions, type OptionTable, warnOfSetting } from "@coterie/node-kit";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { readsLikeName, refuseStrayWords, tokensIn, tokensSetting } from "./token-list.ts";

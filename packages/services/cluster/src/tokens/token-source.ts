@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { plainValue } from "@coterie/host";
+import { plainValue } from "@coterie/node-kit";
 import { ClusterOptionError } from "../errors.ts";
 
 type TokenFunction = (call: { readonly signal: AbortSignal }) => string | Promise<string>;

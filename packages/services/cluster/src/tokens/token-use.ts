@@ -41,7 +41,7 @@ export class TokenUse {
     if (this.#hasWarned || !this.isExpiring) return;
     this.#hasWarned = true;
     const { name, expiresAt } = this.#token;
-    this.#host.warn?.(
+    this.#host.warn(
       `The token ${name} expires at ${new Date(expiresAt!).toISOString()}, and clients still use it. Give them a new token with the same scopes.`,
     );
   }

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { setImmediate as turn } from "node:timers/promises";
-import { reserveShare } from "@coterie/host";
+import { reserveShare } from "@coterie/node-kit";
 import { defineObject } from "@coterie/objects";
 import { connectTasks, defineWorkflow, resultOf } from "@coterie/objects/workflows";
 import { leastLoaded } from "@coterie/tasks";

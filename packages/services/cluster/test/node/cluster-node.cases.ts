@@ -1,6 +1,7 @@
 // The calls of a node that have several steps, with fake groups, so that the cluster can change between the steps.
-import { Deadline, TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
+import { Deadline } from "@coterie/node-kit";
 import { confirmLeader, serveGroups, statusOfAll, transfer } from "@coterie/server-shell/internal";
 import test from "ava";
 import { thisRelease } from "../../src/core/release.ts";

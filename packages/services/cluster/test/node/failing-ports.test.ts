@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createMembership } from "@coterie/gossip";
-import { NodeHealth } from "@coterie/host";
+import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import { workAndRecover } from "@coterie/simulation/test/recovery";
 import { failEveryCall } from "@coterie/test-support/failing-ports";

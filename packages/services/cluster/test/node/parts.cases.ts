@@ -1,7 +1,8 @@
 // Parts of a node with fakes around them, so that something can change at each point where they wait.
 
 import { deepEqual, ok } from "node:assert/strict";
-import { Deadline, StoppedError } from "@coterie/host";
+import { StoppedError } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import { collectReports, confirmLeader, report } from "@coterie/server-shell/internal";
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";

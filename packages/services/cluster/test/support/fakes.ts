@@ -1,6 +1,7 @@
 // What surrounds the parts of the node a, with a state that the test sets.
 
-import { NodeHealth, seededRandom } from "@coterie/host";
+import { seededRandom } from "@coterie/host";
+import { NodeHealth } from "@coterie/node-kit";
 import { report, statusOfAll } from "@coterie/server-shell/internal";
 import { memoryDisk } from "@coterie/storage";
 import { ManualClock } from "@coterie/test-support";

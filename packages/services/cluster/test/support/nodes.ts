@@ -1,5 +1,5 @@
 import { createMembership } from "@coterie/gossip";
-import { NodeHealth } from "@coterie/host";
+import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import { type Cluster, startCluster } from "../../src/index.ts";
 

@@ -1,4 +1,5 @@
-import { type Clock, emitWarning, endsWithin, errorText, withTimeLimit } from "@coterie/host";
+import type { Clock } from "@coterie/host";
+import { emitWarning, endsWithin, errorText, withTimeLimit } from "@coterie/node-kit";
 import { shortened } from "../format.ts";
 
 export const historyTitle = "Done here";

@@ -1,4 +1,4 @@
-import { emitWarning, errorText } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/node-kit";
 import { isFromPage } from "@coterie/node-kit/web-server";
 import {
   type ApiAnswer,

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { emitWarning, errorText } from "@coterie/host";
+import { emitWarning, errorText } from "@coterie/node-kit";
 import { Problem } from "@coterie/server-shell/internal/http";
 import { type ConsoleRequest, localAccess } from "../access.ts";
 import type { Pages } from "../console.ts";

@@ -1,5 +1,5 @@
 // The node finds the problems. The console adds links and buttons.
-import { errorText } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { type ListedProblem, statusProblems } from "@coterie/server-shell/internal";
 import { historyTitle } from "../actions/action-log.ts";
 import type { ConsoleCluster } from "../console-cluster.ts";

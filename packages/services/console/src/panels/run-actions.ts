@@ -1,5 +1,5 @@
 import type { Inspector } from "@coterie/cluster";
-import { errorText } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import type { ConsoleCluster } from "../console-cluster.ts";
 import { counted } from "../format.ts";
 import type { Action } from "../panel.ts";

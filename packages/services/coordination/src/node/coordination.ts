@@ -2,9 +2,7 @@ import {
   BusyError,
   type Clock,
   Events,
-  errorText,
   type Host,
-  isError,
   type NodeId,
   StoppedError,
   TimeoutError,
@@ -12,6 +10,7 @@ import {
 } from "@coterie/host";
 import { callHandler, hookOf } from "@coterie/host/internal";
 import type { FollowedMember } from "@coterie/log-engine";
+import { errorText, isError } from "@coterie/node-kit";
 import {
   ChangeWaiter,
   type SessionDemand,
@@ -303,7 +302,7 @@ export class CoordinationNode implements Coordination {
         // `lead` itself drops the error after a lost leadership. A caller that passes a signal often drops all errors.
         const mayBeDropped = signal !== undefined || holding.signal.aborted || !this.#sessions.isAlive;
         if (mayBeDropped && !isAbortOf(holding.signal, error))
-          this.#host.warn?.(
+          this.#host.warn(
             `The work of lead(${JSON.stringify(name)}) has failed: ${errorText(error, "stack").slice(0, warningLengthMax)}`,
           );
         throw error;

@@ -1,4 +1,5 @@
-import { type Closable, chooseOptions, closable, type Host, requireHost } from "@coterie/host";
+import type { Closable, Host } from "@coterie/host";
+import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
 import { openGroup } from "@coterie/service-blocks/internal";
 import { coordinationMachine } from "../core/machine.ts";
 import { type CoordinationOptions, coordinationTable, membersOf, timesOf } from "../options.ts";
@@ -27,7 +28,7 @@ export async function createCoordination(
     return closable(client);
   }
   if (isMember && host.transport.isSecured === false)
-    host.warn?.(
+    host.warn(
       `Group ${group} has access rights, but nodes do not have to prove their names: give createHost keys, as transport.security.`,
     );
   let node: CoordinationNode | undefined;

@@ -1,4 +1,5 @@
-import { type Clock, OptionError, sleepUntil, TimeoutError, type Wait } from "@coterie/host";
+import { type Clock, OptionError, TimeoutError, type Wait } from "@coterie/host";
+import { sleepUntil } from "@coterie/node-kit";
 import { limits } from "../core/limits.ts";
 import type { Command, Query, Revocation } from "../core/machine.ts";
 import type { LocksPage, OverviewQuery, SessionsPage } from "../core/overview.ts";

@@ -1,6 +1,7 @@
 import { keepPolling, type Link, RemoteLog } from "@coterie/client-protocol/internal";
-import { Deadline, StoppedError, TimeoutError, type Wait } from "@coterie/host";
+import { StoppedError, TimeoutError, type Wait } from "@coterie/host";
 import type { LogStatus, ReadOptions } from "@coterie/log-engine";
+import { Deadline } from "@coterie/node-kit";
 import type { ClientUpdate } from "../core/client-updates.ts";
 import type { Answer, Command, Listener, Query, Question, Result } from "../core/machine.ts";
 import { urgencyOf } from "../core/overload.ts";

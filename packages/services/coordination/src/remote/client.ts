@@ -1,5 +1,6 @@
 import { AccessDeniedError, type Link } from "@coterie/client-protocol/internal";
-import { chooseOptions, closable, type Host, OptionError, type Wait } from "@coterie/host";
+import { type Host, OptionError, type Wait } from "@coterie/host";
+import { chooseOptions, closable } from "@coterie/node-kit";
 import { leaveBarrier } from "../node/barrier.ts";
 import { type Coordination, CoordinationNode, type Work } from "../node/coordination.ts";
 import { type LockOptions, type TimeOptions, type Times, timesOf, timeTable } from "../options.ts";

@@ -92,7 +92,7 @@ export class Clients extends Group {
       const link = unsteadyLink(host, voters, cutMs);
       group.links.set(host.id, link);
       await link.call("ping", null);
-      const own = { id: link.id, clock: host.clock, warn: (text) => host.warn?.(text) };
+      const own = { id: link.id, clock: host.clock, warn: (text) => host.warn(text) };
       return remoteCoordination(own, link, lease);
     };
     const nodes = [...voters, ...ids, "n4"];

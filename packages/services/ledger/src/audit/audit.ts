@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { checkNode, type Disk, warnOfUnknown } from "@coterie/node-kit";
+import { checkNode, type Disk, refuseUnknown } from "@coterie/node-kit";
 import { isSame, leafHash } from "../core/merkle/hashes.ts";
 import { readReceipt, receiptMark } from "../core/receipt.ts";
 import { type Checkpoint, readCheckpoint } from "../core/signatures/checkpoint.ts";
@@ -44,7 +44,7 @@ export async function auditLedger(folder: string, options: AuditOptions = {}): P
   checkNode();
   if (typeof folder !== "string" || !existsSync(folder))
     throw new LedgerOptionError(`The folder ${folder} does not exist.`);
-  warnOfUnknown("auditLedger", options, ["log", "receipts"]);
+  refuseUnknown("auditLedger", options, ["log", "receipts"]);
   const verifier = readVerifier(options.log ?? (await verifierIn(folder)));
   const isCopy = !existsSync(join(folder, publicFolder)) && existsSync(join(folder, "checkpoint"));
   const disk = isCopy ? asPublicFolder(readOnlyDisk(folder)) : readOnlyDisk(folder);

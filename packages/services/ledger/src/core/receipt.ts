@@ -1,4 +1,4 @@
-import { warnOfUnknown } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/node-kit";
 import { LedgerOptionError, NoteFormatError, NotProvenError } from "../errors.ts";
 import { type Entry, entryBytes } from "./entries/entry.ts";
 import { hashBytes, leafHash } from "./merkle/hashes.ts";
@@ -70,7 +70,7 @@ export function verifyReceipt(receipt: string, entry: Entry, trust: Trust): Veri
     throw new LedgerOptionError(
       "verifyReceipt expects the trusted keys as its third argument: `{ log: ledger.verifier }`.",
     );
-  warnOfUnknown("verifyReceipt", trust, ["log", "previousKeys", "witnesses", "quorum"]);
+  refuseUnknown("verifyReceipt", trust, ["log", "previousKeys", "witnesses", "quorum"]);
   const log = readVerifier(trust.log);
   const { previousKeys = [] } = trust;
   if (!Array.isArray(previousKeys))

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
-import { warnOfRepeatedFlags } from "@coterie/host";
+import { warnOfRepeatedFlags } from "@coterie/node-kit";
 import { printable } from "@coterie/node-kit/internal";
 import { auditLedger } from "../audit/audit.ts";
 import { drawReceipt } from "../core/draw-receipt.ts";

@@ -32,7 +32,7 @@ export async function createSharedLedger(
   const { merkleLog, publisher } = machine;
   const fail = (cause: Error): void => host.fail(cause);
   const onPersonalData = (): void =>
-    host.warn?.(
+    host.warn(
       `The shared ledger "${group}" does not replicate personal data. On other members, \`personal.read\` and \`personal.erase\` do not find it. Call them on the member that added the data.`,
     );
   return closable(

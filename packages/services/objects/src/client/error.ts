@@ -14,10 +14,5 @@ export class GatewayError extends Error {
     this.mayCommit = mayCommit;
   }
 
-  // Not `shareOldClass`, which would exceed the size limit of the client for pages.
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
-    GatewayError,
-    "objects.GatewayError",
-    (e) => e.stack && e.constructor?.name === "GatewayError" && "mayCommit" in e,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(GatewayError, "objects.GatewayError");
 }

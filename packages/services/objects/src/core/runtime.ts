@@ -1,5 +1,6 @@
 // What workflows and the node know of each other, beyond the public types.
-import { describeError, StoppedError, shareClass } from "@coterie/host";
+import { StoppedError } from "@coterie/host";
+import { describeError, shareClass } from "@coterie/node-kit";
 import { type StandardSchema, type TraceContext, validateInput } from "@coterie/service-blocks/internal";
 import type { AnyDefinition, ObjectContext } from "../definition.ts";
 import type { OuterKeys } from "./connections.ts";

@@ -1,4 +1,4 @@
-import { warnOfUnknown } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 import type { AnyDefinition, Definitions } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
 import { connectionMethods } from "./connections.ts";
@@ -49,7 +49,7 @@ export function typeOf(type: string, definition: AnyDefinition): ObjectType {
     isObject(definition) && isObject(definition.methods),
     "be a definition: pass { name: defineObject({ initial, methods }) }",
   );
-  warnOfUnknown("defineObject", definition, fields);
+  refuseUnknown("defineObject", definition, fields);
   const { version = 1, initial, migrate, onAlarm, onConnect, onDisconnect, browser = {} } = definition;
   const methods = new Map(Object.entries(definition.methods));
   demand(initial !== undefined, "have an initial state, such as {}");

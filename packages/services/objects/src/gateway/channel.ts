@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import type { IncomingMessage } from "node:http";
-import type { Chosen } from "@coterie/host";
+import type { Chosen } from "@coterie/node-kit";
 import { callAuthorize, type Later } from "@coterie/node-kit/web-server";
 import { historyId } from "@coterie/store";
 import { GatewayError } from "../client/error.ts";

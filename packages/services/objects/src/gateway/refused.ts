@@ -1,4 +1,4 @@
-import { shareOldClass } from "@coterie/node-kit";
+import { shareClass } from "@coterie/node-kit";
 
 export const REFUSED = "OBJECTS_REFUSED";
 
@@ -11,9 +11,5 @@ export const REFUSED = "OBJECTS_REFUSED";
 export class RefusedError extends Error {
   readonly code: string = REFUSED;
   override readonly name = "RefusedError";
-  static readonly shared?: unknown = /* @__PURE__ */ shareOldClass(
-    RefusedError,
-    "objects.RefusedError",
-    REFUSED,
-  );
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(RefusedError, "objects.RefusedError");
 }

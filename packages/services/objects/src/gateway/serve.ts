@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { chooseOptions, errorText } from "@coterie/host";
+import { chooseOptions, errorText } from "@coterie/node-kit";
 import { type Later, WebSocketAcceptor } from "@coterie/node-kit/web-server";
 import { CHECKED_PROTOCOL, PROTOCOL } from "../client/wire.ts";
 import type { Definitions, Objects } from "../definition.ts";
@@ -44,7 +44,7 @@ export function serveObjects<Types extends Definitions>(
   const warn: GatewayParts["report"] = (error, { type, name }) => {
     if (clock.now() < warnedAt + WARN_EVERY_MS) return;
     warnedAt = clock.now();
-    host.warn?.(`A page could not use ${type} ${JSON.stringify(name)}: ${errorText(error, "stack")}`);
+    host.warn(`A page could not use ${type} ${JSON.stringify(name)}: ${errorText(error, "stack")}`);
   };
   const parts: GatewayParts = {
     objects: objects as unknown as Objects,

@@ -1,4 +1,5 @@
-import { type Deadline, type Host, OptionError, parseExactJson, TimeoutError } from "@coterie/host";
+import { type Host, OptionError, TimeoutError } from "@coterie/host";
+import { type Deadline, parseExactJson } from "@coterie/node-kit";
 import type { Store } from "@coterie/store";
 import { nodeWiring } from "../node/create-objects.ts";
 import { ObjectsNode } from "../node/objects-node.ts";

@@ -1,4 +1,5 @@
-import type { Deadline, Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import type { Store } from "@coterie/store";
 import { nodeWiring } from "../node/create-objects.ts";
 import { ObjectsNode } from "../node/objects-node.ts";

@@ -1,4 +1,5 @@
-import { type Clock, type Deadline, sleep } from "@coterie/host";
+import { type Clock, sleep } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import type { Entry, Keys, Store } from "@coterie/store";
 import { nodesPrefix, ObjectKeys, reserveKey } from "../core/keys.ts";
 import { decodeMember, type Member, Placement } from "../core/placement.ts";

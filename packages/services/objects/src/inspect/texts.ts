@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";
-import type { ErrorInfo } from "@coterie/host";
+import type { ErrorInfo } from "@coterie/node-kit";
 import { encode, isRich } from "../core/values/json.ts";
 import type { ErrorView } from "./views.ts";
 

@@ -1,4 +1,5 @@
-import { type Closable, closable, type Host, type Wait } from "@coterie/host";
+import type { Closable, Host, Wait } from "@coterie/host";
+import { closable } from "@coterie/node-kit";
 import type { Store } from "@coterie/store";
 import type { Definitions, Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";

@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { ConnectionKeys, disconnectMethod, type StoredConnection } from "../core/connections.ts";
 import { isNamed } from "../core/error-names.ts";

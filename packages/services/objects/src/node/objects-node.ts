@@ -1,14 +1,5 @@
-import {
-  type Cancel,
-  type Chosen,
-  chooseOptions,
-  endsWithin,
-  type Host,
-  nextOpening,
-  StoppedError,
-  type Wait,
-  withoutContext,
-} from "@coterie/host";
+import { type Cancel, type Host, nextOpening, StoppedError, type Wait, withoutContext } from "@coterie/host";
+import { type Chosen, chooseOptions, endsWithin } from "@coterie/node-kit";
 import { ChangeWaiter, ClockJumps } from "@coterie/service-blocks/internal";
 import type { Store } from "@coterie/store";
 import { checkWait, demandLimit, whole } from "../call-checks.ts";
@@ -234,7 +225,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
       this.#alarms.set(type, new Alarms({ ...shared, activations: this.activations, jumps }, type));
     host.failed.addEventListener("abort", this.#onFailed, { once: true });
     if (options.prefix === objectsTable.prefix.default && !isForAnyWorkflow)
-      this.#unmeasure = host.measure?.("objects", () => this.#numbers());
+      this.#unmeasure = host.measure("objects", () => this.#numbers());
   }
 
   #send(to: string, message: Message, options?: SendOptions): void {

@@ -1,4 +1,5 @@
-import type { Chosen, Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import type { Chosen } from "@coterie/node-kit";
 import type { Store } from "@coterie/store";
 import type { Counters } from "../core/counters.ts";
 import type { ObjectType } from "../core/types.ts";

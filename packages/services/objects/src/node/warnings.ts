@@ -11,8 +11,8 @@ export function limitedWarnings(host: Host): (topic: string, text: string, field
     if (!(now < (windows.get(topic)?.until ?? Number.NaN)))
       windows.set(topic, { until: now + windowMs, count: 0 });
     const count = ++windows.get(topic)!.count;
-    if (count < warningsMax) host.warn?.(text, fields);
+    if (count < warningsMax) host.warn(text, fields);
     else if (count === warningsMax)
-      host.warn?.(`${text}\nFor up to a minute, further warnings of this kind are left out.`, fields);
+      host.warn(`${text}\nFor up to a minute, further warnings of this kind are left out.`, fields);
   };
 }

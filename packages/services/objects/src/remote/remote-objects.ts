@@ -5,7 +5,8 @@ import {
   Link,
   UnsupportedError,
 } from "@coterie/client-protocol/internal";
-import { type Cancel, closable, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
+import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
+import { closable } from "@coterie/node-kit";
 import { LeaseLostError, type Store, StoreLimitError } from "@coterie/store";
 import { clientAddress } from "../core/addresses.ts";
 import type { Message } from "../core/calls/messages.ts";

@@ -1,4 +1,4 @@
-import { messagesOf } from "@coterie/host";
+import { messagesOf } from "@coterie/node-kit";
 import { validateInput } from "@coterie/service-blocks/internal";
 import { isInvalidInput, runtimeOf } from "../core/runtime.ts";
 import { encode } from "../core/values/json.ts";
@@ -291,7 +291,7 @@ class Advance {
       .map(spoken);
     if (labels.length === 0) return;
     const { type, name, objects } = this.#object;
-    objects.host.warn?.(
+    objects.host.warn(
       `Run "${name}" of ${type} has returned without awaiting ${shortened(labels.join(", "), 500)}. Open steps are aborted or never start. Add the missing await.`,
     );
   }

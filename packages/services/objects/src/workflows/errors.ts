@@ -1,7 +1,5 @@
-import { classSharer } from "@coterie/node-kit";
+import { shareClass } from "@coterie/node-kit";
 import type { ErrorInfo } from "./types.ts";
-
-const share = /* @__PURE__ */ classSharer("objects", "WORKFLOW_");
 
 /**
  * A step failed and will not be retried. `cause` contains the name, message, code, stack and causes of the step's error.
@@ -21,7 +19,7 @@ export class StepFailedError extends Error {
     this.step = step;
   }
 
-  static readonly shared?: unknown = /* @__PURE__ */ share(StepFailedError, "StepFailed");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(StepFailedError, "objects.StepFailedError");
 }
 
 export { NonRetryableError } from "@coterie/service-blocks/internal";
@@ -34,7 +32,10 @@ export { NonRetryableError } from "@coterie/service-blocks/internal";
 export class EventTimeoutError extends Error {
   override readonly name = "EventTimeoutError";
   readonly code = "WORKFLOW_EVENT_TIMEOUT";
-  static readonly shared?: unknown = /* @__PURE__ */ share(EventTimeoutError, "EventTimeout");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    EventTimeoutError,
+    "objects.EventTimeoutError",
+  );
 }
 
 /**
@@ -45,7 +46,10 @@ export class EventTimeoutError extends Error {
 export class WorkflowCancelledError extends Error {
   override readonly name = "WorkflowCancelledError";
   readonly code = "WORKFLOW_CANCELLED";
-  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowCancelledError, "WorkflowCancelled");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    WorkflowCancelledError,
+    "objects.WorkflowCancelledError",
+  );
 }
 
 /**
@@ -57,7 +61,10 @@ export class WorkflowFailedError extends Error {
   override readonly name = "WorkflowFailedError";
   readonly code = "WORKFLOW_FAILED";
   declare readonly cause: ErrorInfo;
-  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowFailedError, "WorkflowFailed");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    WorkflowFailedError,
+    "objects.WorkflowFailedError",
+  );
 }
 
 /**
@@ -68,7 +75,10 @@ export class WorkflowFailedError extends Error {
 export class WorkflowNotFoundError extends Error {
   override readonly name = "WorkflowNotFoundError";
   readonly code = "WORKFLOW_NOT_FOUND";
-  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowNotFoundError, "WorkflowNotFound");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    WorkflowNotFoundError,
+    "objects.WorkflowNotFoundError",
+  );
 }
 
 /**
@@ -79,7 +89,10 @@ export class WorkflowNotFoundError extends Error {
 export class WorkflowChangedError extends Error {
   override readonly name = "WorkflowChangedError";
   readonly code = "WORKFLOW_CHANGED";
-  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowChangedError, "WorkflowChanged");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    WorkflowChangedError,
+    "objects.WorkflowChangedError",
+  );
 }
 
 /**
@@ -90,7 +103,10 @@ export class WorkflowChangedError extends Error {
 export class WorkflowParkedError extends Error {
   override readonly name = "WorkflowParkedError";
   readonly code = "WORKFLOW_PARKED";
-  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowParkedError, "WorkflowParked");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    WorkflowParkedError,
+    "objects.WorkflowParkedError",
+  );
 }
 
 /**
@@ -102,5 +118,8 @@ export class WorkflowParkedError extends Error {
 export class WorkflowUsageError extends Error {
   override readonly name = "WorkflowUsageError";
   readonly code = "WORKFLOW_USAGE";
-  static readonly shared?: unknown = /* @__PURE__ */ share(WorkflowUsageError, "WorkflowUsage");
+  static readonly shared?: unknown = /* @__PURE__ */ shareClass(
+    WorkflowUsageError,
+    "objects.WorkflowUsageError",
+  );
 }

@@ -1,4 +1,4 @@
-import { messagesOf } from "@coterie/host";
+import { messagesOf } from "@coterie/node-kit";
 import { runtimeOf } from "../core/runtime.ts";
 import { infoOf, stopMs } from "./limits.ts";
 import { outcomeAt } from "./replay/history.ts";

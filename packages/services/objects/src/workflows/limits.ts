@@ -1,4 +1,5 @@
-import { type Chosen, describeError, OptionError, type OptionRule, type OptionTable } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { type Chosen, describeError, type OptionRule, type OptionTable } from "@coterie/node-kit";
 import { isStandardSchema } from "@coterie/service-blocks/internal";
 import { errorLengthMax } from "../core/limits.ts";
 import { decode, encodePart } from "../core/values/json.ts";

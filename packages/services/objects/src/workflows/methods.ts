@@ -1,6 +1,7 @@
 // The methods of a run that also work without the workflow's code.
 
-import { chooseOptions, OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { chooseOptions } from "@coterie/node-kit";
 import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-blocks/internal";
 import {
   hooksKey,

@@ -1,4 +1,5 @@
-import { errorText, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { InterruptedError, type Runtime, runtimeOf } from "../core/runtime.ts";
 import type { Objects } from "../definition.ts";
 import type { Ending, RunObject } from "./state.ts";

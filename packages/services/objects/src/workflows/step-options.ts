@@ -1,4 +1,4 @@
-import { type Chosen, chooseOptions, type OptionTable } from "@coterie/host";
+import { type Chosen, chooseOptions, type OptionTable } from "@coterie/node-kit";
 import { eitherName } from "@coterie/service-blocks/internal";
 import { stepTable } from "./limits.ts";
 import type { StepOptions } from "./types.ts";

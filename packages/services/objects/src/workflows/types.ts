@@ -1,4 +1,5 @@
-import type { ErrorInfo as CauseInfo, NoFaults, Storable } from "@coterie/host";
+import type { Storable } from "@coterie/host";
+import type { ErrorInfo as CauseInfo, NoFaults } from "@coterie/node-kit";
 import type { StandardSchema } from "@coterie/service-blocks/internal";
 import type { Objects } from "../definition.ts";
 

@@ -1,4 +1,5 @@
-import { type Chosen, chooseOptions, OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { type Chosen, chooseOptions } from "@coterie/node-kit";
 import { type WorkflowChoices, workflowTable } from "./limits.ts";
 import type { WorkflowFunction, WorkflowSettings } from "./types.ts";
 

@@ -1,5 +1,6 @@
-import { endsWithin, OptionError, type Wait, warnOfSetting } from "@coterie/host";
+import { OptionError, type Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { endsWithin, warnOfSetting } from "@coterie/node-kit";
 import type { Found } from "../core/commands.ts";
 import {
   checkClose,

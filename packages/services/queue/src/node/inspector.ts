@@ -1,5 +1,6 @@
-import { type Clock, chooseOptions, type ErrorInfo, OptionError } from "@coterie/host";
+import { type Clock, OptionError } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { chooseOptions, type ErrorInfo } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import { bytesOf } from "../core/body.ts";
 import type { BasicCounts, Query } from "../core/commands.ts";

@@ -1,4 +1,5 @@
-import { type Clock, Deadline, type Wait } from "@coterie/host";
+import type { Clock, Wait } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import type { Command } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { QueuesMachine } from "../core/machine.ts";

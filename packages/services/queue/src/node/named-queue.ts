@@ -1,6 +1,7 @@
-import { type Cancel, endsWithin, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
+import { type Cancel, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import type { ReadOptions } from "@coterie/log-engine";
+import { endsWithin } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import type { Command, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";

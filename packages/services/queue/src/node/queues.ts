@@ -1,19 +1,9 @@
 import { join } from "node:path";
 import { ifAvailable } from "@coterie/disk-state/internal";
-import {
-  type Cancel,
-  type Chosen,
-  chooseOptions,
-  Events,
-  type Host,
-  OptionError,
-  requireHost,
-  StoppedError,
-  type Wait,
-  Waiting,
-} from "@coterie/host";
+import { type Cancel, Events, type Host, OptionError, StoppedError, type Wait, Waiting } from "@coterie/host";
 import { formatOf } from "@coterie/host/clusters";
 import { type FollowedMember, MembersBehindError } from "@coterie/log-engine";
+import { type Chosen, chooseOptions, requireHost } from "@coterie/node-kit";
 import { LogClock, type LogTime, openGroup } from "@coterie/service-blocks/internal";
 import type { Command } from "../core/commands.ts";
 import { Machine, type QueuesMachine } from "../core/machine.ts";
@@ -195,7 +185,7 @@ export class QueuesNode extends BaseQueues {
       this.#forwarder.onChange();
       this.#events.emit("change", undefined);
     };
-    this.#measured = host.measure?.("queue", () => this.#numbers()) ?? (() => {});
+    this.#measured = host.measure("queue", () => this.#numbers()) ?? (() => {});
   }
 
   observe(observer: Observer): Cancel {

@@ -101,7 +101,7 @@ export class Watchdog {
       const queue = state.queues.get(name);
       const override = queue?.overrides[option];
       if (!override || originsOf(state, queue)[option] !== "configure") return;
-      this.#host.warn?.(
+      this.#host.warn(
         `An earlier override of ${name} applies again, because the definition has changed: ${option} is now ${String(override.value)}. To end the override, call tasks.configure("${name}", { reset: ["${option}"] }).`,
         { queue: name },
       );
@@ -117,7 +117,7 @@ export class Watchdog {
     const noun = nounOfStored(latest.body);
     const others = count > 1 ? ` So have ${count - 1} earlier ${noun}s.` : "";
     const where = dead?.death ? ` It is now in ${dead.queue}, from where you can retry it.` : "";
-    this.#host.warn?.(
+    this.#host.warn(
       `${capitalized(noun)} ${latest.id} of ${queue} has failed permanently.${where}${others} The reason: ${shownReason(latest.reason)}`,
       { queue, id: latest.id },
     );
@@ -148,7 +148,7 @@ export class Watchdog {
     if (blobs.bytes <= 0.8 * bytesMax || this.#hasWarnedOfHistory) return;
     if (this.#log.status().leader !== this.#host.id) return;
     this.#hasWarnedOfHistory = true;
-    this.#host.warn?.(
+    this.#host.warn(
       `Finished jobs have almost filled their ${bytesMax} bytes. Beyond that size, the oldest are deleted before their keepMs ends. To choose which jobs stay, lower keepMs or keepMax of the others.`,
     );
   }

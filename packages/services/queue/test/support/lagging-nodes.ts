@@ -1,4 +1,5 @@
-import { chooseOptions, seededRandom } from "@coterie/host";
+import { seededRandom } from "@coterie/host";
+import { chooseOptions } from "@coterie/node-kit";
 import { LaggingLog } from "@coterie/service-blocks/test/lagging-log";
 import { ManualClock } from "@coterie/test-support";
 import { connect, serve } from "../../simulation/clients.ts";

@@ -1,13 +1,6 @@
 import { join } from "node:path";
-import {
-  type Closable,
-  closable,
-  type Host,
-  type NodeId,
-  refuseAsync,
-  requireHost,
-  sleep,
-} from "@coterie/host";
+import { type Closable, type Host, type NodeId, sleep } from "@coterie/host";
+import { closable, refuseAsync, requireHost } from "@coterie/node-kit";
 import * as kit from "@coterie/service-blocks/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { groupsMax } from "../core/keyspace/keyspace.ts";

@@ -1,5 +1,6 @@
 import { Link, type RemoteLog } from "@coterie/client-protocol/internal";
-import { endsWithin, withoutContext } from "@coterie/host";
+import { withoutContext } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 import type { BatchOffer } from "../node/base.ts";
 import type { BatchCounts } from "./messages.ts";
 

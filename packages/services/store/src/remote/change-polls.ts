@@ -1,5 +1,6 @@
 import { type Call, logReply } from "@coterie/client-protocol/internal/gateway";
-import { errorText, StoppedError } from "@coterie/host";
+import { StoppedError } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { detached, sizeOf, type Version } from "../core/keyspace/versions.ts";
 import { CompactedError } from "../errors.ts";
 import { batchBytes } from "../node/request-costs.ts";

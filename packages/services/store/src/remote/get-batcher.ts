@@ -1,6 +1,7 @@
 import { UnsupportedError } from "@coterie/client-protocol/internal";
-import { type Clock, Deadline } from "@coterie/host";
+import type { Clock } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { Deadline } from "@coterie/node-kit";
 import { Batcher } from "@coterie/service-blocks/internal";
 import type { Bytes } from "../core/key-range.ts";
 import type { KeyValue } from "../core/keyspace/versions.ts";

@@ -1,6 +1,7 @@
 import { type Link, RemoteLog, receivedError, type SentError } from "@coterie/client-protocol/internal";
-import { type Cancel, closable, type Host, StoppedError, type Wait } from "@coterie/host";
+import { type Cancel, type Host, StoppedError, type Wait } from "@coterie/host";
 import { type LogStatus, OutcomeUnknownError, type ReadOptions } from "@coterie/log-engine";
+import { closable } from "@coterie/node-kit";
 import { encodePooled } from "@coterie/state-machine";
 import { type BatchResult, isFailure } from "../core/batch.ts";
 import {

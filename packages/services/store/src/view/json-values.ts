@@ -1,4 +1,4 @@
-import { kindOfValue } from "@coterie/host";
+import { kindOfValue } from "@coterie/node-kit";
 import { parseInput, type StandardSchema } from "@coterie/service-blocks/internal";
 import type { Entry } from "../entry.ts";
 import { StoreOptionError, StoreValueError } from "../errors.ts";

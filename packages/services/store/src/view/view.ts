@@ -1,4 +1,5 @@
-import { BusyError, type Wait, warnOfUnknown } from "@coterie/host";
+import { BusyError, type Wait } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 import { isStandardSchema } from "@coterie/service-blocks/internal";
 import type { Keys } from "../bytes.ts";
 import type { Entry } from "../entry.ts";
@@ -36,7 +37,7 @@ export function storeView<In = unknown, Out = In>(
     !(schema === undefined || isStandardSchema(schema))
   )
     throw new StoreOptionError("Pass a Standard Schema as an option: storeView(store, prefix, { schema }).");
-  warnOfUnknown("storeView", options, ["schema"]);
+  refuseUnknown("storeView", options, ["schema"]);
   const values = new JsonValues<Out>(schema);
   const turns = new UpdateTurns();
   const keyOf = (key: string): string => prefix + text("A key", key);

@@ -1,7 +1,7 @@
 // The calls of one turn share a log entry and a client's call, but behave as if each were alone.
 import { mock } from "node:test";
 import { Access } from "@coterie/client-protocol/internal/gateway";
-import { asRunningWork } from "@coterie/host";
+import { asRunningWork } from "@coterie/node-kit";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";

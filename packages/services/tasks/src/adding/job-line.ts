@@ -1,4 +1,4 @@
-import type { Deadline } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import type { Flow, Queues } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { awaitQueues, openQueue } from "../queues/open-queue.ts";

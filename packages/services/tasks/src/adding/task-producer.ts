@@ -1,4 +1,5 @@
-import { type Clock, Deadline, type Host, type Random, type Wait } from "@coterie/host";
+import type { Clock, Host, Random, Wait } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import type { Flow, PutOptions, Queues } from "@coterie/queue";
 import {
   activeTracer,

@@ -1,14 +1,5 @@
-import {
-  asRunningWork,
-  type Clock,
-  chooseOptions,
-  endsWithin,
-  guarded,
-  OptionError,
-  StoppedError,
-  sleep,
-  type Wait,
-} from "@coterie/host";
+import { type Clock, OptionError, StoppedError, sleep, type Wait } from "@coterie/host";
+import { asRunningWork, chooseOptions, endsWithin, guarded } from "@coterie/node-kit";
 import { type Consumer, type Delivery, NoQueueError, type Queue, rejectionOf } from "@coterie/queue";
 import { occupySlot } from "@coterie/queue/remote";
 import { checkOptions, type WorkOptions, workerTable } from "../options.ts";

@@ -1,12 +1,5 @@
-import {
-  type Cancel,
-  type Host,
-  type NodeId,
-  nextOpening,
-  OptionError,
-  syncResult,
-  withoutContext,
-} from "@coterie/host";
+import { type Cancel, type Host, type NodeId, nextOpening, OptionError, withoutContext } from "@coterie/host";
+import { syncResult } from "@coterie/node-kit";
 import { type Consumer, type Delivery, type Queue, type Queues, reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-blocks/internal";
 import { type Channel, jsonCodec } from "@coterie/transport";
@@ -100,7 +93,7 @@ export class Assigner implements Disposable {
       const reason = reasonOf(error);
       if (reason === warned) return;
       warned = reason;
-      this.#host.warn?.(
+      this.#host.warn(
         `The handler of ${task} threw an error for job ${id}. Pass onError to work to handle each error. ${reason}`,
       );
     };
@@ -119,7 +112,7 @@ export class Assigner implements Disposable {
     try {
       return this.#policyOf(task);
     } catch (error) {
-      this.#host.warn?.(`${task}: any free worker takes the next job. ${(error as Error).message}`);
+      this.#host.warn(`${task}: any free worker takes the next job. ${(error as Error).message}`);
       return oneQueue();
     }
   }
@@ -161,7 +154,7 @@ export class Assigner implements Disposable {
     if (known !== undefined) return known.controller;
     const controller = new Controller(
       checkedPolicy(this.#policyHere(task), (what) =>
-        this.#host.warn?.(`${task}: any free worker takes the next job, as ${what}`),
+        this.#host.warn(`${task}: any free worker takes the next job, as ${what}`),
       ),
       this.#host.random.fork(`assign ${task}`),
       () => this.#nextNumber(),
@@ -200,7 +193,7 @@ export class Assigner implements Disposable {
     const isWaiting = [...this.#workers.values()].some((worker) => !worker.isClosed);
     if (!isWaiting || ++this.#silentTicks <= silentTicksMax) return;
     if (this.#silentTicks === silentTicksMax + 1)
-      this.#host.warn?.(
+      this.#host.warn(
         `No process assigns jobs: the leader of the queues, ${this.#leader ?? "of which there is none"}, has no controller. Call createTasks with assign on all voters of the queues. Until then, any free worker takes the next job.`,
       );
     for (const worker of this.#workers.values()) worker.workUnassigned();

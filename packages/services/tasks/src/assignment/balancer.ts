@@ -1,17 +1,15 @@
 import {
   BusyError,
   type Closable,
-  chooseOptions,
-  closable,
   type Host,
   OptionError,
-  requireHost,
   StoppedError,
   TimeoutError,
   type Wait,
   Waiting,
   withoutContext,
 } from "@coterie/host";
+import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
 import { type BalancerOptions, balancerTable, type WorkerOptions, workerTable } from "../options.ts";
 import { Assignment } from "./assignment.ts";
 import { checkedPolicy } from "./controller.ts";
@@ -70,7 +68,7 @@ class AssigningBalancer implements Balancer {
     this.#waitingMax = waitingMax;
     this.#answers = new Waiting(clock);
     const checked = checkedPolicy(policy, (what) =>
-      host.warn?.(`Any free worker takes the next call, as ${what}`),
+      host.warn(`Any free worker takes the next call, as ${what}`),
     );
     this.#assignment = new Assignment(checked, random.fork("balancer"), (call, worker) => {
       call.hasBegun = true;

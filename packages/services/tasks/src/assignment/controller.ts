@@ -1,4 +1,5 @@
-import { errorText, type Random, syncResult } from "@coterie/host";
+import type { Random } from "@coterie/host";
+import { errorText, syncResult } from "@coterie/node-kit";
 import { Assignment } from "./assignment.ts";
 import { oneQueue, type Policy } from "./policies.ts";
 

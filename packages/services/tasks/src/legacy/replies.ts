@@ -1,9 +1,11 @@
 // Only for peers of releases 0.1.0 and 0.2.0, whose callers expect a reply in a queue. See "Earlier releases" in INTERNALS.md.
 import { createHash } from "node:crypto";
 import { keepPolling, type Link } from "@coterie/client-protocol/internal";
-import type { Cancel, Clock, Deadline, Host, Wait } from "@coterie/host";
-import { BusyError, endsWithin, guarded, nextOpening, sleep, Waiting, withoutContext } from "@coterie/host";
+import type { Cancel, Clock, Host, Wait } from "@coterie/host";
+import { BusyError, nextOpening, sleep, Waiting, withoutContext } from "@coterie/host";
 import { ownHandler } from "@coterie/host/internal";
+import type { Deadline } from "@coterie/node-kit";
+import { endsWithin, guarded } from "@coterie/node-kit";
 import { type Consumer, QueueFullError, type Queues, reasonOf } from "@coterie/queue";
 import type { QueuesNode } from "@coterie/queue/internal";
 import { Batcher, ChangeWaiter, insist } from "@coterie/service-blocks/internal";

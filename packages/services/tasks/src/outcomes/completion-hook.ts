@@ -1,4 +1,4 @@
-import { asRunningWork, errorText } from "@coterie/host";
+import { asRunningWork, errorText } from "@coterie/node-kit";
 import type { Delivery } from "@coterie/queue";
 import { onAcknowledged } from "@coterie/queue/internal";
 import type { CompletedTask } from "../options.ts";

@@ -1,4 +1,5 @@
-import { type Clock, Deadline, OptionError, type Wait } from "@coterie/host";
+import { type Clock, OptionError, type Wait } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import { type Attempt, type ErrorInfo, type MessageLife, NoMessageError, type Queues } from "@coterie/queue";
 import { abortableStream, eitherName, type StreamEvent, traceIdIn } from "@coterie/service-blocks/internal";
 import { type AnyTaskDefinition, nameOf } from "../definition.ts";

@@ -1,12 +1,5 @@
-import {
-  type Deadline,
-  guarded,
-  type Host,
-  StoppedError,
-  TimeoutError,
-  Waiting,
-  withoutContext,
-} from "@coterie/host";
+import { type Host, StoppedError, TimeoutError, Waiting, withoutContext } from "@coterie/host";
+import { type Deadline, guarded } from "@coterie/node-kit";
 import { type Queues, reasonOf } from "@coterie/queue";
 import type { MessageOutcome, Outcomes } from "@coterie/queue/internal";
 import { errorOf, TaskFailedError, TaskTimeoutError } from "../errors.ts";

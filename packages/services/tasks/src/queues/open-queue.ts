@@ -1,4 +1,4 @@
-import type { Deadline } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import type { Queue, QueueOptions, Queues } from "@coterie/queue";
 
 /** Calls that open the same queue within this time share one command. */

@@ -1,4 +1,4 @@
-import type { Deadline } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import type { QueueOptions, Queues } from "@coterie/queue";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "../definition.ts";
 

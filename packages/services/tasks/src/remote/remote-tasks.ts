@@ -1,5 +1,6 @@
 import { keepPolling, type Link, UnsupportedError } from "@coterie/client-protocol/internal";
-import { chooseOptions, type Host, OptionError } from "@coterie/host";
+import { type Host, OptionError } from "@coterie/host";
+import { chooseOptions } from "@coterie/node-kit";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
 import { RemoteReplies } from "../legacy/replies.ts";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";

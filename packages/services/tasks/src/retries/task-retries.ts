@@ -1,4 +1,5 @@
-import { Deadline, type Host, type Wait } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import type { MessageInfo, MessagesPage, Queues } from "@coterie/queue";
 import { ignoreMissing } from "../queues/queue-tail.ts";
 import type { StoredTasks, TaskMessage } from "../stored-tasks.ts";
@@ -23,13 +24,13 @@ export class TaskRetries {
     if (message?.death === undefined) return false;
     const { run } = message.body;
     if (message.death.isSuperseded) {
-      this.#host.warn?.(
+      this.#host.warn(
         `Job ${id} of ${message.death.queue} is not retried, because a later job has replaced it.`,
       );
       return false;
     }
     if (message.death.isFinal && run) {
-      this.#host.warn?.(
+      this.#host.warn(
         `Job ${id} of ${message.death.queue} is not retried, because run "${run.id}" of ${run.type} has handled its failure. Retry that run, or start a new one.`,
       );
       return false;
@@ -47,7 +48,7 @@ export class TaskRetries {
       for (const { id } of failed) {
         const child = await this.#stored.find(id, time.left);
         if (child?.death === undefined) {
-          this.#host.warn?.(
+          this.#host.warn(
             `Job ${root.id} of ${root.death!.queue} is not retried, because it needs job ${id}, which was cancelled, has expired or was moved. Add the flow again.`,
           );
           return [];
@@ -97,7 +98,7 @@ export class TaskRetries {
       throw error;
     }
     if (skipped > 0)
-      this.#host.warn?.(
+      this.#host.warn(
         `retryAll has skipped ${skipped} of the failed jobs of ${name}, because their runs have handled the failures. Retry those runs, or start new ones.`,
       );
     return count;

@@ -1,4 +1,5 @@
-import { type Clock, type Deadline, StoppedError } from "@coterie/host";
+import { type Clock, StoppedError } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import { reasonOf } from "@coterie/queue";
 import { isPassing } from "../transient-errors.ts";
 import { CronTimes } from "./cron/cron-times.ts";

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { isBytes, isDate, kindOfValue } from "@coterie/host";
+import { isBytes, isDate, kindOfValue } from "@coterie/node-kit";
 
 /** A short text that is the same for equal values, in any process and release. The order of properties does not count. */
 export function fingerprintOf(value: unknown): string {

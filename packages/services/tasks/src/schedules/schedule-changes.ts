@@ -1,4 +1,5 @@
-import { type Cancel, type Clock, StoppedError, sleepUntil, TimeoutError } from "@coterie/host";
+import { type Cancel, type Clock, StoppedError, TimeoutError } from "@coterie/host";
+import { sleepUntil } from "@coterie/node-kit";
 import { reasonOf } from "@coterie/queue";
 import { Batcher } from "@coterie/service-blocks/internal";
 import { isPassing } from "../transient-errors.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, Deadline, type Host, StoppedError, type Wait, withoutContext } from "@coterie/host";
+import { type Cancel, type Host, StoppedError, type Wait, withoutContext } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import { type Queues, reasonOf } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { shared, Turns } from "../turns.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, Deadline, endsWithin, type Host, OptionError, type Wait } from "@coterie/host";
+import { type Cancel, type Host, OptionError, type Wait } from "@coterie/host";
+import { Deadline, endsWithin } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
 import { chooseScheduleOptions, looksLikeScheduleOptions, type ScheduleOptions } from "../options.ts";

@@ -1,5 +1,6 @@
-import { type Host, isDate, OptionError, StoppedError, withoutContext } from "@coterie/host";
+import { type Host, OptionError, StoppedError, withoutContext } from "@coterie/host";
 import { beginWork, type HandlerCall, handlerSignal } from "@coterie/host/internal";
+import { isDate } from "@coterie/node-kit";
 import { type Delivery, DeliveryCancelledError, reasonOf } from "@coterie/queue";
 import type { HeldMessage } from "@coterie/queue/internal";
 import { InvalidInputError, retryDelayOf, type Span, validateInput } from "@coterie/service-blocks/internal";
@@ -144,7 +145,7 @@ export class Attempts {
 
   /** Warns only once about a problem that keeps recurring. */
   readonly warn = (text: string): void => {
-    if (text !== this.#warned) this.#host.warn?.(text);
+    if (text !== this.#warned) this.#host.warn(text);
     this.#warned = text;
   };
 

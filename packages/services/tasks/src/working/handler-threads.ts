@@ -1,16 +1,13 @@
 import { Worker } from "node:worker_threads";
+import { type Host, OptionError, systemClock, withoutContext } from "@coterie/host";
 import {
   describeError,
   type ErrorInfo,
   endsWithin,
   errorText,
-  type Host,
-  OptionError,
   rebuildError,
-  systemClock,
   within,
-  withoutContext,
-} from "@coterie/host";
+} from "@coterie/node-kit";
 import { activeTracer, NonRetryableError } from "@coterie/service-blocks/internal";
 import type { TaskContext } from "./attempts.ts";
 import { packForThread, packingSource, unpackFromThread } from "./thread-values.ts";
@@ -277,7 +274,7 @@ export class HandlerThreads {
     const thread = new HandlerThread(this.#url, this.#name, (unreported) => {
       this.#all.delete(thread);
       if (this.#idle.delete(thread))
-        this.#host.warn?.(
+        this.#host.warn(
           `A thread of ${this.#name} has crashed between two jobs: ${errorText(unreported, "stack")}`,
         );
     });

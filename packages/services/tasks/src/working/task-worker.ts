@@ -1,4 +1,5 @@
-import { endsWithin, type Host, type Wait } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 import type { Consumer } from "@coterie/queue";
 import { checkOptions } from "../options.ts";
 import type { Attempts } from "./attempts.ts";
@@ -48,7 +49,7 @@ export class TaskWorker implements Consumer {
     if (await endsInTime()) return;
     this.#attempts.abortSignals();
     if ((await endsInTime()) || !this.#attempts.areRunning) return;
-    this.#host.warn?.(
+    this.#host.warn(
       `A worker is stopping, and still waits for jobs of ${this.#attempts.name}. To limit the wait, let the handler watch its signal, or call close({ timeoutMs }).`,
     );
   }

@@ -21,7 +21,7 @@ export class UnservedTasks implements Disposable {
     this.#queues = queues;
     this.#ends = [
       queues.onUnserved?.((waiting) => void this.#update(waiting)),
-      host.measure?.("tasks", () => ({ unserved: this.#count() })),
+      host.measure("tasks", () => ({ unserved: this.#count() })),
     ];
   }
 
@@ -57,7 +57,7 @@ export class UnservedTasks implements Disposable {
     for (const name of names) this.#known.set(name, "reported");
     const listed = names.slice(0, namesMax).map((name) => JSON.stringify(name));
     const more = names.length > namesMax ? ` and ${names.length - namesMax} more names` : "";
-    this.#host.warn?.(
+    this.#host.warn(
       `Jobs of ${listed.join(", ")}${more} are waiting, but no worker takes them. Check that a process calls work with exactly that name. If one does, its handlers may hang.`,
     );
   }

@@ -1,6 +1,7 @@
 // Calls with several steps, one of which fails, is slow, or meets another call.
 
-import { BusyError, Deadline, StoppedError, seededRandom, TimeoutError } from "@coterie/host";
+import { BusyError, StoppedError, seededRandom, TimeoutError } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { createBalancer, createTasks } from "../../src/index.ts";

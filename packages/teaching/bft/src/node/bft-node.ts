@@ -45,7 +45,7 @@ export class BftNode<Command, Result, Query, Answer>
       group,
       members: () => core.inspection.validators.map(({ id }) => id),
     });
-    this.#stopMeasuring = host.measure?.(`bft_${group}`, () => this.metrics(), {
+    this.#stopMeasuring = host.measure(`bft_${group}`, () => this.metrics(), {
       ...description,
       gauges: {
         ...description.gauges,

@@ -1,4 +1,5 @@
-import { isNodeId, warnOfSetting, warnOfUnknown } from "@coterie/host";
+import { isNodeId } from "@coterie/host";
+import { refuseUnknown, warnOfSetting } from "@coterie/node-kit";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import type { Evidence } from "../core/votes/evidence.ts";
 import { OptionError } from "../errors.ts";
@@ -66,7 +67,7 @@ export function stake(
   options: StakeOptions,
 ): StateMachine<StakeCommand, StakeResult, StakeQuery, readonly BftValidator[] | AccountBalance> {
   const { chain, validators, balances = {}, validatorsMax = 100 } = options;
-  warnOfUnknown("stake", options, optionNames);
+  refuseUnknown("stake", options, optionNames);
   if (balances instanceof Map)
     warnOfSetting("stake ignores a Map of balances. Pass Object.fromEntries(balances).");
   if (options.punishment! > 1) warnOfSetting("The punishment of stake is a fraction. For 5 %, write 0.05.");

@@ -1,4 +1,4 @@
-import { divertWarnings } from "@coterie/host";
+import { divertWarnings } from "@coterie/node-kit";
 import test from "ava";
 import { textOfVote } from "../../src/core/signatures.ts";
 import type { BftValidator, Evidence } from "../../src/index.ts";

@@ -1,4 +1,4 @@
-import { Patience } from "@coterie/host";
+import { Patience } from "@coterie/node-kit";
 import { ancestorOf, type ChainHeader } from "./headers/chain-header.ts";
 import type { Hash } from "./headers/hash.ts";
 

@@ -1,12 +1,12 @@
 // Warns of arguments that have no effect. These are no errors, because such a program may still get the right result.
-import { warnOfSetting, warnOfUnknown } from "@coterie/node-kit";
+import { refuseUnknown, warnOfSetting } from "@coterie/node-kit";
 
 /** One list for all calls, because programs pass one object to several of them. */
 const optionNames: readonly string[] = ["fee", "depth", "timeoutMs", "signal"];
 
 /** `example`: the option that a number in this place probably means. */
 export function checkOptions(call: string, options: unknown, example: string): void {
-  if (typeof options === "object") warnOfUnknown(call, options ?? undefined, optionNames);
+  if (typeof options === "object") refuseUnknown(call, options ?? undefined, optionNames);
   else warnOfSetting(`${call} ignores its last argument. Pass an object, such as { ${example} }.`);
 }
 

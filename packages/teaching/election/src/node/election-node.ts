@@ -1,20 +1,22 @@
 import type { MetricsDescription } from "@coterie/host";
 import {
-  type Chosen,
   type Closable,
-  closable,
   type Driver,
   drive,
   Events,
   type Host,
   type NodeId,
-  requireHost,
-  syncResult,
   type Wait,
   Waiting,
-  warnOfSetting,
-  warnOfUnknown,
 } from "@coterie/host";
+import {
+  type Chosen,
+  closable,
+  refuseUnknown,
+  requireHost,
+  syncResult,
+  warnOfSetting,
+} from "@coterie/node-kit";
 import { BullyCore } from "../core/bully-core.ts";
 import type { ElectionCore } from "../core/election-core.ts";
 import type { Elected } from "../core/leader-state.ts";
@@ -139,7 +141,7 @@ class ElectionNode implements Election {
   }
 
   async elected(wait: Wait = {}): Promise<NodeId> {
-    if (typeof wait === "object") warnOfUnknown("elected", wait, ["timeoutMs", "signal"]);
+    if (typeof wait === "object") refuseUnknown("elected", wait, ["timeoutMs", "signal"]);
     else
       warnOfSetting(
         "elected ignores its argument. Await its result, and pass { timeoutMs } to limit the wait.",

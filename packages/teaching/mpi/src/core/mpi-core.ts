@@ -1,4 +1,5 @@
-import type { Chosen, Core, Effect, LateAnswers, NodeId } from "@coterie/host";
+import type { Core, Effect, NodeId } from "@coterie/host";
+import type { Chosen, LateAnswers } from "@coterie/node-kit";
 import type { Envelope, Frame, Piece } from "../gen/mpi.ts";
 import type { CommunicatorOptions } from "../options.ts";
 import { DeadlockDetector, type StuckEffect } from "./deadlock-detector.ts";

@@ -1,5 +1,6 @@
 // Warns of arguments that a call ignores. These are no errors, because such a program may still get the right result.
-import { type Wait, warnOfSetting, warnOfUnknown } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import { refuseUnknown, warnOfSetting } from "@coterie/node-kit";
 import type { Combine } from "../communicator.ts";
 
 /** One list for all calls, because programs pass one object to several of them. */
@@ -22,7 +23,7 @@ export function checkMatch(call: string, match: unknown): boolean {
   // A received message, with its `data`, selects the next one of its source and tag.
   for (const name in match)
     if (!matchNames.includes(name) && name !== "data")
-      warnOfUnknown(call, { [name]: match[name as keyof object] }, matchNames, hints);
+      refuseUnknown(call, { [name]: match[name as keyof object] }, matchNames, undefined, hints);
   return true;
 }
 
@@ -33,7 +34,7 @@ export function checkReceive(call: string, match: unknown, wait: Wait | undefine
 
 export function checkWait(wait: Wait | undefined): void {
   if (wait === undefined) return;
-  if (typeof wait === "object") warnOfUnknown("An operation of MPI", wait, waitNames);
+  if (typeof wait === "object") refuseUnknown("An operation of MPI", wait, waitNames);
   else warnOfSetting("An operation of MPI ignores its last argument. To limit the wait, pass { timeoutMs }.");
 }
 

@@ -1,15 +1,5 @@
-import {
-  type Chosen,
-  type Closable,
-  closable,
-  type DrivingHost,
-  type Host,
-  LateAnswers,
-  OptionError,
-  requireHost,
-  type Wait,
-  warnOfSetting,
-} from "@coterie/host";
+import { type Closable, type DrivingHost, type Host, OptionError, type Wait } from "@coterie/host";
+import { type Chosen, closable, LateAnswers, requireHost, warnOfSetting } from "@coterie/node-kit";
 import * as collectives from "../collectives.ts";
 import type {
   Combine,

@@ -1,5 +1,5 @@
 import { deserialize, serialize } from "node:v8";
-import { isBytes } from "@coterie/host";
+import { isBytes } from "@coterie/node-kit";
 import type { Received } from "../core/mpi-core.ts";
 
 const asBytes = 0;

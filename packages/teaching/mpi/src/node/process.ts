@@ -1,16 +1,6 @@
 import type { MetricsDescription } from "@coterie/host";
-import {
-  type Channel,
-  type Chosen,
-  type Driver,
-  type DrivingHost,
-  drive,
-  guarded,
-  type LateAnswers,
-  sleep,
-  type Wait,
-  Waiting,
-} from "@coterie/host";
+import { type Channel, type Driver, type DrivingHost, drive, sleep, type Wait, Waiting } from "@coterie/host";
+import { type Chosen, guarded, type LateAnswers } from "@coterie/node-kit";
 import type { Awaited } from "../core/deadlock-detector.ts";
 import type { Wanted } from "../core/matching.ts";
 import { MpiCore, type OwnEffect, type Received, type Receiving, type Sending } from "../core/mpi-core.ts";

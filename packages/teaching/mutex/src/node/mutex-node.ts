@@ -1,19 +1,13 @@
 import type { MetricsDescription } from "@coterie/host";
+import { type Closable, type Driver, drive, type Host, nextOpening, type Wait, Waiting } from "@coterie/host";
 import {
   type Chosen,
-  type Closable,
   closable,
-  type Driver,
-  drive,
-  type Host,
-  nextOpening,
+  refuseUnknown,
   requireHost,
-  type Wait,
-  Waiting,
   type Without,
   warnOfSetting,
-  warnOfUnknown,
-} from "@coterie/host";
+} from "@coterie/node-kit";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { epochOf } from "../core/epochs.ts";
 import { MaekawaCore } from "../core/maekawa-core.ts";
@@ -75,7 +69,7 @@ function checkArguments(wait: Wait, work: unknown): void {
     warnOfSetting(
       "acquire takes the lock, but never calls a function. Write const held = await mutex.acquire(), do the work, and call held.close() in a finally block.",
     );
-  else if (typeof wait === "object") warnOfUnknown("acquire", wait, ["timeoutMs", "signal"]);
+  else if (typeof wait === "object") refuseUnknown("acquire", wait, ["timeoutMs", "signal"]);
   else warnOfSetting("acquire ignores its argument. To limit the wait, pass { timeoutMs }.");
 }
 

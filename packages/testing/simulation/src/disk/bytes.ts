@@ -1,4 +1,4 @@
-import { compareBytes } from "@coterie/host";
+import { compareBytes } from "@coterie/node-kit";
 
 /** The size of a page: larger than most records, and smaller than most writes. */
 export const pageBytes = 4096;

@@ -1,4 +1,4 @@
-import { isError } from "@coterie/host";
+import { isError } from "@coterie/node-kit";
 import { tellAnswers } from "../plan/answers.ts";
 import { describeStep, type Plan } from "../plan/plan.ts";
 import type { Outcome } from "../plan/run.ts";

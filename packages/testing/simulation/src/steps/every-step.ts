@@ -1,4 +1,5 @@
-import { type NodeId, warnOfUnknown } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 import { WorldOptionsError } from "../errors.ts";
 import type { NodeStep } from "../machine.ts";
 import { type GivenScene, type Place, type StepFault, type SteppedOperation, TrialRun } from "./trial.ts";
@@ -106,7 +107,7 @@ function checkOptions<Node, Prepared, Value>(operation: SteppedOperation<Node, P
   const refuse = (why: string): never => {
     throw new WorldOptionsError(`faultAtEveryStep: ${why}.`);
   };
-  warnOfUnknown("faultAtEveryStep", operation, optionNames);
+  refuseUnknown("faultAtEveryStep", operation, optionNames);
   const { faults = [], meanwhile } = operation;
   for (const name of required)
     if (typeof operation[name] !== "function") refuse(`${name} must be a function`);

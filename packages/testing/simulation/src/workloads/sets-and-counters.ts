@@ -1,5 +1,6 @@
 import { checkCounter, checkSet, type EventualOptions, type EventualReport } from "@coterie/checker";
-import { chooseOptions, type OptionRule, type Random, type Wait } from "@coterie/host";
+import type { Random, Wait } from "@coterie/host";
+import { chooseOptions, type OptionRule } from "@coterie/node-kit";
 import { WorldOptionsError } from "../errors.ts";
 import type { Operation, Workload } from "../suite.ts";
 

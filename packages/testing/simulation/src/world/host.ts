@@ -1,15 +1,14 @@
-import {
-  type Cancel,
-  type Clock,
-  type Host,
-  type MeasuredPart,
-  MetricsBoard,
-  type MetricsDescription,
-  type MetricsSource,
-  NodeHealth,
-  type NodeId,
-  type Random,
+import type {
+  Cancel,
+  Clock,
+  Host,
+  MeasuredPart,
+  MetricsDescription,
+  MetricsSource,
+  NodeId,
+  Random,
 } from "@coterie/host";
+import { MetricsBoard, NodeHealth } from "@coterie/node-kit";
 import { SimulatedDisk } from "../disk/disk.ts";
 import { SimulatedStateDisk } from "../disk/state-disk.ts";
 import type { Fate, Machine } from "../machine.ts";

@@ -116,7 +116,7 @@ test("faultAtEveryStep and interruptCall do not take an AmbientUseError for an o
 
 test("a report lists the hosts' distinct warnings, and they do not change the run", async (t) => {
   const node = (host: Host): Host => {
-    for (const text of ["careful", "careful", `slow for ${host.id === "n1" ? 5 : 70} ms`]) host.warn?.(text);
+    for (const text of ["careful", "careful", `slow for ${host.id === "n1" ? 5 : 70} ms`]) host.warn(text);
     host.health?.damaged("damaged");
     return host;
   };

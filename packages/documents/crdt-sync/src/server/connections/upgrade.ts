@@ -82,7 +82,7 @@ export class ClientSockets {
     const { rights, user = "", expiresInMs } = typeof grant === "string" ? { rights: grant } : grant;
     if (rights !== "write" && rights !== "read") {
       if (!this.#hasWarnedOfGrant)
-        this.#host.warn?.(
+        this.#host.warn(
           'authorize must return "write", "read", { rights, user } or undefined. It has returned something else, so the page was rejected. This is reported once.',
         );
       this.#hasWarnedOfGrant = true;

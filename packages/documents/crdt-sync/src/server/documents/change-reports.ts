@@ -100,7 +100,7 @@ export class ChangeReports {
         const isDeleted = error instanceof DocumentDeletedError;
         const isLast = tries === TRIES_MAX;
         if (!isDeleted && (tries === 1 || isLast))
-          this.#host.warn?.(
+          this.#host.warn(
             `onChange has failed for the document ${document}, and is called again ${isLast ? "after the next change" : "soon"}: ${errorText(error)}`,
           );
         if (isDeleted || (isLast && this.#changes.get(document) === changes))

@@ -39,7 +39,7 @@ export class Deletion {
     const remains = catalog.withPrefix("").filter((name) => this.#documents.isDeleted(name));
     catalog.remove(remains);
     this.#discard(remains).catch((error: unknown) =>
-      this.#host.warn?.(`The files of deleted documents could not be removed: ${errorText(error)}`),
+      this.#host.warn(`The files of deleted documents could not be removed: ${errorText(error)}`),
     );
   }
 

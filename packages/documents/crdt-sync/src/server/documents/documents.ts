@@ -324,7 +324,7 @@ export class Documents {
 
   /** Logs a warning for the server's operator. */
   warn(document: string, error: unknown): void {
-    this.#host.warn?.(`The document ${document} cannot be opened: ${String(error)}`);
+    this.#host.warn(`The document ${document} cannot be opened: ${String(error)}`);
   }
 
   /** Closes all documents. It saves them for a short time; the changes of the others stay in the journal. */
@@ -378,7 +378,7 @@ export class Documents {
         this.#report(name, true, user);
       },
       changedLate: () =>
-        this.#host.warn?.(
+        this.#host.warn(
           `The document ${name} was changed after it was closed, so the change is not stored. Change it inside documents.use, or inside change of a handle.`,
         ),
       presenceChanged: (replica) => this.#peers.presenceChanged(shared, replica),
@@ -410,7 +410,7 @@ export class Documents {
     this.loader.failures++;
     shared.failure = error;
     if (!this.#drop(shared.name)) return;
-    this.#host.warn?.(`The document ${shared.name} could not be stored: ${String(error)}`);
+    this.#host.warn(`The document ${shared.name} could not be stored: ${String(error)}`);
     this.#peers.remove(shared);
     shared.close(false, "not-stored", "The server could not store the document.");
   }

@@ -107,7 +107,7 @@ export class Handles {
   #warnOfKeepAll(): void {
     if (!this.#warnsOfKeepAll) return;
     this.#warnsOfKeepAll = false;
-    this.#host.warn?.(
+    this.#host.warn(
       "serveDocuments has peers, but keepAll is not set. A new server then gets only the documents that are opened, so replacing the servers one by one loses all others. Set keepAll: true on every server, or keepAll: false if each should keep only some documents.",
     );
   }
@@ -184,7 +184,7 @@ class Handle implements Observer {
       try {
         await listener();
       } catch (error) {
-        this.#host.warn?.(`A listener of the document ${this.#name} has failed: ${errorText(error)}`);
+        this.#host.warn(`A listener of the document ${this.#name} has failed: ${errorText(error)}`);
       } finally {
         this.#calls--;
       }

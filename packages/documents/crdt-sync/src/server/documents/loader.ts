@@ -125,7 +125,7 @@ export class Loader {
   #warnOnce(name: string, text: string): void {
     if (this.#warned.has(name) || this.#warned.size >= WARNED_MAX) return;
     this.#warned.add(name);
-    this.#host.warn?.(`The stored document ${name} ${text}`);
+    this.#host.warn(`The stored document ${name} ${text}`);
   }
 
   #kindOf(name: string): "text" | Schema {

@@ -338,7 +338,7 @@ export class Copier implements CopySources {
   }
 
   #warn(what: string, error: unknown): void {
-    if (what !== this.#warned) this.#host.warn?.(`${what}: ${errorText(error)}`);
+    if (what !== this.#warned) this.#host.warn(`${what}: ${errorText(error)}`);
     this.#warned = what;
   }
 }

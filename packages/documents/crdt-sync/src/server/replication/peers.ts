@@ -172,7 +172,7 @@ export class Peers {
       if (synced !== undefined) update();
       else
         this.#open(name, from).then(update, (error) =>
-          this.#host.warn?.(`The document ${name} could not be opened: ${String(error)}`),
+          this.#host.warn(`The document ${name} could not be opened: ${String(error)}`),
         );
     }
   }

@@ -81,7 +81,7 @@ export class Repairs {
     if (!isGood) return false;
     for (const update of store.unsaved.updates(name)) source.apply(update);
     if (source.pendingBytes > 0)
-      this.#host.warn?.(`The document ${name} has lost recent changes that no other server had received.`);
+      this.#host.warn(`The document ${name} has lost recent changes that no other server had received.`);
     await store.save(name, content.encode({ history: true }), digestOfVersion(source.version()), true);
     this.#journaled.delete(name);
     store.catalog.changed(name);

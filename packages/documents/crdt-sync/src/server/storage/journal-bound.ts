@@ -41,7 +41,7 @@ export class JournalBound {
     if (!this.#pass && store.journalBytes > this.#bytes + this.#movedBytes) {
       this.#addedBytes = 0;
       this.#pass = this.#shorten()
-        .catch((error: unknown) => host.warn?.(`The journal of the documents stays long: ${String(error)}`))
+        .catch((error: unknown) => host.warn(`The journal of the documents stays long: ${String(error)}`))
         .finally(() => {
           this.#pass = undefined;
         });
@@ -58,7 +58,7 @@ export class JournalBound {
       const { name } = oldest;
       if (isClosed()) return;
       await save(name).catch((error: unknown) =>
-        host.warn?.(`The document ${name} could not be saved: ${String(error)}`),
+        host.warn(`The document ${name} could not be saved: ${String(error)}`),
       );
       if (store.unsaved.oldest !== oldest || isClosed()) continue;
       // A document that waits for missing changes cannot be saved.

@@ -1,12 +1,5 @@
-import {
-  BusyError,
-  type Host,
-  type NodeId,
-  StoppedError,
-  syncResult,
-  TimeoutError,
-  type Wait,
-} from "@coterie/host";
+import { BusyError, type Host, type NodeId, StoppedError, TimeoutError, type Wait } from "@coterie/host";
+import { syncResult } from "@coterie/node-kit";
 import { diskRoomOf } from "@coterie/storage";
 import type { IncomingCall } from "@coterie/transport";
 import type { ConsensusStatus } from "../../consensus.ts";

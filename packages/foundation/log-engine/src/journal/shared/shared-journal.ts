@@ -1,4 +1,5 @@
-import { type Cancel, type Host, journalExtent } from "@coterie/host";
+import type { Cancel, Host } from "@coterie/host";
+import { journalExtent } from "@coterie/node-kit";
 import { type Disk, type DiskRoom, diskRoomOf, isDamage, type Journal, openJournal } from "@coterie/storage";
 import { SharedRecord } from "../../gen/log.ts";
 import { groupsFolder, type Protocol } from "../../protocol.ts";

@@ -1,4 +1,5 @@
-import { type Events, isError, type NodeId } from "@coterie/host";
+import type { Events, NodeId } from "@coterie/host";
+import { isError } from "@coterie/node-kit";
 import type { Outcome } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";

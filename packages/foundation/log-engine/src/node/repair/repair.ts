@@ -1,4 +1,5 @@
-import { type Cancel, errorText, type NodeId, type Wait, Waiting } from "@coterie/host";
+import { type Cancel, type NodeId, type Wait, Waiting } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import type { FullDiskSteps, Replica } from "@coterie/state-machine";
 import { atOnce } from "@coterie/state-machine/internal";
 import { isDamage, JournalFailedError } from "@coterie/storage";
@@ -138,7 +139,7 @@ export class Repair {
     begin();
     const fault = this.#fault;
     if (!fault || this.#isStopped) return false;
-    host.warn?.(
+    host.warn(
       `This node deletes its outdated state of group ${options.group}, to make room for a newer one.`,
     );
     fault.triesFiles = false;
@@ -190,7 +191,7 @@ export class Repair {
     };
     this.#fault = fault;
     const text = `${what} cannot be used, so the node rebuilds it from a good copy. ${errorText(error)}`;
-    if (!host.health) host.warn?.(text);
+    if (!host.health) host.warn(text);
     else if (!isFull) host.health.damaged(text);
     this.#skip(fault, open, applier.position.index);
     this.#seekIn(fault, 0);
@@ -381,7 +382,7 @@ export class Repair {
     if (this.outlasts(error)) fault.lack = error;
     else if (error) [fault.lack, fault.triesFiles] = [undefined, false];
     if (fault.lack) return this.#skip(fault, this.#endRebuild(fault), 0);
-    if (error) host.warn?.(`An attempt to repair group ${options.group} has failed. ${errorText(error)}`);
+    if (error) host.warn(`An attempt to repair group ${options.group} has failed. ${errorText(error)}`);
     this.#skip(fault, this.#endRebuild(fault), 0);
     // The skipped entries may be the cause, so the next snapshot must make them unnecessary.
     fault.floor = Math.max(fault.floor, fault.skipped);
@@ -393,9 +394,9 @@ export class Repair {
     this.#cancel();
     fault.endProblem?.();
     const text = `This node has rebuilt its state of group ${options.group} from ${source}.`;
-    if (this.outlasts(fault.error)) host.warn?.(`The state of group ${options.group} has room again.`);
+    if (this.outlasts(fault.error)) host.warn(`The state of group ${options.group} has room again.`);
     else if (host.health) host.health.repaired(text);
-    else host.warn?.(text);
+    else host.warn(text);
     this.#waiting.answerUpTo(this.#nextWaiter, undefined);
     this.#parts.applier.resume();
     this.#parts.ended(held, fault.proposals);

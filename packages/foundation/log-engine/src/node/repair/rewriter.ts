@@ -1,4 +1,5 @@
-import { type Cancel, errorText, sleepUntil } from "@coterie/host";
+import type { Cancel } from "@coterie/host";
+import { errorText, sleepUntil } from "@coterie/node-kit";
 import { isDamage } from "@coterie/storage";
 import type { AnyOrderingCore } from "../../core/ordering-core.ts";
 import type { RepairLink } from "../../journal/journal-repair.ts";

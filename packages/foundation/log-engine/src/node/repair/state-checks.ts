@@ -1,4 +1,5 @@
-import { type Cancel, type NodeId, sleepUntil } from "@coterie/host";
+import type { Cancel, NodeId } from "@coterie/host";
+import { sleepUntil } from "@coterie/node-kit";
 import type { Replica } from "@coterie/state-machine";
 import { isDamage } from "@coterie/storage";
 import type { Applier } from "../applying/applier.ts";
@@ -65,7 +66,7 @@ export class StateChecks {
     this.#hasWarnedOfSplit = true;
     const text = `The members of group ${options.group} have different states after entry ${index}. No state has a majority, so none can be repaired. Check that the state machine depends only on its commands.`;
     if (host.health) host.health.damaged(text);
-    else host.warn?.(text);
+    else host.warn(text);
   }
 
   /** Verifies a state on disk. The pass ends when the state is replaced. */

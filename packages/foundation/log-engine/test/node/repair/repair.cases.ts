@@ -1,6 +1,6 @@
 // A member repairs its state while entries, snapshots and further damage arrive at any step.
 import assert from "node:assert/strict";
-import { NodeHealth } from "@coterie/host";
+import { NodeHealth } from "@coterie/node-kit";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";

@@ -1,4 +1,4 @@
-import { type AllowUndefined, emitWarning, warnOfUnknown } from "@coterie/options";
+import { type AllowUndefined, emitWarning, refuseUnknown } from "@coterie/options";
 import type { Clock, NodeId, Transport } from "@coterie/ports";
 import { withoutContext } from "#context";
 import { type Closable, closable } from "../../closable.ts";
@@ -66,7 +66,7 @@ export function createStreams(
   options: AllowUndefined<StreamsOptions> = {},
 ): StreamsHandle {
   const { transport, clock } = requireDependencies("createStreams", dependencies);
-  warnOfUnknown("createStreams", options, [
+  refuseUnknown("createStreams", options, [
     "channel",
     "windowBytes",
     "chunkBytes",
@@ -139,7 +139,7 @@ export function createStreams(
   });
 
   async function* fetch(from: NodeId, name: string, how: FetchOptions = {}) {
-    warnOfUnknown("fetch", how, ["offset", "signal", "borrow"]);
+    refuseUnknown("fetch", how, ["offset", "signal", "borrow"]);
     const { offset = 0, signal, borrow = false } = how;
     if (closed) throw new TransportClosedError(transport.id);
     signal?.throwIfAborted();

@@ -1,4 +1,5 @@
-import { findJsonLoss, OptionError } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { findJsonLoss } from "@coterie/node-kit";
 import type { ParticipantHost, Perform } from "../participant.ts";
 import { warnOnce } from "../warn-once.ts";
 

@@ -1,13 +1,5 @@
-import {
-  type AllowUndefined,
-  type Closable,
-  chooseOptions,
-  closable,
-  type Host,
-  isNodeId,
-  type OptionTable,
-  requireHost,
-} from "@coterie/host";
+import { type AllowUndefined, type Closable, type Host, isNodeId } from "@coterie/host";
+import { chooseOptions, closable, type OptionTable, requireHost } from "@coterie/node-kit";
 import type { Deadlocks } from "./locks.ts";
 import { type KeyValues, Store } from "./store.ts";
 import { StoreJournal } from "./store-journal.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, FastWriter, type Host, journalExtent } from "@coterie/host";
+import { type Cancel, FastWriter, type Host } from "@coterie/host";
+import { journalExtent } from "@coterie/node-kit";
 import { JournalFailedError, openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { type Site, siteKey, siteOf, type TransactionId } from "../../core/transaction-id.ts";
 import { type Change, type Prepared, StoreRecord } from "../../gen/key-values.ts";

@@ -1,5 +1,6 @@
 import type { Host, NodeId } from "@coterie/host";
-import { chooseOptions, isNodeId, OptionError, type OptionTable } from "@coterie/host";
+import { isNodeId, OptionError } from "@coterie/host";
+import { chooseOptions, type OptionTable } from "@coterie/node-kit";
 import { getOrCreate } from "../../core/maps.ts";
 import type { TransactionId } from "../../core/transaction-id.ts";
 import { ConnectionQueue } from "../connection-queue.ts";

@@ -1,17 +1,13 @@
 import {
   type AllowUndefined,
-  type Chosen,
   type Closable,
-  chooseOptions,
-  closable,
   type Host,
   isNodeId,
   type NodeId,
   OptionError,
-  type OptionTable,
-  requireHost,
   sleep,
 } from "@coterie/host";
+import { type Chosen, chooseOptions, closable, type OptionTable, requireHost } from "@coterie/node-kit";
 import { getOrCreate } from "../../core/maps.ts";
 import type { Site, TransactionId } from "../../core/transaction-id.ts";
 import { ConflictError } from "../../errors.ts";

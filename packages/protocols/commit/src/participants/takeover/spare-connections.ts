@@ -1,4 +1,5 @@
-import { type Host, within } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { within } from "@coterie/node-kit";
 import type { ConnectionQueue } from "../connection-queue.ts";
 import { ignore } from "../database-server.ts";
 

@@ -1,4 +1,5 @@
-import { type Chosen, type Host, isNodeId, type NodeId, OptionError, type OptionRule } from "@coterie/host";
+import { type Host, isNodeId, type NodeId, OptionError } from "@coterie/host";
+import type { Chosen, OptionRule } from "@coterie/node-kit";
 import { type TransactionId, takeoverName } from "../../core/transaction-id.ts";
 import type { CoordinatorOptions } from "../../options.ts";
 import { ignore } from "../database-server.ts";
@@ -50,7 +51,7 @@ export function takeoversOf(
       `The participants name the deployments ${deployment} and ${other}. Give all the same name.`,
     );
   if (deployment !== undefined && termination !== "replicated") {
-    host.warn?.(
+    host.warn(
       `The option deployment of ${sharing[0]!.name} has no effect: no node finishes another's transactions. It needs termination: "replicated".`,
     );
     return { takeovers: [] };

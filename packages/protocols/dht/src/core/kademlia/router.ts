@@ -1,4 +1,5 @@
-import type { LateAnswers, NodeId } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
+import type { LateAnswers } from "@coterie/node-kit";
 import type { Contact, KademliaMessage } from "../../gen/dht.ts";
 import { type Identifier, identifierBits, identifierOf, xor } from "../identifiers.ts";
 import { type Patience, Requests } from "../requests.ts";

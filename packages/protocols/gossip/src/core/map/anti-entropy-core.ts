@@ -1,4 +1,5 @@
-import { type Core, type Effect, type NodeId, Patience } from "@coterie/host";
+import type { Core, Effect, NodeId } from "@coterie/host";
+import { Patience } from "@coterie/node-kit";
 import type { SyncAnswer, SyncRequest } from "../../gen/replica.ts";
 import type { MapSettings } from "../../options.ts";
 import { type Links, noLinks, replyMsOf, watchProgress } from "../links.ts";

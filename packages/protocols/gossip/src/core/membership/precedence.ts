@@ -1,4 +1,5 @@
-import { compareBytes, isNodeId } from "@coterie/host";
+import { isNodeId } from "@coterie/host";
+import { compareBytes } from "@coterie/node-kit";
 import { type MemberRecord, State } from "../../gen/membership.ts";
 
 /**

@@ -1,4 +1,5 @@
-import { type NodeId, refuseAsync, syncResult, warnOfSetting } from "@coterie/host";
+import type { NodeId } from "@coterie/host";
+import { refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
 import { OptionError } from "../../errors.ts";
 
 /** One node's view of a cluster in which some members are unreachable. */

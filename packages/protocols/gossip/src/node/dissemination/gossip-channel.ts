@@ -3,18 +3,14 @@ import {
   type ChannelOptions,
   type Closable,
   type Codec,
-  chooseOptions,
-  closable,
   type Driver,
   drive,
-  guarded,
   type Host,
   type NodeId,
   nextOpening,
   processIdOf,
-  requireHost,
 } from "@coterie/host";
-import { HoldingChannel } from "@coterie/node-kit";
+import { chooseOptions, closable, guarded, HoldingChannel, requireHost } from "@coterie/node-kit";
 import type { DisseminationCore, Heard, Item, Lost } from "../../core/dissemination/dissemination-core.ts";
 import { FloodingCore } from "../../core/dissemination/flooding-core.ts";
 import { PlumtreeCore } from "../../core/dissemination/plumtree-core.ts";
@@ -201,7 +197,7 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
     const { id, clock } = this.#host;
     if (clock.now() < this.#warnedAt + warningIntervalMs) return;
     this.#warnedAt = clock.now();
-    this.#host.warn?.(
+    this.#host.warn(
       `${id} has given up messages of "${this.#settings.name}", which the metric ${metric} counts. ${lossReasons[metric]}`,
     );
   }

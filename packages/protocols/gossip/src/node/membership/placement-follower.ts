@@ -1,13 +1,13 @@
 import type { Placement } from "@coterie/hashing";
+import type { NodeId } from "@coterie/host";
 import {
   chooseOptions,
   guarded,
-  type NodeId,
   type OptionTable,
   refuseAsync,
   syncResult,
   warnOfSetting,
-} from "@coterie/host";
+} from "@coterie/node-kit";
 import { OptionError } from "../../errors.ts";
 import type { FollowOptions, Member } from "./membership.ts";
 

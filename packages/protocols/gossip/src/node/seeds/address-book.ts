@@ -1,4 +1,5 @@
-import { type Cancel, errorText, type Host, type NodeId } from "@coterie/host";
+import type { Cancel, Host, NodeId } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { type AtomicFile, isDamage, openAtomicFile } from "@coterie/storage";
 import { isInService, type Member } from "../../core/membership/member-list.ts";
 import { type MemberRecord, AddressBook as Stored } from "../../gen/membership.ts";
@@ -133,7 +134,7 @@ export class AddressBook {
     this.#file = undefined;
     this.#written = "";
     if (!this.#isFailing && !this.#closed)
-      this.#host.warn?.(
+      this.#host.warn(
         `${path} cannot be used: ${errorText(error)}. Check the disk. Until a write succeeds, the node may need its seeds to find the other members after a restart.`,
       );
     this.#isFailing = true;

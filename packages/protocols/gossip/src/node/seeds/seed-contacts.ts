@@ -1,4 +1,5 @@
-import { type Host, type NodeId, Patience } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
+import { Patience } from "@coterie/node-kit";
 import type { StoredAddresses } from "./address-book.ts";
 import { needsLookup } from "./seed-patterns.ts";
 
@@ -55,7 +56,7 @@ export class SeedContacts {
     if (recorded === undefined || name === undefined || name === recorded || name === host.clusterNames?.own)
       return false;
     if (!this.#refused.has(address))
-      host.warn?.(
+      host.warn(
         `The stored address ${address} belonged to cluster "${recorded}", but now leads to ${id} of cluster "${name}". This node does not use it as a seed.`,
         { peer: id },
       );
@@ -131,7 +132,7 @@ export class SeedContacts {
       this.#ownSeeds.delete(address);
       const { code, message } = error as Error & { readonly code?: unknown };
       if (code === "ERR_INVALID_ADDRESS" && this.#unreported.delete(address))
-        host.warn?.(`A seed's address is invalid: ${message}.`);
+        host.warn(`A seed's address is invalid: ${message}.`);
       // Timers may fire a little early.
       return !signal.aborted && host.clock.now() - startedAt >= 0.9 * timeoutMs;
     } finally {

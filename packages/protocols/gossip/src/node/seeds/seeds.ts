@@ -1,14 +1,13 @@
 import {
   type Closable,
-  guarded,
   type Host,
   type NodeId,
-  requireHost,
   type Transport,
   type Wait,
   withHost,
   withTransport,
 } from "@coterie/host";
+import { guarded, requireHost } from "@coterie/node-kit";
 import { addressesOfSeed } from "#node/node/seeds/seed-addresses";
 import { needsLookup } from "./seed-patterns.ts";
 

@@ -1,4 +1,4 @@
-import { type Cancel, type Clock, type NodeId, sleepUntil, type Wait, Waiting } from "@coterie/host";
+import { type Cancel, type Clock, type NodeId, type Wait, Waiting } from "@coterie/host";
 import {
   type ChangeOptions,
   Configuration,
@@ -10,6 +10,7 @@ import {
   type MembersChange,
   weightOf,
 } from "@coterie/log-engine";
+import { sleepUntil } from "@coterie/node-kit";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderCore } from "../../core/leader-core.ts";
 import type { ChangeRefusal, Reach, WantedMembers } from "../../core/membership/membership-changes.ts";

@@ -1,5 +1,6 @@
-import { type Cancel, type Channel, errorText, type NodeId, type Random, Waiting } from "@coterie/host";
+import { type Cancel, type Channel, type NodeId, type Random, Waiting } from "@coterie/host";
 import { type ChangeOptions, Checks, type ConsensusErrors, urgent } from "@coterie/log-engine";
+import { errorText } from "@coterie/node-kit";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderMessage } from "../../core/replication-state.ts";
 import type { AdmissionAnswer, AdmissionRequest, ReadRequest, ReadResponse } from "../../gen/leader.ts";

@@ -1,5 +1,6 @@
-import { type Cancel, Deadline, type Host, type NodeId, type Wait } from "@coterie/host";
+import type { Cancel, Host, NodeId, Wait } from "@coterie/host";
 import { type Consensus, MembersChangeError } from "@coterie/log-engine";
+import { Deadline } from "@coterie/node-kit";
 import { nodeCall, openCalls } from "@coterie/server-shell/internal";
 import { changeMembers, VoteKeeper } from "@coterie/service-blocks/internal";
 import type { BrokerOptions } from "../../options.ts";
@@ -75,7 +76,7 @@ export class Membership implements Disposable {
       const others = [...new Set([...voters, ...founders, leader ?? id])].filter((other) => other !== id);
       const calls = others.map((to) => this.#rpc.call(to, applyCall, applicant, { timeoutMs: applyMs }));
       const refusal = (await Promise.any(calls).catch(() => this.refusal)) ?? undefined;
-      if (refusal !== undefined && refusal !== this.refusal) this.#host.warn?.(refusal);
+      if (refusal !== undefined && refusal !== this.refusal) this.#host.warn(refusal);
       this.refusal = refusal;
     } else this.refusal = undefined;
     if (!this.#isClosed) this.#cancel = clock.wake(clock.now() + applyEveryMs, () => void this.#apply());

@@ -60,7 +60,7 @@ export class RulesKeeper {
     );
     this.#isChecking = false;
     if (isCurrent && this.#rules === automaticRules && ++this.#checks === checksMax)
-      host.warn?.(
+      host.warn(
         `This cluster deletes transient queues and exchanges when the node that declared them stops, even if clients use them. Once all nodes run @coterie/broker 0.3.2 or later, send PUT /api/feature-flags/keep_transient/enable to the HTTP API. After that, you cannot roll back to an earlier version.`,
       );
   }

@@ -1,4 +1,5 @@
-import { type Clock, endsWithin } from "@coterie/host";
+import type { Clock } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 import { AmqpError } from "../../amqp/codes.ts";
 import type { ClientConnection } from "./client-connection.ts";
 

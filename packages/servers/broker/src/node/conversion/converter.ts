@@ -1,4 +1,4 @@
-import { type Chosen, isBytes, isError, syncResult } from "@coterie/host";
+import { type Chosen, isBytes, isError, syncResult } from "@coterie/node-kit";
 import { AmqpError } from "../../amqp/codes.ts";
 import { readMethod } from "../../amqp/methods.ts";
 import { type Properties, readProperties } from "../../amqp/properties.ts";

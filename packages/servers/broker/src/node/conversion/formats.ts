@@ -1,5 +1,5 @@
 import { brotliDecompressSync, gunzipSync, inflateSync } from "node:zlib";
-import { parseExactJson } from "@coterie/host";
+import { parseExactJson } from "@coterie/node-kit";
 import { decodeParameters } from "@coterie/server-shell/internal/http";
 
 /** Converts between a format and plain JavaScript values. Two formats are converted into each other through these values. */

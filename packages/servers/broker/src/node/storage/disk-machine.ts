@@ -1,4 +1,5 @@
-import { errorText, type Host } from "@coterie/host";
+import type { Host } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import {
   type FullDiskSteps,
   type LogPosition,

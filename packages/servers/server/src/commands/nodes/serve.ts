@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer } from "node:https";
 import { AccessDeniedError, type ClusterHandle, type Logger, openCluster } from "@coterie/cluster";
 import { type Access, createConsole } from "@coterie/console";
-import { allowingForLinks, errorText, plainValue } from "@coterie/host";
+import { allowingForLinks, errorText, plainValue } from "@coterie/node-kit";
 import { declineUpgrade, isLocalRequest, isLoopback } from "@coterie/node-kit/web-server";
 import {
   addProcessMetrics,
@@ -96,7 +96,7 @@ export async function serve(flags: ServeFlags, version: string): Promise<void> {
     };
     // Nodes and clients often share one file of variables, so COTERIE_URL may be set.
     cluster = await openCluster({ ...voters, ...early, url: [], exclusive: true, version, signal, logger });
-    cluster.host.measure?.("listener", () => certificates.metrics());
+    cluster.host.measure("listener", () => certificates.metrics());
     tell("info", `${cluster.host.id} serves clients at ${url}, and the console at ${url}/console`);
     if (!isLoopback(host) && !flags.tlsCert)
       tell(

@@ -1,4 +1,5 @@
-import { errorText, systemClock } from "@coterie/host";
+import { systemClock } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { RefusedError, UnreachableError } from "./bucket.ts";
 
 /** Credentials for S3, as the providers of the AWS SDK return them. */

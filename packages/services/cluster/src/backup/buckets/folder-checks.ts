@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { realpath, stat, statfs } from "node:fs/promises";
 import { dirname, isAbsolute, resolve } from "node:path";
-import { parseSwitch, warnOfSetting } from "@coterie/host";
+import { parseSwitch, warnOfSetting } from "@coterie/node-kit";
 import { ClusterOptionError } from "../../errors.ts";
 import { buildOutputAround } from "../../settings/paths.ts";
 

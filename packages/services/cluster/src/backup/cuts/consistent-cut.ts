@@ -1,5 +1,6 @@
-import { allowingForLinks, type Deadline, type Host, type NodeId } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
 import type { StateCopy } from "@coterie/log-engine";
+import { allowingForLinks, type Deadline } from "@coterie/node-kit";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { confirmLeader, type OpenGroups, report } from "@coterie/server-shell/internal";
 import type { Rpc } from "@coterie/transport";

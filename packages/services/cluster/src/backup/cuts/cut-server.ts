@@ -1,6 +1,7 @@
 // A leader's part in the backup of a cluster in which no node holds all groups. See distributed-cut.ts for the other part.
-import { type Cancel, Deadline, type Host } from "@coterie/host";
+import type { Cancel, Host } from "@coterie/host";
 import type { Entry, Pause, StateCopy } from "@coterie/log-engine";
+import { Deadline } from "@coterie/node-kit";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { committedLogOf, holdProposals } from "@coterie/raft/leader";
 import { type Group, nodeCall, type OpenGroups } from "@coterie/server-shell/internal";

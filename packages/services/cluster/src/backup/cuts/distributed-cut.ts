@@ -1,13 +1,7 @@
 import type { Membership } from "@coterie/gossip";
-import {
-  allowingForLinks,
-  type Cancel,
-  type Deadline,
-  errorText,
-  type Host,
-  type NodeId,
-} from "@coterie/host";
+import type { Cancel, Host, NodeId } from "@coterie/host";
 import type { CommittedLog, StateCopy } from "@coterie/log-engine";
+import { allowingForLinks, type Deadline, errorText } from "@coterie/node-kit";
 import type { Rpc } from "@coterie/transport";
 import { ClusterBackupError } from "../../errors.ts";
 import type { Copies } from "./consistent-cut.ts";

@@ -1,4 +1,5 @@
-import { type Clock, Deadline, errorText, sleep, TimeoutError } from "@coterie/host";
+import { type Clock, sleep, TimeoutError } from "@coterie/host";
+import { Deadline, errorText } from "@coterie/node-kit";
 import { ClusterBackupError } from "../../errors.ts";
 import { type Bucket, RefusedError, UnreachableError } from "../buckets/bucket.ts";
 import { compress, decompress } from "./compression.ts";

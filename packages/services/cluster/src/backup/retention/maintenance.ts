@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { offerOf } from "../../peers/metadata.ts";
 import type { Archive } from "../format/archive.ts";
 import { type Base, type Link, parseBaseName } from "../format/layout.ts";

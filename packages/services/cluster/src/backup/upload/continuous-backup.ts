@@ -1,5 +1,6 @@
-import { type Cancel, Deadline, endsWithin, errorText, sleep } from "@coterie/host";
+import { type Cancel, sleep } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import { committedLogOf } from "@coterie/raft/leader";
 import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method } from "@coterie/transport";

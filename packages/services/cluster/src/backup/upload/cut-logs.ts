@@ -1,5 +1,5 @@
-import type { Deadline } from "@coterie/host";
 import type { CommittedLog, Entry } from "@coterie/log-engine";
+import type { Deadline } from "@coterie/node-kit";
 import { committedLogOf } from "@coterie/raft/leader";
 import { commitIndexes } from "../cuts/consistent-cut.ts";
 import { entries as entriesCall } from "../cuts/cut-server.ts";

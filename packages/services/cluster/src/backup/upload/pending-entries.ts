@@ -1,4 +1,4 @@
-import type { Deadline } from "@coterie/host";
+import type { Deadline } from "@coterie/node-kit";
 import { endOfRenewals } from "../cuts/renewals.ts";
 import type { SegmentHeader } from "../format/layout.ts";
 import type { UploaderParts } from "./uploader-parts.ts";

@@ -1,5 +1,5 @@
 import { publicMarkOf } from "@coterie/client-protocol/internal";
-import { allowingForLinks, Deadline } from "@coterie/host";
+import { allowingForLinks, Deadline } from "@coterie/node-kit";
 import type { ClusterRecord } from "../../core/record.ts";
 import { oldestWritable } from "../../core/release.ts";
 import { countsOf, groupsOf } from "../../core/shard-nodes.ts";

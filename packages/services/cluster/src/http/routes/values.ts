@@ -1,4 +1,5 @@
-import { OptionError, parseExactJson } from "@coterie/host";
+import { OptionError } from "@coterie/host";
+import { parseExactJson } from "@coterie/node-kit";
 import {
   type ApiRequest,
   decodeBody,

@@ -1,6 +1,7 @@
 import { addAbortListener } from "node:events";
 import type { Access } from "@coterie/client-protocol/internal/gateway";
-import { Deadline, type Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import type { Objects } from "@coterie/objects";
 import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/remote";
 import type { RunInfo } from "@coterie/objects/workflows";

@@ -1,5 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import { endsWithin, type Host, type NodeId, sleepUntil, TimeoutError } from "@coterie/host";
+import { type Host, type NodeId, TimeoutError } from "@coterie/host";
+import { endsWithin, sleepUntil } from "@coterie/node-kit";
 import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
 import {
@@ -175,7 +176,7 @@ function warnOfWait(host: Host, membership: Membership, reason: string): void {
     others.length > 0
       ? `It has found ${others.join(", ")}.`
       : "It has found no other node: are the seeds and the secret right?";
-  host.warn?.(`Node ${host.id} is still waiting for its cluster. ${found} ${reason}`.trimEnd());
+  host.warn(`Node ${host.id} is still waiting for its cluster. ${found} ${reason}`.trimEnd());
 }
 
 /** Tells the operator why a node that has a cluster has not started yet. */

@@ -34,7 +34,7 @@ async function decide(parts: FoundingParts): Promise<void> {
   const { autoRestore } = options;
   const tell = (text: string, isProblem = false): void => {
     log.write(text, isProblem);
-    if (isProblem && options.log === undefined) host.warn?.(text);
+    if (isProblem && options.log === undefined) host.warn(text);
   };
   let restore = options.continuousRestore ?? options.restore;
   if (origin.restored && !intent.restores)
@@ -90,7 +90,7 @@ async function decide(parts: FoundingParts): Promise<void> {
     );
     const [wanted, stored] = [options.store?.shards, origin.restoredCounts?.shards ?? 1];
     if (wanted !== undefined && wanted < stored)
-      host.warn?.(
+      host.warn(
         `The restored store keeps its ${stored} shards, although store.shards (COTERIE_SHARDS) is ${wanted}. A restore can only add shards. For fewer, copy the keys to a new cluster.`,
       );
   } else if (intent.founders.length > 1)

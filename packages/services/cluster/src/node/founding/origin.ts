@@ -1,4 +1,5 @@
-import { type Health, type Host, type NodeId, reportRepair } from "@coterie/host";
+import type { Health, Host, NodeId } from "@coterie/host";
+import { reportRepair } from "@coterie/node-kit";
 import {
   type AtomicFile,
   diskRoomOf,

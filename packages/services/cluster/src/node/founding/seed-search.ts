@@ -1,5 +1,6 @@
 import { addressesOfSeed } from "@coterie/gossip";
-import { endsWithin, type Host, type NodeId } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 
 /** The addresses that a node's seeds give at one moment. */
 export interface SeedAddresses {

@@ -1,5 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import { type Channel, errorText, type Host, type Log, type LogFields, withoutContext } from "@coterie/host";
+import { type Channel, type Host, type LogFields, withoutContext } from "@coterie/host";
+import { errorText, type Log } from "@coterie/node-kit";
 import { jsonCodec } from "@coterie/transport";
 import type { Decision, DecisionLine } from "../../cluster.ts";
 import type { Change } from "../../core/next-change.ts";
@@ -68,7 +69,7 @@ export class DecisionLog implements Disposable {
     try {
       withoutContext(() => this.#log?.(text));
     } catch (error) {
-      this.#host.warn?.(`The option log has thrown an error: ${errorText(error)}`);
+      this.#host.warn(`The option log has thrown an error: ${errorText(error)}`);
     }
   }
 

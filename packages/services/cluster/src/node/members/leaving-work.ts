@@ -1,5 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import { allowingForLinks, type Host, type NodeId, sleep } from "@coterie/host";
+import { type Host, type NodeId, sleep } from "@coterie/host";
+import { allowingForLinks } from "@coterie/node-kit";
 import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
 import { isUp, processOf } from "../../peers/metadata.ts";

@@ -1,6 +1,7 @@
 import type { Membership } from "@coterie/gossip";
-import { type Cancel, type Channel, errorText, type Host, type NodeId, StoppedError } from "@coterie/host";
+import { type Cancel, type Channel, type Host, type NodeId, StoppedError } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
+import { errorText } from "@coterie/node-kit";
 import type { Group, OpenGroups } from "@coterie/server-shell/internal";
 import { hasLostVote, Reconciler } from "@coterie/service-blocks/internal";
 import { jsonCodec } from "@coterie/transport";

@@ -1,5 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import type { Chosen, Deadline, Host, NodeId } from "@coterie/host";
+import type { Host, NodeId } from "@coterie/host";
+import type { Chosen, Deadline } from "@coterie/node-kit";
 import { collectReports, type OpenGroups } from "@coterie/server-shell/internal";
 import type { Rpc } from "@coterie/transport";
 import { oddUpTo } from "../../core/next-change.ts";

@@ -1,4 +1,5 @@
-import { allowingForLinks, type Deadline, type NodeId, TimeoutError } from "@coterie/host";
+import { type NodeId, TimeoutError } from "@coterie/host";
+import { allowingForLinks, type Deadline } from "@coterie/node-kit";
 import type { Group } from "@coterie/server-shell/internal";
 import type { Cluster } from "../../cluster.ts";
 import type { ClusterRecord, RecordLog } from "../../core/record.ts";

@@ -70,7 +70,7 @@ export class ShardKeeper implements Disposable {
     const { host, wanted } = this.#parts;
     const { shards, replicas } = this.sharding ?? {};
     if (wanted && (wanted.shards !== shards || wanted.replicas !== replicas))
-      host.warn?.(
+      host.warn(
         `The store already has ${shards ? `${shards} shards with ${replicas} replicas each` : "no shards"}, so the options store.shards and store.replicas have no effect. ${wanted.shards < (shards ?? 1) ? "The number of shards cannot be lowered. Copy the keys to a new cluster instead." : "To change that, restore a backup with these options."}`,
       );
     if (this.sharding === undefined || this.#isClosed) return;

@@ -1,5 +1,6 @@
 import type { Membership } from "@coterie/gossip";
-import { type Cancel, errorText, type Host } from "@coterie/host";
+import type { Cancel, Host } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import {
   floorOf,
   type LogBounds,

@@ -1,10 +1,7 @@
 import type { Membership } from "@coterie/gossip";
 import {
   type Cancel,
-  Deadline,
   Events,
-  endsWithin,
-  errorText,
   type Host,
   type NodeId,
   raiseFormat,
@@ -13,6 +10,7 @@ import {
 } from "@coterie/host";
 import type { DataFormat } from "@coterie/host/clusters";
 import { limitVersion, MembersBehindError, presumeVersion } from "@coterie/log-engine";
+import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
 import type { ClusterVersionStatus } from "../../cluster.ts";
@@ -246,7 +244,7 @@ export class VersionKeeper implements Disposable {
       if (version >= release.latest) this.#cancelCheck?.();
     };
     this.#marking = this.#marking.then(mark).catch((error: unknown) => {
-      host.warn?.(
+      host.warn(
         `Node ${host.id} could not note the cluster version in its folder, and will try again: ${errorText(error)}`,
       );
     });

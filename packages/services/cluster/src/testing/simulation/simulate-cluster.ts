@@ -1,5 +1,5 @@
-import { warnOfUnknown } from "@coterie/host";
 import { checkMiddleware } from "@coterie/host/internal";
+import { refuseUnknown } from "@coterie/node-kit";
 import type { World } from "@coterie/simulation";
 import { ClusterOptionError } from "../../errors.ts";
 import { demandRealTimers } from "../real.ts";
@@ -34,7 +34,7 @@ export async function simulateCluster(
     throw new ClusterOptionError(
       "simulateCluster takes a function: simulateCluster(async (simulation) => {}).",
     );
-  warnOfUnknown("simulateCluster", given, optionNames);
+  refuseUnknown("simulateCluster", given, optionNames);
   checkOptions(given);
   checkMiddleware(given.middleware);
   const { seed: only, nodes, runs, timeoutMs = 1_800_000 } = given;

@@ -1,5 +1,5 @@
 // When a node that has caught up lets the next node be stopped.
-import { Deadline } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import { statusOfAll } from "@coterie/server-shell/internal";
 import test from "ava";
 import { Readiness } from "../../../src/node/members/readiness.ts";

@@ -1,4 +1,5 @@
-import { BusyError, describeError, type ErrorInfo, rebuildError, TimeoutError } from "@coterie/host";
+import { BusyError, TimeoutError } from "@coterie/host";
+import { describeError, type ErrorInfo, rebuildError } from "@coterie/node-kit";
 import {
   CallCycleError,
   MethodError,

@@ -1,4 +1,4 @@
-import { kindOfValue } from "@coterie/host";
+import { kindOfValue } from "@coterie/node-kit";
 import { ObjectLimitError } from "../../errors.ts";
 import { readRich, richMark, writeRich } from "./rich-text.ts";
 

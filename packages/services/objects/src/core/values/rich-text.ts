@@ -1,6 +1,6 @@
 // The text of a value that JSON cannot represent: `~`, followed by JSON in which an object with a single key that begins with
 // `~` is a tag, such as `{"~bigint":"7"}`. Clients use this file too.
-import { kindOfValue, type ValueKind } from "@coterie/host";
+import { kindOfValue, type ValueKind } from "@coterie/node-kit";
 import { ObjectLimitError, ObjectValueError } from "../../errors.ts";
 
 /** JSON never begins with it, so a release that reads only JSON fails instead of returning the tags. */

@@ -1,13 +1,5 @@
-import {
-  type Cancel,
-  describeError,
-  endsWithin,
-  messagesOf,
-  StoppedError,
-  TimeoutError,
-  type Waiting,
-  withoutContext,
-} from "@coterie/host";
+import { type Cancel, StoppedError, TimeoutError, type Waiting, withoutContext } from "@coterie/host";
+import { describeError, endsWithin, messagesOf } from "@coterie/node-kit";
 import { StoreLimitError } from "@coterie/store";
 import { isFullError } from "@coterie/store/face";
 import { accessors } from "../../core/accessors.ts";

@@ -1,5 +1,6 @@
-import { describeError, messagesOf, type StoppedError, withoutContext } from "@coterie/host";
+import { type StoppedError, withoutContext } from "@coterie/host";
 import { type HandlerCall, runHandler } from "@coterie/host/internal";
+import { describeError, messagesOf } from "@coterie/node-kit";
 import type { ObjectKeys } from "../../core/keys.ts";
 import type { ObjectContext } from "../../definition.ts";
 import type { Parts } from "../parts.ts";

@@ -107,7 +107,7 @@ export class Turn {
     this.#draft.record = postponed(this.#before, Math.floor(host.clock.wall()));
     if (warned.has(this.#type)) return;
     warned.add(this.#type);
-    host.warn?.(
+    host.warn(
       `The alarm of ${type}/${name} is due, but this process defines ${type} without onAlarm. Such alarms wait for a process that has it. To discard them, add an empty onAlarm.`,
       { objectType: type, id: name },
     );

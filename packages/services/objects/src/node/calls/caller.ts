@@ -1,4 +1,5 @@
-import { BusyError, type Cancel, reserveShare, StoppedError, TimeoutError, Waiting } from "@coterie/host";
+import { BusyError, type Cancel, StoppedError, TimeoutError, Waiting } from "@coterie/host";
+import { reserveShare } from "@coterie/node-kit";
 import { Sending } from "@coterie/node-kit/rpc";
 import { checkCall } from "../../call-checks.ts";
 import type { Probe, Request, Response } from "../../core/calls/messages.ts";

@@ -1,4 +1,5 @@
-import { type Clock, endsWithin } from "@coterie/host";
+import type { Clock } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 import type { Request } from "../../core/calls/messages.ts";
 import { fingerprint } from "../../core/fingerprint.ts";
 import type { Origin } from "./caller.ts";

@@ -1,4 +1,5 @@
-import { type Cancel, errorText, sleep, type Wait, withoutContext } from "@coterie/host";
+import { type Cancel, sleep, type Wait, withoutContext } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { type Lease, LeaseLostError, StoreLimitError } from "@coterie/store";
 import { isClient } from "../../core/addresses.ts";
@@ -252,7 +253,7 @@ export class Registry {
       } catch (error) {
         if (error instanceof StoreLimitError && !this.isListed && !hasWarned) {
           hasWarned = true;
-          host.warn?.(`This node runs no objects until it can register again: ${errorText(error)}`);
+          host.warn(`This node runs no objects until it can register again: ${errorText(error)}`);
         }
         await this.#pause(signal);
       }

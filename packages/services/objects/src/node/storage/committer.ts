@@ -1,4 +1,5 @@
-import { asRunningWork, BusyError, sleep, type Wait } from "@coterie/host";
+import { BusyError, sleep, type Wait } from "@coterie/host";
+import { asRunningWork } from "@coterie/node-kit";
 import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-blocks/internal";
 import { asRepeatable, withoutResults } from "@coterie/store/internal/without-results";
 import type { Commit } from "../../core/storage/draft.ts";

@@ -1,6 +1,7 @@
 // The store has no reserve while a member or the gateway runs an earlier release. So the objects also keep a value in reserve.
 // A transaction that must succeed shortens that value, and is then no larger on balance.
-import { asRunningWork, type Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import { asRunningWork } from "@coterie/node-kit";
 import { type Step, type Store, StoreLimitError, type Txn, type TxnResult } from "@coterie/store";
 import { reserveKey } from "../../core/keys.ts";
 import { shares } from "../../core/storage/reserve-shares.ts";

@@ -1,5 +1,5 @@
 // Passes on what the queue has for a run: the end of a job, or an operator's retry of a failed job.
-import type { ErrorInfo } from "@coterie/host";
+import type { ErrorInfo } from "@coterie/node-kit";
 import type { Objects } from "../../definition.ts";
 import { infoOf, storable } from "../limits.ts";
 import type { Address, Outcome } from "../state.ts";

@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
-import { type Clock, chooseOptions, OptionError } from "@coterie/host";
+import { type Clock, OptionError } from "@coterie/host";
+import { chooseOptions } from "@coterie/node-kit";
 import { accessors } from "../../core/accessors.ts";
 import { copy } from "../../core/values/json.ts";
 import { EventTimeoutError, StepFailedError, WorkflowCancelledError, WorkflowUsageError } from "../errors.ts";

@@ -42,6 +42,6 @@ export async function executionOf(
     );
   const { value: input } = await outcomeAt(object, { item: inputItemOf(state.run!) });
   const { host, definitions } = objects;
-  const warn = (text: string): void => host.warn?.(`In run "${id}" of ${type}, ${text}`);
+  const warn = (text: string): void => host.warn(`In run "${id}" of ${type}, ${text}`);
   return new Execution({ id, run, input, stepsMax, definitions, clock: host.clock, warn });
 }

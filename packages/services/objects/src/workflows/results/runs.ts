@@ -1,4 +1,5 @@
-import { OptionError, sleep, TimeoutError, type Wait, withTimeLimit } from "@coterie/host";
+import { OptionError, sleep, TimeoutError, type Wait } from "@coterie/host";
+import { withTimeLimit } from "@coterie/node-kit";
 import { checkWait, demandLimit } from "../../call-checks.ts";
 import { isNamed } from "../../core/error-names.ts";
 import type { Definitions, ListOptions, Objects, Stub } from "../../definition.ts";

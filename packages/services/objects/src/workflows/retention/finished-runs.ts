@@ -1,5 +1,4 @@
-import { errorText } from "@coterie/host";
-import { deleteOldest } from "@coterie/node-kit";
+import { deleteOldest, errorText } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { type Base, fullnessOf } from "@coterie/store/face";
 import { isClient } from "../../core/addresses.ts";
@@ -175,7 +174,7 @@ export class FinishedRuns {
     const { host } = this.#parts;
     if (host.clock.now() < this.#warnAt) return;
     this.#warnAt = host.clock.now() + warnEveryMs;
-    host.warn?.(
+    host.warn(
       `The store is almost full, so the oldest finished runs are deleted before their keepMs ends. Their ids stay taken until then, and count towards the quota. Run "${name}" of ${type} was kept for ${Math.round(ageMs / 1_000)} s. Give the store more room, or lower keepMs for later runs.`,
     );
   }

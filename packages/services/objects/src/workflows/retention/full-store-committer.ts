@@ -1,4 +1,5 @@
-import { endsWithin, sleep } from "@coterie/host";
+import { sleep } from "@coterie/host";
+import { endsWithin } from "@coterie/node-kit";
 import { isFullError } from "@coterie/store/face";
 import type { Request } from "../../core/calls/messages.ts";
 import type { ObjectKeys } from "../../core/keys.ts";

@@ -1,8 +1,8 @@
 // A new run has new idempotency keys. So a start must not replace a failed run whose completed work it would repeat.
 
 import { isDeepStrictEqual } from "node:util";
-import { type Host, kindOfValue } from "@coterie/host";
-import { deleteOldest } from "@coterie/node-kit";
+import type { Host } from "@coterie/host";
+import { deleteOldest, kindOfValue } from "@coterie/node-kit";
 import { ObjectKeys } from "../../core/keys.ts";
 import { runtimeOf } from "../../core/runtime.ts";
 import { copy, decode } from "../../core/values/json.ts";

@@ -1,5 +1,5 @@
 // Earlier releases store and change runs without their index. One worker of each type repairs it once none of them is left.
-import { asRunningWork, errorText } from "@coterie/host";
+import { asRunningWork, errorText } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { StoreLimitError } from "@coterie/store";
 import { runsPrefix } from "../../core/keys.ts";

@@ -1,4 +1,5 @@
-import { chooseOptions, OptionError, type OptionTable, type Wait } from "@coterie/host";
+import { OptionError, type Wait } from "@coterie/host";
+import { chooseOptions, type OptionTable } from "@coterie/node-kit";
 import { checkWait } from "../../call-checks.ts";
 import { pageMax, timeMax } from "../../core/limits.ts";
 import { hooksOf } from "../../core/runtime.ts";

@@ -1,5 +1,6 @@
-import { messagesOf, TimeoutError } from "@coterie/host";
+import { TimeoutError } from "@coterie/host";
 import { backoffOf } from "@coterie/host/internal";
+import { messagesOf } from "@coterie/node-kit";
 import { retryDelayOf } from "@coterie/service-blocks/internal";
 import { InterruptedError, type Runtime, runtimeOf, suspectFrom } from "../../core/runtime.ts";
 import type { Objects } from "../../definition.ts";

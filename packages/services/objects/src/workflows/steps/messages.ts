@@ -1,4 +1,4 @@
-import { messagesOf } from "@coterie/host";
+import { messagesOf } from "@coterie/node-kit";
 import { continuing } from "@coterie/service-blocks/internal";
 import { removedKey, typePrefix } from "../../core/keys.ts";
 import { accepts, hooksOf, isInvalidInput, limiterName, runtimeOf } from "../../core/runtime.ts";

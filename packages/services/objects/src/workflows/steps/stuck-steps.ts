@@ -1,5 +1,5 @@
 // Finds the steps that neither end nor fail their run. The index has such runs in a list of their own.
-import { messagesOf } from "@coterie/host";
+import { messagesOf } from "@coterie/node-kit";
 import { shortened } from "../limits.ts";
 import { type Command, spoken } from "../replay/execution.ts";
 import type { Job } from "../running-work.ts";

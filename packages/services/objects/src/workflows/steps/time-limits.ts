@@ -1,6 +1,6 @@
 // A report waits while the run has no worker, and the run's alarm may then overtake it. So before a child or job times out, the run
 // looks up when it has ended.
-import { errorText } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { runtimeOf } from "../../core/runtime.ts";
 import { tasksOf } from "../jobs/tasks.ts";
 import { readRun } from "../search/run-index.ts";

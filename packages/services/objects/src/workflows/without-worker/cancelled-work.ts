@@ -1,7 +1,8 @@
 // Without the workflow's code, a cancellation is only stored. So its caller stops the run's jobs and children. The run's next
 // worker repeats that, and waits for their reports.
 
-import { errorText, type Host, type Wait } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { ObjectKeys } from "../../core/keys.ts";
 import { decodeRecord } from "../../core/storage/record.ts";
 import { decode } from "../../core/values/json.ts";
@@ -42,7 +43,7 @@ export async function stopCancelledWork(
 ): Promise<void> {
   const { host, store, prefix } = objects;
   const warn = (error: unknown): void =>
-    host.warn?.(
+    host.warn(
       `Run "${id}" of ${type} is cancelled, but its jobs may continue until a worker of ${type} runs: ${errorText(error)}`,
     );
   const stop = async (run: RunState, step: OpenStep): Promise<void> => {

@@ -86,7 +86,7 @@ export class StrandedAlarms {
     if (host.clock.now() < (this.#warnAt.get(type) ?? Number.NEGATIVE_INFINITY)) return;
     this.#warnAt.set(type, host.clock.now() + repeatMs);
     const more = others.length > 0 ? ` and ${others.length} more` : "";
-    host.warn?.(
+    host.warn(
       `${type}/${first.name}${more} cannot continue, because no running node defines ${type} with version ${first.version || 1} or higher. Start a node or a worker that does.`,
     );
   }

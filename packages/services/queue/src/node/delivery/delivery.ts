@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { type ErrorInfo, StoppedError, type Wait, withoutContext } from "@coterie/host";
+import { StoppedError, type Wait, withoutContext } from "@coterie/host";
+import type { ErrorInfo } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import { bytesOf, pooledBytesOf } from "../../core/body.ts";
 import type { Ending } from "../../core/commands.ts";

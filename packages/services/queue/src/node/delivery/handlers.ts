@@ -134,7 +134,7 @@ export class Handlers {
     const key = `${kind} ${queue}`;
     if (this.#warned.has(key)) return;
     this.#warned.add(key);
-    this.#host.warn?.(
+    this.#host.warn(
       `The handler of ${queue} still runs, although its attempt at ${nounOf(attempt)} ${id} has ended. ${consequence} Pass the handler's signal to everything that it awaits.`,
       { queue, id },
     );

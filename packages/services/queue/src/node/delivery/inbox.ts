@@ -1,4 +1,5 @@
-import { type Cancel, type Chosen, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
+import { type Cancel, type Clock, type Host, StoppedError, type Wait } from "@coterie/host";
+import type { Chosen } from "@coterie/node-kit";
 import { ChangeWaiter, SessionKeeper, SessionRequests, waitForGroup } from "@coterie/service-blocks/internal";
 import type { Result, Wanted } from "../../core/commands.ts";
 import { hasKeyLimits } from "../../core/keys/key-limits.ts";
@@ -210,7 +211,7 @@ export class Inbox {
   }
 
   warn(text: string, queue: string, id?: number): void {
-    this.#host.warn?.(text, { queue, ...(id !== undefined && { id }) });
+    this.#host.warn(text, { queue, ...(id !== undefined && { id }) });
   }
 
   /** Returns the receiver's number, for `cancel`. */

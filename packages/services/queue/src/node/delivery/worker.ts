@@ -1,14 +1,6 @@
-import {
-  asRunningWork,
-  type Cancel,
-  chooseOptions,
-  endsWithin,
-  guarded,
-  OptionError,
-  StoppedError,
-  type Wait,
-} from "@coterie/host";
+import { type Cancel, OptionError, StoppedError, type Wait } from "@coterie/host";
 import { type HandlerCall, isOwnHandler, runHandler } from "@coterie/host/internal";
+import { asRunningWork, chooseOptions, endsWithin, guarded } from "@coterie/node-kit";
 import { limits } from "../../core/limits.ts";
 import { checkClose, type NotifyOptions, notifyTable } from "../../options.ts";
 import { nounOf } from "../nouns.ts";

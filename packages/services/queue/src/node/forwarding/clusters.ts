@@ -1,4 +1,5 @@
-import { type Chosen, type Host, type NodeId, OptionError } from "@coterie/host";
+import { type Host, type NodeId, OptionError } from "@coterie/host";
+import type { Chosen } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import { bytesCodec, createRpc, type Method, type Rpc } from "@coterie/transport";
 import type { Passed } from "../../core/commands.ts";

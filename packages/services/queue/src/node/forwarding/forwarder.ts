@@ -108,7 +108,7 @@ export class Forwarder {
     const why = error instanceof RemoteError ? error.remoteMessage : (error as Error).message;
     if (this.#warnings.get(name) === why) return;
     this.#warnings.set(name, why);
-    this.#host.warn?.(`Messages for ${name} cannot be forwarded: ${why}`);
+    this.#host.warn(`Messages for ${name} cannot be forwarded: ${why}`);
   }
 
   close(): void {

@@ -1,5 +1,6 @@
-import { chooseOptions, isDate, OptionError, TimeoutError, type Wait, warnOfUnknown } from "@coterie/host";
+import { OptionError, TimeoutError, type Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { chooseOptions, isDate, refuseUnknown } from "@coterie/node-kit";
 import {
   abortableStream,
   checkTags,
@@ -121,7 +122,7 @@ export class HistoryReader implements History {
   }
 
   async search<Body, Result>(options: SearchOptions = {}): Promise<LivesPage<Body, Result>> {
-    warnOfUnknown("search", options, [...searchNames, ...readNames]);
+    refuseUnknown("search", options, [...searchNames, ...readNames]);
     const { queue, queuedIn, state, tags = [], since, until, after, limit, ...read } = options;
     const page = chooseOptions("search", { after, limit }, pageTable);
     if (queue !== undefined) checkName(queue);
@@ -161,7 +162,7 @@ export class HistoryReader implements History {
 
   read<Chunk>(id: number, options: StreamOptions = {}): OutputStream<StreamEvent<Chunk>> {
     checkId(id);
-    warnOfUnknown("read", options, ["after", "signal"]);
+    refuseUnknown("read", options, ["after", "signal"]);
     const after = positionIn(options.after);
     return abortableStream(
       (signal) => this.#events<Chunk>(id, after, signal),

@@ -1,12 +1,5 @@
-import {
-  type Clock,
-  Deadline,
-  endsWithin,
-  OptionError,
-  sleep,
-  type Wait,
-  warnOfUnknown,
-} from "@coterie/host";
+import { type Clock, OptionError, sleep, type Wait } from "@coterie/host";
+import { Deadline, endsWithin, refuseUnknown } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import type { Command } from "../../core/commands.ts";
 import { historyLimits } from "../../core/history/life.ts";
@@ -65,7 +58,7 @@ export class Reports {
     wait: Wait,
     progressBytesMax: number = historyLimits.progressBytesMax,
   ): Promise<boolean> {
-    warnOfUnknown("report", options, ["progress", "chunks"]);
+    refuseUnknown("report", options, ["progress", "chunks"]);
     const { progress, chunks } = encoded(options, progressBytesMax);
     const report: Report = {
       type: "report",

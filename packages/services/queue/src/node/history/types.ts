@@ -1,5 +1,6 @@
-import type { ErrorInfo, Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import type { ErrorInfo } from "@coterie/node-kit";
 import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
 import type { AttemptOutcome, LifeState } from "../../core/history/life.ts";
 

@@ -23,7 +23,7 @@ export function cancelledIdWarner(host: Host): (queue: string, customId: string,
     }
     if (warned.has(queue)) return;
     warned.add(queue);
-    host.warn?.(
+    host.warn(
       `Nothing was added to ${queue}, because the id ${JSON.stringify(customId)} still belongs to number ${id}, which was cancelled. To free an id at its cancellation, pass rememberMs: 0 from its first use on. To use this id now, pass replace: true.`,
       { queue, id },
     );

@@ -1,5 +1,6 @@
-import { type Clock, OptionError, reserveShare, TimeoutError, type Wait } from "@coterie/host";
+import { type Clock, OptionError, TimeoutError, type Wait } from "@coterie/host";
 import type { ProposeOptions, ReplicatedLog, Session } from "@coterie/log-engine";
+import { reserveShare } from "@coterie/node-kit";
 import { Admission, ChangeWaiter } from "@coterie/service-blocks/internal";
 import { SessionExpiredError } from "@coterie/state-machine";
 import type { Answer, Command, Put, Query, Refusal, Result } from "../../core/commands.ts";

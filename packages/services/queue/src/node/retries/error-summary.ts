@@ -1,4 +1,4 @@
-import { errorText, isError } from "@coterie/host";
+import { errorText, isError } from "@coterie/node-kit";
 import { limits } from "../../core/limits.ts";
 
 /** The maximum number of errors in a summary. This limit also ends a cycle of causes. */

@@ -1,4 +1,4 @@
-import { errorText } from "@coterie/host";
+import { errorText } from "@coterie/node-kit";
 import { retryDelayOf } from "@coterie/service-blocks/internal";
 import { limits } from "../../core/limits.ts";
 import type { NotifyOptions, RejectOptions } from "../../options.ts";

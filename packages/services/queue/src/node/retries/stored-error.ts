@@ -1,4 +1,4 @@
-import { describeError, type ErrorInfo } from "@coterie/host";
+import { describeError, type ErrorInfo } from "@coterie/node-kit";
 import { limits } from "../../core/limits.ts";
 
 /** Converts an error to the text that is stored with its message. Undefined for a value that is no object. */

@@ -1,5 +1,6 @@
 import { AccessDeniedError } from "@coterie/client-protocol/internal";
-import { Deadline, type Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import { Deadline } from "@coterie/node-kit";
 import type { Command } from "../../core/commands.ts";
 import { limits } from "../../core/limits.ts";
 import type { QueueSettings } from "../../core/settings/settings.ts";

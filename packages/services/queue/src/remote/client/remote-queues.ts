@@ -1,6 +1,7 @@
 import { Link, RemoteLog } from "@coterie/client-protocol/internal";
-import { type Cancel, chooseOptions, type Host, StoppedError, type Wait, Waiting } from "@coterie/host";
+import { type Cancel, type Host, StoppedError, type Wait, Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
+import { chooseOptions } from "@coterie/node-kit";
 import type { Answer, Command, Query, Result } from "../../core/commands.ts";
 import type { Addition } from "../../core/operations.ts";
 import { urgencyOf } from "../../core/overload.ts";
@@ -123,7 +124,7 @@ class QueuesClient extends BaseQueues {
     };
     this.history = new HistoryReader(this.parts, this.catalog, this.#awaitNews.bind(this));
     this.outcomes = new Outcomes(new RemoteOutcomes(remote, this.#closing.signal));
-    this.#measured = host.measure?.("queue", () => inbox.metrics());
+    this.#measured = host.measure("queue", () => inbox.metrics());
     link.stopped.addEventListener("abort", this.#onStopped);
   }
 

@@ -1,4 +1,5 @@
-import { type Cancel, type Host, syncResult } from "@coterie/host";
+import type { Cancel, Host } from "@coterie/host";
+import { syncResult } from "@coterie/node-kit";
 import { changeMembers, type MemberChange, uncountedVoter } from "@coterie/service-blocks/internal";
 import { type Candidate, placeReplicas } from "../../core/shards/placement.ts";
 import { StoreOptionError } from "../../errors.ts";
@@ -51,7 +52,7 @@ export class ReplicaPlacement {
     // A plan with no replicas would make a leader remove every member.
     this.#plan = plan?.replicas === 0 ? undefined : plan;
     if (plan && !this.#plan)
-      host.warn?.(
+      host.warn(
         `This node moves no replicas of ${names[0]}, because it has no initial voters: set the option replicas.`,
       );
     this.#update();

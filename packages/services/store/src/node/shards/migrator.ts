@@ -1,4 +1,5 @@
-import { BusyError, type Host, Patience, TimeoutError } from "@coterie/host";
+import { BusyError, type Host, TimeoutError } from "@coterie/host";
+import { Patience } from "@coterie/node-kit";
 import { LeaderDuty } from "@coterie/service-blocks/internal";
 import type { Command, Result } from "../../core/commands.ts";
 import type { Bytes } from "../../core/key-range.ts";
@@ -78,7 +79,7 @@ class PieceCopier {
     } catch (error) {
       const isTooSlow = error instanceof TimeoutError || error instanceof BusyError;
       if (isTooSlow && this.#patience.expired(timeoutMs))
-        this.#host.warn?.(
+        this.#host.warn(
           `Keys cannot move from shard ${this.#from} to shard ${to} in time, and this node keeps trying. Check the links and the load. ${error.message}`,
         );
       throw error;

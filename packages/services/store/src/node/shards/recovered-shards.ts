@@ -28,7 +28,7 @@ export async function repairOwners(
         `The recovered shards disagree about the owners of some keys, and shard ${shard} refuses the repair (${refused}). Recover another node, or restore a backup.`,
       );
     if (lost)
-      host.warn?.(
+      host.warn(
         `The recovery has lost the keys from ${JSON.stringify(lost.from)} to ${lost.to === null ? "the end" : JSON.stringify(lost.to)}. They had moved between shards, and had not arrived on this node. To get them back, restore a backup.`,
       );
   }

@@ -1,5 +1,6 @@
-import { Deadline, type Host, type Wait } from "@coterie/host";
+import type { Host, Wait } from "@coterie/host";
 import { type LogStatus, type ReadOptions, TimeoutError } from "@coterie/log-engine";
+import { Deadline } from "@coterie/node-kit";
 import { type Batch, takesBatches, type WriteResult } from "../../core/batch.ts";
 import {
   type Command,

@@ -1,4 +1,5 @@
-import { reserveShare, type Wait } from "@coterie/host";
+import type { Wait } from "@coterie/host";
+import { reserveShare } from "@coterie/node-kit";
 import { Batcher } from "@coterie/service-blocks/internal";
 import {
   type BatchResult,

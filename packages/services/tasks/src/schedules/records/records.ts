@@ -1,4 +1,5 @@
-import { asRunningWork, type Clock, type Deadline } from "@coterie/host";
+import type { Clock } from "@coterie/host";
+import { asRunningWork, type Deadline } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { dayMs } from "../cron/plain-pattern.ts";
 import { RecordQueue } from "./record-queue.ts";

@@ -1,4 +1,5 @@
-import { asRunningWork, type Clock, type Deadline, OptionError } from "@coterie/host";
+import { type Clock, OptionError } from "@coterie/host";
+import { asRunningWork, type Deadline } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { Turns } from "../../turns.ts";
 import { type Declaration, identityOf, identityOfId, timesOf, titleOf, versionOf } from "../declaration.ts";

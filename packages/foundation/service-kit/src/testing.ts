@@ -1,7 +1,0 @@
-export {
-  acceptSimulated,
-  type SimulatedDialer,
-  serveSimulated,
-  simulatedDialer,
-  simulatedLink,
-} from "@coterie/client-protocol/internal/testing";

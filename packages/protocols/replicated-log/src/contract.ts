@@ -1,2 +1,0 @@
-export * from "@coterie/log-engine/contract";
-export * from "@coterie/raft/contract";

@@ -1,2 +1,0 @@
-export * from "@coterie/log-engine/testing";
-export * from "@coterie/raft/testing";
