@@ -68,7 +68,7 @@ export function etcdCommand(program: Command): void {
     .allowUnknownOption()
     .allowExcessArguments()
     .action(async (_, { args }: Command) => {
-      const { run } = await import("@coterie/etcd/run");
+      const { run } = await import("@coterie/etcd/internal/run");
       await run(args);
     });
 }

@@ -1,4 +1,5 @@
 import { Readable } from "node:stream";
+import { type Host, systemClock } from "@coterie/host";
 import {
   type ApiMembers,
   type ApiRequest,
@@ -8,8 +9,7 @@ import {
   type Locks,
   Problem,
   timeoutMsOf,
-} from "@coterie/console/api";
-import { type Host, systemClock } from "@coterie/host";
+} from "@coterie/server-shell/internal/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Members } from "../node/members.ts";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
@@ -70,7 +70,7 @@ function requestOf(
   };
 }
 
-/** Adds the routes of `@coterie/console/api` for keys, locks and members. */
+/** Adds the routes of `@coterie/server-shell/internal/http` for keys, locks and members. */
 export function mountApi(server: FastifyInstance, store: ReplicatedStore, parts: ApiParts): void {
   const locks = parts.locks && { held: new HeldLocks(parts.locks.host), open: () => parts.locks!.locks };
   const members = parts.members && apiMembers(parts.members);

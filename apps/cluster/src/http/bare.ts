@@ -1,7 +1,6 @@
 import type { Socket } from "node:net";
-import { Problem } from "@coterie/console/api";
 import { type Endpoint, SettingsError } from "@coterie/server/internal";
-import { queryOf } from "@coterie/server-shell/internal/http";
+import { Problem, queryOf } from "@coterie/server-shell/internal/http";
 import Fastify, {
   type FastifyBaseLogger,
   type FastifyError,

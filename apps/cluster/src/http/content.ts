@@ -1,4 +1,4 @@
-import { type ApiRequest, Problem } from "@coterie/console/api";
+import { type ApiRequest, Problem } from "@coterie/server-shell/internal/http";
 
 const plainBytes = "application/octet-stream";
 /** The content type of forms. `curl -d` sends it for any data, so it is not stored. */

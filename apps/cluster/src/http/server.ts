@@ -1,5 +1,5 @@
-import { Problem } from "@coterie/console/api";
 import { refusalOf } from "@coterie/node-kit/web-server";
+import { Problem } from "@coterie/server-shell/internal/http";
 import type { FastifyBaseLogger, FastifyInstance, FastifyRequest } from "fastify";
 import { restoringMessage } from "../errors.ts";
 import type { Members } from "../node/members.ts";

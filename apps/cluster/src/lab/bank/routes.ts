@@ -1,7 +1,6 @@
-import { Problem, timeoutMsOf } from "@coterie/console/api";
 import { OptionError } from "@coterie/host";
 import { parseExactJson } from "@coterie/node-kit";
-import { decodeBody } from "@coterie/server-shell/internal/http";
+import { decodeBody, Problem, timeoutMsOf } from "@coterie/server-shell/internal/http";
 import type { FastifyInstance } from "fastify";
 import { StoreUnavailableError } from "../../errors.ts";
 import type { Bank } from "./bank.ts";

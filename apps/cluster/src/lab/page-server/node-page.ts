@@ -1,4 +1,4 @@
-import { consistencyOf, timeoutMsOf } from "@coterie/console/api";
+import { consistencyOf, timeoutMsOf } from "@coterie/server-shell/internal/http";
 import type { FastifyInstance } from "fastify";
 import type { Entry } from "../../gen/store.ts";
 import { headersOf } from "../../http/content.ts";

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { Problem } from "@coterie/console/api";
 import { FOREIGN_ORIGIN, isCrossOrigin, isLink, isLocalRequest } from "@coterie/node-kit/web-server";
+import { Problem } from "@coterie/server-shell/internal/http";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 const cookie = "coterie-token";

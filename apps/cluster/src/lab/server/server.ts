@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import type { AddressInfo } from "node:net";
-import { Problem, wholeNumber } from "@coterie/console/api";
 import { isLoopback } from "@coterie/node-kit/web-server";
 import { type Endpoint, RequestRefusedError, SettingsError } from "@coterie/server/internal";
+import { Problem, wholeNumber } from "@coterie/server-shell/internal/http";
 import type { FastifyInstance } from "fastify";
 import { NodeStartError } from "../../errors.ts";
 import { createBareServer, listen, refuseUnknownRoutes } from "../../http/bare.ts";

@@ -1,4 +1,4 @@
-import { Problem } from "@coterie/console/api";
+import { Problem } from "@coterie/server-shell/internal/http";
 import type { FastifyInstance } from "fastify";
 import { askNode } from "../../client/ask-node.ts";
 import type { Member } from "../supervisor/member.ts";

@@ -1,6 +1,6 @@
-import { Problem, wholeNumber } from "@coterie/console/api";
-import { createRumors, type Membership, type News } from "@coterie/gossip";
+import { createRumors, type GossipChannel, type Membership } from "@coterie/gossip";
 import { type Host, jsonCodec } from "@coterie/host";
+import { Problem, wholeNumber } from "@coterie/server-shell/internal/http";
 import type { FastifyInstance } from "fastify";
 import type { MessageKind } from "./event.ts";
 import type { Trace } from "./trace.ts";
@@ -8,7 +8,7 @@ import type { Trace } from "./trace.ts";
 const kinds: readonly MessageKind[] = ["election", "log", "heartbeat", "rumor"];
 
 /** Opens the channel on which rumors spread to all live nodes. */
-export function openRumors(host: Host, gossip: Membership): News<number> {
+export function openRumors(host: Host, gossip: Membership): GossipChannel<number> {
   return createRumors(host, {
     codec: jsonCodec<number>(),
     peers: () =>
@@ -25,7 +25,11 @@ const lastMax = 2_000;
  * `GET /trace?kind=KIND,KIND&last=COUNT` returns the latest messages of each kind. `POST /rumor` starts a rumor, so that the
  * page can show how rumors spread. `rumors` is undefined without gossip.
  */
-export function traceRoutes(server: FastifyInstance, trace: Trace, rumors: News<number> | undefined): void {
+export function traceRoutes(
+  server: FastifyInstance,
+  trace: Trace,
+  rumors: GossipChannel<number> | undefined,
+): void {
   server.get<{ Querystring: { kind?: string; last?: string } }>("/trace", async ({ query }) => {
     const wanted = kinds.filter((kind) => query.kind === undefined || query.kind.split(",").includes(kind));
     if (wanted.length === 0)
