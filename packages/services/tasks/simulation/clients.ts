@@ -3,7 +3,7 @@ import { type Access, Gateway } from "@coterie/client-protocol/internal/gateway"
 import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import type { Host, NodeId } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import { queuesMethods, remoteQueues } from "@coterie/queue/remote";
+import { queuesMethods, remoteQueues } from "@coterie/queue/internal/remote";
 import type { TasksHandle } from "../src/index.ts";
 import { type RemoteTasksParts, remoteTasks, Scheduler, tasksMethods } from "../src/remote.ts";
 

@@ -1,7 +1,7 @@
 import { type Clock, OptionError, StoppedError, sleep, type Wait } from "@coterie/host";
 import { asRunningWork, chooseOptions, endsWithin, guarded } from "@coterie/node-kit";
 import { type Consumer, type Delivery, NoQueueError, type Queue, rejectionOf } from "@coterie/queue";
-import { occupySlot } from "@coterie/queue/remote";
+import { occupySlot } from "@coterie/queue/internal/remote";
 import { checkOptions, type WorkOptions, workerTable } from "../options.ts";
 import type { Report } from "./controller.ts";
 
