@@ -6,7 +6,7 @@ import { serveSimulated, simulatedLink } from "@coterie/client-protocol/internal
 import { type Host, type NodeId, withHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { createStore, type Store } from "@coterie/store";
-import { remoteStore, storeMethods } from "@coterie/store/remote";
+import { remoteStore, storeMethods } from "@coterie/store/internal/remote";
 import type { KeyRange } from "../src/core/keys.ts";
 import { createObjects, type Definitions, type Objects, type ObjectsOptions } from "../src/index.ts";
 import { objectKeysOf, objectsMethods, reachClients, remoteObjects } from "../src/remote/index.ts";

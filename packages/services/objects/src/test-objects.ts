@@ -5,10 +5,9 @@ import { sleepUntil } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
 import { createStore, type Store } from "@coterie/store";
 import { memoryNetwork } from "@coterie/transport";
-import { type Due, duePrefix, parseDue } from "./core/keys.ts";
-import { hooksOf } from "./core/runtime.ts";
 import type { Definitions, Objects } from "./definition.ts";
 import { ObjectLimitError, ObjectOptionError } from "./errors.ts";
+import { firstDue } from "./inspect/inspect-objects.ts";
 import { ObjectsNode, type Setup } from "./node/objects-node.ts";
 import type { ObjectsOptions } from "./options.ts";
 
@@ -148,31 +147,6 @@ export async function startTestObjects<Types extends Definitions>(
     throw error;
   }
   return objects;
-}
-
-/** For the test kit of `@coterie/cluster`: whether a method runs, and the time of the next alarm. */
-export function inspectObjects(objects: Objects): {
-  isBusy(): boolean;
-  nextDue(): Promise<number | undefined>;
-} {
-  const node = objects as ObjectsNode<Definitions>;
-  return {
-    isBusy: () => node.activations.isBusy,
-    nextDue: async () => (await firstDue(node.store, node.prefix, node.definitions))?.at,
-  };
-}
-
-/** The earliest alarm that these definitions can run. */
-async function firstDue(store: Store, prefix: string, definitions: Definitions): Promise<Due | undefined> {
-  let first: Due | undefined;
-  for (const [type, definition] of Object.entries(definitions))
-    for await (const entry of store.entries({ prefix: duePrefix(prefix, type) }, { limit: 8 })) {
-      const due = parseDue(prefix, entry);
-      if (due.version > (definition.version ?? 1) && !hooksOf(definition)) continue;
-      if (first === undefined || due.at < first.at) first = due;
-      break;
-    }
-  return first;
 }
 
 function memoryHost(clock: Clock, warn: (text: string) => void): Host {

@@ -2,7 +2,7 @@ import type { Definitions } from "./definition.ts";
 import { nodeWiring } from "./node/create-objects.ts";
 import { startTestObjects, type TestObjects, type TestOptions } from "./test-objects.ts";
 
-export { inspectObjects } from "./test-objects.ts";
+export { inspectObjects } from "./inspect/inspect-objects.ts";
 export { type StepWatcher, stepWatchers, type WatchedStep } from "./workflows/steps/step-middleware.ts";
 export type { TestObjects, TestOptions };
 

@@ -1,6 +1,6 @@
 // These tests run one at a time. A call has 30 s of real time, which the other tests of the process would use up on a busy machine.
 import { BusyError } from "@coterie/host";
-import { apiOf } from "@coterie/store/face";
+import { apiOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { defineObject, MethodError } from "../../src/index.ts";
 import { testObjects } from "../support/test-objects.ts";

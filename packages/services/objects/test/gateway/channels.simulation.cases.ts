@@ -1,7 +1,7 @@
 // A gateway's connections in virtual time. The test plays the page and its socket.
 import { EventEmitter } from "node:events";
 import { BusyError, StoppedError, TimeoutError } from "@coterie/host";
-import { apiOf } from "@coterie/store/face";
+import { apiOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { accessOf } from "../../src/gateway/access.ts";
 import { Connection } from "../../src/gateway/connection.ts";

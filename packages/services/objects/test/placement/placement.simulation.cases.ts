@@ -1,7 +1,7 @@
 // How a node registers, and hands objects over. The test writes the entries of the other nodes.
 import { TimeoutError } from "@coterie/host";
 import { StoreLimitError } from "@coterie/store";
-import { apiOf } from "@coterie/store/face";
+import { apiOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { decodeMember, encodeMember, holdOf, Placement } from "../../src/core/placement.ts";
 import { drainObjects } from "../../src/index.ts";

@@ -1,6 +1,6 @@
 // How deleted objects leave the store, also if the store is full or has shards.
 import { StoreLimitError } from "@coterie/store";
-import { apiOf } from "@coterie/store/face";
+import { apiOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { RecentIds } from "../../src/core/calls/recent-ids.ts";
 import { noSessions, remember } from "../../src/core/calls/sessions.ts";

@@ -2,7 +2,7 @@
 
 import { carrierPair, Link } from "@coterie/client-protocol/internal";
 import { Access } from "@coterie/client-protocol/internal/gateway";
-import { remoteStore } from "@coterie/store/remote";
+import { remoteStore } from "@coterie/store/internal/remote";
 import { openGateway } from "../../simulation/places.ts";
 import { clientWiring } from "../../src/remote/remote-objects.ts";
 import { startTestObjects } from "../../src/test-objects.ts";

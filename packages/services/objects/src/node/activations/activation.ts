@@ -1,7 +1,7 @@
 import { type Cancel, StoppedError, TimeoutError, type Waiting, withoutContext } from "@coterie/host";
 import { describeError, endsWithin, messagesOf } from "@coterie/node-kit";
 import { StoreLimitError } from "@coterie/store";
-import { isFullError } from "@coterie/store/face";
+import { isFullError } from "@coterie/store/internal/face";
 import { accessors } from "../../core/accessors.ts";
 import type { Request, Verdict } from "../../core/calls/messages.ts";
 import { errorOf, failed, isFailure, type Outcome, returned, threw } from "../../core/calls/outcome.ts";

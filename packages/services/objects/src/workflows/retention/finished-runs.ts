@@ -1,6 +1,6 @@
 import { deleteOldest, errorText } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
-import { type Base, fullnessOf } from "@coterie/store/face";
+import { type Base, fullnessOf } from "@coterie/store/internal/face";
 import { isClient } from "../../core/addresses.ts";
 import { ObjectKeys } from "../../core/keys.ts";
 import { Draft } from "../../core/storage/draft.ts";

@@ -1,6 +1,6 @@
 import { sleep } from "@coterie/host";
 import { endsWithin } from "@coterie/node-kit";
-import { isFullError } from "@coterie/store/face";
+import { isFullError } from "@coterie/store/internal/face";
 import type { Request } from "../../core/calls/messages.ts";
 import type { ObjectKeys } from "../../core/keys.ts";
 import { isReading } from "../../core/runtime.ts";
