@@ -1,1 +1,1 @@
-export * from "@coterie/cluster/client";
+export * from "@coterie/cluster/internal/client";

@@ -1,4 +1,4 @@
-import type { Changes } from "@coterie/console/api";
+import type { Changes } from "@coterie/server-shell/internal/http";
 import { printable } from "@coterie/options/internal";
 import type { StoreClient } from "../../client/client.ts";
 import { say } from "../../terminal.ts";
