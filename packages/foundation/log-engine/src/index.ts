@@ -81,7 +81,7 @@ export { describeMember } from "./node/group-metrics.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
 export { Session } from "./node/proposals/session.ts";
-export { limitVersion, presumeVersion } from "./node/repair/agreement.ts";
+export { limitVersion, presumeVersion } from "./node/repair/known-versions.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
 export { Backlog, type BacklogCall, type BacklogParts } from "./overload/backlog.ts";

@@ -8,6 +8,7 @@ export {
   refusedWritesMetric,
   writesMetric,
 } from "./node/group-metrics.ts";
+export { limitVersion } from "./node/repair/known-versions.ts";
 export { FairQueue, type QueuedCall, shedReason } from "./overload/fair-queue.ts";
 export { SendWindow } from "./overload/send-window.ts";
 export type { TimeLimit } from "./overload/time-limit.ts";

@@ -117,8 +117,6 @@ export interface OnDiskStateMachine<Command, Result, Query = never, Answer = nev
   /** As in a `StateMachine`. */
   readonly version?: number;
   /** As for a state machine in memory. */
-  readonly unreportedVersion?: number;
-  /** As for a state machine in memory. */
   readonly readsVersion?: number;
   versionOf?(command: Command): number;
   urgencyOf?(command: Command): Urgency | undefined;

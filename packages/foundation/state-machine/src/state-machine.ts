@@ -75,11 +75,6 @@ export interface StateMachine<Command, Result, Query = never, Answer = never>
    * command. A command with a higher `versionOf` is proposed only once every member supports it. Default: 0.
    */
   readonly version?: number;
-  /**
-   * Members refuse nodes without a vote whose version is too old for the log. Nodes of earlier releases do not report their
-   * version, and count as this version. Default: `version`.
-   */
-  readonly unreportedVersion?: number;
   /** The highest version whose data this state machine can read, if it reports a lower `version`. Default: `version`. */
   readonly readsVersion?: number;
   /** The version that a state machine needs to apply this command. Default: 0. */

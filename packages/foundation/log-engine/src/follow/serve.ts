@@ -1,5 +1,6 @@
 import type { Host, NodeId } from "@coterie/host";
 import { atOnce, checkCallbacks } from "@coterie/state-machine/internal";
+import { shareKnownVersions } from "../node/repair/known-versions.ts";
 import type { LogOptions } from "../options.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { type FollowChannels, openFollowChannels } from "./channels.ts";
@@ -57,13 +58,13 @@ export async function openFollowed<
     : (atOnce("fresh", stateMachine.fresh?.()) ?? stateMachine);
   checkCallbacks(machine);
   const feed = new Feed(machine, () => versions.lowest());
+  shareKnownVersions(stateMachine, feed.machine);
   const log = await openLog(host, { ...options, stateMachine: feed.machine });
   const settings = {
     group,
     isMember,
     isWitness: (options as { readonly witness?: NodeId }).witness === host.id,
     versions,
-    unreportedVersion: stateMachine.unreportedVersion ?? stateMachine.version ?? 0,
   };
   return { log, followers: serveFollowers(host, settings, feed, log, handlerOf?.(log), channels) };
 }

@@ -11,7 +11,7 @@ export function serveFeed<Command, Result, Query, Answer>(
   calls: FollowChannels["calls"],
 ): Disposable {
   const { host, feed, log, departure } = serving;
-  const { versions, unreportedVersion } = serving.settings;
+  const { versions } = serving.settings;
   const { clock } = host;
   const links = linksOf(host.transport);
 
@@ -31,7 +31,7 @@ export function serveFeed<Command, Result, Query, Answer>(
     const news = await follow(from, after);
     // Followers of a summary without versions do not apply the log's own commands.
     if (feed.machine.version !== undefined)
-      versions.admit(from, machineVersion ?? unreportedVersion, log.status().requiredVersion ?? 0);
+      versions.admit(from, machineVersion, log.status().requiredVersion ?? 0);
     return { ...news, members: changedMembers(log, membersVersion), history: serving.history() };
   });
 }

@@ -24,7 +24,6 @@ export interface FollowersSettings
   extends Pick<LogOptions<never, unknown, never, unknown>, "group" | "isMember"> {
   readonly isWitness: boolean;
   readonly versions: FollowerVersions;
-  readonly unreportedVersion: number;
 }
 
 /** A stand-in for a log may take queries as commands. */

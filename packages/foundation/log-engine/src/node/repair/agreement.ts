@@ -3,6 +3,7 @@ import type { Replica } from "@coterie/state-machine";
 import { TimeoutError } from "../../errors.ts";
 import type { MachineWord } from "../../gen/log.ts";
 import { inGroup, type LogErrors } from "../../protocol.ts";
+import { floorOf, presumedVersionOf, versionCheckOf } from "./known-versions.ts";
 import { VersionBarrier } from "./version-barrier.ts";
 
 export interface AgreementParts {
@@ -32,28 +33,6 @@ const silentMs = 1_000;
 /** Digests are kept and compared for this many of the latest indexes. */
 const keptMax = 8;
 const pauseEnded = new Error("The pause has ended.");
-
-const presumedVersions: WeakMap<object, (member: NodeId) => number> = new WeakMap();
-
-/**
- * For a caller that knows from elsewhere which version of this state machine a member has at least. That version counts
- * for a member that has never reported one and does not answer. `version` returns 0 while nothing is known.
- */
-export function presumeVersion(stateMachine: object, version: (member: NodeId) => number): void {
-  presumedVersions.set(stateMachine, version);
-}
-
-type VersionCheck = (version: number, wait: Wait) => Promise<void> | undefined;
-const versionChecks: WeakMap<object, VersionCheck> = new WeakMap();
-
-/**
- * For a caller that holds back versions of this state machine, although all members may have them. If `check` rejects, a command
- * whose version is new to the log fails without an effect.
- * @internal
- */
-export function limitVersion(stateMachine: object, check: VersionCheck): void {
-  versionChecks.set(stateMachine, check);
-}
 
 /**
  * The information that members exchange about their state machines. Before a new kind of command gets into the log, every
@@ -86,7 +65,8 @@ export class Agreement {
     let began = clock.now();
     const deadline = began + timeoutMs;
     if (version > replica.version) throw new errors.MembersBehindError(version, ["this member"]);
-    const checked = stateMachine && versionChecks.get(stateMachine)?.(version, { signal, timeoutMs });
+    if (stateMachine && version <= floorOf(stateMachine)) return timeoutMs;
+    const checked = stateMachine && versionCheckOf(stateMachine)?.(version, { signal, timeoutMs });
     if (checked) await checked;
     if (version > replica.level && this.#barrier?.isDue) {
       this.#ask(clock.now());
@@ -127,8 +107,8 @@ export class Agreement {
 
   #behind(version: number): NodeId[] {
     const { others, stateMachine } = this.#parts;
-    const presumed = stateMachine && presumedVersions.get(stateMachine);
-    return others().filter((id) => (this.#versions.get(id)?.version ?? presumed?.(id) ?? 0) < version);
+    const presumed = (id: NodeId): number => (stateMachine ? presumedVersionOf(stateMachine, id) : 0);
+    return others().filter((id) => (this.#versions.get(id)?.version ?? presumed(id)) < version);
   }
 
   /** Called after entries were applied. */

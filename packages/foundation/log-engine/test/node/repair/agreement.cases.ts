@@ -1,7 +1,8 @@
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import * as errors from "../../../src/errors.ts";
-import { Agreement, presumeVersion } from "../../../src/node/repair/agreement.ts";
+import { Agreement } from "../../../src/node/repair/agreement.ts";
+import { limitVersion, presumeVersion } from "../../../src/node/repair/known-versions.ts";
 
 function scene(others, stateMachine = {}) {
   const [clock, asked, said] = [new ManualClock(1_000_000), [], []];
@@ -64,12 +65,27 @@ test("a presumed version counts only for a member that stays silent", async (t) 
   ] as const) {
     const stateMachine = {};
     presumeVersion(stateMachine, () => presumed);
+    presumeVersion(stateMachine, () => 0);
     const { clock, agreement, report } = scene("b", stateMachine);
     const outcome = outcomeOf(agreement.allCan(2, {}, 4_000));
     await clock.pass(500);
     if (answer) report("b", { version: answer });
     await clock.pass(3_500);
     t.is(outcome.is, expected);
+  }
+});
+
+test("neither a silent member nor a limit holds back a floor, but both hold back later versions", async (t) => {
+  for (const isLimited of [false, true]) {
+    const stateMachine = {};
+    presumeVersion(stateMachine, 1);
+    presumeVersion(stateMachine, () => 0);
+    if (isLimited) limitVersion(stateMachine, () => Promise.reject(new RangeError("held")));
+    const { clock, agreement } = scene("b", stateMachine);
+    t.is(await agreement.allCan(1, {}, 4_000), 4_000);
+    const later = outcomeOf(agreement.allCan(2, {}, 4_000));
+    await clock.pass(4_000);
+    t.is(later.is, isLimited ? "RangeError" : "MembersBehindError");
   }
 });
 
