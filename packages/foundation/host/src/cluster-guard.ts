@@ -19,7 +19,7 @@ interface Introduction {
   readonly cluster: string;
   readonly epoch: number;
   readonly lineage: ClusterIdentity;
-  /** A random text that tells apart two starts with the same epoch. Earlier versions do not send it. */
+  /** A random text that tells apart two starts with the same epoch. */
   readonly start?: string | undefined;
   /** Set while the node has neither begun to found a cluster nor met one. */
   readonly undecided?: true;
@@ -63,7 +63,7 @@ interface Met {
 /** The maximum number of peers whose last start is remembered. */
 const rememberedMax = 10_000;
 
-/** Earlier versions begin their refusal with the same words. */
+/** The refused node recognizes these words, so they belong to the wire format. */
 const outdatedText = (id: NodeId, epoch: number): string =>
   `${id} runs on an older state of its folder: this is its start ${epoch},`;
 
@@ -77,6 +77,8 @@ export class ClusterGuard implements Greeting {
   /** Peers that this node was configured to connect to. */
   readonly #configured = new Set<NodeId>();
   #electors: readonly NodeId[] = [];
+  /** The addresses of the refused peers that run Coterie 1.x. The transport limits their number. */
+  readonly #oldReleases = new Map<NodeId, string>();
 
   constructor(parts: ClusterGuardParts) {
     this.#parts = parts;
@@ -99,11 +101,6 @@ export class ClusterGuard implements Greeting {
     return JSON.stringify(this.#isUndecided ? ({ ...said, undecided: true } satisfies Introduction) : said);
   }
 
-  /** @deprecated Use `onAnnouncement`. */
-  hear(peer: NodeId, said: string): void {
-    this.onAnnouncement(peer, said);
-  }
-
   /** Handles an announcement that a peer has sent over an existing link. */
   onAnnouncement(peer: NodeId, said: string): void {
     this.judge(peer, new TextEncoder().encode(said), "admits");
@@ -124,6 +121,7 @@ export class ClusterGuard implements Greeting {
     this.#parts.names?.note(peer, address, said?.cluster, how !== "found");
     // A peer that `discover` found has not decided yet whether to admit this node, so the two have not met.
     if (how === "found") return undefined;
+    this.#oldReleases.delete(peer);
     // If the peer runs on a copy of a folder, its epoch is not remembered. The transport may still refuse this peer because the
     // original node is running, and the original must not be refused later because its epoch is lower than the copy's.
     const areUndecided = this.#isUndecided && said?.undecided && !said.lineage.copied;
@@ -132,6 +130,18 @@ export class ClusterGuard implements Greeting {
     this.#parts.met();
     this.#settle();
     return undefined;
+  }
+
+  /** Call this when the transport has refused a peer that runs Coterie 1.x. */
+  metOldRelease(peer: NodeId, address: string): void {
+    this.#oldReleases.set(peer, address);
+  }
+
+  /** Such a peer still counts after it has stopped, because the upgrade stops it. */
+  foundingObstacle(): string | undefined {
+    const [first] = this.#oldReleases;
+    if (first === undefined || this.#identity.settled || this.#electors.length > 0) return undefined;
+    return `${this.#parts.id} has met ${first[0]} at ${first[1]}, which runs Coterie 1.x and may hold the cluster's data. So it founds and restores nothing. Upgrade that node: see "From 1.x" in the manual's page on upgrades. If it belongs to another cluster, correct the address, and restart ${this.#parts.id}.`;
   }
 
   /** Call this when the node was told to connect to the peer or, with `isPeer` false, to disconnect from it. */

@@ -24,7 +24,7 @@ import {
   withoutContext,
 } from "@coterie/node-kit";
 import type { AllowUndefined } from "@coterie/options";
-import { type Disk, diskRoomOf, fileDisk, lockFolder } from "@coterie/storage";
+import { type Disk, diskRoomOf, fileDisk } from "@coterie/storage";
 import {
   type Channel,
   type Clock,
@@ -41,9 +41,9 @@ import { ChangeLog } from "./change-log.ts";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
 import { mayHaveReplaced } from "./cluster-identity.ts";
 import { ClusterNames } from "./cluster-names.ts";
-import { demandKnownFormat } from "./data-format.ts";
+import { takeFolder } from "./data-format.ts";
 import { HostOptionError, OutdatedFolderError } from "./errors.ts";
-import { birthOf, type Claim, claim } from "./folder.ts";
+import { birthOf, type Claim, claim, demandOwner } from "./folder.ts";
 import { Namesakes } from "./namesakes.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
@@ -107,7 +107,7 @@ function checkOptions(options: HostOptions): void {
     throw new HostOptionError(
       'createHost takes an object of options: { id: "a", listen: "tcp://127.0.0.1:*", directory: "data/a" }.',
     );
-  refuseUnknown("createHost", options, optionNames);
+  refuseUnknown("createHost", options, optionNames, HostOptionError);
   const { id, directory, cluster = "coterie", sameClusterOnly = false, peers = {} } = options;
   if (!isNodeId(id)) throw new InvalidNodeIdError(id);
   if (typeof directory !== "string" || directory === "")
@@ -161,10 +161,13 @@ async function openHost(options: HostOptions, log: Log): Promise<HostHandle> {
   const fence = new WriteFence(fileDisk(directory, { onStall }), directory);
   const files = fence.disk;
   const syncs = measureSyncs(files);
-  await demandKnownFormat(files, directory);
   await files.createFolder("host");
   let host: RealHost | undefined;
-  const lock = await lockFolder(directory, (error) => host?.fail(error));
+  const lock = await takeFolder(
+    directory,
+    (error) => host?.fail(error),
+    () => demandOwner(directory, { cluster, id }),
+  );
   try {
     const drawn = randomBytes(8).toString("base64url");
     const claimant = { cluster, id, born: await birthOf(directory), drawn };
@@ -299,6 +302,7 @@ class RealHost implements Host, Closable {
     const { id, epoch } = this;
     const guard = this.#guard;
     const onRefused = (refused: RefusedPeer): void => {
+      if (refused.isOutdated) guard.metOldRelease(refused.peer, refused.address);
       if (refused.by === "there" && guard.provesOutdated(refused.reason))
         this.#stopAsOutdated(new OutdatedFolderError(directory, refused.peer));
       if (refused.by === "there" && mayHaveReplaced(guard.lineage, refused.peer))
@@ -363,6 +367,10 @@ class RealHost implements Host, Closable {
 
   foundCluster(founders: readonly NodeId[]): boolean {
     return this.#guard.found(founders);
+  }
+
+  foundingObstacle(): string | undefined {
+    return this.#guard.foundingObstacle();
   }
 
   /** For a founder that listens for its former group. It is not part of the public `Host`. */

@@ -2,14 +2,7 @@ import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { isNodeId, type NodeId } from "@coterie/ports";
-import {
-  type Disk,
-  fileDisk,
-  lockFolder,
-  type MirroredFile,
-  openMirroredFile,
-  readMirroredFile,
-} from "@coterie/storage";
+import { type Disk, fileDisk, type MirroredFile, openMirroredFile, readMirroredFile } from "@coterie/storage";
 import {
   type ClusterIdentity,
   identityOfBranch,
@@ -17,10 +10,10 @@ import {
   identityOfRecovery,
   newIdentity,
 } from "./cluster-identity.ts";
-import { demandKnownFormat } from "./data-format.ts";
+import { demandKnownFormat, takeFolder } from "./data-format.ts";
 import { ForeignFolderError, HostOptionError, WornFolderError } from "./errors.ts";
 
-/** Which node the folder belongs to, and how often it has started. Optional members are missing in older folders. */
+/** Which node the folder belongs to, and how often it has started. A stored record may lack each optional member. */
 interface FolderOwner {
   readonly cluster: string;
   readonly id: NodeId;
@@ -70,17 +63,29 @@ export interface Claim {
   verify(): Promise<number>;
 }
 
-function describe({ cluster, id }: Pick<FolderOwner, "cluster" | "id">): string {
+function describe({ cluster, id }: Names): string {
   return `node ${id} of cluster ${cluster}`;
 }
 
-/** Earlier versions could store an invalid id. No node has ever run with an invalid id, so such a folder is free. */
+/** A stored record can have an invalid id. No node has ever run with one, so such a folder is free. */
 function valid(found: FolderOwner | undefined): FolderOwner | undefined {
   return isNodeId(found?.id) ? found : undefined;
 }
 
 function open(disk: Disk, repaired: (damage: string) => void = () => {}): Promise<MirroredFile<FolderOwner>> {
   return openMirroredFile(disk, path, repaired);
+}
+
+type Names = Pick<FolderOwner, "cluster" | "id">;
+
+function refuseForeign(directory: string, found: Names | undefined, wanted: Names): void {
+  if (found && (found.cluster !== wanted.cluster || found.id !== wanted.id))
+    throw new ForeignFolderError(directory, describe(found), describe(wanted));
+}
+
+/** Throws `ForeignFolderError` if the folder belongs to another node. Changes nothing on the disk. */
+export async function demandOwner(directory: string, wanted: Names): Promise<void> {
+  refuseForeign(directory, await folderOwner(directory), wanted);
 }
 
 /** Claims an empty folder or checks its owner, and counts the start durably. Throws `ForeignFolderError`, `WornFolderError`. */
@@ -93,8 +98,7 @@ export async function claim(
   const { cluster, id, born, drawn } = claimant;
   const file = await open(disk, repaired);
   const found = valid(file.value);
-  if (found && (found.cluster !== cluster || found.id !== id))
-    throw new ForeignFolderError(directory, describe(found), describe(claimant));
+  refuseForeign(directory, found, claimant);
   const isCopy =
     found?.outdated === true || (born !== undefined && found?.born !== undefined && found.born !== born);
   const moved = isCopy || found?.adopted === true;
@@ -148,17 +152,17 @@ export async function adoptFolder(
   directory: string,
   names: { readonly cluster?: string; readonly id?: NodeId } = {},
 ): Promise<void> {
-  await demandKnownFormat(fileDisk(directory), directory);
-  await using _lock = await lockFolder(directory);
+  await using _lock = await takeFolder(directory, undefined, async () => {
+    if ((await folderOwner(directory)) === undefined)
+      throw new HostOptionError(
+        `${directory} is not the folder of a node: host/identity is missing. Give the folder that a node has run on.`,
+      );
+  });
   const file = await open(fileDisk(directory));
-  const found = valid(file.value);
-  if (found === undefined)
-    throw new HostOptionError(
-      `${directory} is not the folder of a node: host/identity is missing. Give the folder that a node has run on.`,
-    );
+  const found = file.value!;
   const { epoch, cluster: former } = found;
   const { cluster = former, id = found.id } = names;
-  // Folders of earlier versions have no marks. All folders of one cluster must get the same mark.
+  // A stored record may have no marks. All folders of one cluster must get the same mark.
   const lineage = found.lineage ?? { ...newIdentity(id, "unknown"), founders: [`${former}/unknown`] };
   const born = await birthOf(directory);
   // With this file, a cluster starts although it is behind its backup.

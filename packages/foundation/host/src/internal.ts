@@ -1,4 +1,8 @@
 // For Coterie's own packages. Any release may change these exports.
 
 export * from "@coterie/node-kit/internal";
+export { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
+export type { ClusterIdentity } from "./cluster-identity.ts";
+export { awaitsUpgrade, canRead, formatFloor, takeFolder } from "./data-format.ts";
+export { type Claim, type Claimant, claim, noteRecovery } from "./folder.ts";
 export { PartStack } from "./part-stack.ts";

@@ -1,4 +1,4 @@
-import { emitWarning } from "./warnings.ts";
+import { OptionError, type OptionErrorClass } from "./errors.ts";
 
 /** One of the `tokens` that `parseArgs` of Node.js returns. */
 interface Token {
@@ -7,17 +7,16 @@ interface Token {
   readonly value?: string | undefined;
 }
 
-/**
- * Warns of each flag whose earlier value is dropped. It is no error, because a script may override its own defaults this way.
- * @internal
- */
-export function warnOfRepeatedFlags(
+/** Throws if a flag that takes one value was given two different ones, because `parseArgs` drops all but the last. */
+export function refuseRepeatedFlags(
   tokens: readonly Token[],
   values: Readonly<Record<string, unknown>>,
+  ErrorClass: OptionErrorClass = OptionError,
 ): void {
-  const dropped = tokens.filter(
+  const dropped = tokens.find(
     ({ name = "", value }) => typeof values[name] === "string" && values[name] !== value,
   );
-  for (const name of new Set(dropped.map((token) => token.name)))
-    emitWarning(`--${name} is given more than once, and only its last value counts.`);
+  if (dropped) throw new ErrorClass(`--${dropped.name} is given more than once. Give it only one value.`);
 }
+
+export const warnOfRepeatedFlags: typeof refuseRepeatedFlags = refuseRepeatedFlags;

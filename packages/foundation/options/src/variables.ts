@@ -1,3 +1,4 @@
+import { OptionError, type OptionErrorClass } from "./errors.ts";
 import { editDistance, nearest, warnOfSetting } from "./unknown.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -16,24 +17,40 @@ const ofAnyPackage: ReadonlySet<string> = new Set(
 );
 
 /**
- * Warns about every environment variable that looks like one of Coterie's, but that no package reads. `known` has the names
- * that `reader` reads, without `COTERIE_`. A warning never contains a value, which could be a secret.
+ * Throws for an environment variable that is a misspelling of one that `reader` reads, unless that one is set too. Any other
+ * unknown name that looks like one of Coterie's may belong to another program, so it only causes a warning. `known` has the
+ * names without `COTERIE_`. A message never contains a value, which could be a secret.
  */
-export function warnOfUnknownVariables(reader: string, env: Environment, known: readonly string[]): void {
+export function refuseMisspelledVariables(
+  reader: string,
+  env: Environment,
+  known: readonly string[],
+  ErrorClass: OptionErrorClass = OptionError,
+): void {
+  const names = [...known, "SOCKETS", "CURVE"];
   for (const [name, value] of Object.entries(env)) {
-    const advice = value ? adviceFor(name, value, env, known) : undefined;
-    if (advice === undefined) continue;
+    const given = value ? unknownPartOf(name, value, known) : undefined;
+    if (given === undefined) continue;
+    const meant = names.find((one) => one === given) ?? nearest(given, names);
+    const actual = meant && env[`COTERIE_${meant}`];
+    // Nothing is lost if the right variable has the same value. On Windows, names are not case-sensitive.
+    if (actual === value) continue;
     const visible = /^[\w.-]+$/.test(name) ? name : JSON.stringify(name).replace("\uFEFF", "\\uFEFF");
+    if (meant && !actual && isMisspelling(given, meant))
+      throw new ErrorClass(
+        `${reader} has no environment variable ${visible}. Did you mean COTERIE_${meant}? Rename the variable, or remove it.`,
+      );
+    const advice = meant
+      ? `Did you mean COTERIE_${meant}?`
+      : `Its variables are ${known.map((one) => `COTERIE_${one}`).join(", ")}.`;
     warnOfSetting(`${reader} ignores the environment variable ${visible}. ${advice}`);
   }
 }
 
-function adviceFor(
-  name: string,
-  value: string,
-  env: Environment,
-  known: readonly string[],
-): string | undefined {
+export const warnOfUnknownVariables: typeof refuseMisspelledVariables = refuseMisspelledVariables;
+
+/** The name without its prefix, if it looks like one of Coterie's, and no package reads it. */
+function unknownPartOf(name: string, value: string, known: readonly string[]): string | undefined {
   const exact = /^COTERIE_(\w+)$/.exec(name)?.[1];
   if (exact !== undefined && (known.includes(exact) || ofAnyPackage.has(exact) || isInjected(name, value)))
     return undefined;
@@ -42,13 +59,15 @@ function adviceFor(
     .trim()
     .toUpperCase()
     .replace(/^(?:EXPORT|SET)\s+/, "");
-  const meant = /^COTERIE[_.-]/.test(tidy)
-    ? (nearest(tidy.replace(/^COTERIE[_.-]+/, ""), [...known, "SOCKETS", "CURVE"]) ?? "")
+  return /^COTERIE[_.-]/.test(tidy)
+    ? tidy.replace(/^COTERIE[_.-]+/, "")
     : known.find((one) => tidy.endsWith(one) && isNearPrefix(tidy.slice(0, -one.length)));
-  if (meant === undefined) return undefined;
-  if (meant === "") return `Its variables are ${known.map((one) => `COTERIE_${one}`).join(", ")}.`;
-  // Nothing is lost if the right variable has the same value. On Windows, names are not case-sensitive.
-  return env[`COTERIE_${meant}`] === value ? undefined : `Did you mean COTERIE_${meant}?`;
+}
+
+/** Allows swapped letters, and one wrong letter in four. So `SEED` is `SEEDS`, but `IP` is not `ID`, nor `SECRET_ARN` `SECRET`. */
+function isMisspelling(given: string, meant: string): boolean {
+  const sorted = (name: string): string => [...name].sort().join("");
+  return sorted(given) === sorted(meant) || editDistance(given, meant) <= Math.min(2, meant.length / 4);
 }
 
 function isNearPrefix(prefix: string): boolean {

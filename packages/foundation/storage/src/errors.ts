@@ -304,11 +304,11 @@ export class AtomicFileFailedError extends Error {
 export class FolderInUseError extends Error {
   readonly code = "HOST_FOLDER_IN_USE";
   override readonly name = "FolderInUseError";
-  constructor(directory: string, options?: ErrorOptions) {
-    super(
-      `${directory} is in use by another process. Two nodes on one folder would destroy its data: stop the other one. If this process has used the folder, close its services and its host.`,
-      options,
-    );
+  constructor(directory: string, options?: ErrorOptions & { readonly advice?: string }) {
+    const advice =
+      options?.advice ??
+      "Two nodes on one folder would destroy its data: stop the other one. If this process has used the folder, close its services and its host.";
+    super(`${directory} is in use by another process. ${advice}`, options);
   }
 
   static readonly shared?: unknown = /* @__PURE__ */ shareClass(FolderInUseError, "storage.FolderInUseError");

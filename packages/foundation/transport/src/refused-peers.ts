@@ -9,6 +9,8 @@ export interface RefusedPeer {
   readonly reason: string;
   /** `here`: this node has refused the peer. `there`: the peer has refused this node. */
   readonly by: "here" | "there";
+  /** Set if the peer is refused because it runs Coterie 1.x. */
+  readonly isOutdated?: true;
 }
 
 /** Called once for each refused peer, and again when the reason changes. */
@@ -34,7 +36,8 @@ export class RefusedPeers {
 
   refuse(refused: RefusedPeer): void {
     const last = this.#reported.get(refused.peer);
-    if (last !== undefined && (last.by !== refused.by || last.reason === refused.reason)) return;
+    if (last?.reason === refused.reason) return;
+    if (last !== undefined && last.by !== refused.by && !refused.isOutdated) return;
     if (last === undefined && this.#reported.size >= rememberedMax) return;
     this.#reported.set(refused.peer, refused);
     try {

@@ -49,6 +49,11 @@ export interface Host extends AsyncDisposable {
    */
   foundCluster?(founders: readonly NodeId[]): boolean;
   /**
+   * Why this node must neither found nor restore a cluster now, or undefined if it may. A refused node of Coterie 1.x looks
+   * silent, but may hold the cluster's data. Simulated hosts do not have this method.
+   */
+  foundingObstacle?(): string | undefined;
+  /**
    * The random marks of the folders that founded this node's cluster. Nodes of one cluster have a mark in common. A cluster that
    * was restored or recovered has none in common with the original. Simulated hosts do not have this method.
    */
