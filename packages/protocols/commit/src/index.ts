@@ -30,7 +30,6 @@ export type { PostgresClient, PostgresPool, PostgresResult } from "./participant
 export {
   type PostgresSession,
   postgresSession,
-  type QueryAnswer,
   type QueryResult,
 } from "./participants/postgres/postgres-session.ts";
 export { asPrismaAdapter, type PrismaAdapter } from "./participants/prisma/as-prisma-adapter.ts";

@@ -7,7 +7,7 @@ export { verifyDisclosed } from "./core/entries/salted-hash.ts";
 export { type Hash, leafHash } from "./core/merkle/hashes.ts";
 export { MerkleTree } from "./core/merkle/merkle-tree.ts";
 export * from "./core/merkle/proofs.ts";
-export { type Proven, type Trust, type VerifiedReceipt, verifyReceipt } from "./core/receipt.ts";
+export { type Trust, type VerifiedReceipt, verifyReceipt } from "./core/receipt.ts";
 export { type Checkpoint, checkpointText, readCheckpoint } from "./core/signatures/checkpoint.ts";
 export { type KeyPeriod, verifyKeys } from "./core/signatures/key-history.ts";
 export type { KeyKind, SecretKey, VerifierKey } from "./core/signatures/keys.ts";

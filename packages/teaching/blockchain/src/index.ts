@@ -5,7 +5,6 @@ export {
   type ChainHeader,
   type Change,
   changeBetween,
-  type Link,
 } from "./core/headers/chain-header.ts";
 export {
   type AsertOptions,
@@ -22,7 +21,7 @@ export { bitcoin, type HeaderRules, medianTime, regtest, testnet4 } from "./core
 export { bitsOf, isMined, targetOf, workOf } from "./core/headers/target.ts";
 export type { Input, Output, Owner } from "./core/ledger/transaction.ts";
 export { type MerkleProof, merkleProof, merkleRoot } from "./core/merkle.ts";
-export { chanceOfReversal, confirmations, type PaymentProof, reversalProbability } from "./core/payment.ts";
+export { confirmations, type PaymentProof, reversalProbability } from "./core/payment.ts";
 export { ProofError, type Reason, RefusedError } from "./errors.ts";
 export type * from "./node/blockchain.ts";
 export { chainRules, createBlockchain } from "./node/blockchain-node.ts";

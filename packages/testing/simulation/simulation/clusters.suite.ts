@@ -3,7 +3,7 @@
 // the first cluster, or node a has moved to n4. No node may ever hear a node of the other cluster, and in the
 // end all nodes of one cluster must hear each other.
 import type { Host, NodeId } from "@coterie/host";
-import { Belonging, type Claim, claim } from "@coterie/host/clusters";
+import { type Claim, ClusterGuard, claim } from "@coterie/host/clusters";
 import type { Channel } from "@coterie/transport";
 import { type Invariant, jsonCodec, type Suite } from "../src/index.ts";
 import { NamedLinks } from "./named-links.ts";
@@ -112,7 +112,7 @@ class ClusterNode implements Runner {
   readonly #host: Host;
   readonly #name: NodeId;
   readonly #cluster: string;
-  readonly #belonging: Belonging;
+  readonly #guard: ClusterGuard;
   readonly #heard = new Map<NodeId, number>();
   #astray: readonly NodeId[] = [];
   /** The machines whose nodes have a cluster. A node with a new folder rightly joins the first cluster that it meets. */
@@ -128,7 +128,7 @@ class ClusterNode implements Runner {
     this.#isSettledOnDisk = own.lineage.settled;
     this.#news = host.transport.open("settled", jsonCodec<null>());
     this.#news.receive((from) => this.#decided.add(from));
-    this.#belonging = new Belonging({
+    this.#guard = new ClusterGuard({
       id: name,
       cluster: "shop",
       epoch: own.epoch,
@@ -137,7 +137,7 @@ class ClusterNode implements Runner {
       learned: (lineage) => void own.learn(lineage).then(() => (this.#isSettledOnDisk = lineage.settled)),
       announce: () => {},
     });
-    this.links = new NamedLinks(host, name, this.#belonging, (from, text) => {
+    this.links = new NamedLinks(host, name, this.#guard, (from, text) => {
       if (text !== cluster) this.wrong = `${name} of the ${cluster} cluster hears ${from} of the ${text}`;
       this.#heard.set(from, host.clock.now());
     });
@@ -175,7 +175,7 @@ class ClusterNode implements Runner {
   speak(): void {
     if (this.#hasLeft) return;
     // Two nodes are a majority, which decides.
-    if (this.#recent > 0) this.#belonging.settle(names);
+    if (this.#recent > 0) this.#guard.settle(names);
     for (const [i, peer] of names.entries()) {
       if (peer === this.#name) continue;
       this.links.send(peer, this.#cluster);
@@ -186,7 +186,7 @@ class ClusterNode implements Runner {
   }
 
   #goAstray(peer: NodeId, place: number): void {
-    const { settled, copied } = this.#belonging.lineage;
+    const { settled, copied } = this.#guard.lineage;
     if (this.#astray.length === 0 || !settled || copied) return;
     const draw = this.#host.random.float();
     const other = this.#astray[place]!;

@@ -33,7 +33,7 @@ export type { Invariant, Operation, Script, Stage, Suite, Workload } from "./sui
 export type { Globals } from "./time/ambient.ts";
 export { type Delay, pick, shuffle } from "./time/chance.ts";
 export { watchTimers } from "./watch-timers.ts";
-export { checkHeavyLoad, type HeavyLoad, heavyLoadExceptions } from "./workloads/heavy-load.ts";
+export { checkHeavyLoad, type HeavyLoad } from "./workloads/heavy-load.ts";
 export { type RegisterCall, type RegistersAccess, registers } from "./workloads/registers.ts";
 export {
   type CounterCall,

@@ -74,11 +74,6 @@ export class Machine {
     this.platter = platter;
   }
 
-  /** @deprecated Use `incarnation`. */
-  get life(): number {
-    return this.incarnation;
-  }
-
   /** Announces a step of the process `incarnation`, and returns its fate. The process may have ended afterwards. */
   step(incarnation: number, type: NodeStep["type"], text: () => string): Fate {
     return this.onStep && this.leads(incarnation) ? this.onStep({ node: this.id, type, text: text() }) : 0;

@@ -6,7 +6,7 @@ import type { CoordinatorCore } from "../core/two-phase/coordinator-core.ts";
 import { EndedError, LostError } from "../errors.ts";
 import type { Commit } from "../gen/commit.ts";
 import { beforeVoteOf, withBeforeVote } from "../participants/before-vote.ts";
-import type { Participant, Perform, Promised, Target } from "../participants/participant.ts";
+import type { Participant, Perform, PreparedTransaction, Target } from "../participants/participant.ts";
 import type { Spans, Waits, WaitsRequest } from "../participants/waits.ts";
 import { sessionOf } from "./running-transaction.ts";
 import { isConflict } from "./task-runner.ts";
@@ -88,7 +88,7 @@ export class Subordinate implements Participant<unknown> {
     return perform;
   }
 
-  async recover(): Promise<readonly Promised[]> {
+  async recover(): Promise<readonly PreparedTransaction[]> {
     return [...this.#localOf.keys()].map((transaction) => ({ transaction }));
   }
 

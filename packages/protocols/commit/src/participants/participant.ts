@@ -24,9 +24,6 @@ export interface PreparedTransaction {
 /** The parts of its node's host that a participant can use. */
 export type ParticipantHost = Pick<Host, "id" | "clock"> & Partial<Pick<Host, "warn">>;
 
-/** @deprecated Use `PreparedTransaction`. */
-export type Promised = PreparedTransaction;
-
 /**
  * A resource that takes part in transactions: a database, a queue or a store of your own. It stores its data and its prepared
  * transactions. The node calls its methods and repeats them after failures, so `commit` and `abort` must be idempotent.

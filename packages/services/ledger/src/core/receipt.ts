@@ -34,9 +34,6 @@ export interface VerifiedReceipt {
   readonly witnesses: readonly Cosigned[];
 }
 
-/** @deprecated Use `VerifiedReceipt`. */
-export type Proven = VerifiedReceipt;
-
 /** Returns a receipt in the format of C2SP's `tlog-proof`. */
 export function receiptText({ index, hashes }: InclusionProof, checkpoint: string): string {
   return [receiptMark, `index ${index}`, ...hashes.map((hash) => base64(hash)), "", checkpoint].join("\n");

@@ -44,6 +44,3 @@ export function reversalProbability(share: number, confirmations: number): numbe
   }
   return Math.max(0, chance);
 }
-
-/** @deprecated Use `reversalProbability`. */
-export const chanceOfReversal: typeof reversalProbability = reversalProbability;

@@ -5,7 +5,7 @@ import {
   closable,
   refuseUnknown,
   requireHost,
-  type Without,
+  type WaitFailures,
   warnOfSetting,
 } from "@coterie/node-kit";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
@@ -94,7 +94,7 @@ class MutexNode implements Mutex {
   /** The numbers of the waiting callers, in order. */
   readonly #queue: Set<number> = new Set();
   /** When a caller gives up, removes it immediately, so that it does not get the lock. */
-  readonly #without: Without = {
+  readonly #without: WaitFailures = {
     timedOut: (number, timeoutMs) => {
       this.#queue.delete(number);
       return new NotEnteredError(timeoutMs);

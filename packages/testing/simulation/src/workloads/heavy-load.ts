@@ -13,15 +13,7 @@ export interface HeavyLoad {
   readonly hops: number;
   /** Writes one value. It is called outside all nodes, so use `world.on`. */
   write(wait: Wait): Promise<unknown>;
-  /** @deprecated The check makes no exceptions, and never calls this. */
-  readonly except?: (name: string) => void;
 }
-
-/**
- * @deprecated `checkHeavyLoad` makes no exceptions.
- * @internal
- */
-export const heavyLoadExceptions: Readonly<Record<string, string>> = {};
 
 /**
  * Writes to a healthy cluster, which must slow down only in proportion to its links. Resolves with what is wrong, or undefined.

@@ -8,7 +8,7 @@ import type {
   NodeId,
   Random,
 } from "@coterie/host";
-import { MetricsBoard, NodeHealth } from "@coterie/node-kit";
+import { MetricsRegistry, NodeHealth } from "@coterie/node-kit";
 import { SimulatedDisk } from "../disk/disk.ts";
 import { SimulatedStateDisk } from "../disk/state-disk.ts";
 import type { Fate, Machine } from "../machine.ts";
@@ -48,7 +48,7 @@ export class SimulatedHost implements Host {
   readonly #machine: Machine;
   readonly #incarnation: number;
   readonly #failure = new AbortController();
-  readonly #board = new MetricsBoard();
+  readonly #registry = new MetricsRegistry();
 
   constructor(parts: HostParts, machine: Machine) {
     this.#parts = parts;
@@ -61,7 +61,7 @@ export class SimulatedHost implements Host {
     this.clock = new ProcessClock(parts.timeline, machine, this.random.fork("clock").between(0, 1_000_000));
     this.transport = new SimulatedTransport(parts, machine);
     this.disk = new SimulatedDisk(parts.timeline, machine, parts.trace);
-    this.#board.add("transport", () => this.transport.metrics());
+    this.#registry.add("transport", () => this.transport.metrics());
     this.#warningClock = new WarningClock(this.clock);
     this.warn = simulatedWarn((text) => this.#warn(text), this.#warningClock);
     const { stateFiles, health } = parts.model;
@@ -73,7 +73,7 @@ export class SimulatedHost implements Host {
       this.#warn(text);
     };
     this.health = new NodeHealth({ clock: this.clock, warn });
-    this.#board.add("health", () => this.health!.metrics());
+    this.#registry.add("health", () => this.health!.metrics());
   }
 
   get failed(): AbortSignal {
@@ -105,15 +105,15 @@ export class SimulatedHost implements Host {
   }
 
   metrics(): Readonly<Record<string, number>> {
-    return this.#board.read();
+    return this.#registry.read();
   }
 
   measure(name: string, source: MetricsSource, description?: MetricsDescription): () => void {
-    return this.#board.add(name, source, description);
+    return this.#registry.add(name, source, description);
   }
 
   measured(): readonly MeasuredPart[] {
-    return this.#board.parts();
+    return this.#registry.parts();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -178,11 +178,6 @@ export class World<Node> {
     return this.#machine(id).release;
   }
 
-  /** @deprecated Use `incarnationOf`. */
-  lifeOf(id: NodeId): number {
-    return this.incarnationOf(id);
-  }
-
   #machine(id: NodeId): Machine {
     const machine = this.#byId.get(id);
     if (machine === undefined) throw new UnknownNodeError(id, this.ids);

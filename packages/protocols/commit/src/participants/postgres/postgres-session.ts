@@ -7,9 +7,6 @@ export interface QueryResult<Row> {
   readonly rowCount: number | null;
 }
 
-/** @deprecated Use `QueryResult`. */
-export type QueryAnswer<Row> = QueryResult<Row>;
-
 /** Operations on a database in a transaction. */
 export interface PostgresSession {
   /** The values are not copied, so do not change them until the call has ended. */

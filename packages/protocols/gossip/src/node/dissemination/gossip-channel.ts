@@ -53,12 +53,6 @@ export interface GossipChannel<Message> extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
 }
 
-/** @deprecated Use `GossipChannel`. */
-export type News<Message> = GossipChannel<Message>;
-
-/** @deprecated Use `MessageOrigin`. */
-export type NewsAbout = MessageOrigin;
-
 /** `tell` refuses messages while this much waits in front of a full outbox. */
 const backlogBytesMax = 16 * 2 ** 20;
 

@@ -14,9 +14,6 @@ export interface ChainHeader {
   readonly jump: ChainHeader;
 }
 
-/** @deprecated Use `ChainHeader`. */
-export type Link = ChainHeader;
-
 /**
  * Returns the `jump` of a new header. Jump lengths follow the digits of the height in skew binary (Myers, "An applicative
  * random-access stack", 1983), so that any ancestor is found in O(log height) with one additional pointer per header.
