@@ -1919,7 +1919,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/store':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../services/store
       '@coterie/transport':
         specifier: workspace:^

@@ -3,7 +3,7 @@ import type { Consensus } from "@coterie/log-engine";
 import * as paxos from "@coterie/paxos";
 import * as raft from "@coterie/raft";
 import type { Disk } from "@coterie/storage";
-import type { Query, Result } from "@coterie/store/face";
+import type { Query, Result } from "@coterie/store/internal/face";
 import { type ConsensusName, consensusNames } from "../consensus.ts";
 import { OtherConsensusError } from "../errors.ts";
 import type { Command, Outcome } from "../gen/store.ts";

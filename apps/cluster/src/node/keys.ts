@@ -4,7 +4,14 @@ import { type Group, type RunningNode, whyNotReady } from "@coterie/server-shell
 import { VoteKeeper } from "@coterie/service-blocks/internal";
 import type { StateMachine } from "@coterie/state-machine";
 import type { OpenLog } from "@coterie/store";
-import { type Base, type Command, Machine, openStore, type Query, type Result } from "@coterie/store/face";
+import {
+  type Base,
+  type Command,
+  Machine,
+  openStore,
+  type Query,
+  type Result,
+} from "@coterie/store/internal/face";
 import type { Logger } from "pino";
 import { keyBytesMax, valueBytesMax } from "../store/limits.ts";
 import { StoreMigration, storeLimits } from "../store/migration.ts";

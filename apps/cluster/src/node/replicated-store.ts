@@ -16,7 +16,7 @@ import {
   type Page,
   type Query,
   type Result,
-} from "@coterie/store/face";
+} from "@coterie/store/internal/face";
 import type { ConsensusName } from "../consensus.ts";
 import { restoringMessage, StoreLimitError, StoreUnavailableError } from "../errors.ts";
 import type { BackupHeader, Command, Entry, Outcome } from "../gen/store.ts";

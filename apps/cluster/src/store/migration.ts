@@ -14,7 +14,7 @@ import {
   type StateLimits,
   type Command as StoreCommand,
   stateLimits,
-} from "@coterie/store/face";
+} from "@coterie/store/internal/face";
 import { Command, type Fill, Outcome } from "../gen/store.ts";
 import { readEntries, readHeader, type SnapshotState, writeSnapshot } from "./snapshot.ts";
 import { entriesOf, entryIn, outcomeOf, transactionOf } from "./store-codec.ts";

@@ -7,7 +7,7 @@ import {
   type Operation,
   oneKey,
   type Command as StoreCommand,
-} from "@coterie/store/face";
+} from "@coterie/store/internal/face";
 import { type Check, type Command, type Condition, Entry, type Outcome } from "../gen/store.ts";
 
 /*

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { Machine } from "@coterie/store/face";
+import { Machine } from "@coterie/store/internal/face";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import fc from "fast-check";

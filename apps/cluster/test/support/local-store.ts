@@ -1,4 +1,4 @@
-import { Machine } from "@coterie/store/face";
+import { Machine } from "@coterie/store/internal/face";
 import type { Command, Entry, Outcome } from "../../src/gen/store.ts";
 import {
   type Consistency,

@@ -12,7 +12,7 @@ import {
   type ServerApi,
   type StoreApi,
   toLatin1,
-} from "@coterie/store/face";
+} from "@coterie/store/internal/face";
 import { readShared } from "./access/shared-state.ts";
 
 const bytesShown = 5_000;

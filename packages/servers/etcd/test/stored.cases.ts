@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { Machine } from "@coterie/store/face";
+import { Machine } from "@coterie/store/internal/face";
 import test from "ava";
 import { readShared } from "../src/access/shared-state.ts";
 

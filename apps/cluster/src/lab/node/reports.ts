@@ -1,7 +1,7 @@
 import type { Membership } from "@coterie/gossip";
 import type { Host, NodeId } from "@coterie/host";
 import { decodeCommand } from "@coterie/state-machine";
-import type { KeyRange } from "@coterie/store/face";
+import type { KeyRange } from "@coterie/store/internal/face";
 import { createRpc, jsonCodec, type Method, type Rpc } from "@coterie/transport";
 import type { ConsensusName } from "../../consensus.ts";
 import { Command } from "../../gen/store.ts";

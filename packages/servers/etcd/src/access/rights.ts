@@ -1,4 +1,4 @@
-import type { KeyRange } from "@coterie/store/face";
+import type { KeyRange } from "@coterie/store/internal/face";
 import * as errors from "../etcd-errors.ts";
 import { rangeOfKey } from "../key-range.ts";
 import { type Accounts, permissions, root } from "./accounts.ts";

@@ -1,4 +1,4 @@
-import { fromLatin1, toLatin1 } from "@coterie/store/face";
+import { fromLatin1, toLatin1 } from "@coterie/store/internal/face";
 import { type Accounts, noAccounts, type Permission, type User } from "./accounts.ts";
 
 /** State that all members share, in addition to the keys. */

@@ -9,7 +9,7 @@ import {
   type ServerProcess,
 } from "@coterie/server-shell/internal";
 import { createStore, type Store, type StoreOptions } from "@coterie/store";
-import { stateLimits } from "@coterie/store/face";
+import { stateLimits } from "@coterie/store/internal/face";
 import { generateKeys } from "@coterie/transport";
 import { EtcdOptionError } from "../errors.ts";
 import type { TlsOptions } from "../options.ts";

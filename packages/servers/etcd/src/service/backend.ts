@@ -12,7 +12,7 @@ import {
   type ServerApi,
   type ServerCommand,
   type Step,
-} from "@coterie/store/face";
+} from "@coterie/store/internal/face";
 import type { Accounts } from "../access/accounts.ts";
 import { Rights } from "../access/rights.ts";
 import { encodeShared, readShared, type Shared } from "../access/shared-state.ts";

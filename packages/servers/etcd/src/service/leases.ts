@@ -1,4 +1,4 @@
-import { fromLatin1, type LeaseId, leaseFields, leaseIdOf, oneKey } from "@coterie/store/face";
+import { fromLatin1, type LeaseId, leaseFields, leaseIdOf, oneKey } from "@coterie/store/internal/face";
 import type { Calls, RequestStream } from "../calls.ts";
 import * as errors from "../etcd-errors.ts";
 import * as wire from "../gen/etcd.ts";

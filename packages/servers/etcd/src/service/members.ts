@@ -7,7 +7,7 @@ import {
   Reconciler,
   VoteKeeper,
 } from "@coterie/service-blocks/internal";
-import type { Command, Query, Result } from "@coterie/store/face";
+import type { Command, Query, Result } from "@coterie/store/internal/face";
 import type { MemberRecord } from "../access/shared-state.ts";
 import type { Calls } from "../calls.ts";
 import { EtcdError } from "../errors.ts";

@@ -1,4 +1,4 @@
-import { fromLatin1, type KeyspaceSnapshot, type KeyValue, leaseOf } from "@coterie/store/face";
+import { fromLatin1, type KeyspaceSnapshot, type KeyValue, leaseOf } from "@coterie/store/internal/face";
 import type { Accounts } from "../access/accounts.ts";
 import { encodeShared, readShared } from "../access/shared-state.ts";
 import { KeyRecord, LeaseRecord } from "../gen/transfer.ts";

@@ -1,4 +1,4 @@
-import { toLatin1 } from "@coterie/store/face";
+import { toLatin1 } from "@coterie/store/internal/face";
 import type { Accounts, Permission, User } from "../access/accounts.ts";
 import { readShared } from "../access/shared-state.ts";
 import { KeyRecord, LeaseRecord, RoleRecord, UserRecord } from "../gen/transfer.ts";

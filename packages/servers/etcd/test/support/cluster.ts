@@ -1,5 +1,5 @@
 import { seededRandom } from "@coterie/host";
-import { Machine, openStore, stateLimits } from "@coterie/store/face";
+import { Machine, openStore, stateLimits } from "@coterie/store/internal/face";
 import { addAuth } from "../../src/access/auth.ts";
 import { Backend } from "../../src/service/backend.ts";
 import { addKeys } from "../../src/service/kv/kv.ts";

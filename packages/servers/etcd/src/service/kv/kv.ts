@@ -1,4 +1,11 @@
-import { type Answers, type Done, leaseIdOf, type Page, type Result, type Step } from "@coterie/store/face";
+import {
+  type Answers,
+  type Done,
+  leaseIdOf,
+  type Page,
+  type Result,
+  type Step,
+} from "@coterie/store/internal/face";
 import type { Calls } from "../../calls.ts";
 import * as errors from "../../etcd-errors.ts";
 import * as wire from "../../gen/etcd.ts";

@@ -12,7 +12,7 @@ import {
   type KeyValue as Stored,
   type Transaction,
   toLatin1,
-} from "@coterie/store/face";
+} from "@coterie/store/internal/face";
 import * as errors from "../../etcd-errors.ts";
 import type {
   Compare,

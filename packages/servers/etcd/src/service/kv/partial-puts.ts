@@ -6,7 +6,7 @@ import {
   type Page,
   type Transaction,
   toLatin1,
-} from "@coterie/store/face";
+} from "@coterie/store/internal/face";
 import * as errors from "../../etcd-errors.ts";
 import type { PutRequest, RequestOp, TxnRequest } from "../../gen/etcd.ts";
 import { comparisonOf } from "./operations.ts";

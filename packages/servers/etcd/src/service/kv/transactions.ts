@@ -1,4 +1,11 @@
-import { type KeyRange, type LeaseId, leaseOf, oneKey, type Step, toLatin1 } from "@coterie/store/face";
+import {
+  type KeyRange,
+  type LeaseId,
+  leaseOf,
+  oneKey,
+  type Step,
+  toLatin1,
+} from "@coterie/store/internal/face";
 import type { Rights } from "../../access/rights.ts";
 import * as errors from "../../etcd-errors.ts";
 import type { RequestOp, ResponseHeader, ResponseOp, TxnRequest } from "../../gen/etcd.ts";

@@ -1,4 +1,4 @@
-import { fromLatin1, keysWithPrefix, toLatin1 } from "@coterie/store/face";
+import { fromLatin1, keysWithPrefix, toLatin1 } from "@coterie/store/internal/face";
 import { type Calls, signalOf } from "../../calls.ts";
 import * as errors from "../../etcd-errors.ts";
 import * as wire from "../../gen/etcd.ts";

@@ -7,7 +7,7 @@ import {
   type Page,
   type Result,
   type Transaction,
-} from "@coterie/store/face";
+} from "@coterie/store/internal/face";
 import type { Rights } from "../../access/rights.ts";
 import { EtcdError } from "../../errors.ts";
 import * as errors from "../../etcd-errors.ts";

@@ -1,4 +1,4 @@
-import type { Command, ServerCommand, Step } from "@coterie/store/face";
+import type { Command, ServerCommand, Step } from "@coterie/store/internal/face";
 import type { Alarm, Shared } from "../../access/shared-state.ts";
 import * as errors from "../../etcd-errors.ts";
 

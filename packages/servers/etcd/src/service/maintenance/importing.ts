@@ -1,5 +1,11 @@
 // Fills an empty store with keys that keep their revisions, and leases that keep their ids.
-import { type Command, leaseFields, type Result, type ServerCommand, toLatin1 } from "@coterie/store/face";
+import {
+  type Command,
+  leaseFields,
+  type Result,
+  type ServerCommand,
+  toLatin1,
+} from "@coterie/store/internal/face";
 import type { Calls } from "../../calls.ts";
 import { EtcdError } from "../../errors.ts";
 import { Acknowledged } from "../../gen/etcd.ts";

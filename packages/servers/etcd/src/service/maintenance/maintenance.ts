@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { sleep } from "@coterie/host";
-import type { Page } from "@coterie/store/face";
+import type { Page } from "@coterie/store/internal/face";
 import type { Calls } from "../../calls.ts";
 import * as errors from "../../etcd-errors.ts";
 import * as wire from "../../gen/etcd.ts";

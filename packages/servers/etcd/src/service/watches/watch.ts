@@ -1,5 +1,5 @@
 import type { Cancel } from "@coterie/host";
-import type { Position, Version } from "@coterie/store/face";
+import type { Position, Version } from "@coterie/store/internal/face";
 import * as wire from "../../gen/etcd.ts";
 import { keyValue } from "../kv/operations.ts";
 
