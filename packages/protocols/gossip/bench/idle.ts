@@ -13,8 +13,6 @@ interface Case {
 const settleMs = 90_000;
 /** Eight syncs, so that each member syncs once with a member that is not its neighbor. */
 const measureMs = 240_000;
-/** In 0.7.0, the handshakes of more members overload their one thread. */
-const releaseSizeMax = 40;
 const rows = [
   ["sends", "bytes/s", "bytes"],
   ["opens", "connections/s", "connections"],
@@ -47,7 +45,7 @@ export async function idle(bench: Bench): Promise<void> {
   const runs = cases.flatMap((one) =>
     Object.entries({
       ours: membersOf(thisCheckout),
-      ...(lastRelease && one.size <= releaseSizeMax && { "last release": membersOf(lastRelease) }),
+      ...(lastRelease && { "last release": membersOf(lastRelease) }),
       ...(memberlist && !one.hasMap && { memberlist: [memberlist] }),
     }).map(([name, command]) => ({ one, name, cluster: stack.use(new IdleCluster(command, one.size)) })),
   );

@@ -19,7 +19,7 @@ interface Node {
 const settings = {
   /** What happens to the node `n2`, or to its neighbors. */
   story: ["idle", "cut off", "neighbors without map", "few maps", "full neighbors", "deletes", "returns"],
-  /** Whether every third map draws all its peers at random, as those of 0.7.0 do. */
+  /** Whether every third map draws all its peers at random. */
   isMixed: [false, true],
 } as const;
 type Drawn = { readonly [Name in keyof typeof settings]: (typeof settings)[Name][number] };

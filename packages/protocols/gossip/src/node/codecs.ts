@@ -86,21 +86,20 @@ export function treeCodec<Message>(
 ): Codec<TreeMessage<Item<Message>>> {
   return {
     encode(message, writer) {
-      const { sharedOnlyMs } = message;
-      if (message.$case !== "gossip") return TreeWire.encode({ kind: message, sharedOnlyMs }, writer);
+      if (message.$case !== "gossip") return TreeWire.encode({ kind: message }, writer);
       const { item, hops, onOwnTree, keepsLinks } = message.value;
       const value = { id: item.id, payload: item.payload, hops, onOwnTree, keepsLinks };
-      return TreeWire.encode({ kind: { $case: "gossip", value }, sharedOnlyMs }, writer);
+      return TreeWire.encode({ kind: { $case: "gossip", value } }, writer);
     },
     decode(input, length) {
-      const { kind, sharedOnlyMs } = TreeWire.decode(input, length);
+      const { kind } = TreeWire.decode(input, length);
       if (kind === undefined) throw new MalformedMessageError("the message is empty");
       if (kind.$case === "iHave") for (const { id } of kind.value.announcements) checkId(id);
       else if (kind.$case !== "gossip" && kind.value.tree) checkId(kind.value.tree);
-      if (kind.$case !== "gossip") return { ...kind, sharedOnlyMs };
+      if (kind.$case !== "gossip") return kind;
       const { hops, onOwnTree, keepsLinks } = kind.value;
       const item = readItem(kind.value, codec, bytesMax);
-      return { $case: "gossip", value: { item, hops, onOwnTree, keepsLinks }, sharedOnlyMs };
+      return { $case: "gossip", value: { item, hops, onOwnTree, keepsLinks } };
     },
   };
 }

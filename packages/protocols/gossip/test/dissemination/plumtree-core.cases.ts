@@ -234,23 +234,13 @@ test("a node that closes sends its recent items, which its neighbours can no lon
   t.deepEqual(sent(node), ["b gossip x/0", "c gossip x/0"]);
 });
 
-/** A node that tells an item after each item of another sender. Returns whether its last item took its own tree. */
-function competes(node, sharedOnlyMs, from) {
-  for (let at = from; at < from + 1_000; at += 100) {
-    node.receive("b", { ...gossip(`b#${at}`), sharedOnlyMs }, at);
+test("a sender that keeps competing with another takes its own tree", (t) => {
+  const node = core();
+  for (let at = 0; at < 1_000; at += 100) {
+    node.receive("b", gossip(`b#${at}`), at);
     node.tell(`a#${at}`, at);
   }
-  return node.drain().findLast(({ message }) => message?.$case === "gossip").message.value.onOwnTree === true;
-}
-
-test("a competing sender takes its own tree, but not within a minute of an earlier release's message", (t) => {
-  t.true(competes(core(), 0, 0));
-  t.false(competes(core(), 30_000, 0));
-  const node = core();
-  t.false(competes(node, undefined, 0));
-  node.tell("a#news", 1_900);
-  t.is(node.drain()[0].message.sharedOnlyMs, 58_000);
-  t.true(competes(node, 0, 61_000));
+  t.true(node.drain().findLast(({ message }) => message?.$case === "gossip").message.value.onOwnTree);
 });
 
 test("a node keeps the trees of the latest 2,048 senders", (t) => {

@@ -104,14 +104,14 @@ test("a node that is behind stays so after its peer's sync, and a node that only
   t.deepEqual([shown(a), shown(b), hasHeard(b, a)], [{}, {}, true]);
 });
 
-test("a node that only pushes yields to a peer of 0.5.0 only if that peer has had its state", (t) => {
+test("a node that only pushes yields to a peer, whether or not that peer has had its state", (t) => {
   for (const hasSynced of [false, true]) {
     const [a, b] = pair({ mode: "push" });
     write(a, "gone", "old");
     if (hasSynced) sync(a, b);
     forget(b);
-    sync(a, b, (message) => delete message.partial);
-    t.deepEqual([a.replica.live, a.replica.syncState.forgotten > 0], [hasSynced ? 0 : 1, hasSynced]);
+    sync(a, b);
+    t.deepEqual([a.replica.live, a.replica.syncState.forgotten > 0], [0, true]);
   }
 });
 

@@ -344,17 +344,3 @@ test("a tombstone that is due to retire still deletes the value of a node that w
   t.deepEqual(shown(y), {});
 });
 
-test("syncs retire no tombstones while a peer of release 1.1.0 takes part", (t) => {
-  const [x, y] = withTombstone();
-  sweep(x.replica, 1_000);
-  const request = { session: 1, step: 1, push: true, pull: true, give: [], want: [], done: 0, doneTo: 0 };
-  y.core.receive(
-    "old",
-    { $case: "request", value: { ...request, compare: [{ node: 1, high: 0, low: 0 }] } },
-    1_000,
-  );
-  exchange(y, x, 1_000);
-  t.deepEqual(active(y), [1]);
-  exchange(y, x, 1_250);
-  t.deepEqual(active(y), [0]);
-});

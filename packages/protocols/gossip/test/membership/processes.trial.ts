@@ -1,22 +1,19 @@
 // Clusters that are large enough to use neighbors, with one process for each member, default settings and a secret.
-// If LAST_RELEASE names a checkout (see tools/upgrades/README.md), half of the 40 members run that release.
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, needs, temporaryFolder } from "@coterie/test-support";
 import test from "ava";
-import { lastRelease, thisCheckout } from "../support/checkouts.ts";
 import { converge, hasNamespaces, Machines, reportedBy } from "../support/machines.ts";
 
 const trial = needs("network namespaces", hasNamespaces, test.serial);
 const without = (members, others) => members.filter((member) => !others.includes(member));
 const idsOf = (members) => members.map(({ id }) => id).sort();
 
-/** Any four members in a row cover both machines and both checkouts. */
-async function startCluster(t, size, sockets, other = thisCheckout) {
+async function startCluster(t, size, sockets) {
   t.timeout(900_000);
   const machines = new Machines(temporaryFolder(t), sockets);
   t.teardown(() => machines[Symbol.asyncDispose]());
   const spawn = (i) =>
-    machines.spawn(`n${i}`, i % 4 < 2 ? thisCheckout : other, machines.network.machines[i % 2], 7_000 + i);
+    machines.spawn(`n${i}`, machines.network.machines[i % 2], 7_000 + i);
   const members = [];
   for (let i = 0; i < size; i += 4) members.push(...(await Promise.all([i, i + 1, i + 2, i + 3].map(spawn))));
   for (const member of members) await machines.start(member, members.slice(0, member === members[0] ? 0 : 1));
@@ -37,8 +34,8 @@ async function survivesFaults(t, { machines, members }) {
   const killed = members.slice(0, 4);
   await Promise.all(killed.map(({ process }) => process[Symbol.asyncDispose]()));
   await after("kills", [without(members, killed), killed]);
-  for (const [i, { id, checkout, machine, port }] of killed.entries())
-    members[i] = await machines.spawn(id, checkout, machine, port);
+  for (const [i, { id, machine, port }] of killed.entries())
+    members[i] = await machines.spawn(id, machine, port);
   for (const member of members.slice(0, 4)) await machines.start(member, members.slice(-1));
   await after("restarts", [members]);
 
@@ -58,8 +55,8 @@ async function survivesFaults(t, { machines, members }) {
 }
 
 trial(
-  `40 members${lastRelease ? " of two releases" : ""} converge after kills, pauses and a partition`,
-  async (t) => survivesFaults(t, await startCluster(t, 40, "net", lastRelease)),
+  "40 members converge after kills, pauses and a partition",
+  async (t) => survivesFaults(t, await startCluster(t, 40, "net")),
 );
 
 trial("20 members on libzmq converge after kills, pauses and a partition", async (t) =>
@@ -71,7 +68,7 @@ trial(
   async (t) => {
     const { machines, members } = await startCluster(t, 20, "net");
     const first = members[5];
-    const twin = await machines.spawn(first.id, thisCheckout, first.machine, 8_000);
+    const twin = await machines.spawn(first.id, first.machine, 8_000);
     // Only members with a lasting connection from the first process know that it runs. An unused link closes after 30 seconds.
     await sleep(10_000);
     const earlier = machines.dialedBy(first);

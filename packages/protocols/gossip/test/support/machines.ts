@@ -4,14 +4,13 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LineProcess } from "@coterie/bench";
 import { type Machine, makeNetwork, type Network } from "../../../../foundation/transport/soak/network.ts";
-import { membersOf } from "./checkouts.ts";
+import { membersOf, thisCheckout } from "./checkouts.ts";
 
 export const hasNamespaces: boolean =
   spawnSync("unshare", ["--net", "--mount", "sh", "-c", "ip link && nft list ruleset"]).status === 0;
 
 export interface Member {
   readonly id: string;
-  readonly checkout: string;
   readonly machine: Machine;
   readonly port: number;
   readonly address: string;
@@ -41,9 +40,9 @@ export class Machines implements AsyncDisposable {
   }
 
   /** Starts a process with a host, whose folder is named after its port. Its member does not run yet. */
-  async spawn(id: string, checkout: string, machine: Machine, port: number): Promise<Member> {
-    const process = new LineProcess([...machine.enter, ...membersOf(checkout)]);
-    const member = { id, checkout, machine, port, address: `tcp://${machine.address}:${port}`, process };
+  async spawn(id: string, machine: Machine, port: number): Promise<Member> {
+    const process = new LineProcess([...machine.enter, ...membersOf(thisCheckout)]);
+    const member = { id, machine, port, address: `tcp://${machine.address}:${port}`, process };
     this.#members.push(member);
     await process.ask({
       do: "listen",
@@ -57,10 +56,10 @@ export class Machines implements AsyncDisposable {
     return member;
   }
 
-  async start({ id, checkout, process }: Member, seeds: readonly Member[]): Promise<void> {
+  async start({ id, process }: Member, seeds: readonly Member[]): Promise<void> {
     const addresses = seeds.map(({ address }) => address);
     const { source } = await process.ask<{ source: string }>({ do: "start", id, seeds: addresses });
-    if (!source.startsWith(join(checkout, "packages"))) throw new Error(`${id} has loaded ${source}`);
+    if (!source.startsWith(join(thisCheckout, "packages"))) throw new Error(`${id} has loaded ${source}`);
   }
 
   /** From now on, the firewalls pass only the packets of new connections, also within a machine. */

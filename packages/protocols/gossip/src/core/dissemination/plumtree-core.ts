@@ -14,14 +14,12 @@ export interface Announcement {
   readonly onOwnTree?: boolean | undefined;
 }
 
-type TreeBody<Item> =
+export type TreeMessage<Item> =
   | { readonly $case: "gossip"; readonly value: ForwardedItem<Item> }
   | { readonly $case: "iHave"; readonly value: { readonly announcements: Announcement[] } }
   /** Makes the link eager. A non-empty id requests a missing item. */
   | { readonly $case: "graft"; readonly value: { readonly id: string; readonly tree: string } }
   | { readonly $case: "prune"; readonly value: { readonly tree: string } };
-
-export type TreeMessage<Item> = TreeBody<Item> & { readonly sharedOnlyMs?: number | undefined };
 
 export interface PlumtreeCoreOptions<Item> extends ProtocolSettings<BroadcastOptions<never>> {
   readonly id: NodeId;
@@ -126,7 +124,6 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
   receive(from: NodeId, message: TreeMessage<Item>, now: number): void {
     this.#now = now;
     this.#links.refresh();
-    this.#choice.heard(message.sharedOnlyMs, now);
     switch (message.$case) {
       case "gossip":
         return this.#gossip(from, message.value, now);
@@ -260,8 +257,7 @@ export class PlumtreeCore<Item> implements DisseminationCore<Item, TreeMessage<I
     this.#announceAt = Number.POSITIVE_INFINITY;
   }
 
-  #send(to: NodeId, body: TreeBody<Item>): void {
-    const message = { ...body, sharedOnlyMs: this.#choice.sharedOnlyMs(this.#now) };
+  #send(to: NodeId, message: TreeMessage<Item>): void {
     this.#effects.push({ type: "send", to, message });
   }
 }

@@ -4,11 +4,6 @@ import type { NodeId } from "@coterie/host";
 // at a time prunes the shared tree, and only with items that are far enough apart. That tree has short paths only for its first
 // sender, so a node that keeps competing for it builds a tree of its own.
 
-/** An earlier release has one set of links for all trees. So after its last message, all nodes keep to the shared tree this long. */
-const sharedOnlyMs = 60_000;
-/** Each node passes on less of that time, or delays would prolong it for good. */
-const hopMs = 1_000;
-
 /** Decides which tree this node's items take, and which items may prune a tree. */
 export class TreeChoice {
   readonly #self: NodeId;
@@ -16,7 +11,6 @@ export class TreeChoice {
   #pruner: NodeId | undefined;
   #prunerUntil = Number.NEGATIVE_INFINITY;
   #prunesAgainAt = Number.NEGATIVE_INFINITY;
-  #sharedOnlyUntil = Number.NEGATIVE_INFINITY;
   #hasHeardOther = false;
   /** How many of this node's items have followed an item of another sender. */
   #contested = 0;
@@ -41,31 +35,17 @@ export class TreeChoice {
     return sender === this.#pruner;
   }
 
-  /** Called with what a neighbour's message says of `sharedOnlyMs`. Earlier releases say nothing. */
-  heard(ms: number | undefined, now: number): void {
-    if (ms !== 0)
-      this.#sharedOnlyUntil = Math.max(
-        this.#sharedOnlyUntil,
-        now + Math.min(ms ?? sharedOnlyMs, sharedOnlyMs),
-      );
-  }
-
-  sharedOnlyMs(now: number): number {
-    return Math.max(0, Math.floor(this.#sharedOnlyUntil - now - hopMs));
-  }
-
   /** The marks of this node's next item. `crossingMs` returns how long an item may take to reach all nodes. */
   next(neighbours: number, crossingMs: () => number, now: number): { onOwnTree?: true; keepsLinks?: true } {
     if (this.#hasHeardOther) this.#contested++;
     this.#hasHeardOther = false;
-    const mayOwn = now >= this.#sharedOnlyUntil;
     // The first item floods all links. After twice as many contested items, the average stays below one and a half copies.
-    if (mayOwn && this.#readyAt === undefined && this.#contested > 2 * neighbours) {
+    if (this.#readyAt === undefined && this.#contested > 2 * neighbours) {
       this.#readyAt = now + this.#settleMs;
       return { onOwnTree: true };
     }
     const tree =
-      mayOwn && now >= (this.#readyAt ?? Number.POSITIVE_INFINITY) ? ({ onOwnTree: true } as const) : {};
+      now >= (this.#readyAt ?? Number.POSITIVE_INFINITY) ? ({ onOwnTree: true } as const) : {};
     if (now < this.#prunesAgainAt) return { ...tree, keepsLinks: true };
     this.#prunesAgainAt = now + Math.min(crossingMs(), this.#settleMs);
     return tree;

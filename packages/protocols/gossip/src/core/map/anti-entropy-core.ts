@@ -219,7 +219,7 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
       this.#options.collector?.pushed(from, request, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;
     if (this.#options.collector?.isPartialFor(from)) answer.partial = true;
-    // Up to 0.4.1, a peer that only pulls gives no other sign of a complete sync than equal roots. Revision 0 earns no trust.
+    // Equal roots show a complete sync, even if the final request of a peer that only pulls is lost. Revision 0 earns no trust.
     if (!request.push && request.syncState && answer.same.includes(0) && !this.#replica.syncState.hasSynced)
       this.#replica.markSynced(from, request.syncState.store, 0);
     this.#send(from, { $case: "answer", value: answer });

@@ -168,7 +168,6 @@ export class MapCore implements Core<MapMessage, ReplicaRecord, MapOwn> {
 
   receive(from: NodeId, message: MapMessage, now: number): void {
     this.replica.meet(from);
-    this.replica.releases.heard(from, now);
     this.#collector.heard(from, now);
     if (message.$case === "rumors") this.#rumors.receive(from, message.value, now);
     else {

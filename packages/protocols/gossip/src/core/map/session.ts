@@ -23,8 +23,6 @@ interface Asked {
   readonly wants: readonly string[];
   /** Number of entries and retired keys in the request. */
   readonly gave: number;
-  /** Whether the answer shows if the peer retires tombstones in syncs. */
-  readonly asksRelease: boolean;
   readonly at: number;
 }
 
@@ -33,11 +31,6 @@ interface Terms {
   readonly peer: SyncStateRecord;
   /** This node has not synced since the peer garbage-collected a tombstone, so it has to yield. */
   readonly behind: boolean;
-  /**
-   * Up to 0.4.1, a node of a map that only pushes could keep a horizon above values that it had never received, which was
-   * harmless for the others. A node that only pushes ignores the horizon of such a peer, unless the peer has had its state.
-   */
-  readonly ignoresHorizon: boolean;
 }
 
 /**
@@ -131,7 +124,7 @@ export class Session {
   }
 
   request(now: number): SyncRequest {
-    const { tree, tombstones, releases } = this.#replica;
+    const { tree } = this.#replica;
     const nodes = this.#frontier.splice(-digestsMax);
     const compare = nodes.map((node): Digest => ({ node, high: tree.high(node), low: tree.low(node) }));
     const give = this.#takeGives(now);
@@ -139,21 +132,8 @@ export class Session {
     const keys = this.#retired.splice(-wantsMax);
     // The peer first retires what it can. It then sends the tombstones that are still too young.
     if (this.#pull) for (const key of keys) this.#wants.push(key);
-    const asksRelease = this.#step > 0 || (tombstones.active.size > 0 && !releases.knows(this.peer));
-    const request = {
-      ...this.#emptyRequest(),
-      compare,
-      give,
-      want,
-      ...(asksRelease && { retired: { keys } }),
-    };
-    this.#asked.set(this.#step++, {
-      nodes,
-      wants: want,
-      gave: give.length + keys.length,
-      asksRelease,
-      at: now,
-    });
+    const request = { ...this.#emptyRequest(), compare, give, want, ...(keys.length > 0 && { retired: { keys } }) };
+    this.#asked.set(this.#step++, { nodes, wants: want, gave: give.length + keys.length, at: now });
     return request;
   }
 
@@ -183,10 +163,9 @@ export class Session {
       return Math.min(...this.#asked.keys()) < answer.step ? "off" : "stale";
     const asked = this.#asked.get(answer.step);
     if (answer.session !== this.number || asked === undefined || !answer.syncState) return "stale";
-    if (!this.#isUnchanged(answer.syncState, answer.partial === undefined)) return "off";
+    if (!this.#isUnchanged(answer.syncState)) return "off";
     this.#peerTrusted = this.#replica.syncState.trusts(answer.syncState);
     this.#asked.delete(answer.step);
-    if (asked.asksRelease) this.#replica.releases.learn(this.peer, answer.retires === true, now);
     // A misconfigured or malicious peer must not cause endless requests.
     if (!this.#apply(answer, asked, now)) return "off";
     if (this.hasWork || this.inFlight > 0) return answer.catchingUp && !this.isCatchingUp ? "off" : "again";
@@ -195,13 +174,12 @@ export class Session {
   }
 
   /** Returns false if the peer has garbage-collected a tombstone since the session started. */
-  #isUnchanged(peer: SyncStateRecord, mayBeOldRelease: boolean): boolean {
+  #isUnchanged(peer: SyncStateRecord): boolean {
     const { syncState } = this.#replica;
     if (this.#terms !== undefined)
       return this.#terms.peer.store === peer.store && this.#terms.peer.forgotten === peer.forgotten;
     const behind = !syncState.isTrustedBy(this.peer, peer);
-    const ignoresHorizon = behind && !this.#pull && mayBeOldRelease && peer.heardStore !== syncState.store;
-    this.#terms = { peer, behind, ignoresHorizon };
+    this.#terms = { peer, behind };
     return true;
   }
 
@@ -253,7 +231,7 @@ export class Session {
       there.add(version.key);
       if (version.deleted && this.#wouldBeRefused(version.key)) this.#yield(version.key, version);
       const verdict = replica.judge(version, this.#peerTrusted, now);
-      if (replica.hasRetired(version, now)) {
+      if (replica.hasRetired(version)) {
         this.#retired.push(version.key);
         if (verdict === "wanted" && !this.#pull) this.#miss(version);
       } else if (verdict === "wanted") this.#want(version);
@@ -284,7 +262,6 @@ export class Session {
   }
 
   #yield(key: string, tombstone?: Version): void {
-    if (this.#terms!.ignoresHorizon) return;
     if (!tombstone || compareEntries(tombstone, this.#replica.get(key)!) < 0) this.discarded++;
     this.#replica.yield(key);
   }
@@ -298,8 +275,7 @@ export class Session {
   }
 
   #finish(): void {
-    const { peer, behind, ignoresHorizon } = this.#terms!;
-    if (ignoresHorizon) return;
+    const { peer, behind } = this.#terms!;
     // Another node may have brought back an old value to a leaf that was already compared.
     if (behind && this.#replica.tookUpTo(horizonOf(peer))) return;
     if (!this.#isIncomplete) this.#replica.completeSync(this.peer, peer, peer.revision);
@@ -347,8 +323,6 @@ export function answerRequest(
 ): SyncAnswer {
   const { replica, messageBytesMax } = parts;
   const trusted = request.syncState !== undefined && replica.syncState.trusts(request.syncState);
-  if (request.retired || request.compare.some(({ node }) => node > 0))
-    replica.releases.learn(from, request.retired !== undefined, now);
   for (const key of request.retired?.keys.slice(0, wantsMax) ?? []) replica.retire(key, now);
   const entries: Entry[] = [];
   let unable = false;
@@ -376,8 +350,6 @@ export function answerRequest(
     entries,
     wantsServed,
     unable,
-    ...(!request.pull && !trusted && { partial: false }),
-    ...(request.retired && { retires: true }),
     // Read last, because merging may have changed the sync state.
     syncState: replica.syncState.describeTo(from),
   };

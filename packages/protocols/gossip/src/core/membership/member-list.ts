@@ -230,8 +230,7 @@ export function hashText(text: string, seed = 0x811c9dc5): number {
 export function hashRecord(member: number, { incarnation, state }: MemberRecord): number {
   const low = avalanche((member ^ (incarnation >>> 0)) + state);
   const hash = avalanche(low ^ Math.floor(incarnation / 2 ** 32)) | 0;
-  // Otherwise half of all suspicions would have the hash of their refutation. The other states last, so they keep the hashes
-  // of earlier releases.
+  // Otherwise half of all suspicions would have the hash of their refutation.
   return state === State.SUSPECT ? ~hash : hash;
 }
 
