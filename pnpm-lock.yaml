@@ -1729,7 +1729,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/node-kit
       '@coterie/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@coterie/state-machine':
         specifier: workspace:^
@@ -1766,7 +1766,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
@@ -1812,7 +1812,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/node-kit
       '@coterie/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@coterie/state-machine':
         specifier: workspace:^

@@ -1,4 +1,4 @@
-import { handoversSuite, type OperatedNode, type OperationCall } from "@coterie/raft/contract";
+import { handoversSuite, type OperatedNode, type OperationCall } from "@coterie/raft/test/contract";
 import type { Suite } from "@coterie/simulation";
 import { operated } from "./paxos-histories.suite.ts";
 

@@ -1,4 +1,4 @@
-import { networksSuite, type RegistersMember } from "@coterie/raft/contract";
+import { networksSuite, type RegistersMember } from "@coterie/raft/test/contract";
 import type { RegisterCall, Suite } from "@coterie/simulation";
 import { tried } from "./paxos.suite.ts";
 

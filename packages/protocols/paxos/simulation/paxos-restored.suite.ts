@@ -1,4 +1,4 @@
-import { type RegistersMember, restoredSuite } from "@coterie/raft/contract";
+import { type RegistersMember, restoredSuite } from "@coterie/raft/test/contract";
 import type { RegisterCall, Suite } from "@coterie/simulation";
 import { tried } from "./paxos.suite.ts";
 

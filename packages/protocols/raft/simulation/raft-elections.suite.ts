@@ -1,6 +1,6 @@
 import type { RegisterCall, Suite } from "@coterie/simulation";
-import type { RegistersMember } from "../src/contract/calls.ts";
-import { electionsSuite } from "../src/contract/consensus-suites.ts";
+import type { RegistersMember } from "../test/support/contract/calls.ts";
+import { electionsSuite } from "../test/support/contract/consensus-suites.ts";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with constant elections. */

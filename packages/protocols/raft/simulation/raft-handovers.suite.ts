@@ -1,6 +1,6 @@
 import type { Suite } from "@coterie/simulation";
-import type { OperatedNode } from "../src/contract/operations/site.ts";
-import { handoversSuite, type OperationCall } from "../src/contract/operations/suites.ts";
+import type { OperatedNode } from "../test/support/contract/operations/site.ts";
+import { handoversSuite, type OperationCall } from "../test/support/contract/operations/suites.ts";
 import { operated } from "./raft-histories.suite.ts";
 
 /** Raft with lease reads under load, while the leadership moves. */

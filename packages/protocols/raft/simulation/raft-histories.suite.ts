@@ -1,7 +1,7 @@
 import type { Suite } from "@coterie/simulation";
-import type { Operated, OperatedNode } from "../src/contract/operations/site.ts";
-import { historiesSuite, type OperationCall } from "../src/contract/operations/suites.ts";
 import { beginFrom, createRaft, createRaftGroups, recoverQuorum } from "../src/index.ts";
+import type { Operated, OperatedNode } from "../test/support/contract/operations/site.ts";
+import { historiesSuite, type OperationCall } from "../test/support/contract/operations/suites.ts";
 
 export const operated: Operated = {
   name: "raft",

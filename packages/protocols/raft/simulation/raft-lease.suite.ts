@@ -1,6 +1,6 @@
 import type { Suite } from "@coterie/simulation";
-import type { Call, RegistersMember } from "../src/contract/calls.ts";
-import { leaseSuite } from "../src/contract/consensus-suites.ts";
+import type { Call, RegistersMember } from "../test/support/contract/calls.ts";
+import { leaseSuite } from "../test/support/contract/consensus-suites.ts";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with reads by leases. */

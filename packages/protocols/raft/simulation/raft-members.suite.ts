@@ -1,6 +1,6 @@
 import type { Suite } from "@coterie/simulation";
-import type { RegistersMember } from "../src/contract/calls.ts";
-import { type MembersCall, membersSuite } from "../src/contract/members-suites.ts";
+import type { RegistersMember } from "../test/support/contract/calls.ts";
+import { type MembersCall, membersSuite } from "../test/support/contract/members-suites.ts";
 import { tried } from "./raft.suite.ts";
 
 /** Raft with constant changes of the members. */

@@ -1,7 +1,7 @@
 import type { NodeId, Wait } from "@coterie/host";
 import type { Invariant, Suite } from "@coterie/simulation";
-import type { RegistersMember as Member, Call as RaftCall } from "../src/contract/calls.ts";
-import { lastingInvariants } from "../src/contract/invariants.ts";
+import type { RegistersMember as Member, Call as RaftCall } from "../test/support/contract/calls.ts";
+import { lastingInvariants } from "../test/support/contract/invariants.ts";
 import { suite as raft } from "./raft.suite.ts";
 
 /** Asks the leader to replace a member by itself. */

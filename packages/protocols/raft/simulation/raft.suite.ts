@@ -1,7 +1,7 @@
 import type { Suite } from "@coterie/simulation";
-import type { Call, RegistersHandle, RegistersMember } from "../src/contract/calls.ts";
-import { everythingSuite, type Tried } from "../src/contract/consensus-suites.ts";
 import { createRaft } from "../src/index.ts";
+import type { Call, RegistersHandle, RegistersMember } from "../test/support/contract/calls.ts";
+import { everythingSuite, type Tried } from "../test/support/contract/consensus-suites.ts";
 
 export const tried: Tried<RegistersHandle> = { name: "raft", create: createRaft };
 

@@ -1,4 +1,9 @@
-import { historiesSuite, type Operated, type OperatedNode, type OperationCall } from "@coterie/raft/contract";
+import {
+  historiesSuite,
+  type Operated,
+  type OperatedNode,
+  type OperationCall,
+} from "@coterie/raft/test/contract";
 import type { Suite } from "@coterie/simulation";
 import { beginFrom, createZab, createZabGroups, recoverQuorum } from "../src/index.ts";
 

@@ -1,4 +1,4 @@
-import { type RegistersMember, type WeightsCall, weightsSuite } from "@coterie/raft/contract";
+import { type RegistersMember, type WeightsCall, weightsSuite } from "@coterie/raft/test/contract";
 import type { Suite } from "@coterie/simulation";
 import { tried } from "./zab.suite.ts";
 

@@ -1,6 +1,6 @@
 export { NewerDataError } from "@coterie/host";
 export { StateCorruptError } from "@coterie/log-engine";
-export type * from "@coterie/raft/types";
+export type * from "@coterie/raft/internal/types";
 export {
   AnswerForgottenError,
   NoJsonError,

@@ -1,4 +1,4 @@
-import { interruptedCases } from "@coterie/raft/contract";
+import { interruptedCases } from "@coterie/raft/test/contract";
 import test from "ava";
 import { createZab } from "../src/index.ts";
 

@@ -1,6 +1,6 @@
 import test from "ava";
-import { coreCases } from "../../src/contract/cores/core-cases.ts";
 import { RaftCore } from "../../src/core/raft-core.ts";
+import { coreCases } from "../support/contract/cores/core-cases.ts";
 
 const tried = { make: (...parts: ConstructorParameters<typeof RaftCore>) => new RaftCore(...parts) };
 

@@ -1,7 +1,6 @@
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World, type WorldOptions } from "@coterie/simulation";
 import test from "ava";
-import type { RegistersMember as Member } from "../../src/contract/calls.ts";
 import {
   createRaft,
   MembersChangeError,
@@ -12,6 +11,7 @@ import {
   TransferFailedError,
   WitnessError,
 } from "../../src/index.ts";
+import type { RegistersMember as Member } from "../support/contract/calls.ts";
 
 type Options = Partial<RaftOptions<Command, boolean, string, number | null>>;
 

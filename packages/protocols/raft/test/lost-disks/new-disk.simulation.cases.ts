@@ -1,8 +1,8 @@
 import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import type { RegistersMember as Member } from "../../src/contract/calls.ts";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
+import type { RegistersMember as Member } from "../support/contract/calls.ts";
 import { smallJournal } from "../support/small-journal.ts";
 
 /** Three members without faults, in virtual time. */

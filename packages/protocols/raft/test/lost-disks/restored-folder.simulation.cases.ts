@@ -3,8 +3,8 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import type { RegistersMember as Member } from "../../src/contract/calls.ts";
 import { createRaft, createRaftGroups } from "../../src/index.ts";
+import type { RegistersMember as Member } from "../support/contract/calls.ts";
 import { testOldCopies } from "../support/old-copies.ts";
 import { smallJournal } from "../support/small-journal.ts";
 

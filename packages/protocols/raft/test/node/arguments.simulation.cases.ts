@@ -2,8 +2,8 @@ import { type Command, Registers } from "@coterie/log-engine/contract";
 import { World } from "@coterie/simulation";
 import { NoJsonError } from "@coterie/state-machine";
 import test from "ava";
-import type { RegistersMember as Member } from "../../src/contract/calls.ts";
 import { createRaft, OptionError, type RaftOptions, TransferFailedError } from "../../src/index.ts";
+import type { RegistersMember as Member } from "../support/contract/calls.ts";
 
 type Options = RaftOptions<Command, boolean, string, number | null>;
 

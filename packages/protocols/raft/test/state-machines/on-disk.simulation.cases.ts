@@ -4,9 +4,9 @@ import { World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { RegistersOnDisk } from "../../simulation/registers-on-disk.ts";
-import type { RegistersMember as Member } from "../../src/contract/calls.ts";
-import { small } from "../../src/contract/consensus-suites.ts";
 import { createRaft, recoverQuorum } from "../../src/index.ts";
+import type { RegistersMember as Member } from "../support/contract/calls.ts";
+import { small } from "../support/contract/consensus-suites.ts";
 import { smallJournal } from "../support/small-journal.ts";
 
 /** Counts the work that a member repeats after a start. */

@@ -1,14 +1,14 @@
+import type { Body } from "../../src/core/election/election.ts";
+import { RaftCore } from "../../src/core/raft-core.ts";
+import type { Message } from "../../src/gen/raft.ts";
 import {
   Cores as AnyCores,
   type Envelope as AnyEnvelope,
   type Member as AnyMember,
   type CoresOptions,
-} from "@coterie/raft/testing";
-import type { Body } from "../../src/core/election/election.ts";
-import { RaftCore } from "../../src/core/raft-core.ts";
-import type { Message } from "../../src/gen/raft.ts";
+} from "./driven-cores.ts";
 
-export { commands, recordsOf } from "@coterie/raft/testing";
+export { commands, recordsOf } from "./driven-cores.ts";
 export type Envelope = AnyEnvelope<Body>;
 export type Member = AnyMember<Body>;
 

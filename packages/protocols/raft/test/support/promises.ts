@@ -1,6 +1,7 @@
 // Tests of the elections that Multi-Paxos and Zab have in common: a member polls the others, and then collects promises.
-import type { Cores, CoresOptions, Envelope, Member } from "@coterie/raft/testing";
+
 import test from "ava";
+import type { Cores, CoresOptions, Envelope, Member } from "./driven-cores.ts";
 
 type Body = { readonly $case: string; readonly value: object };
 

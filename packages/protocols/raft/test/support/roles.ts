@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { seededRandom } from "@coterie/host";
 import { EntryKind } from "@coterie/log-engine";
-import { commands } from "@coterie/raft/testing";
 import { Situations } from "@coterie/test-support/situations";
+import { commands } from "./driven-cores.ts";
 
 const weighted = (...weights) => weights.map(([set, weight]) => ({ set, weight }));
 

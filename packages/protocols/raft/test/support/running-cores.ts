@@ -1,5 +1,5 @@
-import { Cores } from "@coterie/raft/testing";
 import { RaftCore } from "../../src/core/raft-core.ts";
+import { Cores } from "./driven-cores.ts";
 
 /** Cores that run on their own in virtual time. Members can stop, lose their disks, and return from a backup. */
 export class RunningCores extends Cores {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { tally, votersExcept } from "@coterie/log-engine";
-import { becomeFollower, mayVoteFor, restartElectionTimer } from "@coterie/raft/leader";
+import { becomeFollower, mayVoteFor, restartElectionTimer } from "@coterie/raft/internal/leader";
 import type { AckEpoch, NewEpoch } from "../gen/zab.ts";
 import { historyOf, isAhead } from "./history.ts";
 import type { State } from "./state.ts";

@@ -7,7 +7,7 @@ import {
   leaderIsAlive,
   mayCampaign,
   mayVoteFor,
-} from "@coterie/raft/leader";
+} from "@coterie/raft/internal/leader";
 import type { Notification } from "../gen/zab.ts";
 import { discover } from "./discovery.ts";
 import { historyOf, isAhead } from "./history.ts";

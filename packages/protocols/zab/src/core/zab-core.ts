@@ -6,7 +6,7 @@ import {
   type LeaderOptions,
   leaderIsAlive,
   mayCampaign,
-} from "@coterie/raft/leader";
+} from "@coterie/raft/internal/leader";
 import * as errors from "../errors.ts";
 import { discover, onAckEpoch, onNewEpoch, ownEpochStored } from "./discovery.ts";
 import { electSoon, look, onLook, onNominate, onNotification } from "./election.ts";

@@ -19,7 +19,7 @@ import {
   type QuorumRecoveryReport,
   recoverGroups as recoverGroupsOf,
   recoverQuorum as recoverQuorumOf,
-} from "@coterie/raft/leader";
+} from "@coterie/raft/internal/leader";
 import type { Disk } from "@coterie/storage";
 import type { Body } from "../core/state.ts";
 import { ZabCore } from "../core/zab-core.ts";

@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { tally, votersExcept } from "@coterie/log-engine";
-import { becomeFollower, leaderIsAlive, mayCampaign } from "@coterie/raft/leader";
+import { becomeFollower, leaderIsAlive, mayCampaign } from "@coterie/raft/internal/leader";
 import type { Polled } from "../../gen/paxos.ts";
 import { prepare } from "./prepare.ts";
 import type { State } from "./state.ts";

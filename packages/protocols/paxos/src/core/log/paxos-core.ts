@@ -6,7 +6,7 @@ import {
   type LeaderOptions,
   leaderIsAlive,
   mayCampaign,
-} from "@coterie/raft/leader";
+} from "@coterie/raft/internal/leader";
 import * as errors from "../../errors.ts";
 import { onPoll, onPolled, poll } from "./election.ts";
 import {

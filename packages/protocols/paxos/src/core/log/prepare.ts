@@ -8,7 +8,7 @@ import {
   mayCampaign,
   mayVoteFor,
   restartElectionTimer,
-} from "@coterie/raft/leader";
+} from "@coterie/raft/internal/leader";
 import type { Borrow, Lend, Prepare, Promise as Promised } from "../../gen/paxos.ts";
 import { nextBallot } from "./ballots.ts";
 import type { Extent, State } from "./state.ts";

@@ -2,7 +2,7 @@ import { EntryKind, logStart, Recovery } from "@coterie/log-engine";
 import { fingerprint } from "@coterie/test-support/search/fingerprint";
 import { fixedRandom, SearchedNode } from "@coterie/test-support/search/searched-node";
 import { defaultLeaderOptions, HardState } from "../../../src/leader.ts";
-import { recordsOf } from "../../../src/testing/cores.ts";
+import { recordsOf } from "../driven-cores.ts";
 import { quorumsOf } from "./quorums.ts";
 
 export const electionTimeoutMs = 1_000;

@@ -9,16 +9,15 @@ import {
   type World,
 } from "@coterie/simulation";
 import type { Disk } from "@coterie/storage";
-import type { ConsensusGroupsHandle, ConsensusGroupsOptions } from "../../node/consensus-groups.ts";
-import type { ConsensusOptions } from "../../node/consensus-options.ts";
-import type { QuorumRecovery } from "../../node/recovery/recover-quorum.ts";
+import type { ConsensusGroupsHandle, ConsensusGroupsOptions } from "../../../../src/node/consensus-groups.ts";
+import type { ConsensusOptions } from "../../../../src/node/consensus-options.ts";
+import type { QuorumRecovery } from "../../../../src/node/recovery/recover-quorum.ts";
 import { KnownRows, rowsMachine } from "./rows.ts";
 
 export type RowsMember = ConsensusHandle<number, number, null, readonly number[]>;
 
 /**
  * The functions of the protocol under test.
- * @internal
  */
 export interface Operated {
   /** The prefix for the names of the suites. */
@@ -34,7 +33,6 @@ export interface Operated {
 
 /**
  * A running node.
- * @internal
  */
 export interface OperatedNode {
   readonly host: Host;

@@ -8,7 +8,6 @@ import { type Operated, type OperatedNode, Site } from "./site.ts";
 
 /**
  * One action, with the seed of its choices, and the time until the next action.
- * @internal
  */
 export interface OperationCall {
   readonly op: string;
@@ -53,7 +52,6 @@ function withMinorities({ restoresMinority, fewFounders }: Settings): Settings {
 
 /**
  * Lease reads under load, while the leadership is moved and contested all the time. See disturbances.ts.
- * @internal
  */
 export function handoversSuite(operated: Operated): Suite<OperatedNode, OperationCall> {
   const { campaign, forgetLeader, transfer, restart, cutLink, slowLink, stallDisk } = disturb;
@@ -83,7 +81,6 @@ export function handoversSuite(operated: Operated): Suite<OperatedNode, Operatio
 
 /**
  * Ids return with other folders, and histories are abandoned while their members still run. See careful-operator.ts.
- * @internal
  */
 export function historiesSuite(operated: Operated): Suite<OperatedNode, OperationCall> {
   const { stop, start, restartAll, transfer, cutLink, fallBehind } = disturb;

@@ -1,7 +1,7 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { LogCase } from "@coterie/log-engine/contract";
-import type { MessageBody } from "../../consensus-protocol.ts";
-import { commands } from "../../testing/cores.ts";
+import type { MessageBody } from "../../../../src/consensus-protocol.ts";
+import { commands } from "../../driven-cores.ts";
 import { Table, type TriedCore } from "./table.ts";
 
 const ids = ["a", "b", "c"];

@@ -13,11 +13,11 @@ import {
   sizeOf,
   type Written,
 } from "@coterie/log-engine";
-import type { MessageBody } from "../consensus-protocol.ts";
-import type { LeaderCore } from "../core/leader-core.ts";
-import { defaultLeaderOptions, type LeaderOptions } from "../core/leader-options.ts";
-import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
-import { HardState } from "../gen/leader.ts";
+import type { MessageBody } from "../../src/consensus-protocol.ts";
+import type { LeaderCore } from "../../src/core/leader-core.ts";
+import { defaultLeaderOptions, type LeaderOptions } from "../../src/core/leader-options.ts";
+import type { LeaderEffect, LeaderMessage } from "../../src/core/replication-state.ts";
+import { HardState } from "../../src/gen/leader.ts";
 
 type Effect<Body> = LogCoreEffect<LeaderMessage<Body>, LeaderEffect>;
 
