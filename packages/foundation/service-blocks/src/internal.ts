@@ -72,4 +72,5 @@ export {
   validTraceContext,
 } from "./tracing/trace-context.ts";
 export { activeTracer, type Span, type SpanAttributes } from "./tracing/tracer.ts";
+export { VersionFloor } from "./version-floor.ts";
 export { waitForGroup } from "./wait-for-group.ts";
