@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Bench } from "@coterie/bench";
 import type { PutOptions, SearchOptions } from "@coterie/queue";
-import { type Cluster, openCluster } from "../src/index.ts";
+import { type ClusterHandle, openCluster } from "../src/index.ts";
 
 export const peers = {};
 
@@ -24,7 +24,7 @@ export async function run(bench: Bench): Promise<void> {
     options: { only: text(""), tasks: text("1000000"), rounds: text("9"), "round-tasks": text("20000") },
   });
   const directory = await mkdtemp(join(tmpdir(), "coterie-history-"));
-  const open = (name: string): Promise<Cluster> =>
+  const open = (name: string): Promise<ClusterHandle> =>
     openCluster({ directory: join(directory, name), log() {} });
   try {
     if (values.only !== "find") {
@@ -40,7 +40,11 @@ export async function run(bench: Bench): Promise<void> {
 /** Adds tasks, and resolves once they are done. */
 type Runner = (count: number, callers?: number) => Promise<void>;
 
-async function runner(cluster: Cluster, name: string, optionsOf: (i: number) => PutOptions): Promise<Runner> {
+async function runner(
+  cluster: ClusterHandle,
+  name: string,
+  optionsOf: (i: number) => PutOptions,
+): Promise<Runner> {
   const tasks = await cluster.tasks();
   let [added, done] = [0, 0];
   let onDone = (): void => {};
@@ -66,7 +70,12 @@ async function runner(cluster: Cluster, name: string, optionsOf: (i: number) => 
 }
 
 /** The queues are full after the first round, so each round also drops as many tasks as it keeps. */
-async function measureCost(bench: Bench, cluster: Cluster, rounds: number, count: number): Promise<void> {
+async function measureCost(
+  bench: Bench,
+  cluster: ClusterHandle,
+  rounds: number,
+  count: number,
+): Promise<void> {
   const queues = await cluster.queues();
   const kinds = { "not kept": 0, kept: weekMs, "kept, each with a tag of its own": weekMs };
   const all: { kind: string; runTasks: Runner; cpu: number[]; wall: number[] }[] = [];
@@ -101,7 +110,11 @@ async function measureCost(bench: Bench, cluster: Cluster, rounds: number, count
 /** Such tags are spread over the whole index, like the ids of customers. */
 const tagOf = (i: number): string => `order:${(Math.imul(i, 0x9e3779b1) >>> 0).toString(36)}`;
 
-async function measureFinding(bench: Bench, open: () => Promise<Cluster>, count: number): Promise<void> {
+async function measureFinding(
+  bench: Bench,
+  open: () => Promise<ClusterHandle>,
+  count: number,
+): Promise<void> {
   {
     await using filling = await open();
     const queues = await filling.queues();

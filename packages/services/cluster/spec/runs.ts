@@ -2,7 +2,8 @@
 import { createMembership } from "@coterie/gossip";
 import { World } from "@coterie/simulation";
 import type { Step } from "@coterie/test-support/spin";
-import { type Cluster, startCluster } from "../src/index.ts";
+import type { ClusterHandle } from "../src/index.ts";
+import { startCluster } from "../src/node/start-cluster.ts";
 import { ids, Recorder } from "./recorder.ts";
 
 export { kinds } from "./recorder.ts";
@@ -15,7 +16,7 @@ export async function record(seed: number): Promise<Step[]> {
   // With only two disks, one node is the first voter, as when a backup is restored.
   const inMemory = seed % 4 === 0 ? "c" : undefined;
   recorder.add("choose", inMemory ? 0b001 : 0b111);
-  const world: World<Cluster> = new World<Cluster>({
+  const world: World<ClusterHandle> = new World<ClusterHandle>({
     seed,
     nodes: ids,
     network: { delay: { minMs: 1, meanMs: 20 }, loss: 0.02, duplicate: 0.02, reorder: 0.05 },

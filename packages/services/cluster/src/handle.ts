@@ -5,7 +5,7 @@ import { type Clock, type Host, TimeoutError, type Wait } from "@coterie/host";
 import { Deadline, errorText } from "@coterie/node-kit";
 import type { BaseQueues } from "@coterie/queue/internal";
 import type { Tasks } from "@coterie/tasks";
-import type { Cluster, ClusterServices, HandleServices } from "./cluster.ts";
+import type { ClusterHandle, ClusterServices } from "./cluster.ts";
 import type { ClusterObjects } from "./cluster-objects.ts";
 import { ClusterOptionError } from "./errors.ts";
 
@@ -27,12 +27,12 @@ export function deadlineOf(clock: Clock, wait: Wait, defaultMs: number): Deadlin
 
 /** `described` has the names of the services that `open` opens. A handle has its own method for most of them. */
 export async function openServices<Name extends keyof ClusterServices>(
-  cluster: Pick<Cluster, keyof ClusterServices>,
+  cluster: Pick<ClusterHandle, keyof ClusterServices>,
   described: readonly string[],
   open: (name: string) => Promise<unknown>,
   names: readonly Name[],
   wait: Wait,
-): Promise<Pick<HandleServices, Name>> {
+): Promise<Pick<ClusterServices, Name>> {
   const known = [...described, "tasks"];
   if (!Array.isArray(names) || !names.every((name) => known.includes(name)))
     throw new ClusterOptionError(

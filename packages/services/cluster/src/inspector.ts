@@ -1,6 +1,6 @@
 import type { Link } from "@coterie/client-protocol/internal";
 import type { NodeId, Wait } from "@coterie/host";
-import type { Views } from "@coterie/objects/remote";
+import type { Views } from "@coterie/objects/internal/remote";
 import type { ListedProblem } from "@coterie/server-shell/internal";
 
 /** One connection of a client. */

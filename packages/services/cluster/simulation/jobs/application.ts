@@ -18,8 +18,9 @@ import {
   type TasksHandle,
 } from "@coterie/tasks";
 import { openClient } from "../../src/client/connect.ts";
-import { type ClusterHandle, startCluster } from "../../src/index.ts";
+import type { ClusterHandle } from "../../src/index.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
+import { startCluster } from "../../src/node/start-cluster.ts";
 import type { NodeStartOptions } from "../../src/node/start-options.ts";
 import { linkTo, serveClients } from "../deployed/connections.ts";
 import { clients } from "../deployed/settings.ts";

@@ -1,5 +1,5 @@
 // The cluster version says what nodes, clients and backups may write. See "Changing a format" in docs/formats.md.
-import type { DataFormat } from "@coterie/host/clusters";
+import type { DataFormat } from "@coterie/host/internal";
 
 export interface Release {
   readonly name: string;

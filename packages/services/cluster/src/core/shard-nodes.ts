@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { shardNames } from "@coterie/store/face";
+import { shardNames } from "@coterie/store/internal/face";
 import type { KnownNode, VoterSettings } from "./next-change.ts";
 
 /** A node that holds replicas of the store's shards. */

@@ -10,7 +10,7 @@ import { collectReports, type OwnView, statusOfAll } from "@coterie/server-shell
 import type { Store } from "@coterie/store";
 import type { StoreNode } from "@coterie/store/internal";
 import type { TasksHandle } from "@coterie/tasks";
-import { nodeTasks } from "@coterie/tasks/remote";
+import { nodeTasks } from "@coterie/tasks/internal/remote";
 import type {
   ClusterEvents,
   ClusterHandle,
@@ -18,7 +18,6 @@ import type {
   ClusterServices,
   ClusterStatus,
   GroupStatus,
-  HandleServices,
   NodeReport,
   ReadyOptions,
   ServiceName,
@@ -144,7 +143,7 @@ export class ClusterNode implements ClusterHandle {
   services<Name extends keyof ClusterServices>(
     names: readonly Name[],
     wait: Wait = {},
-  ): Promise<Pick<HandleServices, Name>> {
+  ): Promise<Pick<ClusterServices, Name>> {
     const { serviceList, used } = this.#parts;
     return openServices(this, [...serviceList.keys()], (name) => used.use(name, wait), names, wait);
   }

@@ -1,6 +1,12 @@
 import { type Host, type NodeId, OptionError, type Wait, withoutContext } from "@coterie/host";
 import type { Deadline } from "@coterie/node-kit";
-import { defaultPrefix, ObjectsInspector, ownKeysOf, prefixesOn, type Views } from "@coterie/objects/remote";
+import {
+  defaultPrefix,
+  ObjectsInspector,
+  ownKeysOf,
+  prefixesOn,
+  type Views,
+} from "@coterie/objects/internal/remote";
 import { type ListedProblem, nodeCall } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
 import type { Method, Rpc } from "@coterie/transport";

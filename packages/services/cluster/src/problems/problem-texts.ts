@@ -1,5 +1,5 @@
-import { defaultPrefix } from "@coterie/objects/remote";
-import type { LongWait } from "@coterie/queue/remote";
+import { defaultPrefix } from "@coterie/objects/internal/remote";
+import type { LongWait } from "@coterie/queue/internal/remote";
 import type { QueueOwner } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";
 import type { RunCount } from "../metrics/run-counts.ts";

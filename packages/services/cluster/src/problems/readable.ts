@@ -1,6 +1,6 @@
 // Problems name queues and workflows, and quote keys and errors. Every route for tokens filters them here.
 import type { Access } from "@coterie/client-protocol/internal/gateway";
-import { defaultPrefix } from "@coterie/objects/remote";
+import { defaultPrefix } from "@coterie/objects/internal/remote";
 import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
 import { internalQueueOf } from "@coterie/service-blocks/internal";
 import type { ClusterStatus } from "../cluster.ts";

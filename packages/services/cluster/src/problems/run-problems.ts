@@ -1,7 +1,7 @@
 import type { Clock } from "@coterie/host";
 import type { Deadline } from "@coterie/node-kit";
 import { HeldSlots, Reading } from "@coterie/objects/internal";
-import { defaultPrefix, type Views } from "@coterie/objects/remote";
+import { defaultPrefix, type Views } from "@coterie/objects/internal/remote";
 import type { Queues } from "@coterie/queue";
 import { counted, type ListedProblem, shortened } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";

@@ -1,9 +1,9 @@
 import type { Clock } from "@coterie/host";
-import type { Views } from "@coterie/objects/remote";
+import type { Views } from "@coterie/objects/internal/remote";
 import type { Queues } from "@coterie/queue";
 import { type ListedProblem, listedWork } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
-import { Scheduler } from "@coterie/tasks/remote";
+import { Scheduler } from "@coterie/tasks/internal/remote";
 import type { WorkProblem } from "../cluster.ts";
 import type { NodeMeter } from "../metrics/node-meter.ts";
 import type { NodeInspector } from "../node/node-inspector.ts";

@@ -1,5 +1,5 @@
 import type { Host } from "@coterie/host";
-import type { JobWatch, LongWait } from "@coterie/queue/remote";
+import type { JobWatch, LongWait } from "@coterie/queue/internal/remote";
 import { workSubjects } from "@coterie/server-shell/internal";
 import { type InternalQueue, internalQueueOf, isReservedQueue } from "@coterie/service-blocks/internal";
 import type { WorkProblem } from "../cluster.ts";

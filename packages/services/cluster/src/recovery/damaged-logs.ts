@@ -4,7 +4,7 @@ import { discardGroups } from "@coterie/log-engine";
 import type { RaftGroups } from "@coterie/raft";
 import { awaitGoodCopy } from "@coterie/server-shell/internal";
 import { isDamage, JournalCorruptError } from "@coterie/storage";
-import { noteLeftShard } from "@coterie/store/face";
+import { noteLeftShard } from "@coterie/store/internal/face";
 import type { Rpc } from "@coterie/transport";
 import type { Origin } from "../node/founding/origin.ts";
 import { recordGroup } from "../peers/groups.ts";

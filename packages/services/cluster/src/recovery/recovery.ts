@@ -3,7 +3,7 @@ import { type GroupsRecoveryReport, recoverGroups } from "@coterie/raft";
 import { recovering, recoverNode } from "@coterie/server-shell/internal";
 import { Marker } from "@coterie/service-blocks/internal";
 import type { Disk } from "@coterie/storage";
-import { hasLeftShard, recoveredShards, shardNames } from "@coterie/store/face";
+import { hasLeftShard, recoveredShards, shardNames } from "@coterie/store/internal/face";
 import { ClusterOptionError } from "../errors.ts";
 import { shardsMax } from "../options.ts";
 import { recordGroup } from "../peers/groups.ts";

@@ -1,6 +1,6 @@
 import { type Coordination, createCoordination } from "@coterie/coordination";
 import { coordinationMachine } from "@coterie/coordination/internal";
-import { coordinationMethods } from "@coterie/coordination/remote";
+import { coordinationMethods } from "@coterie/coordination/internal/remote";
 import { sleep } from "@coterie/host";
 import type { FormerProcess, ServiceDescription, ServiceMachine } from "./description.ts";
 import { coordinationOnClients } from "./on-clients.ts";

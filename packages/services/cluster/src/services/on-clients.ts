@@ -1,11 +1,11 @@
 // The clients' halves of the descriptions. They are in a separate file so that a client loads neither Raft nor SQLite.
 import type { Coordination } from "@coterie/coordination";
-import { remoteCoordination } from "@coterie/coordination/remote";
+import { remoteCoordination } from "@coterie/coordination/internal/remote";
 import type { DocumentServer } from "@coterie/crdt-sync";
 import type { Queues } from "@coterie/queue";
-import { remoteQueues } from "@coterie/queue/remote";
+import { remoteQueues } from "@coterie/queue/internal/remote";
 import type { Store } from "@coterie/store";
-import { remoteStore } from "@coterie/store/remote";
+import { remoteStore } from "@coterie/store/internal/remote";
 import type { ClientDescription } from "./description.ts";
 
 export const coordinationOnClients: ClientDescription<Coordination> = {

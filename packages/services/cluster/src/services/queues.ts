@@ -1,7 +1,7 @@
 import { createQueues, type Queues } from "@coterie/queue";
 import { type BaseQueues, queuesMachine } from "@coterie/queue/internal";
-import { endFormerSessions, queuesMethods } from "@coterie/queue/remote";
-import { Scheduler, tasksMethods } from "@coterie/tasks/remote";
+import { endFormerSessions, queuesMethods } from "@coterie/queue/internal/remote";
+import { Scheduler, tasksMethods } from "@coterie/tasks/internal/remote";
 import { guardReservedQueues } from "../tokens/reserved-queues.ts";
 import type { ServiceDescription, ServiceMachine } from "./description.ts";
 import { queuesOnClients } from "./on-clients.ts";

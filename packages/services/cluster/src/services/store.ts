@@ -1,7 +1,7 @@
-import { objectKeysOf, objectsMethods } from "@coterie/objects/remote";
+import { objectKeysOf, objectsMethods } from "@coterie/objects/internal/remote";
 import { createStore, type Store } from "@coterie/store";
 import { storeMachines } from "@coterie/store/internal";
-import { storeMethods } from "@coterie/store/remote";
+import { storeMethods } from "@coterie/store/internal/remote";
 import type { ServiceDescription, ServiceMachine } from "./description.ts";
 import { storeOnClients } from "./on-clients.ts";
 import { withFolder } from "./options.ts";

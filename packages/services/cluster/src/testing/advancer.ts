@@ -1,6 +1,6 @@
 import type { Poller } from "@coterie/host/internal";
 import type { Objects } from "@coterie/objects";
-import { inspectObjects } from "@coterie/objects/testing";
+import { inspectObjects } from "@coterie/objects/internal";
 import { ClusterOptionError } from "../errors.ts";
 import { microtasksDone, real } from "./real.ts";
 import type { TestClock } from "./test-clock.ts";

@@ -3,7 +3,7 @@ import { decorated } from "@coterie/host/internal";
 import { createObjects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
 import type { TasksHandle } from "@coterie/tasks";
-import { nodeTasks } from "@coterie/tasks/remote";
+import { nodeTasks } from "@coterie/tasks/internal/remote";
 import type { ClusterHandle } from "../cluster.ts";
 import { ClusterObjects } from "../cluster-objects.ts";
 import { closeServices, timeToClose } from "../handle.ts";

@@ -1,10 +1,10 @@
 // A test gets decorators of some services. The node itself uses the services as they are.
 import type { Wait } from "@coterie/host";
 import { decorated } from "@coterie/host/internal";
-import type { ClusterHandle, HandleServices } from "../cluster.ts";
+import type { ClusterHandle, ClusterServices } from "../cluster.ts";
 
 type Decorators = {
-  readonly [Name in keyof HandleServices]?: (service: HandleServices[Name]) => HandleServices[Name];
+  readonly [Name in keyof ClusterServices]?: (service: ClusterServices[Name]) => ClusterServices[Name];
 };
 
 /** Returns a handle that decorates each of these services once. */

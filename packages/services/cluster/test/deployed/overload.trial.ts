@@ -10,7 +10,8 @@ import test from "ava";
 import { linkTo, serveClients } from "../../simulation/deployed/connections.ts";
 import { clients } from "../../simulation/deployed/settings.ts";
 import { openClient } from "../../src/client/connect.ts";
-import { defineObject, startCluster } from "../../src/index.ts";
+import { defineObject } from "../../src/index.ts";
+import { startCluster } from "../../src/node/start-cluster.ts";
 import { founders, together } from "../support/nodes.ts";
 
 const value = "x".repeat(10_000);

@@ -5,8 +5,8 @@ import { World } from "@coterie/simulation";
 import { workAndRecover } from "@coterie/simulation/test/recovery";
 import { failEveryCall } from "@coterie/test-support/failing-ports";
 import test from "ava";
-import { startCluster } from "../../src/index.ts";
 import { measureMachine } from "../../src/node/quota/capacity.ts";
+import { startCluster } from "../../src/node/start-cluster.ts";
 import { backupTo, problemsOf, TestBucket } from "../support/backups.ts";
 
 async function scenario(ports) {

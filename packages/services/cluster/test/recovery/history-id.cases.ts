@@ -3,15 +3,15 @@ import { join } from "node:path";
 import { historyId } from "@coterie/store";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
-import { type Cluster, type ClusterOptions, openCluster, recoverCluster } from "../../src/index.ts";
+import { type ClusterHandle, type ClusterOptions, openCluster, recoverCluster } from "../../src/index.ts";
 
-const idOf = async (cluster: Cluster): Promise<string> =>
+const idOf = async (cluster: ClusterHandle): Promise<string> =>
   historyId({ host: cluster.host, store: await cluster.store() });
 
 async function folders(t: ExecutionContext) {
   const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);
-  const start = (name: string, options: ClusterOptions = {}): Promise<Cluster> =>
+  const start = (name: string, options: ClusterOptions = {}): Promise<ClusterHandle> =>
     openCluster({ id: "a", directory: at(name), steadyMs: 0, log: () => {}, ...options });
   const idAfterStart = async (name: string, options?: ClusterOptions): Promise<string> => {
     await using cluster = await start(name, options);

@@ -2,17 +2,17 @@ import { join } from "node:path";
 import { type Disk, fileDisk } from "@coterie/storage";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
-import { type Cluster, type ClusterOptions, openCluster, recoverCluster } from "../../src/index.ts";
+import { type ClusterHandle, type ClusterOptions, openCluster, recoverCluster } from "../../src/index.ts";
 import { recoverOn } from "../../src/recovery/recovery.ts";
 import { founders, greeting } from "../support/nodes.ts";
 
-const seedsOf = ({ host }: Cluster): string[] => [host.transport.address];
+const seedsOf = ({ host }: ClusterHandle): string[] => [host.transport.address];
 
 /** The folders of three voters that have stopped, with a stored value. */
 async function stopped(t: ExecutionContext) {
   const folder = temporaryFolder(t);
   const directoryOf = (id: string): string => join(folder, id);
-  const start = (id: string, options: ClusterOptions = {}): Promise<Cluster> =>
+  const start = (id: string, options: ClusterOptions = {}): Promise<ClusterHandle> =>
     openCluster({ id, directory: directoryOf(id), steadyMs: 0, log: () => {}, ...options });
   const first = await start("a");
   const nodes = [first, ...(await Promise.all(["b", "c"].map((id) => start(id, { seeds: seedsOf(first) }))))];
@@ -22,7 +22,7 @@ async function stopped(t: ExecutionContext) {
   await Promise.all(nodes.map((node) => node.close({ timeoutMs: 500 })));
 
   /** Starts a node next to `running`, and returns the line with which it is refused. */
-  const refusalOf = async (id: string, running: Cluster): Promise<string> => {
+  const refusalOf = async (id: string, running: ClusterHandle): Promise<string> => {
     const { promise, resolve } = Promise.withResolvers<string>();
     const stop = new AbortController();
     const log = (line: string): void => void (line.includes(" refuses ") && resolve(line));

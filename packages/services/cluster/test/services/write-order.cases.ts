@@ -5,7 +5,7 @@ import { createMembership } from "@coterie/gossip";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";
-import { startCluster } from "../../src/index.ts";
+import { startCluster } from "../../src/node/start-cluster.ts";
 import { hashOf } from "../../src/tokens/tokens.ts";
 import { founders, together } from "../support/nodes.ts";
 import { loggerInto } from "../support/token-clients.ts";

@@ -1,7 +1,8 @@
 import { createMembership } from "@coterie/gossip";
 import { NodeHealth } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
-import { type Cluster, startCluster } from "../../src/index.ts";
+import type { ClusterHandle } from "../../src/index.ts";
+import { startCluster } from "../../src/node/start-cluster.ts";
 
 export const addressOf = (id) => `sim://${id}`;
 
@@ -13,7 +14,7 @@ export class Nodes {
   healths = new Map<string, NodeHealth>();
   /** The nodes whose syncs do not return. */
   hanging = new Set<string>();
-  world: World<Cluster>;
+  world: World<ClusterHandle>;
 
   constructor(seed, ids, network = {}, machines = {}) {
     this.world = new World({
@@ -58,7 +59,7 @@ export class Nodes {
   }
 
   /** Does something on a node, and lets time pass until it is done. */
-  async ask<Value>(id: string, act: (cluster: Cluster) => Value): Promise<Awaited<Value>> {
+  async ask<Value>(id: string, act: (cluster: ClusterHandle) => Value): Promise<Awaited<Value>> {
     let ending = null;
     this.world.on(id, (node) => {
       Promise.resolve(act(node)).then(

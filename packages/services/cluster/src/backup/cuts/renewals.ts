@@ -1,4 +1,4 @@
-import { committedLogOf } from "@coterie/raft/leader";
+import { committedLogOf } from "@coterie/raft/internal/leader";
 import type { Group } from "@coterie/server-shell/internal";
 
 const entriesMax = 256;

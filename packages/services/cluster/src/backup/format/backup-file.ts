@@ -1,5 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
-import { canRead, type DataFormat } from "@coterie/host/clusters";
+import { canRead, type DataFormat } from "@coterie/host/internal";
 import type { StateCopy } from "@coterie/log-engine";
 import { SnapshotFormatError, SnapshotReader } from "@coterie/state-machine";
 import type { ShardCounts } from "../../core/shard-nodes.ts";

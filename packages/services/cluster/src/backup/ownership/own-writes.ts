@@ -1,6 +1,6 @@
 // Tells a cluster's writes from the commands that it logs only because it runs.
 import { EntryKind } from "@coterie/log-engine";
-import { committedLogOf } from "@coterie/raft/leader";
+import { committedLogOf } from "@coterie/raft/internal/leader";
 import type { Segment } from "../format/segment.ts";
 import type { UploaderParts } from "../upload/uploader-parts.ts";
 

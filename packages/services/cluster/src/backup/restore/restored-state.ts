@@ -11,7 +11,7 @@ import {
   type StateCopy,
 } from "@coterie/log-engine";
 import type { RaftGroupsHandle } from "@coterie/raft";
-import { fillLog } from "@coterie/raft/leader";
+import { fillLog } from "@coterie/raft/internal/leader";
 import { Replica } from "@coterie/state-machine";
 import { isDamage, openSnapshots, type SnapshotStore } from "@coterie/storage";
 import { ClusterBackupError } from "../../errors.ts";

@@ -1,7 +1,7 @@
 import { type NodeId, TimeoutError } from "@coterie/host";
 import { allowingForLinks, type Deadline } from "@coterie/node-kit";
 import type { Group } from "@coterie/server-shell/internal";
-import type { Cluster } from "../../cluster.ts";
+import type { ClusterHandle } from "../../cluster.ts";
 import type { ClusterRecord, RecordLog } from "../../core/record.ts";
 import { ClusterMemberError } from "../../errors.ts";
 import { hasDisk, processOf } from "../../peers/metadata.ts";
@@ -12,7 +12,7 @@ import type { ShardKeeper } from "./shard-keeper.ts";
 const proposeMs = 3_000;
 
 export interface RemovalParts {
-  readonly cluster: Pick<Cluster, "host" | "membership" | "status" | "reports">;
+  readonly cluster: Pick<ClusterHandle, "host" | "membership" | "status" | "reports">;
   readonly groups: ReadonlyMap<string, Group>;
   readonly shards: Pick<ShardKeeper, "names" | "needs" | "sharding">;
   readonly record: RecordLog;

@@ -3,7 +3,7 @@ import type { Cancel, Host, NodeId, Wait } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import type { Group, GroupStatus } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
-import { placeReplicas, type ShardView, shardNames, shardsOf } from "@coterie/store/face";
+import { placeReplicas, type ShardView, shardNames, shardsOf } from "@coterie/store/internal/face";
 import type { KnownNode, VoterSettings } from "../../core/next-change.ts";
 import type { RecordLog } from "../../core/record.ts";
 import { nextShardNodes, type ShardCounts, type Sharding } from "../../core/shard-nodes.ts";

@@ -1,7 +1,7 @@
 import { type Clock, sleep, type Wait } from "@coterie/host";
 import type { Store } from "@coterie/store";
-import { heldGroupsOf, shardsOf } from "@coterie/store/face";
 import { type AgedGroup, agedMarks, type HistoryAges, storingAges } from "@coterie/store/internal";
+import { heldGroupsOf, shardsOf } from "@coterie/store/internal/face";
 
 export const defaultHistoryMs = 86_400_000;
 /** How often the ages are stored within the time that a revision is kept. */

@@ -2,7 +2,7 @@ import type { NodeId, Wait } from "@coterie/host";
 import type { QueuesNode } from "@coterie/queue/internal";
 import type { OpenGroups } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
-import { setLimit } from "@coterie/store/face";
+import { setLimit } from "@coterie/store/internal/face";
 import type { GroupUse } from "../../core/quota.ts";
 import type { ShardKeeper } from "../members/shard-keeper.ts";
 

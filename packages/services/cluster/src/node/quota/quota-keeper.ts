@@ -5,8 +5,8 @@ import type { Queues } from "@coterie/queue";
 import type { QueuesNode } from "@coterie/queue/internal";
 import type { OpenGroups } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
-import { heldGroupsOf, nextChangeOf } from "@coterie/store/face";
 import { type AgedGroup, reportFullness } from "@coterie/store/internal";
+import { heldGroupsOf, nextChangeOf } from "@coterie/store/internal/face";
 import type { QuotaStatus } from "../../cluster.ts";
 import {
   bytesOf,

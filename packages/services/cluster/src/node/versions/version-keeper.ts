@@ -8,7 +8,7 @@ import {
   type Wait,
   withoutContext,
 } from "@coterie/host";
-import type { DataFormat } from "@coterie/host/clusters";
+import type { DataFormat } from "@coterie/host/internal";
 import { limitVersion, MembersBehindError, presumeVersion } from "@coterie/log-engine";
 import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import { nodeCall } from "@coterie/server-shell/internal";

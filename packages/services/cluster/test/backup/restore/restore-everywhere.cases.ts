@@ -1,7 +1,7 @@
 import { buffer } from "node:stream/consumers";
 import test from "ava";
 import { autoSettings } from "../../../src/backup/restore/auto-restore.ts";
-import type { BackupSource, Cluster } from "../../../src/index.ts";
+import type { BackupSource, ClusterHandle } from "../../../src/index.ts";
 import { backupTo, key, put, single, TestBucket } from "../../support/backups.ts";
 import { addressOf, began, founders, greeting, Nodes, together } from "../../support/nodes.ts";
 
@@ -9,7 +9,7 @@ let taken: Promise<BackupSource> | undefined;
 
 function backup(): Promise<BackupSource> {
   taken ??= began("for all").then(async (old) => {
-    const bytes: Uint8Array = await old.ask("a", (cluster: Cluster) => buffer(cluster.backup()));
+    const bytes: Uint8Array = await old.ask("a", (cluster: ClusterHandle) => buffer(cluster.backup()));
     return async function* () {
       yield bytes;
     };
@@ -41,7 +41,7 @@ for (const hasFounders of [true, false])
     mend();
     listed.push(...founders.map(addressOf));
     t.true(await nodes.up(...founders));
-    await nodes.ask("c", async (cluster: Cluster) => (await cluster.store()).put("greeting", "again"));
+    await nodes.ask("c", async (cluster: ClusterHandle) => (await cluster.store()).put("greeting", "again"));
     await nodes.world.runFor(5_000);
 
     // Only the node that loses its disk still has the setting.

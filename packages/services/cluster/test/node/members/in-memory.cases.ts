@@ -1,10 +1,10 @@
 import test from "ava";
-import type { Cluster } from "../../../src/index.ts";
+import type { ClusterHandle } from "../../../src/index.ts";
 import { addressOf, began, founders, greeting, Nodes, together } from "../../support/nodes.ts";
 
 const joining = { founders: [], seeds: founders.map(addressOf), steadyMs: 0 };
 const script = { ...joining, inMemory: true };
-const greet = async (cluster: Cluster) => (await cluster.store()).put("greeting", "hello");
+const greet = async (cluster: ClusterHandle) => (await cluster.store()).put("greeting", "hello");
 
 /** Starts the nodes one after another, and lets the leaders finish their changes. */
 async function inTurn(seed: string, settings: Record<string, object>): Promise<Nodes> {
@@ -19,9 +19,9 @@ async function inTurn(seed: string, settings: Record<string, object>): Promise<N
 test("scripts without a disk get no vote next to a server, which cannot leave its data to them [slow]", async (t) => {
   const nodes = await inTurn("scripts", { a: { founders: ["a"], steadyMs: 0 }, b: script, c: script });
   t.like(nodes.world.node("a")!.status().groups["store"], { voters: ["a"], learners: ["b", "c"] });
-  await nodes.ask("b", (cluster: Cluster) => cluster.ready());
+  await nodes.ask("b", (cluster: ClusterHandle) => cluster.ready());
   await t.throwsAsync(
-    nodes.ask("a", (cluster: Cluster) => cluster.leave()),
+    nodes.ask("a", (cluster: ClusterHandle) => cluster.leave()),
     { code: "CLUSTER_MEMBER", message: /another node with a disk/ },
   );
   for (const id of ["b", "c"]) nodes.world.crash(id);
@@ -56,7 +56,7 @@ test("a process without a disk replaces neither a failed voter nor one that leav
   nodes.world.crash("c");
   await nodes.world.runFor(30_000);
   t.deepEqual(nodes.votersOf("a", "store"), founders);
-  await nodes.ask("a", (cluster: Cluster) => cluster.remove("c"));
+  await nodes.ask("a", (cluster: ClusterHandle) => cluster.remove("c"));
   t.deepEqual(nodes.votersOf("a", "store"), ["a"]);
 });
 

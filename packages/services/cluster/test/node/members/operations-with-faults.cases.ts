@@ -2,11 +2,11 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { buffer } from "node:stream/consumers";
 import { createMembership } from "@coterie/gossip";
-import { claim } from "@coterie/host/clusters";
+import { claim } from "@coterie/host/internal";
 import { faultAtEveryStep, World } from "@coterie/simulation";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
-import { startCluster } from "../../../src/index.ts";
+import { startCluster } from "../../../src/node/start-cluster.ts";
 import { recoverOn } from "../../../src/recovery/recovery.ts";
 import { addressOf, founders, together } from "../../support/nodes.ts";
 

@@ -1,10 +1,10 @@
 import test from "ava";
-import type { Cluster, ReadyOptions } from "../../../src/index.ts";
+import type { ClusterHandle, ReadyOptions } from "../../../src/index.ts";
 import { addressOf, began, founders, greeting, Nodes } from "../../support/nodes.ts";
 
 const joining = { founders: [], seeds: [...founders, "d", "e"].map(addressOf) };
 const ready = (nodes: Nodes, id: string, options: ReadyOptions = { timeoutMs: 1_000 }): Promise<void> =>
-  nodes.ask(id, (cluster: Cluster) => cluster.ready(options));
+  nodes.ask(id, (cluster: ClusterHandle) => cluster.ready(options));
 
 test("containers with new names replace all nodes, if each is ready before the next node stops [slow]", async (t) => {
   const nodes = await began("new names", [...founders, "d", "e"], { replaceAfterMs: 20_000 });
@@ -28,7 +28,7 @@ test("the third node of a growing cluster is ready once the first may be stopped
   const nodes = new Nodes("growing", founders);
   await nodes.start("a", { founders: ["a"] });
   await nodes.up("a");
-  await nodes.ask("a", async (cluster: Cluster) => (await cluster.store()).put("greeting", "hello"));
+  await nodes.ask("a", async (cluster: ClusterHandle) => (await cluster.store()).put("greeting", "hello"));
   for (const id of ["b", "c"]) {
     await nodes.start(id, joining);
     await nodes.up(id);
@@ -57,7 +57,7 @@ test("while a voter is down, the other nodes stay ready, unless the caller asks 
 
 test("a metric shows a node that cannot reach its leader, although gossip counts all voters as up", async (t) => {
   const nodes = await began("cut link");
-  await nodes.ask("a", (cluster: Cluster) => cluster.transferLeadership({ to: "a" }));
+  await nodes.ask("a", (cluster: ClusterHandle) => cluster.transferLeadership({ to: "a" }));
   const scrape = async (ms = 15_000): Promise<object> => {
     nodes.world.node("c")!.metrics();
     await nodes.world.runFor(ms);

@@ -1,4 +1,4 @@
-import { shardNames, shardsOf } from "@coterie/store/face";
+import { shardNames, shardsOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { nextShardNodes } from "../../../src/core/shard-nodes.ts";
 import { checkShards } from "../../../src/options.ts";

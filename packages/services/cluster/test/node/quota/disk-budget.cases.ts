@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { heldGroupsOf } from "@coterie/store/face";
+import { heldGroupsOf } from "@coterie/store/internal/face";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import {

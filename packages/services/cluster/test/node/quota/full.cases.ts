@@ -1,5 +1,5 @@
 import { connectTasks, defineWorkflow, resultOf } from "@coterie/objects/workflows";
-import { setLimit, shardsOf } from "@coterie/store/face";
+import { setLimit, shardsOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { codeOf, Nodes, sleep } from "../../support/nodes.ts";
 

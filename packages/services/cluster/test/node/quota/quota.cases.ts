@@ -1,4 +1,4 @@
-import { apiOf } from "@coterie/store/face";
+import { apiOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { limitOfNode } from "../../../src/core/quota.ts";
 import { checkBackup } from "../../../src/index.ts";

@@ -1,6 +1,6 @@
 // What may delete finished runs, finished jobs and old revisions, and what may not.
 import { defineWorkflow, resultOf } from "@coterie/objects/workflows";
-import { heldGroupsOf } from "@coterie/store/face";
+import { heldGroupsOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { historyOfGroup, steadyShareOf } from "../../../src/core/quota.ts";
 import { thisRelease } from "../../../src/core/release.ts";

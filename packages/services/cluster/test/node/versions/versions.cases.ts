@@ -1,5 +1,5 @@
 // The next release exists only in this file. It has a cluster version, a format of folders, and a command of its own.
-import { canRead, formatOf } from "@coterie/host/clusters";
+import { canRead, formatOf } from "@coterie/host/internal";
 import test from "ava";
 import { thisRelease } from "../../../src/core/release.ts";
 import { nodeServices, versionOfService } from "../../../src/services/list.ts";
