@@ -2112,7 +2112,7 @@ importers:
         specifier: workspace:*
         version: link:../store
       '@coterie/tasks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../tasks
       '@coterie/transport':
         specifier: workspace:^
