@@ -1263,7 +1263,7 @@ importers:
         specifier: workspace:^
         version: link:../storage
       '@coterie/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
     devDependencies:
       '@coterie/test-support':
@@ -2729,7 +2729,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/storage
       '@coterie/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/transport
     devDependencies:
       '@coterie/test-support':

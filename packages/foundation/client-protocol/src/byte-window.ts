@@ -1,5 +1,5 @@
 import type { Clock } from "@coterie/host";
-import { Window } from "@coterie/transport/link";
+import { Window } from "@coterie/transport/internal";
 
 const limits = { bytes: 16 * 1024 * 1024, frames: Number.POSITIVE_INFINITY };
 /** Limits what waits in the network, because a fast link may become slow at any moment, and a renewal must still get through. */

@@ -84,7 +84,7 @@ export interface HostOptions {
    */
   readonly logger?: Logger | undefined;
   /** Additional transport options, including `security`. */
-  readonly transport?: Omit<ZmqTransportOptions, "id" | "epoch" | "listen" | "greeting">;
+  readonly transport?: Omit<ZmqTransportOptions, "id" | "listen" | "greeting">;
 }
 
 const optionNames: Readonly<Record<keyof HostOptions, true>> = {
@@ -299,7 +299,7 @@ class RealHost implements Host, Closable {
   }
 
   async listen({ listen, transport, directory, keepAlive = true }: HostOptions): Promise<void> {
-    const { id, epoch } = this;
+    const { id } = this;
     const guard = this.#guard;
     const onRefused = (refused: RefusedPeer): void => {
       if (refused.isOutdated) guard.metOldRelease(refused.peer, refused.address);
@@ -313,7 +313,6 @@ class RealHost implements Host, Closable {
       ...transport,
       keepAlive: transport?.keepAlive ?? keepAlive,
       id,
-      epoch,
       listen,
       greeting: guard,
       onRefused,

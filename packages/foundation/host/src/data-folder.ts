@@ -22,7 +22,7 @@ export function dataFolderOf(given: string, warn: (text: string) => void): DataF
   const isNew = !isUsed(path);
   const setting = `The data folder is set to <${given}>`;
   const variable = unexpandedVariable(path);
-  if (isNew && (path === "" || /^["']/.test(path) || (variable !== undefined && path.startsWith(variable))))
+  if (isNew && (path === "" || /^["']/.test(path) || variable !== undefined))
     throw new OptionError(`${setting}. Set it to a full path, without quotes or variables.`);
   if (path !== meant)
     warn(`${setting}, and the data is in ${resolve(path)}. Move that folder before you correct the setting.`);

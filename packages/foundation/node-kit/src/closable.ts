@@ -8,10 +8,7 @@ export interface Closable {
   close?: any;
 }
 
-/**
- * Gives a handle `close`. It looks the disposal up at each call, because a wrapper may replace that.
- * @internal
- */
+/** Gives a handle `close`. It looks the disposal up at each call, because a wrapper may replace that. */
 export function closable<Handle extends AsyncDisposable | Disposable>(
   handle: Handle,
 ): Handle & Required<Closable> {

@@ -46,16 +46,12 @@ shared[sharesKey] = shares;
 /**
  * Like `withoutContext`, for running work, such as the handler of a job. If a service is full, the writes of `act` may fill this
  * share of its reserve.
- * @internal
  */
 export function asRunningWork<Result>(act: () => Result, share: number = 0.5): Result {
   return withoutContext(share === 0 ? act : () => shares.run(share, act));
 }
 
-/**
- * The share of a full service's reserve that the calling code may fill. It is 0 outside of `asRunningWork`.
- * @internal
- */
+/** The share of a full service's reserve that the calling code may fill. It is 0 outside of `asRunningWork`. */
 export function reserveShare(): number {
   return shares.getStore() ?? 0;
 }

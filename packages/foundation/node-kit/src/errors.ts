@@ -81,7 +81,6 @@ export function invariant(holds: boolean, what: string): asserts holds {
 /**
  * Returns the message (or the stack) of any thrown value. Never throws, although reading the message may fail because of a
  * getter, a `toString`, or an object without a prototype.
- * @internal
  */
 export function errorText(thrown: unknown, part: "message" | "stack" = "message"): string {
   try {

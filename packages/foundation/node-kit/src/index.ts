@@ -38,7 +38,6 @@ export {
 export {
   type MeasuredPart,
   type Metric,
-  MetricsBoard,
   type MetricsDescription,
   MetricsRegistry,
   type MetricsSource,
@@ -53,7 +52,7 @@ export { Patience } from "./retries/patience.ts";
 export { isSqliteLocked, retryWhileSqliteIsLocked, type SqliteConnection } from "./retries/sqlite-locks.ts";
 export { type SystemClockOptions, systemClock } from "./time/system-clock.ts";
 export { Deadline, endsWithin, sleep, sleepUntil, within, withTimeLimit } from "./time/time-limits.ts";
-export { type WaitFailures, Waiting, type Without } from "./time/waiting.ts";
+export { type WaitFailures, Waiting } from "./time/waiting.ts";
 export { describeError, type ErrorInfo, messagesOf, rebuildError } from "./values/error-info.ts";
 export { Fifo } from "./values/fifo.ts";
 export { findJsonLoss, type JsonLossOptions } from "./values/json-loss.ts";

@@ -3,7 +3,6 @@ import { UnsupportedNodeError } from "./transport-errors.ts";
 /**
  * Throws `UnsupportedNodeError` if `engines` in package.json excludes this Node.js. Package managers only warn about it, and it
  * fails later in obscure ways. Browsers, Bun and Deno pass.
- * @internal
  */
 export function checkNode(
   versions: Readonly<Record<string, string | undefined>> = globalThis.process?.versions ?? {},

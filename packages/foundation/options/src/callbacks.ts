@@ -3,7 +3,6 @@ import { OptionError, type OptionErrorClass } from "./errors.ts";
 
 /**
  * Throws if the option `name` is an `async` function. Other functions can return a promise too, so also use `syncResult`.
- * @internal
  */
 export function refuseAsync(
   name: string,
@@ -14,10 +13,7 @@ export function refuseAsync(
     throw new ErrorClass(advice(name));
 }
 
-/**
- * Returns the result of the callback `name`. Throws if it is a promise.
- * @internal
- */
+/** Returns the result of the callback `name`. Throws if it is a promise. */
 export function syncResult<Result>(
   name: string,
   result: Result,

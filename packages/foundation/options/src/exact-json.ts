@@ -5,7 +5,6 @@ type Reviver = (key: string, value: unknown, context?: { readonly source?: strin
 /**
  * Like `JSON.parse`, but throws `OptionError` instead of changing an integer or dropping a repeated key. A reviver gets the digits
  * of each number, and then decides about the numbers itself. Throws `SyntaxError` if the text is not JSON.
- * @internal
  */
 export function parseExactJson(text: string, reviver?: Reviver): unknown {
   const value: unknown = JSON.parse(text, reviver);

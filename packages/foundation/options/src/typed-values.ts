@@ -10,10 +10,7 @@ const units: readonly (readonly [names: RegExp, ms: number])[] = [
   [/^(?:y|years?)$/i, 365 * 86_400_000],
 ];
 
-/**
- * The milliseconds of a duration such as `30d`, `1h30m` or `2 weeks`. Each number needs a unit.
- * @internal
- */
+/** The milliseconds of a duration such as `30d`, `1h30m` or `2 weeks`. Each number needs a unit. */
 export function parseDuration(text: string): number | undefined {
   let ms = 0;
   const rest = text.trim().replaceAll(/(\d+(?:\.\d+)?) *([a-z]+) */giy, (_, number: string, unit: string) => {
@@ -40,7 +37,6 @@ const zone = /^(?:Z|UTC|GMT|(?:UTC|GMT)? ?([+-])([01]\d|2[0-3]|\d(?!\d))(?::?([0
 /**
  * The milliseconds since 1970 of a time with a zone, such as `2026-01-31T14:05:00Z`, `2026-01-31 14:05 UTC` or
  * `2026-01-31 15:05:00+01`. Unlike `Date.parse`, it does not move February 30 into March.
- * @internal
  */
 export function parseTime(text: string): number | undefined {
   const [, day, hour = "", minute, second = "00", fraction = "", half, rest = ""] =
@@ -54,10 +50,7 @@ export function parseTime(text: string): number | undefined {
   return Number.isNaN(time) ? undefined : time - offsetMs;
 }
 
-/**
- * Reads `true`, `yes`, `on` and `1`, and their opposites, in any case.
- * @internal
- */
+/** Reads `true`, `yes`, `on` and `1`, and their opposites, in any case. */
 export function parseSwitch(text: string): boolean | undefined {
   if (/^(?:true|yes|on|1)$/i.test(text.trim())) return true;
   return /^(?:false|no|off|0)$/i.test(text.trim()) ? false : undefined;

@@ -1,10 +1,7 @@
 // What browsers lack of `Buffer`. In Node.js, these functions use its native code.
 const NodeBuffer: typeof Buffer | undefined = globalThis.Buffer;
 
-/**
- * Returns -1, 0 or 1, as `Buffer.compare` does.
- * @internal
- */
+/** Returns -1, 0 or 1, as `Buffer.compare` does. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   if (NodeBuffer) return NodeBuffer.compare(a, b);
   const length = Math.min(a.length, b.length);
@@ -20,10 +17,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return Math.sign(a.length - b.length);
 }
 
-/**
- * Copies the chunks into one new array.
- * @internal
- */
+/** Copies the chunks into one new array. */
 export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   if (NodeBuffer) return NodeBuffer.concat(chunks);
   const whole = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
@@ -35,10 +29,7 @@ export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuff
   return whole;
 }
 
-/**
- * The number of bytes of a text in UTF-8.
- * @internal
- */
+/** The number of bytes of a text in UTF-8. */
 export function utf8Length(text: string): number {
   return NodeBuffer ? NodeBuffer.byteLength(text) : new TextEncoder().encode(text).length;
 }

@@ -48,7 +48,7 @@ export interface StateDisk {
   /** Durably creates a folder and the folders above it. */
   createFolder(path: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
-  /** Like `rename`, but no other event comes between. Without this method, files of earlier releases do not shrink. */
+  /** Like `rename`, but no other event comes between. Without this method, files that SQLite cannot shrink in place do not shrink. */
   renameNow?(from: string, to: string): void;
   /** Does nothing if there is no such file. */
   remove(path: string): Promise<void>;

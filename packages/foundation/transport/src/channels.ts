@@ -1,5 +1,12 @@
 import { emitWarning, errorText, withoutContext } from "@coterie/node-kit";
-import { channelId, checkDecoded, decodeNext, FrameReader, release } from "@coterie/node-kit/wire";
+import {
+  channelId,
+  checkDecoded,
+  decodeNext,
+  FrameReader,
+  refuseAsyncCodec,
+  release,
+} from "@coterie/node-kit/wire";
 import type { Channel, ChannelOptions, Codec, NodeId, Receiver, SendOptions } from "@coterie/ports";
 import { ChannelInUseError, InvalidOptionError } from "./errors.ts";
 import type { Counters } from "./metrics.ts";
@@ -65,6 +72,7 @@ export class Channels {
   open<Message>(name: string, codec: Codec<Message>, options: ChannelOptions = {}): Channel<Message> {
     if (typeof codec === "function" && !("encode" in codec || "decode" in codec))
       throw new InvalidOptionError("the codec is a function: call it, as in jsonCodec()");
+    refuseAsyncCodec(codec);
     const id = channelId(name);
     const holder = this.#byId.get(id);
     if (holder !== undefined) throw new ChannelInUseError(name, holder.name);
@@ -180,8 +188,9 @@ export class Channels {
     let message: unknown;
     try {
       message = checkDecoded(decodeNext(channel.codec, reader, length));
-    } catch {
-      this.#counters.malformed++;
+    } catch (error) {
+      if (error instanceof InvalidOptionError) this.#failed(channel, error);
+      else this.#counters.malformed++;
       return;
     }
     try {

@@ -1,4 +1,4 @@
-import { errorText, refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
+import { errorText, refuseAsync, syncResult } from "@coterie/node-kit";
 import type { NodeId } from "@coterie/ports";
 import { InvalidOptionError } from "./errors.ts";
 
@@ -33,7 +33,9 @@ export function refuseAsyncGreeting(greeting: Greeting | undefined): void {
 export function greetingOf(greeting: Greeting | undefined): Uint8Array | undefined {
   const said = syncResult("greeting.say", greeting?.say(), InvalidOptionError);
   if (typeof said === "string")
-    warnOfSetting("greeting.say must return bytes. Convert text with new TextEncoder().encode(text).");
+    throw new InvalidOptionError(
+      "greeting.say must return bytes. Convert text with new TextEncoder().encode(text).",
+    );
   if (said !== undefined && said.length > greetingBytesMax)
     throw new InvalidOptionError(
       `greeting.say() returned ${said.length} bytes: return at most ${greetingBytesMax}`,

@@ -13,8 +13,6 @@ export class Counters {
   malformed = 0;
   /** Frames and proofs from connections whose node id was not proven. */
   unproven = 0;
-  /** Challenges for links that this node did not open: another process is using this node's id. */
-  strangeChallenges = 0;
   refusedKeys = 0;
   /** Connections whose handshake failed: the peer did not encrypt, had a wrong key, or disconnected. */
   refusedHandshakes = 0;

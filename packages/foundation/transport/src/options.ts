@@ -27,8 +27,6 @@ export interface CertificateOptions {
 
 export interface ZmqTransportOptions extends OutboxOptions {
   readonly id: NodeId;
-  /** Increases each time the node starts. Only peers with wire format version 1 read it. Default: the Unix time in ms. */
-  readonly epoch?: number;
   /** The address to listen on: `tcp://127.0.0.1:7101`, `tcp://[::1]:*` for a free port, or `ipc:///path`. */
   readonly listen: string;
   /** The address at which peers reach this node. Required if it listens on all interfaces. Default: `listen`. */
@@ -50,8 +48,6 @@ export interface ZmqTransportOptions extends OutboxOptions {
   readonly reconnectMsMax?: number;
   /** The first timeout for connecting. Each step of the handshake gets 3 seconds more. Both grow if they expire. Default: 2,000 ms. */
   readonly connectTimeoutMs?: number;
-  /** @deprecated Has no effect: `outboxBytesMax` also limits what ZeroMQ holds. */
-  readonly highWaterMarkFrames?: number;
   /**
    * The maximum number of open links. A link is one lane to one peer. When another link is needed, the link that has been idle
    * longest is closed and reopened later, so there may be many more peers than links. Default: 1,024.
@@ -71,7 +67,7 @@ export interface ZmqTransportOptions extends OutboxOptions {
   /** Encrypts every link with mutual TLS. If `security` has the keys of a secret, a peer needs only one of the two. */
   readonly certificates?: CertificateOptions;
   /**
-   * Whether a node with a secret uses CURVE with peers that have no TLS: earlier versions, `libzmq`, Bun and Deno. Default: true,
+   * Whether a node with a secret uses CURVE with peers that have no TLS: `libzmq`, Bun and Deno. Default: true,
    * unless the environment variable `COTERIE_CURVE` is `off`.
    */
   readonly curve?: boolean;
@@ -87,7 +83,6 @@ export interface ZmqTransportOptions extends OutboxOptions {
 
 /** The checked options, with defaults filled in. */
 export interface ZmqSettings extends ZmqTransportOptions {
-  readonly epoch: number;
   readonly limits: OutboxLimits;
   readonly peersMax: number;
   /** Whether `peersMax` also applies to the peers of `connect` and `suggest`. */
@@ -175,7 +170,12 @@ function checkCertificateOptions(
   certificates: CertificateOptions,
   security: SecurityOptions | undefined,
 ): void {
-  refuseUnknown("certificates", certificates, { cert: true, key: true, ca: true, name: true });
+  refuseUnknown(
+    "certificates",
+    certificates,
+    { cert: true, key: true, ca: true, name: true },
+    InvalidOptionError,
+  );
   for (const name of ["cert", "key", "ca"] as const) {
     const path = certificates?.[name];
     // The message must not repeat the value, which may be a private key.
@@ -195,7 +195,6 @@ function checkCertificateOptions(
 
 const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
   id: true,
-  epoch: true,
   listen: true,
   advertise: true,
   peersMax: true,
@@ -205,7 +204,6 @@ const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
   reconnectMs: true,
   reconnectMsMax: true,
   connectTimeoutMs: true,
-  highWaterMarkFrames: true,
   linksMax: true,
   sockets: true,
   keepAlive: true,
@@ -222,9 +220,14 @@ const optionNames: Readonly<Record<keyof ZmqTransportOptions, true>> = {
   frameBytesTarget: true,
 };
 
+const removed: ReadonlyMap<string, string> = new Map([
+  ["epoch", "Remove it: each process draws an id of its own."],
+  ["highWaterMarkFrames", "Remove it: outboxBytesMax also limits what ZeroMQ holds."],
+]);
+
 /** Fills in defaults and checks all values. Throws `InvalidNodeIdError`, `InvalidAddressError` or `InvalidOptionError`. */
 export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
-  refuseUnknown("createZmqTransport", options, optionNames);
+  refuseUnknown("createZmqTransport", options, optionNames, InvalidOptionError, removed);
   const { id, listen, advertise } = options;
   if (!isNodeId(id)) throw new InvalidNodeIdError(id);
   checkAddress(listen);
@@ -241,7 +244,6 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
   const heartbeatTimeoutMs = integer("heartbeatTimeoutMs", options.heartbeatTimeoutMs ?? 3_000, 1, dayMs);
   const connectTimeoutMs = integer("connectTimeoutMs", options.connectTimeoutMs ?? 2_000, 1, dayMs);
   const pauseMs = integer("reconnectMs", options.reconnectMs ?? 100, 1, dayMs);
-  integer("highWaterMarkFrames", options.highWaterMarkFrames ?? 128, 1, 1_000_000);
   if (options.security !== undefined) checkSecurity(options.security);
   if (options.certificates !== undefined) checkCertificateOptions(options.certificates, options.security);
   return {
@@ -254,7 +256,6 @@ export function zmqSettings(options: ZmqTransportOptions): ZmqSettings {
     sockets: socketsOf(options),
     curve: curveOf(options),
     keepAlive: options.keepAlive ?? true,
-    epoch: integer("epoch", options.epoch ?? Date.now(), 1, Number.MAX_SAFE_INTEGER),
     peersMax: integer("peersMax", options.peersMax ?? 4_096, 1, 1_000_000),
     limitsNamedPeers: options.peersMax !== undefined,
     lingerMs: integer("lingerMs", options.lingerMs ?? 1_000, 0, dayMs),

@@ -10,7 +10,6 @@ import "./zmq/removed-peers.cases.ts";
 import "./zmq/restart.cases.ts";
 import "./zmq/runtime.cases.ts";
 import "./security/tls.cases.ts";
-import "./legacy/wire-v1.cases.ts";
 import "./zmq/worker-thread.cases.ts";
 import "./zmq/zmq.contract.cases.ts";
 import "./zmq/unreachable.cases.ts";

@@ -3,7 +3,6 @@ import type { Host } from "./host.ts";
 
 /**
  * Throws `OptionError` if the first argument of `call` cannot be a host. A program may pass only the parts that the call uses.
- * @internal
  */
 export function requireHost(call: string, host: Partial<Host>): void {
   if (host?.clock !== undefined || host?.transport !== undefined || host?.disk !== undefined) return;

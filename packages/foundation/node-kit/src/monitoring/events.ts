@@ -1,4 +1,4 @@
-import { emitWarning, shareClass, warnOfSetting } from "@coterie/options";
+import { emitWarning, OptionError, shareClass } from "@coterie/options";
 import { withoutContext } from "#context";
 import { errorText } from "../errors.ts";
 
@@ -16,7 +16,6 @@ export class ListenerError extends Error {
 /**
  * Calls an application's function in the empty context. If it throws or rejects, the other listeners and the node continue.
  * Node.js then emits a process warning, a `ListenerError` with the error as its cause. A browser reports an uncaught error.
- * @internal
  */
 export function guarded(about: string, act: () => void): void {
   try {
@@ -46,12 +45,10 @@ export class Events<Map extends object> {
     this.#names = names && Object.keys(names);
   }
 
-  /** Returns a function that removes the listener. */
+  /** Returns a function that removes the listener. Throws `OptionError` for an unknown event. */
   on<Name extends keyof Map>(name: Name, listener: (event: Map[Name]) => void): () => void {
     if (this.#names?.includes(name) === false)
-      warnOfSetting(
-        `There is no event "${String(name)}", so its listener is never called. The events are ${this.#names.join(", ")}.`,
-      );
+      throw new OptionError(`There is no event "${String(name)}". The events are ${this.#names.join(", ")}.`);
     const listeners = this.#listeners[name] ?? new Set();
     this.#listeners[name] = listeners;
     listeners.add(listener);

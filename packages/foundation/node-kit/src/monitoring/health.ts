@@ -31,7 +31,6 @@ export interface Health {
 /**
  * The option `extent` for a journal on this host. A copied folder is accepted as it is, because its files may have been copied at
  * different times.
- * @internal
  */
 export function journalExtent(host: {
   readonly health?: Health;
@@ -41,10 +40,7 @@ export function journalExtent(host: {
   return host.health && (host.restoredAt === host.epoch ? "reset" : "check");
 }
 
-/**
- * Returns the listener for `openMirroredFile`, which reports damage only after it has repaired it.
- * @internal
- */
+/** Returns the listener for `openMirroredFile`, which reports damage only after it has repaired it. */
 export function reportRepair(id: string, health: Health | undefined): (damage: string) => void {
   return (damage) => {
     health?.damaged(`Node ${id} has found damaged data in its folder: ${damage}`);
@@ -52,7 +48,6 @@ export function reportRepair(id: string, health: Health | undefined): (damage: s
   };
 }
 
-/** @internal */
 export interface HealthParts {
   readonly clock: Clock;
   readonly warn: (text: string) => void;
@@ -69,7 +64,6 @@ const pauseMsMin = 5;
 
 /**
  * The `Health` of one node. The real host has one. Pass one to `withHost` to give a simulated host the same behavior.
- * @internal
  */
 export class NodeHealth implements Health, Disposable {
   readonly #clock: Clock;

@@ -11,10 +11,7 @@ export type LogLevel = "info" | "warn" | "error";
 /** A logger whose methods take the fields first, as those of pino and bunyan do. */
 export type Logger = Readonly<Record<LogLevel, (fields: LogFields, message: string) => unknown>>;
 
-/**
- * The messages of one node or client.
- * @internal
- */
+/** The messages of one node or client. */
 export interface Log {
   /** Without a logger, `warn` and `error` are process warnings, and `info` is dropped. Never throws. */
   write(level: LogLevel, text: string, fields?: LogFields): void;
@@ -27,7 +24,6 @@ const levels: readonly LogLevel[] = ["info", "warn", "error"];
 /**
  * Opens a log that adds `common` to the fields of each message. Until it is closed, its logger also gets the warnings that concern
  * the whole process. Throws `OptionError`.
- * @internal
  */
 export function openLog(logger: Logger | undefined, common: LogFields = {}): Log {
   const warn = (text: string): void =>
@@ -55,10 +51,7 @@ export function openLog(logger: Logger | undefined, common: LogFields = {}): Log
   };
 }
 
-/**
- * The fields for a message about an error.
- * @internal
- */
+/** The fields for a message about an error. */
 export function fieldsOfError(error: unknown): LogFields {
   const { code } = (error ?? {}) as { readonly code?: unknown };
   return { code: typeof code === "string" ? code : undefined, stack: errorText(error, "stack") };

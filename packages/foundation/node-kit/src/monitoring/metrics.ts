@@ -41,10 +41,7 @@ export interface MeasuredPart {
   readonly description?: MetricsDescription | undefined;
 }
 
-/**
- * The metrics of everything that runs on a host, with uniform names: `transport_dropped_outbox_full`.
- * @internal
- */
+/** The metrics of everything that runs on a host, with uniform names: `transport_dropped_outbox_full`. */
 export class MetricsRegistry {
   readonly #parts: Map<string, MeasuredPart> = new Map();
 
@@ -69,16 +66,7 @@ export class MetricsRegistry {
   }
 }
 
-/**
- * @deprecated Use `MetricsRegistry`.
- * @internal
- */
-export class MetricsBoard extends MetricsRegistry {}
-
-/**
- * `gossip:map` and `droppedOutboxFull` become `gossip_map` and `dropped_outbox_full`.
- * @internal
- */
+/** `gossip:map` and `droppedOutboxFull` become `gossip_map` and `dropped_outbox_full`. */
 export function snakeCase(name: string): string {
   return name
     .replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)

@@ -30,10 +30,7 @@ const causes = {
   refused: "the transport does not take them. Check that the node runs, and that this host has its address",
 };
 
-/**
- * Whether the peer seems to be down, given that messages have waited for it for `waitedMs`.
- * @internal
- */
+/** Whether the peer seems to be down, given that messages have waited for it for `waitedMs`. */
 export function isStalled(link: LinkStatus, waitedMs: number): boolean {
   return Math.min(link.silentMs, waitedMs) > silentMsMax + roundTripsOfReply * (link.roundTripMs ?? 0);
 }
@@ -50,7 +47,6 @@ interface Held<Message> {
 /**
  * Holds the messages that a running peer's full outbox rejects, for protocols that do not send them again. It keeps the order
  * within each group, and counts the messages that it drops.
- * @internal
  */
 export class HoldingChannel<Message> implements Channel<Message> {
   readonly name: string;

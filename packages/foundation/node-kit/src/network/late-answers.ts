@@ -4,10 +4,7 @@ import type { Channel, NodeId, Transport } from "@coterie/ports";
 const roundTripsPerAnswer = 10;
 const peersMax = 1_024;
 
-/**
- * Lengthens a time limit by some round trips to the farthest of these peers.
- * @internal
- */
+/** Lengthens a time limit by some round trips to the farthest of these peers. */
 export function allowingForLinks(
   transport: Pick<Transport, "link">,
   peers: Iterable<NodeId>,
@@ -30,7 +27,6 @@ interface Traffic {
 /**
  * Tells an answer that a long or busy link delays from one that is lost. Asking again for a delayed answer would only add to
  * the link's load.
- * @internal
  */
 export class LateAnswers {
   readonly #transport: Pick<Transport, "link">;

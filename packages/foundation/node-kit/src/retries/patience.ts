@@ -5,7 +5,6 @@ const expiriesBeforeWarning = 3;
  * The time limit for the attempts at some work. With a fixed limit, work that needs a little longer would be restarted forever.
  * So the limit doubles when it expires, like TCP's (RFC 6298), and shrinks again when attempts become faster. It reads no clock,
  * so cores can use it.
- * @internal
  */
 export class Patience {
   readonly #msMin: number;

@@ -1,20 +1,14 @@
 import { systemClock } from "../time/system-clock.ts";
 import { sleep } from "../time/time-limits.ts";
 
-/**
- * A connection of `node:sqlite` or `better-sqlite3`.
- * @internal
- */
+/** A connection of `node:sqlite` or `better-sqlite3`. */
 export interface SqliteConnection {
   prepare(sql: string): { all(): unknown[] };
 }
 
 const pauseMsMax = 25;
 
-/**
- * Whether SQLite has refused a statement because another connection holds a lock.
- * @internal
- */
+/** Whether SQLite has refused a statement because another connection holds a lock. */
 export function isSqliteLocked(error: unknown): boolean {
   return /database is locked/.test((error as Error | undefined)?.message ?? "");
 }
@@ -33,7 +27,6 @@ function setBusyTimeout(connection: SqliteConnection, ms: number): void {
  * Calls `act` at once, and again while another connection holds a lock that `act` needs. SQLite's own busy timeout would block
  * the event loop, so it is off during each call. `act` must be synchronous, and safe to repeat. Throws the driver's error after
  * `timeoutMs`, which is the connection's busy timeout by default.
- * @internal
  */
 export async function retryWhileSqliteIsLocked<Value>(
   connection: SqliteConnection,

@@ -1,10 +1,7 @@
 import type { Clock, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../transport-errors.ts";
 
-/**
- * Returns the first argument of a messaging pattern's factory. Throws `InvalidOptionError` if it lacks a part.
- * @internal
- */
+/** Returns the first argument of a messaging pattern's factory. Throws `InvalidOptionError` if it lacks a part. */
 export function requireDependencies<Given extends { readonly transport: Transport; readonly clock: Clock }>(
   call: string,
   given: Given,

@@ -15,7 +15,7 @@ export const kinds = {
   unknown: 7,
 } as const;
 
-/** The `code` of a response whose handler has returned nothing. Earlier versions decode an empty body. */
+/** The `code` of a response whose handler has returned nothing. */
 export const nothing = "nothing";
 
 /** A message to be encoded directly into its envelope. */

@@ -34,7 +34,6 @@ const idsByOwner: WeakMap<object, Ids> = new WeakMap();
  * All nodes with real sockets or the system's clock share the ids of this process. Any other node has its own, so that a
  * simulation does not depend on what ran before it. Its transport, random stream and clock each identify it, because a wrapper
  * may replace the others.
- * @internal
  */
 export function idsOf(node: { readonly transport: Transport; readonly clock: Clock }): Ids {
   const { transport, clock, random } = node as typeof node & Partial<Pick<Host, "random">>;

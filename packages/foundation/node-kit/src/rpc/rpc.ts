@@ -5,6 +5,7 @@ import type { Host } from "../host/host.ts";
 import type { MetricsDescription } from "../monitoring/metrics.ts";
 import { LateAnswers } from "../network/late-answers.ts";
 import { InvalidOptionError } from "../transport-errors.ts";
+import { refuseAsyncCodec } from "../wire/checks.ts";
 import { type CallOptions, Calls } from "./calls.ts";
 import { requireDependencies } from "./dependencies.ts";
 import { envelopeCodec, kinds } from "./envelope.ts";
@@ -78,10 +79,10 @@ const callOptions = ["timeoutMs", "signal", "trace", "retryMs", "silenceMs"];
 /** `callGroup` passes its options on. */
 const accepted = [...callOptions, "need", "remaining"];
 
-function warnOfCallOptions(options: CallOptions, isStrict: boolean): void {
+function checkCallOptions(options: CallOptions, isStrict: boolean): void {
   for (const name in options)
     if (isStrict ? !accepted.includes(name) : name === "timeout")
-      refuseUnknown("call", { [name]: options[name as keyof CallOptions] }, callOptions);
+      refuseUnknown("call", { [name]: options[name as keyof CallOptions] }, callOptions, InvalidOptionError);
 }
 
 /** What `createRpc` returns. */
@@ -93,7 +94,12 @@ export function createRpc(
   options: AllowUndefined<RpcOptions> = {},
 ): RpcHandle {
   const { transport, clock } = requireDependencies("createRpc", dependencies);
-  refuseUnknown("createRpc", options, ["channel", "timeoutMs", "callsMax", "servingMax", "answersMax"]);
+  refuseUnknown(
+    "createRpc",
+    options,
+    ["channel", "timeoutMs", "callsMax", "servingMax", "answersMax"],
+    InvalidOptionError,
+  );
   // Services have channels of their own, and pass on their callers' options. There, only `timeout` is surely a mistake.
   const isStrict = options.channel === undefined;
   const { timeoutMs = 10_000, callsMax = 65_536, servingMax = 65_536, answersMax = 16_384 } = options;
@@ -136,11 +142,17 @@ export function createRpc(
     life: Math.floor(clock.wall()),
     incarnation,
     serve(method, handler, how) {
-      refuseUnknown("serve", how, ["once"]);
+      refuseUnknown("serve", how, ["once"], InvalidOptionError);
+      refuseAsyncCodec(method.request);
+      refuseAsyncCodec(method.response);
       return server.serve(method, handler, how);
     },
     call(to, method, request, how) {
-      if (how !== undefined) warnOfCallOptions(how, isStrict);
+      try {
+        if (how !== undefined) checkCallOptions(how, isStrict);
+      } catch (error) {
+        return Promise.reject(error);
+      }
       return calls.call(to, method, request, how);
     },
     metrics: () => ({ calls: calls.size, serving: server.size, roundTripMs: calls.roundTripMs }),

@@ -7,10 +7,7 @@ import { onAbort } from "./on-abort.ts";
 /** The longest pause between two tries. */
 const retryMs = 100;
 
-/**
- * Resolves at this time on the clock. Rejects with the signal's reason as soon as the signal is aborted.
- * @internal
- */
+/** Resolves at this time on the clock. Rejects with the signal's reason as soon as the signal is aborted. */
 export function sleepUntil(clock: Clock, at: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const abort = (): void => {
@@ -34,16 +31,12 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
 /**
  * Waits for work that cannot be interrupted, by default without a time limit. Rejects with the signal's reason, or with the
  * error of `timedOut`. In both cases the work continues.
- * @internal
  */
 export function within<T>(clock: Clock, work: Promise<T>, wait: Wait, timedOut: () => unknown): Promise<T> {
   return raceUntil(clock, work, clock.now() + (wait.timeoutMs ?? Infinity), wait.signal, timedOut);
 }
 
-/**
- * Like `within`, but resolves with whether the work has ended. Never rejects, even if the work does.
- * @internal
- */
+/** Like `within`, but resolves with whether the work has ended. Never rejects, even if the work does. */
 export async function endsWithin(clock: Clock, work: Promise<unknown>, wait: Wait): Promise<boolean> {
   let hasEnded = false;
   const end = (): boolean => (hasEnded = true);
@@ -52,7 +45,6 @@ export async function endsWithin(clock: Clock, work: Promise<unknown>, wait: Wai
 
 /**
  * Like `within`, but starts the work with a signal that is aborted at the time limit. The work may ignore that signal.
- * @internal
  */
 export async function withTimeLimit<T>(
   clock: Clock,
@@ -91,10 +83,7 @@ async function raceUntil<T>(
   }
 }
 
-/**
- * The time limit and the signal of a call that has several steps.
- * @internal
- */
+/** The time limit and the signal of a call that has several steps. */
 export class Deadline {
   readonly clock: Clock;
   /** The time for the whole call. */

@@ -11,12 +11,6 @@ export interface WaitFailures {
   readonly renewedUntil?: ((id: number) => number) | undefined;
 }
 
-/**
- * @deprecated Use `WaitFailures`.
- * @internal
- */
-export type Without = WaitFailures;
-
 interface Waiter<Answer> {
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: Error) => void;

@@ -1,9 +1,6 @@
 import { errorText } from "../errors.ts";
 
-/**
- * What is kept of a thrown error. It is plain data, which can be stored and sent.
- * @internal
- */
+/** What is kept of a thrown error. It is plain data, which can be stored and sent. */
 export interface ErrorInfo {
   readonly name: string;
   readonly message: string;
@@ -21,7 +18,6 @@ const nameLengthMax = 100;
 /**
  * Describes any thrown value in at most `lengthMax` characters of JSON, of which the message takes at most a quarter. Properties
  * other than those of `ErrorInfo` are left out, because they may hold secrets, such as a request's headers. Never throws.
- * @internal
  */
 export function describeError(thrown: unknown, lengthMax = 4_000): ErrorInfo {
   try {
@@ -71,10 +67,7 @@ function cut(text: string, lengthMax: number): string {
   return text.length > lengthMax ? `${text.slice(0, lengthMax - 1).toWellFormed()}…` : text;
 }
 
-/**
- * Node.js prints the result like the original error, with its stack and causes.
- * @internal
- */
+/** Node.js prints the result like the original error, with its stack and causes. */
 export function rebuildError(info: ErrorInfo): Error {
   const { name, message, code, stack = `${name}: ${message}`, cause, errors } = info;
   const options = cause && { cause: rebuildError(cause) };
@@ -84,10 +77,7 @@ export function rebuildError(info: ErrorInfo): Error {
   return Object.assign(error, { name, stack }, code !== undefined && { code });
 }
 
-/**
- * The messages of an error and its causes, each once, for a warning.
- * @internal
- */
+/** The messages of an error and its causes, each once, for a warning. */
 export function messagesOf(error: ErrorInfo): string {
   let text = "";
   for (let next: ErrorInfo | undefined = error; next !== undefined; next = next.cause ?? next.errors?.[0])

@@ -1,6 +1,5 @@
 /**
  * A queue with some of the methods of an array. An array's `shift` copies all items once there are more than about 16,000.
- * @internal
  */
 export class Fifo<Item> {
   /** The oldest items, in reverse order. */

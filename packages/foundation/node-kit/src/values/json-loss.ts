@@ -1,6 +1,5 @@
 const depthMax = 200;
 
-/** @internal */
 export interface JsonLossOptions {
   /** Accepts an object with `toJSON`, such as a `Date`, if JSON keeps what this method returns. Default: false. */
   readonly allowsToJson?: boolean;
@@ -12,7 +11,6 @@ export interface JsonLossOptions {
 
 /**
  * Describes the first value that JSON would lose or change, such as `NaN at items.0.price`. Undefined if there is none.
- * @internal
  */
 export function findJsonLoss(value: unknown, options: JsonLossOptions = {}): string | undefined {
   const loss = lossOf(value, 0, options);

@@ -27,7 +27,6 @@ function cursorOf<Key>(collection: Keyed<Key>): Cursor<Key> {
 
 /**
  * Returns the first key of a Map or Set. Once that key is deleted, it must not be added again before the next call.
- * @internal
  */
 export function oldestKey<Key>(collection: Keyed<Key>): Key | undefined {
   if (collection.size <= smallMax) {
@@ -41,7 +40,6 @@ export function oldestKey<Key>(collection: Keyed<Key>): Key | undefined {
 
 /**
  * Deletes the first entry of a Map or Set, and returns its key. Do not use it for a collection that `oldestKey` reads.
- * @internal
  */
 export function deleteOldest<Key>(collection: Keyed<Key>): Key | undefined {
   const { value } = (collection.size <= smallMax ? collection.keys() : cursorOf(collection).keys).next();

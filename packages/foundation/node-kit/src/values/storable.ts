@@ -52,10 +52,7 @@ type Named<Key, Fault> = Fault extends "a function" | "a symbol"
   ? `${string extends Key ? "a property" : Key & (string | number)} is ${Fault}`
   : Fault;
 
-/**
- * The default of the second parameter of `Storable`.
- * @internal
- */
+/** The default of the second parameter of `Storable`. */
 export interface NoFaults {
   readonly found: { readonly fault?: never };
 }

@@ -1,4 +1,3 @@
-/** @internal */
 export type ValueKind = "array" | "object" | "Date" | "Map" | "Set" | "Uint8Array" | "Buffer";
 
 const tags: ReadonlyMap<unknown, string> = new Map([
@@ -12,7 +11,6 @@ const tags: ReadonlyMap<unknown, string> = new Map([
 /**
  * Tells which kind of storable object a value is; undefined for other classes, including subclasses. It compares no prototypes,
  * because test runners such as Jest create values in other realms. `@coterie/state-machine` has the same rules.
- * @internal
  */
 export function kindOfValue(value: object): ValueKind | undefined {
   if (Array.isArray(value)) return "array";
@@ -24,23 +22,16 @@ export function kindOfValue(value: object): ValueKind | undefined {
   return tags.get(name) === tagOf(value) ? name : undefined;
 }
 
-/**
- * Like `instanceof Uint8Array`, also for a value of another realm.
- * @internal
- */
+/** Like `instanceof Uint8Array`, also for a value of another realm. */
 export const isBytes = (value: unknown): value is Uint8Array =>
   ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === "Uint8Array";
 
-/**
- * Like `instanceof Date`, also for a value of another realm.
- * @internal
- */
+/** Like `instanceof Date`, also for a value of another realm. */
 export const isDate = (value: unknown): value is Date =>
   value instanceof Date || tagOf(value) === "[object Date]";
 
 /**
  * Like `instanceof Error`, also for a value of another realm. Under Jest, that includes all errors of Node's own modules.
- * @internal
  */
 export const isError = (value: unknown): value is Error =>
   value instanceof Error || ["[object Error]", "[object DOMException]"].includes(tagOf(value));

@@ -15,8 +15,8 @@ const lockPath = "host/lock";
  * lock nevertheless. Throws `FolderInUseError`, `FolderLockError` and disk errors.
  *
  * There are two locks, both held by the kernel. The first is on a file in the folder, and holds across containers, mounts and
- * users of the operating system. The second consists of abstract sockets (Linux). Earlier versions use only a socket, as
- * does this version where files cannot be locked: before Node 22.13, and on some network file systems.
+ * users of the operating system. The second consists of abstract sockets (Linux). Only they are used where
+ * files cannot be locked: before Node 22.13, and on some network file systems.
  */
 export async function lockFolder(
   directory: string,

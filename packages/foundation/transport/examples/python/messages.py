@@ -12,7 +12,7 @@ class fixed32(int):
 
 # The number and the type of each field. A list is a repeated string.
 LINK = dict(kind=(1, int), node=(4, str), wire=(5, int), reason=(6, str))
-HELLO = dict(sender=(1, str), incarnation=(3, str), to=(4, str), address=(5, str), bulk=(6, int), connection=(7, int))
+HELLO = dict(sender=(11, str), wire=(12, int), incarnation=(3, str), to=(4, str), address=(5, str), bulk=(6, int), connection=(7, int))
 _COMMON = dict(kind=(1, int), incarnation=(2, fixed32))
 ENVELOPE = dict(_COMMON, id=(3, int), method=(4, fixed32), timeout_ms=(5, int), code=(7, str), message=(8, str), body=(15, bytes))
 PUBLISH = dict(_COMMON, sequence=(3, int), topic=(4, str), body=(5, bytes), prefixes=(6, list))

@@ -16,6 +16,7 @@ from messages import HELLO, LINK, decode, encode
 RECORDS = b"\xc7\x01"
 CONTROL = b"\xc8"
 QUESTION, ANSWER, REFUSAL = 4, 5, 6
+WIRE = 3
 SILENCE_MAX = 50  # seconds; a node forgets a connection after 60
 
 
@@ -80,7 +81,7 @@ class Peer:
         self.connections += 1
         dealer = self.dealers[node] = self.context.socket(zmq.DEALER)
         dealer.routing_id = routing_id = f"!{secrets.token_urlsafe(16)[:21]}2".encode()
-        hello = encode(HELLO, sender=self.id, incarnation=str(self.incarnation), to=node,
+        hello = encode(HELLO, sender=self.id, wire=WIRE, incarnation=str(self.incarnation), to=node,
                        address=self.router.last_endpoint.decode(), connection=self.connections)
         parts = [control(QUESTION), hello]
         if self.keys:
@@ -162,7 +163,7 @@ class Peer:
             self.senders = {r: other for r, other in self.senders.items() if other != lane} | {route: lane}
             if hello.sender not in self.addresses:
                 self.connect(hello.sender, hello.address)
-        return control(ANSWER, node=self.id, wire=2)
+        return control(ANSWER, node=self.id, wire=WIRE)
 
     def _deliver(self, node, frame):
         at = len(RECORDS)

@@ -47,7 +47,7 @@ export const parcels: Codec<Uint8Array[]> = {
         const innerEnd = reader.pos + size;
         if (reader.uint32() !== 10) throw new Error("not a parcel");
         message.push(reader.bytes());
-        // Skips unknown fields, as a reader of an earlier version would.
+        // Skips unknown fields, as a reader with an older schema would.
         while (reader.pos < innerEnd) reader.skip(reader.uint32() & 7);
       }
     }

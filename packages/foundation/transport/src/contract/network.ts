@@ -12,11 +12,6 @@ export interface NetworkUnderTest {
 /** Creates a network for one case. */
 export type NetworkFactory = () => Promise<NetworkUnderTest>;
 
-/** @deprecated Use `NetworkUnderTest`. */
-export type RoadUnderTest = NetworkUnderTest;
-/** @deprecated Use `NetworkFactory`. */
-export type RoadFactory = NetworkFactory;
-
 /** One requirement of `Transport`. `run` rejects with an assertion error if the transport breaks it. */
 export interface ContractCase {
   readonly name: string;

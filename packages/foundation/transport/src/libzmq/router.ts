@@ -70,7 +70,7 @@ function openRouter(context: Context, settings: ZmqSettings): Router {
     return new Router({
       context,
       linger: 0,
-      // Nodes with version 1 of the wire format reconnect with the same routing id.
+      // A plain DEALER reconnects with the same routing id.
       handover: true,
       mandatory: true,
       sendTimeout: 0,

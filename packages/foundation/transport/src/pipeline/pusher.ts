@@ -1,7 +1,7 @@
 import { type Closable, closable, Fifo, refuseUnknown } from "@coterie/node-kit";
 import { waitForRoom } from "@coterie/node-kit/internal";
 import { idsOf, requireDependencies, Sending } from "@coterie/node-kit/rpc";
-import { FastWriter } from "@coterie/node-kit/wire";
+import { FastWriter, refuseAsyncCodec } from "@coterie/node-kit/wire";
 import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, Transport } from "@coterie/ports";
 import { InvalidOptionError, QueueFullError, TaskFailedError, TransportClosedError } from "../errors.ts";
@@ -97,7 +97,8 @@ export function createPusher<Task>(
   options: AllowUndefined<PusherOptions> = {},
 ): PusherHandle<Task> {
   const { transport, clock } = requireDependencies("createPusher", dependencies);
-  refuseUnknown("createPusher", options, optionNames);
+  refuseAsyncCodec(codec);
+  refuseUnknown("createPusher", options, optionNames, InvalidOptionError);
   const { policy = "least-loaded", attemptsMax = 1, leaseMs = 15_000, queueMax = 10_000 } = options;
   for (const [name, value] of Object.entries({ attemptsMax, leaseMs, queueMax }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);

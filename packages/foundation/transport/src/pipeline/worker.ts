@@ -8,7 +8,7 @@ import {
 } from "@coterie/node-kit";
 import { sendWhenRoom } from "@coterie/node-kit/internal";
 import { failureOf, idsOf, requireDependencies } from "@coterie/node-kit/rpc";
-import { checkDecoded } from "@coterie/node-kit/wire";
+import { checkDecoded, refuseAsyncCodec } from "@coterie/node-kit/wire";
 import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, Transport, Wait } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
@@ -65,7 +65,8 @@ export function createWorker<Task>(
   options: AllowUndefined<WorkerOptions> = {},
 ): PipelineWorkerHandle {
   const { transport, clock } = requireDependencies("createWorker", dependencies);
-  refuseUnknown("createWorker", options, optionNames);
+  refuseAsyncCodec(codec);
+  refuseUnknown("createWorker", options, optionNames, InvalidOptionError);
   const { credit = 16, leaseMs = 15_000 } = options;
   for (const [name, value] of Object.entries({ credit, leaseMs }))
     if (!(value > 0)) throw new InvalidOptionError(`${name} is ${value}: use a number above 0`);
@@ -166,7 +167,7 @@ export function createWorker<Task>(
     Boolean(held.get(pusher)?.tasks.size || channel.isTransferring?.(pusher));
 
   const drain = async (wait: Wait = {}): Promise<void> => {
-    refuseUnknown("drain", wait, ["timeoutMs", "signal"]);
+    refuseUnknown("drain", wait, ["timeoutMs", "signal"], InvalidOptionError);
     const { signal, timeoutMs = leaseMs } = wait;
     if (!(timeoutMs >= 0))
       throw new InvalidOptionError(`timeoutMs is ${timeoutMs}: use a number of at least 0`);

@@ -1,6 +1,6 @@
 import { type Closable, closable, refuseUnknown, withoutContext } from "@coterie/node-kit";
 import { idsOf, requireDependencies } from "@coterie/node-kit/rpc";
-import { checkDecoded } from "@coterie/node-kit/wire";
+import { checkDecoded, refuseAsyncCodec } from "@coterie/node-kit/wire";
 import type { AllowUndefined } from "@coterie/options";
 import type { Cancel, Clock, Codec, NodeId, SendOptions, Transport } from "@coterie/ports";
 import { InvalidOptionError } from "../errors.ts";
@@ -82,14 +82,13 @@ export function createTopics<Message>(
   options: AllowUndefined<TopicsOptions> = {},
 ): TopicsHandle<Message> {
   const { transport, clock } = requireDependencies("createTopics", dependencies);
-  refuseUnknown("createTopics", options, [
-    "channel",
-    "lane",
-    "leaseMs",
-    "retainedMax",
-    "subscribersMax",
-    "prefixesMax",
-  ]);
+  refuseAsyncCodec(codec);
+  refuseUnknown(
+    "createTopics",
+    options,
+    ["channel", "lane", "leaseMs", "retainedMax", "subscribersMax", "prefixesMax"],
+    InvalidOptionError,
+  );
   const { leaseMs = 15_000, retainedMax = 0, subscribersMax = 4_096, prefixesMax = 256 } = options;
   if (!(leaseMs > 0)) throw new InvalidOptionError(`leaseMs is ${leaseMs}: use a number above 0`);
   const lane = options.lane ?? "control";

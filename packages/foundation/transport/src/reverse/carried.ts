@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/ports";
-import { newNonce } from "../legacy/routing-id.ts";
 import type { Connection, RouterReceiver } from "../sockets.ts";
+import { newRoutingId } from "../wire/routing-id.ts";
 
 /** A connection that this node has dialed, and the identity that its peer has proven. */
 export interface Dialed {
@@ -30,7 +30,7 @@ export class CarriedConnections {
     if (route === undefined || !this.#carried.get(route)?.header.equals(header)) {
       this.end(dialed.connection);
       // The ROUTER's routing ids are read as Latin-1, so none has this arrow.
-      route = `\u2190!${newNonce()}`;
+      route = `\u2190${newRoutingId()}`;
       this.#routes.set(dialed.connection, route);
       this.#carried.set(route, { ...dialed, header });
     }

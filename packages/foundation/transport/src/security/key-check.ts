@@ -17,5 +17,5 @@ export function admitsKey(
   return false;
 }
 
-/** The status for an unknown key. Version-1 nodes try again after 300 ("try again later"), but never after 400. */
+/** The status for an unknown key. A DEALER of libzmq tries again after 300 ("try again later"), but never after 400. */
 export const unknownKeyStatus = "300";

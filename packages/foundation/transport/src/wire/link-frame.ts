@@ -19,5 +19,5 @@ export function readLinkFrame(frame: Uint8Array | undefined): LinkMessage | unde
   }
 }
 
-/** Asks for the id of the node that is listening. Always consists of the same bytes, because version-1 nodes compare them. */
+/** Asks for the id of the node that is listening. Receivers compare these exact bytes. */
 export const question: Buffer = linkFrame({ kind: LinkKind.QUESTION });

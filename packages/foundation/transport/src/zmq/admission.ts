@@ -2,7 +2,6 @@ import { timingSafeEqual } from "node:crypto";
 import { isNodeId } from "@coterie/ports";
 import type { Hello } from "../gen/link.ts";
 import { judge } from "../greeting.ts";
-import { type Identity, parseIdentity } from "../legacy/routing-id.ts";
 import { type IncomingConnection, IncomingConnections, type RejectedAs } from "../link/incoming.ts";
 import type { Counters } from "../metrics.ts";
 import type { ZmqSettings } from "../options.ts";
@@ -10,6 +9,7 @@ import type { RefusedPeers } from "../refused-peers.ts";
 import type { Dialed } from "../reverse/carried.ts";
 import { knownKey } from "../security/keys.ts";
 import type { Proofs } from "../security/proof.ts";
+import { refusalOfVersion } from "../wire/version.ts";
 import type { RefusalEvents } from "./refusal-events.ts";
 
 export interface AdmissionParts {
@@ -51,25 +51,23 @@ export class Admission {
     bytes: Uint8Array,
     proof: readonly Uint8Array[] | "certificate" | Dialed,
   ): Promise<Rejection | undefined> {
-    const { from, epoch, incarnation, address, greeting } = hello;
+    const { from, incarnation, address, greeting } = hello;
     const { security } = this.#parts.settings;
     const connection: IncomingConnection = {
       from,
-      epoch,
       incarnation,
       address,
       sequence: hello.connection,
       lane: hello.bulk ? "bulk" : "control",
-      wire: 2,
       wantsProgress: hello.progress,
       key: security && knownKey(security, from),
       rejected: undefined,
       heardAt: 0,
-      judgedAt: 0,
     };
     const rejection =
       this.#misdirected(hello) ??
       (proof === "certificate" ? undefined : this.#unproven(route, hello, bytes, proof)) ??
+      this.#outdated(hello) ??
       this.#unwelcome(connection, greeting) ??
       (await this.#rivalled(connection));
     if (rejection === undefined) this.#admit(route, connection);
@@ -77,44 +75,10 @@ export class Admission {
     return rejection;
   }
 
-  /**
-   * Checks a connection that began without Hello. Its peer has version 1 of the wire format and identifies itself in the
-   * routing id. With security, the peer must prove its id before any message is accepted.
-   */
-  async withoutHello(route: string): Promise<IncomingConnection> {
-    const identity = parseIdentity(route);
-    const connection = connectionOf(identity);
-    if (identity === undefined) connection.rejected = "malformed";
-    else if (this.#parts.settings.security !== undefined) connection.rejected = "unproven";
-    else return this.version1(route, identity);
-    this.incoming.remember(route, connection);
-    return connection;
-  }
-
-  /** Checks a version-1 peer, after it has proven its id if required. Such a peer cannot be told of a rejection. */
-  async version1(route: string, identity: Identity): Promise<IncomingConnection> {
-    const connection = connectionOf(identity);
-    const rejection =
-      this.#misdirected(identity) ??
-      this.#unwelcome(connection, undefined) ??
-      (await this.#rivalled(connection));
-    connection.rejected = rejection?.as;
-    if (rejection === undefined) this.#admit(route, connection);
-    else this.incoming.remember(route, connection);
-    return connection;
-  }
-
   countRejected({ rejected, from, address }: IncomingConnection): void {
     if (rejected === undefined || rejected === "unwelcome") return;
     this.#parts.counters[rejected]++;
-    this.#parts.refusals.report(rejected, from === "" ? "a link without identity" : `${from} ${address}`);
-  }
-
-  /** Checks a version-1 peer again, because such a peer does not know that it should make a new connection. */
-  async reconsider(route: string, { rejected, judgedAt }: IncomingConnection): Promise<void> {
-    if (judgedAt === this.incoming.now || (rejected !== "unwelcome" && rejected !== "fenced")) return;
-    const identity = parseIdentity(route);
-    if (identity !== undefined) await this.version1(route, identity);
+    this.#parts.refusals.report(rejected, `${from} ${address}`);
   }
 
   /** Adds a removed peer again, so that receivers can reply. Call this for its next message, not for a heartbeat. */
@@ -128,7 +92,7 @@ export class Admission {
     this.#parts.welcome(connection, route);
   }
 
-  #misdirected({ from, to }: Pick<Hello, "from" | "to">): Rejection | undefined {
+  #misdirected({ from, to }: Hello): Rejection | undefined {
     const { id } = this.#parts.settings;
     if (!isNodeId(from)) return { as: "malformed", reason: "its name is not a valid node id" };
     if (to !== id) return { as: "misdirected", reason: `this is "${id}", not "${to}"` };
@@ -162,6 +126,13 @@ export class Admission {
     return { as: "unproven", reason: `its key is not the one that is known here for "${from}"` };
   }
 
+  #outdated({ wire, from, address }: Hello): Rejection | undefined {
+    const refusal = refusalOfVersion(wire, from, address);
+    if (refusal === undefined) return undefined;
+    this.#parts.refused.refuse(refusal);
+    return { as: "unwelcome", reason: refusal.reason };
+  }
+
   #unwelcome({ from, address }: IncomingConnection, greeting: Uint8Array | undefined): Rejection | undefined {
     const reason = judge(this.#parts.settings.greeting, from, greeting, "comes", address);
     if (reason === undefined) return undefined;
@@ -171,13 +142,10 @@ export class Admission {
 
   /** Rejects the connection if another incarnation of the same node is connected. */
   async #rivalled(connection: IncomingConnection): Promise<Rejection | undefined> {
-    const { from, epoch, address } = connection;
+    const { from, address } = connection;
     let active: IncomingConnection | undefined;
-    for (const [route, rival] of this.incoming.rivals(connection)) {
-      // Version-1 nodes do not read warnings, so the incarnation with the higher epoch wins.
-      const lives = rival.wire === 1 ? rival.epoch >= epoch : await this.#parts.warnOfRival(route, address);
-      if (lives) active = rival;
-    }
+    for (const [route, rival] of this.incoming.rivals(connection))
+      if (await this.#parts.warnOfRival(route, address)) active = rival;
     if (active === undefined) return undefined;
     // The other incarnation may have just ended, so the peer should try again.
     if (!this.incoming.isProvenAlive(from)) return { as: "fenced", reason: "" };
@@ -191,20 +159,4 @@ export class Admission {
     this.#parts.counters.refusedHere++;
     this.countRejected({ ...connection, rejected: as });
   }
-}
-
-/** A connection from a version-1 peer. Only the epoch distinguishes the incarnations of such a peer. */
-function connectionOf(identity: Identity | undefined): IncomingConnection {
-  return {
-    from: identity?.from ?? "",
-    epoch: identity?.epoch ?? 0,
-    incarnation: `epoch ${identity?.epoch}`,
-    lane: identity?.lane ?? "control",
-    sequence: 0,
-    address: identity?.address ?? "",
-    wire: 1,
-    rejected: undefined,
-    heardAt: 0,
-    judgedAt: 0,
-  };
 }

@@ -11,6 +11,7 @@ import type { RefusedPeers } from "../refused-peers.ts";
 import { anyNode } from "../security/keys.ts";
 import type { Connection, Sockets } from "../sockets.ts";
 import { question } from "../wire/link-frame.ts";
+import { refusalOfVersion } from "../wire/version.ts";
 
 /** If the node does not respond, the socket is replaced this long after the connect timeout. */
 const answerMs = 1_000;
@@ -37,14 +38,22 @@ export class Discovery {
     const search = this.#unpark(address) ?? new Search(address, this.#parts);
     const timedOut = (): Error => new NobodyAnsweredError(address, timeoutMs);
     const clock = systemClock({ keepAlive: settings.keepAlive });
-    const { node, greeting } = await within(clock, search.answer, { signal, timeoutMs }, timedOut).catch(
-      (error: unknown) => {
-        if (signal?.aborted || search.attempts === 0 || this.#parked.has(address)) search.end();
-        else this.#park(address, search);
-        throw error;
-      },
-    );
+    const { node, greeting, wire } = await within(
+      clock,
+      search.answer,
+      { signal, timeoutMs },
+      timedOut,
+    ).catch((error: unknown) => {
+      if (signal?.aborted || search.attempts === 0 || this.#parked.has(address)) search.end();
+      else this.#park(address, search);
+      throw error;
+    });
     refused.admit(address, "there");
+    const outdated = refusalOfVersion(wire, node, address);
+    if (outdated !== undefined) {
+      refused.refuse(outdated);
+      throw new PeerRefusedError(node, address, outdated.reason);
+    }
     const reason =
       node === settings.id ? undefined : judge(settings.greeting, node, greeting, "found", address);
     if (reason === undefined) return node;

@@ -1,16 +1,16 @@
 import type { NodeId } from "@coterie/ports";
 import { Hello } from "../gen/link.ts";
 import { greetingOf } from "../greeting.ts";
-import { newNonce, routingIdOf } from "../legacy/routing-id.ts";
 import type { ZmqSettings } from "../options.ts";
 import { keyOf } from "../security/keys.ts";
 import type { Proofs } from "../security/proof.ts";
 import { question } from "../wire/link-frame.ts";
+import { newRoutingId } from "../wire/routing-id.ts";
+import { wireVersion } from "../wire/version.ts";
 
 /** What this node tells its peers about itself. */
 export interface LocalNode {
   readonly id: NodeId;
-  readonly epoch: number;
   /** Distinguishes this process from the node's earlier and later processes. */
   readonly incarnation: string;
   readonly address: string;
@@ -19,7 +19,6 @@ export interface LocalNode {
 /** The socket options and the first message of a new connection. */
 export interface OutgoingHello {
   readonly routingId: string;
-  readonly nonce: string;
   readonly serverKey: string | undefined;
   /** The first message. */
   readonly hello: Buffer[];
@@ -35,13 +34,13 @@ export function createHello(
   isReversed = false,
 ): OutgoingHello {
   const serverKey = security && keyOf(security, to);
-  const nonce = newNonce();
-  const { id: from, epoch, incarnation, address } = self;
-  const routingId = routingIdOf({ lane, from, epoch, to, address, nonce });
+  const { id: from, incarnation, address } = self;
+  const routingId = newRoutingId();
   const said = greetingOf(greeting);
   const hello = Hello.encode({
+    refusedFrom: "",
     from,
-    epoch,
+    wire: wireVersion,
     incarnation,
     to,
     address,
@@ -53,5 +52,5 @@ export function createHello(
   }).finish();
   const parts = [question, Buffer.from(hello)];
   if (serverKey !== undefined && !isReversed) parts.push(...proofs!.all(serverKey, routingId, hello));
-  return { routingId, nonce, serverKey, hello: parts };
+  return { routingId, serverKey, hello: parts };
 }

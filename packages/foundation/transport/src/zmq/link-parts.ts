@@ -1,5 +1,4 @@
 import type { Clock, NodeId } from "@coterie/ports";
-import type { Challenges } from "../legacy/challenges.ts";
 import type { Siblings } from "../link/pace.ts";
 import type { PeerLocation } from "../link/peer-location.ts";
 import type { Counters } from "../metrics.ts";
@@ -45,7 +44,6 @@ export interface LinkParts {
   readonly warnings: LinkWarnings;
   /** Undefined without `security`. */
   readonly proofs: Proofs | undefined;
-  readonly challenges: Challenges | undefined;
   readonly carriers: Carriers;
   readonly carried: CarriedConnections;
   /** The peer needs a carrier on this lane. */

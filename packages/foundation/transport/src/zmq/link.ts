@@ -14,6 +14,7 @@ import { WayBack } from "../reverse/way-back.ts";
 import { type Connection, type ConnectionUser, endingMax } from "../sockets.ts";
 import { frameBytes, type SealedFrame } from "../wire/frame.ts";
 import { linkFrame, linkMagic, question } from "../wire/link-frame.ts";
+import { refusalOfVersion } from "../wire/version.ts";
 import { createHello } from "./hello.ts";
 import { publishChange } from "./link-changes.ts";
 import type { LinkParts, LinkTarget } from "./link-parts.ts";
@@ -38,8 +39,6 @@ export class ZmqLink implements ConnectionUser {
   /** The address of the current connection. */
   #address = "";
   #cancel: Cancel = () => {};
-  /** Stops accepting challenges from version-1 peers for the current connection. */
-  #stopExpecting: () => void = () => {};
   /** Whether the link was used in this turn. */
   isScheduled = false;
   readonly #transfers = new Transfers();
@@ -289,30 +288,22 @@ export class ZmqLink implements ConnectionUser {
     const { peer } = this.#target;
     if (message.node !== peer) return this.#break(`this is "${message.node}", not "${peer}"`);
     const { settings, refused, counters } = this.#parts;
+    const outdated = refusalOfVersion(message.wire, peer, this.#address);
+    if (outdated !== undefined) {
+      counters.refusedHere++;
+      refused.refuse(outdated);
+      return this.#break("");
+    }
     const reason = judge(settings.greeting, peer, message.greeting, "admits", this.#address);
     if (reason !== undefined) {
       counters.refusedHere++;
       refused.refuse({ peer, address: this.#address, reason, by: "here" });
-      if (message.wire > 0) this.#connection?.sendFirst(linkFrame({ kind: LinkKind.REFUSAL, reason }));
+      this.#connection?.sendFirst(linkFrame({ kind: LinkKind.REFUSAL, reason }));
       return this.#break("", settings.lingerMs);
     }
     this.#state.pieceBytesMax = message.pieceBytesMax;
     if (message.reversible) this.wayBack.open({ connection: this.#connection!, peer, key: this.#serverKey });
-    // A secured peer with version 1 then sends a challenge over its own link.
-    if (message.wire === 0 && this.#parts.challenges !== undefined)
-      this.#connection?.sendFirst(linkFrame({ kind: LinkKind.HELLO }));
-    else this.#admitted();
-  }
-
-  /** A version-1 peer has sent a challenge over its own link. The token proves that this link belongs to this node. */
-  prove(token: string): void {
-    this.#connection?.sendFirst(linkFrame({ kind: LinkKind.PROOF, token }));
     this.#admitted();
-  }
-
-  /** Sends a control message of the transport. */
-  sendFirst(frame: Buffer): void {
-    this.#connection?.sendFirst(frame);
   }
 
   // --- Connections -----------------------------------------------------------------------------------------------
@@ -474,7 +465,7 @@ export class ZmqLink implements ConnectionUser {
 
   #connect(): void {
     const { location, peer, lane } = this.#target;
-    const { self, sockets, settings, proofs, challenges, ending, clock, carriers } = this.#parts;
+    const { self, sockets, settings, proofs, ending, clock, carriers } = this.#parts;
     this.#address = location.address;
     this.#begunAt = clock.now();
     try {
@@ -487,7 +478,6 @@ export class ZmqLink implements ConnectionUser {
       if (isReversed)
         this.#reversed = new ReversedConnection({ peer, lane, number, sockets, carriers }, this);
       this.#connection = this.#reversed ?? sockets.connect(this.#address, options, this);
-      this.#stopExpecting = challenges?.expect(outgoing.nonce, this) ?? this.#stopExpecting;
       this.#connection.sendFirst(outgoing.hello);
     } catch (error) {
       this.failed(error);
@@ -501,7 +491,6 @@ export class ZmqLink implements ConnectionUser {
     if (connection === undefined) return;
     this.#connection = this.#reversed = undefined;
     this.wayBack.close();
-    this.#stopExpecting();
     const { ending } = this.#parts;
     ending.add(connection);
     void connection.ended.then(() => ending.delete(connection));

@@ -3,8 +3,6 @@ import type { Clock, NodeId } from "@coterie/ports";
 import type { Channels } from "../channels.ts";
 import { Hello, LinkKind } from "../gen/link.ts";
 import { greetingOf } from "../greeting.ts";
-import type { Challenges } from "../legacy/challenges.ts";
-import { beginsWithHello, parseIdentity } from "../legacy/routing-id.ts";
 import { Arrivals } from "../link/arrivals.ts";
 import type { IncomingConnection } from "../link/incoming.ts";
 import type { Counters } from "../metrics.ts";
@@ -16,6 +14,8 @@ import type { Sockets } from "../sockets.ts";
 import { linkFrame, linkMagic, question, readLinkFrame } from "../wire/link-frame.ts";
 import { Assembly, pieceMagic } from "../wire/pieces.ts";
 import { reversedMagic } from "../wire/reversed.ts";
+import { beginsWithHello } from "../wire/routing-id.ts";
+import { wireVersion } from "../wire/version.ts";
 import type { Admission } from "./admission.ts";
 import type { ForeignSockets } from "./foreign-sockets.ts";
 import type { Peers } from "./peers.ts";
@@ -31,8 +31,6 @@ export interface ListenerParts {
   readonly counters: Counters;
   readonly refused: RefusedPeers;
   readonly foreign: ForeignSockets;
-  /** For peers with version 1 of the wire format. Undefined without `security`. */
-  readonly challenges: Challenges | undefined;
   readonly carriers: Carriers;
   readonly carried: CarriedConnections;
   /** Sends over an incoming connection, which may be reversed. Resolves with false if it is gone. */
@@ -63,8 +61,10 @@ export class Listener {
     }
     if (frame[0] === linkMagic) return this.#onLinkMessage(route, frame, lent);
     const connection = admission.incoming.find(route);
-    if (connection === undefined || connection.rejected !== undefined)
-      return this.#onUnaccepted(route, connection, frame, lent);
+    if (connection === undefined || connection.rejected !== undefined) {
+      release(frame);
+      return connection === undefined ? this.#onUnknown(route) : this.#reject(route, connection);
+    }
     if (frame[0] === reversedMagic) return void this.#parts.carriers.receive(connection, frame, lent[0]);
     if (connection.isPeerRemoved) {
       connection.isPeerRemoved = false;
@@ -125,7 +125,7 @@ export class Listener {
     const clockMs = connection?.wantsProgress ? clock.now() : undefined;
     return this.#parts.reply(
       route,
-      linkFrame({ kind: LinkKind.ANSWER, node: settings.id, wire: 2, crowded, clockMs }),
+      linkFrame({ kind: LinkKind.ANSWER, node: settings.id, wire: wireVersion, crowded, clockMs }),
     );
   }
 
@@ -142,28 +142,12 @@ export class Listener {
     for (const link of Object.values(peer?.links ?? {})) link.offered();
   }
 
-  async #onUnaccepted(
-    route: string,
-    known: IncomingConnection | undefined,
-    frame: Buffer,
-    lent: readonly Buffer[],
-  ): Promise<void> {
-    const connection = known ?? (await this.#onUnknown(route));
-    if (connection !== undefined && connection.rejected === undefined) {
-      if (this.#parts.channels.deliver(connection.from, frame, lent)) release(frame);
-      return;
-    }
-    if (connection !== undefined) await this.#reject(route, connection);
-    release(frame);
-  }
-
   async #onLinkMessage(route: string, frame: Buffer, rest: readonly Buffer[]): Promise<void> {
-    const { admission, challenges, counters, refused } = this.#parts;
+    const { admission, counters, refused } = this.#parts;
     const connection = admission.incoming.find(route);
     if (question.equals(frame)) {
       if (rest[0] !== undefined) await this.#onHello(route, rest[0], rest.slice(1));
-      else if (connection?.rejected !== undefined && connection.wire === 2)
-        await this.#reject(route, connection);
+      else if (connection?.rejected !== undefined) await this.#reject(route, connection);
       else await this.#onQuestion(route, connection);
       return;
     }
@@ -176,13 +160,6 @@ export class Listener {
     } else if (message?.kind === LinkKind.OPEN && connection !== undefined) {
       if (connection.rejected === undefined)
         this.#parts.tryLink(connection.from, message.bulk ? "bulk" : "control");
-    } else if (message === undefined || challenges === undefined) counters.malformed++;
-    else if (message.kind === LinkKind.HELLO) challenges.hello(route, parseIdentity(route));
-    else if (message.kind === LinkKind.CHALLENGE) challenges.answer(message);
-    else if (message.kind === LinkKind.PROOF) {
-      const identity = parseIdentity(route);
-      if (identity !== undefined && challenges.check(route, message.token))
-        await admission.version1(route, identity);
     } else counters.malformed++;
   }
 
@@ -198,6 +175,7 @@ export class Listener {
       if (hello === undefined) this.#parts.foreign.report("message");
       return;
     }
+    hello.from ||= hello.refusedFrom;
     const dialed = this.#parts.carried.get(route);
     const proof = dialed ?? (this.#parts.sockets.isCertified?.(route) ? "certificate" : proofs);
     // An empty Hello only asks for the id of this node.
@@ -216,29 +194,27 @@ export class Listener {
     await this.#parts.reply(
       route,
       rejection === undefined
-        ? linkFrame({ kind: LinkKind.ANSWER, node, wire: 2, greeting, pieceBytesMax, reversible })
+        ? linkFrame({ kind: LinkKind.ANSWER, node, wire: wireVersion, greeting, pieceBytesMax, reversible })
         : linkFrame({ kind: LinkKind.REFUSAL, reason: rejection.reason.slice(0, 1_000) }),
     );
   }
 
-  /** Handles a frame from an unknown connection. Resolves with undefined if the connection had sent Hello but was discarded. */
-  async #onUnknown(route: string): Promise<IncomingConnection | undefined> {
-    if (!beginsWithHello(route)) {
-      const connection = await this.#parts.admission.withoutHello(route);
-      if (connection.rejected === "malformed") this.#parts.foreign.report("message");
-      return connection;
+  /** Handles a frame from a connection that has sent no Hello, or that this node has discarded since. */
+  async #onUnknown(route: string): Promise<void> {
+    const { counters, foreign, reply } = this.#parts;
+    if (beginsWithHello(route)) {
+      counters.unproven++;
+      await reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
+    } else {
+      counters.malformed++;
+      foreign.report("message");
     }
-    this.#parts.counters.unproven++;
-    await this.#parts.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
-    return undefined;
   }
 
   /** Tells the peer that its connection is rejected, so that it makes a new one. */
   async #reject(route: string, connection: IncomingConnection): Promise<void> {
-    const { admission } = this.#parts;
-    admission.countRejected(connection);
-    if (connection.wire === 1) await admission.reconsider(route, connection);
-    else await this.#parts.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
+    this.#parts.admission.countRejected(connection);
+    await this.#parts.reply(route, linkFrame({ kind: LinkKind.REFUSAL }));
   }
 }
 

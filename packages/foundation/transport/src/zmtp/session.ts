@@ -152,7 +152,7 @@ export class Session implements FrameSink {
     this.#user.message(parts.shift()!, parts);
   }
 
-  /** Answers the heartbeats of version-1 nodes, and ignores all other commands. */
+  /** Answers ZMTP's heartbeats, and ignores all other commands. */
   #obey(body: Buffer): void {
     const ping = commandData("PING", body);
     // Two bytes with a time to live, and then a context of up to 16 bytes, which the answer repeats.

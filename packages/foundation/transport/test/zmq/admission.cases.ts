@@ -4,9 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { outcomeOf } from "@coterie/test-support";
 import { generateKeys } from "@coterie/transport";
 import test from "ava";
-import { LinkKind } from "../../src/gen/link.ts";
-import { Challenges } from "../../src/legacy/challenges.ts";
-import { beginsWithHello, newNonce, parseIdentity, routingIdOf } from "../../src/legacy/routing-id.ts";
+import { Hello, LinkKind } from "../../src/gen/link.ts";
 import { Proofs } from "../../src/security/proof.ts";
 import { linkFrame, question, readLinkFrame } from "../../src/wire/link-frame.ts";
 import { createHello } from "../../src/zmq/hello.ts";
@@ -21,7 +19,7 @@ const kindsOf = (replies) => replies.map(({ kind }) => kind);
 
 /** The first message of a connection to b. */
 function helloOf(from, { security, address = addressOf(from), number = 1 } = {}) {
-  const self = { id: from, epoch: 1, incarnation: "first", address };
+  const self = { id: from, incarnation: "first", address };
   return createHello(
     self,
     { peer: "b", lane: "control" },
@@ -30,9 +28,6 @@ function helloOf(from, { security, address = addressOf(from), number = 1 } = {})
     security && new Proofs(security),
   );
 }
-
-/** A connection of the first release to b. */
-const oldRoute = (from, epoch, nonce = "") => `c${from}#${epoch}>b@${addressOf(from)}${nonce && `!${nonce}`}`;
 
 test("a Hello counts only with the proof of its own node, for its own bytes and connection", async (t) => {
   const sockets = new HandSockets();
@@ -107,7 +102,9 @@ test("a connection that was replaced or forgotten is told so, and no answer ackn
 test("the parts of a message count towards the limit of a frame", async (t) => {
   const sockets = new HandSockets();
   const b = sockets.node("b", { recordBytesMax: 100, frameBytesTarget: 100 });
-  await sockets.dial(b.address, oldRoute("a", 1)).say(record("x"), Buffer.alloc(300), Buffer.alloc(300));
+  await sockets
+    .dial(b.address, helloOf("a").routingId)
+    .say(record("x"), Buffer.alloc(300), Buffer.alloc(300));
   t.deepEqual([b.heard, b.metrics().oversized], [[], 1]);
 });
 
@@ -176,26 +173,6 @@ test("a process keeps its id while any one of its connections is alive", async (
   }
 });
 
-test("a peer of the first release keeps its id against a process with the same epoch", async (t) => {
-  const sockets = new HandSockets();
-  const b = sockets.node("b");
-  await sockets.dial(b.address, oldRoute("a", 1)).say(record("first"));
-  const { routingId, hello } = helloOf("a");
-  t.deepEqual(kindsOf(await sockets.dial(b.address, routingId).say(...hello)), [LinkKind.REFUSAL]);
-});
-
-test("a challenge for a connection that has ended is not answered", async (t) => {
-  const sockets = new HandSockets();
-  const [a] = await sockets.pair({ security: securityOf("a") }, { security: securityOf("b") });
-  const [ended] = a.wires();
-  ended.cut();
-  await sockets.pass(1_000);
-  const { nonce } = parseIdentity(ended.route);
-  const challenge = linkFrame({ kind: LinkKind.CHALLENGE, nonce, token: "t".repeat(22) });
-  await sockets.dial(a.address, `cb#1>a@${addressOf("b")}`).say(challenge);
-  t.is(a.metrics().strangeChallenges, 1);
-});
-
 test("a process that restarts is admitted at once, without a warning", async (t) => {
   const sockets = new HandSockets();
   const [first, b] = await sockets.pair();
@@ -205,77 +182,6 @@ test("a process that restarts is admitted at once, without a warning", async (t)
   second.bulk.send("b", "second");
   await sockets.calm();
   t.deepEqual([b.heard, b.refused, second.wires().length], [["a second"], [], 1]);
-});
-
-test("a peer of the first release is judged again each second, because it keeps its connection", async (t) => {
-  const sockets = new HandSockets();
-  let reason = "not yet";
-  const b = sockets.node("b", { greeting: { say: () => Buffer.of(), judge: () => reason } });
-  const [late, early] = [2, 1].map((epoch) => sockets.dial(b.address, oldRoute("a", epoch)));
-  const says = async (wire, message) => {
-    // Such a peer never reads, so a reply would stall its socket.
-    for (let i = 0; i < 2; i++) t.deepEqual(await wire.say(record(message)), []);
-    sockets.clock.pass(1_000);
-  };
-  await says(late, "unwelcome");
-  reason = undefined;
-  await says(late, "welcome");
-  await says(early, "an earlier epoch");
-  sockets.clock.pass(10_000);
-  await says(early, "the other is silent");
-  t.deepEqual([b.heard, late.back], [["a welcome", "a the other is silent"], []]);
-});
-
-test("with security, a peer of the first release is heard once it has returned a token, which is sent until then", async (t) => {
-  const sockets = new HandSockets();
-  const b = sockets.node("b", { security: securityOf("b") });
-  const challenges = [];
-  const router = sockets.listen(addressOf("a"), (route, frame) => {
-    if (question.equals(frame)) return router.reply(route, linkFrame({ kind: LinkKind.ANSWER, node: "a" }));
-    const message = readLinkFrame(frame);
-    if (message.kind === LinkKind.CHALLENGE) challenges.push(message);
-  });
-  const [wire, other] = ["n", "m"].map((one) => sockets.dial(b.address, oldRoute("a", 1, one.repeat(22))));
-  await sockets.dial(b.address, oldRoute("d", 1, "n".repeat(22))).say(linkFrame({ kind: LinkKind.HELLO }));
-  t.is(b.metrics().peers, 0, "an unknown node is not called");
-  await wire.say(linkFrame({ kind: LinkKind.HELLO }));
-  await sockets.pass(2_000);
-  t.is(challenges.length, 3);
-  const proof = linkFrame({ kind: LinkKind.PROOF, token: challenges[0].token });
-  await other.say(proof);
-  await wire.say(linkFrame({ kind: LinkKind.PROOF, token: "short" }));
-  for (const one of [wire, other]) await one.say(record("unproven"));
-  await wire.say(proof);
-  await wire.say(record("proven"));
-  await sockets.pass(2_000);
-  t.deepEqual([b.heard, challenges.length], [["a proven"], 3]);
-});
-
-test("a challenge is given up after thirty ticks, and a closed connection proves nothing", (t) => {
-  const counters = { unproven: 0, strangeChallenges: 0 };
-  const [sent, proven] = [[], []];
-  const challenges = new Challenges(counters, (_, frame) => sent.push(readLinkFrame(frame)));
-  challenges.hello("without a nonce", {});
-  challenges.hello("route", { nonce: "n" });
-  for (let i = 0; i < 40; i++) challenges.tick();
-  t.deepEqual([sent.length, challenges.check("route", sent[0].token)], [30, false]);
-  const stop = challenges.expect("n", { prove: (token) => proven.push(token) });
-  challenges.answer({ nonce: "n", token: "open" });
-  stop();
-  challenges.answer({ nonce: "n", token: "closed" });
-  t.deepEqual([proven, counters.strangeChallenges], [["open"], 1]);
-});
-
-test("every routing id fits into ZeroMQ's limit, and shows that a Hello follows", (t) => {
-  for (const nameLength of [1, 64])
-    for (let length = 80; length < 120; length++) {
-      const name = "n".repeat(nameLength);
-      const identity = { lane: "bulk", from: name, to: name, epoch: 2 ** 50, address: "a".repeat(length) };
-      const id = routingIdOf({ ...identity, nonce: newNonce() });
-      t.true(id.length <= 255 && beginsWithHello(id));
-      if (nameLength === 1) t.is(id.startsWith("b"), length <= 100);
-    }
-  t.false(beginsWithHello("ca#1>b@ipc:///ends-with-2") || beginsWithHello(oldRoute("a", 1, "A".repeat(22))));
 });
 
 /** Follows a `discover`, which pauses in real time. */
@@ -312,6 +218,51 @@ test("discover believes only the id that belongs to the key, and finds its own n
   t.is(found.is, "pending");
   const alone = sockets.node("alone", { greeting: { say: () => Buffer.of(), judge: () => "no peers" } });
   t.is((await discover(sockets, alone, alone.address)).value, "alone");
+});
+
+test("a peer of 1.x that dials is refused with the upgrade, is reported once, and reaches neither greeting nor receiver", async (t) => {
+  for (const security of [undefined, securityOf("b")]) {
+    const sockets = new HandSockets();
+    const judged = [];
+    const greeting = { say: () => Buffer.of(), judge: (peer) => void judged.push(peer) };
+    const b = sockets.node("b", { security, greeting });
+    const bytes = Hello.encode(Hello.create({ refusedFrom: "a", to: "b", address: addressOf("a") })).finish();
+    for (const letter of "xy") {
+      const route = `ca#1>b@${addressOf("a")}!${letter.repeat(21)}2`;
+      const proofs = security ? new Proofs(securityOf("a")).all(security.publicKey, route, bytes) : [];
+      const wire = sockets.dial(b.address, route);
+      const replies = [
+        ...(await wire.say(question, Buffer.from(bytes), ...proofs)),
+        ...(await wire.say(record("x"))),
+      ];
+      t.deepEqual(kindsOf(replies), [LinkKind.REFUSAL, LinkKind.REFUSAL]);
+      t.regex(replies[0].reason, /"a" runs Coterie 1\.x.*From 1\.x/);
+    }
+    t.deepEqual([b.heard, judged, b.metrics().peers, b.refused.length], [[], [], 0, 1]);
+    t.like(b.refused[0], { peer: "a", by: "here", isOutdated: true });
+  }
+});
+
+test("a peer of 1.x that is dialed or discovered learns no id and gets no record, until it is upgraded", async (t) => {
+  const sockets = new HandSockets();
+  const a = sockets.node("a", { reconnectMs: 1 });
+  const received = [];
+  let wire = 2;
+  const router = sockets.listen(addressOf("b"), (route, frame, [hello]) => {
+    if (!question.equals(frame)) return void received.push("record");
+    if (hello) received.push(Hello.decode(hello).refusedFrom);
+    router.reply(route, linkFrame({ kind: LinkKind.ANSWER, node: "b", wire }));
+  });
+  t.is((await discover(sockets, a, addressOf("b"))).error.name, "PeerRefusedError");
+  a.transport.connect("b", addressOf("b"));
+  a.control.send("b", "first");
+  await sockets.pass(3_000);
+  t.true(received.length > 2);
+  t.deepEqual([new Set(received), a.refused.length], [new Set([""]), 1]);
+  t.like(a.refused[0], { peer: "b", by: "here", isOutdated: true });
+  wire = 4;
+  await sockets.pass(3_000);
+  t.true(received.includes("record"));
 });
 
 test("discover reports three failed handshakes in a row, with each of its keys", async (t) => {

@@ -1,4 +1,4 @@
-import { keptLinks, unusedMs, Window } from "@coterie/transport/link";
+import { keptLinks, unusedMs, Window } from "@coterie/transport/internal";
 import type { Event, Machine } from "../machine.ts";
 import { drawDelay, happens } from "../time/chance.ts";
 import { orderGapMs, type Timeline } from "../time/timeline.ts";

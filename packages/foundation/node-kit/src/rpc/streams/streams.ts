@@ -66,14 +66,12 @@ export function createStreams(
   options: AllowUndefined<StreamsOptions> = {},
 ): StreamsHandle {
   const { transport, clock } = requireDependencies("createStreams", dependencies);
-  refuseUnknown("createStreams", options, [
-    "channel",
-    "windowBytes",
-    "chunkBytes",
-    "silenceMs",
-    "resumesMax",
-    "outgoingMax",
-  ]);
+  refuseUnknown(
+    "createStreams",
+    options,
+    ["channel", "windowBytes", "chunkBytes", "silenceMs", "resumesMax", "outgoingMax"],
+    InvalidOptionError,
+  );
   const {
     windowBytes = 1024 * 1024,
     chunkBytes = 64 * 1024,
@@ -139,7 +137,7 @@ export function createStreams(
   });
 
   async function* fetch(from: NodeId, name: string, how: FetchOptions = {}) {
-    refuseUnknown("fetch", how, ["offset", "signal", "borrow"]);
+    refuseUnknown("fetch", how, ["offset", "signal", "borrow"], InvalidOptionError);
     const { offset = 0, signal, borrow = false } = how;
     if (closed) throw new TransportClosedError(transport.id);
     signal?.throwIfAborted();

@@ -16,7 +16,6 @@ const windowsOf: WeakMap<Measuring, Set<TransferWindow>> = new WeakMap();
 /**
  * How far the sender of a stream or snapshot may be ahead of its consumer. Only consumed bytes count, so a thin link, a slow
  * source and a slow consumer all leave the window at `bytesMin`. So does a transport that measures no round trips.
- * @internal
  */
 export class TransferWindow {
   readonly #transport: Measuring;

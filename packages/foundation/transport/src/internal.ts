@@ -1,0 +1,4 @@
+// For Coterie's own packages. Any release may change these exports.
+
+export { keptLinks, unusedMs } from "./link/outgoing.ts";
+export { Window, type WindowLimits } from "./link/window.ts";
