@@ -54,7 +54,7 @@ export class ByteWindow {
   }
 
   /** A receipt confirms all that was sent before its probe. Throws `RangeError` if no probe waits for one. */
-  confirmed(now: number, peerClock: number | undefined): void {
+  confirmed(now: number, peerClock: number): void {
     if (this.#probedAt.length === 0) throw new RangeError("A receipt has no probe.");
     this.roundMs = now - this.#probedAt.shift()!;
     this.#window.answered(now, peerClock);

@@ -33,9 +33,9 @@ export class ClusterChangedError extends Error {
 }
 
 /**
- * The client's node does not know a method or an option of the call, because it runs an earlier release than the client.
+ * The client's node does not know a method or an option of the call, because the client is newer. Or one of the two runs Coterie 1.x.
  * - May have happened: no
- * - What to do: Upgrade the nodes, or leave out what the message names. After a failover, `mayCommit` is true if the previous
+ * - What to do: Upgrade what the message names, or leave out the option. After a failover, `mayCommit` is true if the previous
  *   node may have run the call.
  */
 export class UnsupportedError extends kit.OptionError {

@@ -2,13 +2,9 @@
 // its kind (1), the call's number (4), the time limit in milliseconds (4), and the length of its value (4).
 import { values } from "@coterie/state-machine";
 
-/** A gateway serves clients of this version and of all earlier ones. */
-export const protocolVersion = 1;
+/** Both ends must have the same version. Within it, `features.ts` tells what a node has learned. Coterie 1.x has version 1. */
+export const protocolVersion = 2;
 
-/**
- * The kinds above 4 are sent only if the welcome has announced them, so earlier releases never see them. Only a closing node also
- * sends `hold` and `probe` to its local clients, which ignore them up to Coterie release 0.6.0.
- */
 export const kinds = {
   call: 1,
   /** Also discards the pieces with this number. */
@@ -23,7 +19,7 @@ export const kinds = {
   piece: 7,
   /** Asks for a receipt. */
   probe: 8,
-  /** Its number is the sender's clock in milliseconds. Earlier releases send 0. */
+  /** Its number is the sender's clock in milliseconds. */
   receipt: 9,
   /** With the number 1, the client sends only short urgent calls, until it gets the number 0. */
   hold: 10,
@@ -68,9 +64,7 @@ export const ownCall = 0xffff_ffff;
 export interface Hello {
   readonly version: number;
   readonly name: string;
-  /** Whether the client knows all kinds of messages. */
-  readonly isPaced?: boolean;
-  /** Whether the client can reach only this node, on its own machine. Such a connection needs no pacing. */
+  /** Whether the client can reach only this node, on its own machine. Such a connection has no pieces and no moves. */
   readonly isLocal?: boolean;
   /** Whether the client has another connection, and may not stay. It counts for this node from its next frame. */
   readonly isVisit?: boolean;
@@ -103,14 +97,10 @@ export interface Welcome {
   readonly node: string;
   /** Gateways of one cluster have one of these texts in common. */
   readonly cluster: readonly string[];
-  /** The names in the node's `features.ts`. A node that leaves them out drops the fields that it does not know. */
-  readonly features?: readonly string[];
-  /** Whether the node knows urgent calls and reading calls. */
-  readonly knowsUrgency?: boolean;
-  /** Whether the connection uses pieces, receipts, holds and moves. */
-  readonly isPaced?: boolean;
+  /** The names in the node's `features.ts`. */
+  readonly features: readonly string[];
   /** The node's clients that can move, without visitors. */
-  readonly clients?: number;
+  readonly clients: number;
   readonly pass?: Pass;
   readonly token?: TokenLife;
 }

@@ -25,3 +25,4 @@ export {
 } from "./frames.ts";
 export { type MemoryShare, RequestMemory } from "./gateway/request-memory.ts";
 export { publicMarkOf } from "./public-mark.ts";
+export { isRefusalOf1x } from "./versions.ts";

@@ -52,11 +52,11 @@ export const hasExpired = ({ deadline }: QueuedCall, now: number): boolean => de
 
 /**
  * One end of a connection. It keeps few bytes in flight, and sends large values in pieces, so that urgent messages overtake them.
- * Until `isPaced` is set, it sends everything at once and in order, unless it is held.
+ * Without `isPaced`, it sends everything at once and in order, unless it is held.
  * The parcels of one turn of the event loop share a frame.
  */
 export class Wire<Sent extends Parcel> {
-  /** Whether both ends have agreed on pieces and receipts. */
+  /** False for a local client, which needs no pieces and receipts. */
   isPaced = false;
   readonly #clock: Clock;
   readonly #owner: WireOwner<Sent>;
@@ -215,7 +215,7 @@ export class Wire<Sent extends Parcel> {
     if (kind === kinds.receipt || kind === kinds.hold) {
       const now = this.#clock.now();
       if (kind === kinds.hold) this.#isHeld = number === 1;
-      else this.#window.confirmed(now, number || undefined);
+      else this.#window.confirmed(now, number);
       return void this.#pump(now);
     }
     if (!this.isPaced) return message;

@@ -3,6 +3,7 @@ import "./client/changing-nodes.cases.ts";
 import "./client/features.cases.ts";
 import "./gateway/gateway.cases.ts";
 import "./client/link.cases.ts";
+import "./client/nodes-of-1x.cases.ts";
 import "./gateway/memory.cases.ts";
 import "./client/polling.cases.ts";
 import "./client/remote-log.cases.ts";

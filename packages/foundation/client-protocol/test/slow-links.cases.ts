@@ -56,13 +56,12 @@ for (const [direction, transfer] of Object.entries(transfers)) {
       t.deepEqual([call.name, network.dials], ["done", 1]);
     });
 
-  test(`a slow ${direction} keeps its connection to an earlier release, which sees no new kind of message`, async (t) => {
-    const network = networkOf({ mbits: 0.5, isOld: true });
-    const link = await network.connected();
+  test(`a slow ${direction} keeps a local connection, which has no pacing`, async (t) => {
+    const network = networkOf({ mbits: 0.5 });
+    const link = await network.connected({ isLocal: true });
     const call = network.track(transfer(link, 6_000_000, long));
     await renewDuring([call], link, network);
     t.deepEqual([call.name, network.dials], ["done", 1]);
-    t.true(Math.max(...network.kindsSeen) <= kinds.error);
   });
 
   test(`abandoned ${direction}s free the link`, async (t) => {

@@ -15,7 +15,7 @@ function queuedBehindOthers(kind, bytes) {
   const parcel = { kind, value: new Uint8Array(bytes), lane: "side" };
   wire.probe(now);
   for (; now < 9_000; now += 40) {
-    for (; receipts[0] <= now; receipts.shift()) wire.receive({ kind: kinds.receipt, number: 0 });
+    for (; receipts[0] <= now; receipts.shift()) wire.receive({ kind: kinds.receipt, number: now });
     wire.send({ ...parcel, number: now }, now);
   }
   return wire.queuedBytes;

@@ -13,6 +13,7 @@ import {
   remoteLimits,
   type Welcome,
 } from "../frames.ts";
+import { explainRefusal } from "../versions.ts";
 import { Wire, type WireOwner } from "../wire.ts";
 import type { OpenCall } from "./open-calls.ts";
 
@@ -25,7 +26,7 @@ export interface LineOwner extends WireOwner<OpenCall> {
   isWaiting(): boolean;
   /** The size of the calls that were sent and have no answer. */
   sentBytes(): number;
-  /** The time that one megabyte may take to reach a node that sends no receipts. */
+  /** The time that one megabyte may take to reach a local node, which sends no receipts. */
   readonly uploadPatience: Patience;
   /** May throw, which ends the line. */
   onMessage(message: Required<Message>): void;
@@ -74,6 +75,7 @@ export class Line {
       closed: (reason) => this.#end(new Error(reason)),
     });
     this.#pingedAt = this.#owner.clock.now();
+    this.wire.isPaced = !hello.isLocal;
     this.wire.tell({ kind: kinds.call, number: ownCall, value: encode(["hello", hello]) });
     return this.#welcomed.promise;
   }
@@ -106,11 +108,10 @@ export class Line {
   #onMessage(message: Required<Message> | undefined): void {
     if (message === undefined) return;
     const { kind, number, value } = message;
-    if (kind === kinds.error && number === 0) throw receivedError(decode(value) as SentError);
+    if (kind === kinds.error && number === 0) throw explainRefusal(receivedError(decode(value) as SentError));
     if (this.#isInUse) return this.#owner.onMessage(message);
     if (number !== ownCall) return;
     this.welcome = decode(value) as Welcome;
-    this.wire.isPaced = this.welcome.isPaced === true;
     this.#welcomed.resolve();
   }
 

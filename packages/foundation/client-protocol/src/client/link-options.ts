@@ -10,6 +10,8 @@ export interface LinkOptions {
   readonly name?: string | undefined;
   /** Connects to a gateway, and to the next one on each call. An `OptionError` stops the link, as do several of `AccessDeniedError`. */
   readonly dial: (signal: AbortSignal) => Promise<Carrier>;
+  /** How many addresses `dial` takes in turn. Default: 1. */
+  readonly addresses?: number;
   /** Called when the link begins or ceases to need the process. */
   readonly keepAlive?: (isNeeded: boolean) => void;
   /** Gets the reports about a lost connection, until `Link.report` is replaced. */

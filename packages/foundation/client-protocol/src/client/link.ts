@@ -24,11 +24,13 @@ import {
   remoteLimits,
   type Welcome,
 } from "../frames.ts";
+import { isRefusalOf1x } from "../versions.ts";
 import { shortBytes } from "../wire.ts";
 import { Line, type LineOwner } from "./line.ts";
 import type { LinkOptions } from "./link-options.ts";
 import { Move, unrepeatableDrainMs } from "./move.ts";
-import { type CallOptions, kindOf, type OpenCall, OpenCalls, refusal } from "./open-calls.ts";
+import { NodesOf1x } from "./nodes-of-1x.ts";
+import { type CallOptions, type OpenCall, OpenCalls, refusal } from "./open-calls.ts";
 import { demandSameCluster, errorIn, unsupported } from "./refusals.ts";
 import { Search } from "./search.ts";
 
@@ -56,6 +58,7 @@ export class Link implements Disposable {
   readonly #lineOwner: LineOwner;
   readonly #search: Search;
   readonly #move: Move;
+  readonly #nodesOf1x: NodesOf1x;
   readonly #waiting: Waiting<unknown>;
   readonly #stop: AbortController = new AbortController();
   /** Aborted when the link is closed, or when a gateway has refused it for good. */
@@ -85,7 +88,8 @@ export class Link implements Disposable {
     const name = options.name ?? [0, 0, 0].map(() => options.random.uint32().toString(36)).join("");
     const { clock, random, isLocal = false, silenceMs = 3_000 } = options;
     const onChange = (): void => this.#sendCalls();
-    this.#hello = { version: protocolVersion, name, isPaced: true, isLocal };
+    this.#nodesOf1x = new NodesOf1x(isLocal ? 1 : refusalsMax + (options.addresses ?? 1));
+    this.#hello = { version: protocolVersion, name, isLocal };
     this.#lineOwner = {
       clock,
       // A local client has no other node to find, so it waits for the whole time.
@@ -201,7 +205,6 @@ export class Link implements Disposable {
     options.signal?.throwIfAborted();
     if (this.stopped.aborted) throw withMayCommit(this.stopped.reason, false);
     const now = this.clock.now();
-    // Earlier gateways ignore the time limit.
     const { ms = timeoutMs, isRenewed = false } = options.timeLimit ?? {};
     const value = options.isPoll
       ? encode([method, argument])
@@ -296,7 +299,6 @@ export class Link implements Disposable {
       }
       if (call.sendings > 1) this.#counts.resent++;
       if (call.options.isPinned) line.isPinned = true;
-      call.kind = line.welcome.knowsUrgency ? kindOf(call.options) : kinds.call;
       line.wire.send(call, now);
     }
     line.watch(now);
@@ -332,9 +334,14 @@ export class Link implements Disposable {
   }
 
   #onFailedAttempt(error: unknown): void {
-    const isLast = this.#options.isLocal || error instanceof OptionError;
-    if (this.#isFinal(error) && (isLast || ++this.#refusals >= refusalsMax)) return this.stop(error);
-    this.#problem = errorText(error).replace(/\.$/, "");
+    this.#nodesOf1x.failed(error);
+    if (isRefusalOf1x(error)) {
+      if (this.#nodesOf1x.areAll && !this.#search.isTrying) return this.stop(error);
+    } else if (this.#isFinal(error)) {
+      const isLast = this.#options.isLocal || error instanceof OptionError;
+      if (isLast || ++this.#refusals >= refusalsMax) return this.stop(error);
+    }
+    this.#problem = this.#nodesOf1x.explain(errorText(error).replace(/\.$/, ""));
     this.#counts.failures++;
     const outage = this.#outage;
     if (outage === undefined) return;
@@ -388,6 +395,7 @@ export class Link implements Disposable {
     this.#options.token?.onConnected(welcome);
     this.#counts.connections++;
     this.#refusals = 0;
+    for (const text of this.#nodesOf1x.connected()) this.report("warn", text);
     line.use();
     this.#sendCalls();
   }
@@ -432,7 +440,7 @@ export class Link implements Disposable {
         ({ welcome }) =>
           welcome.node !== this.node &&
           !new MissingFeatures(welcome.features).names.some((name) => Link.supports(this, name)) &&
-          (welcome.clients ?? Infinity) < clients,
+          welcome.clients < clients,
         isUrgent,
       );
     }

@@ -26,7 +26,7 @@ export interface CallOptions extends Wait {
   readonly errors?: ErrorClasses;
 }
 
-export function kindOf({ isUrgent, isChange, isPoll }: CallOptions): Kind {
+function kindOf({ isUrgent, isChange, isPoll }: CallOptions): Kind {
   if (isUrgent) return kinds.urgentCall;
   return isChange || isPoll ? kinds.call : kinds.readingCall;
 }
@@ -41,7 +41,7 @@ interface Service {
 export interface OpenCall extends Parcel, QueuedCall {
   readonly client: Service;
   readonly method: string;
-  kind: Kind;
+  readonly kind: Kind;
   readonly timeoutMs: number;
   deadline: number;
   limitMs: number;
@@ -116,7 +116,7 @@ export class OpenCalls {
     if (!this.#services.has(service)) this.#services.set(service, { changed: 0, changedAt: -Infinity });
     const call: OpenCall = {
       method,
-      kind: kinds.call,
+      kind: kindOf(options),
       number: this.#number,
       value,
       lane,

@@ -43,6 +43,11 @@ export class Search {
     this.#owner = owner;
   }
 
+  /** Whether an attempt is still waiting for its node. */
+  get isTrying(): boolean {
+    return this.#attempts.length > 0;
+  }
+
   /** Does nothing during a search. `tripMs` is the last known round trip. */
   start(tripMs: number | undefined): void {
     if (this.#cancelNext) return;

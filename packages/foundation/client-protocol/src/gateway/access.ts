@@ -25,8 +25,8 @@ export class Access {
   readonly name: string;
   /** Aborted when the token expires or is revoked. Its reason is an `AccessDeniedError`. */
   readonly ended: AbortSignal | undefined;
+  readonly terms: TokenTerms | undefined;
   readonly #scopes: readonly Scope[] | "all";
-  readonly #terms: TokenTerms | undefined;
 
   constructor(name: string, scopes: readonly Scope[] | "all", ended?: AbortSignal, terms?: TokenTerms) {
     this.name = name;
@@ -34,12 +34,7 @@ export class Access {
     // Each connection listens, and Node.js 22 would warn of a leak.
     if (ended) setMaxListeners(0, ended);
     this.#scopes = scopes;
-    this.#terms = terms;
-  }
-
-  /** A new member would change the type that programs know. */
-  static termsOf(access: Access): TokenTerms | undefined {
-    return access.#terms;
+    this.terms = terms;
   }
 
   /** The prefixes of the names for which the token has this right. */

@@ -11,11 +11,11 @@ export interface Caller {
   /** Aborted when the connection ends. The client may continue on another node, so its sessions must stay. */
   readonly closed: AbortSignal;
   /** Aborted when the connection only waits for its last answers. */
-  readonly draining?: AbortSignal;
+  readonly draining: AbortSignal;
   /** Slows the client down for costly work: as much as this many calls do at the default rate, or this many bytes. */
   charge(calls: number, bytes?: number): void;
   /** Counts the current call as this many against the client's rate. */
-  countBatch?(calls: number): void;
+  countBatch(calls: number): void;
 }
 
 export interface Call {
@@ -58,7 +58,7 @@ export class RunningCall implements Call, QueuedCall {
   readonly cost: number;
   readonly since: number;
   limitMs: number;
-  /** Known once the call has begun, unless the client is of an earlier release. */
+  /** Known once the call has begun. A poll has none. */
   timeLimit: TimeLimit | undefined;
   /** Whether the call is urgent and short, so that it never waits behind others. */
   readonly isExpress: boolean;

@@ -18,6 +18,7 @@ import {
   type Welcome,
 } from "../frames.ts";
 import { Queue } from "../queue.ts";
+import { refusalOf1xClient } from "../versions.ts";
 import { hasExpired, type Parcel, shortBytes, Wire } from "../wire.ts";
 import type { Access } from "./access.ts";
 import { type Caller, type Method, RunningCall, smallBytes } from "./call.ts";
@@ -36,6 +37,8 @@ export interface Served extends PassSigner {
   readonly turns: Turns;
   readonly counts: { calls: number; errors: number; throttled: number; dropped: number };
   readonly marks: readonly string[];
+  /** Call it before refusing a client of Coterie 1.x. */
+  note1xClient(connection: Connection): void;
   method(name: string): Method | undefined | Promise<Method | undefined>;
 }
 
@@ -49,6 +52,8 @@ export class Connection implements Caller {
   id = "";
   readonly access: Access;
   readonly draining: AbortSignal;
+  /** Where the client is, or empty. */
+  readonly address: string;
   heardAt: number;
   readonly #gateway: Served;
   readonly #carrier: Carrier;
@@ -80,8 +85,6 @@ export class Connection implements Caller {
   /** The calls whose result or next step waits until the client has room. */
   readonly #ready: Queue<readonly [RunningCall, unknown]> = new Queue();
   readonly #readyExpress: Queue<readonly [RunningCall, unknown]> = new Queue();
-  /** Whether the client marks its urgent calls. If not, none is refused for its deadline, because it may be a renewal. */
-  #marksUrgency = false;
   #isVisit = false;
   #isHolding = false;
   #isPaused = false;
@@ -101,9 +104,11 @@ export class Connection implements Caller {
     spreader: Spreader,
     carrier: Carrier,
     access: Access,
+    address: string,
     onClosed: () => void,
   ) {
     this.access = access;
+    this.address = address;
     this.heardAt = gateway.host.clock.now();
     this.#gateway = gateway;
     this.#carrier = carrier;
@@ -329,7 +334,7 @@ export class Connection implements Caller {
     }
     if (number === ownCall) return this.#pong();
     const call = new RunningCall(this, message, now);
-    if (!this.#marksUrgency || kind === kinds.urgentCall) call.limitMs = Number.POSITIVE_INFINITY;
+    if (kind === kinds.urgentCall) call.limitMs = Number.POSITIVE_INFINITY;
     this.#running.set(number, call);
     this.#drain.add(call);
     this.#waitingBytes += call.cost;
@@ -356,28 +361,35 @@ export class Connection implements Caller {
     this.#wire.tell({ kind, number, timeoutMs: waitedMs });
   }
 
-  #greet({ version, name, isPaced, isLocal, isVisit, lost, pass }: Hello): Welcome {
+  #greet({ version, name, isLocal, isVisit, lost, pass }: Hello): Welcome {
     const { host, marks } = this.#gateway;
     if (typeof name !== "string" || !/^[a-z0-9]{1,32}$/.test(name)) throw new RangeError();
+    if (version === 1) {
+      this.#gateway.note1xClient(this);
+      throw refusalOf1xClient(host.id);
+    }
     if (version !== protocolVersion)
-      throw new OptionError(
-        `Node ${host.id} runs an earlier release than this client. Upgrade the nodes first.`,
+      throw new UnsupportedError(
+        `Node ${host.id} does not know this client's protocol. Upgrade the nodes first.`,
       );
     const identity = identify(this.#gateway, this.access, { name, pass });
     this.id = identity.id;
-    this.#marksUrgency = isPaced === true;
-    this.#wire.isPaced = isPaced === true && !isLocal;
+    this.#wire.isPaced = !isLocal;
     this.#isVisit = this.#wire.isPaced && isVisit === true;
     if (this.#wire.isPaced && !this.#isVisit) this.#spreader.add(this);
     if (lost !== undefined && lost !== host.id) this.#spreader.start();
-    const abilities = { features: featureNames, knowsUrgency: true, isPaced: this.#wire.isPaced };
-    return { ...identity, node: host.id, cluster: marks, clients: this.#spreader.claimed, ...abilities };
+    return {
+      ...identity,
+      node: host.id,
+      cluster: marks,
+      clients: this.#spreader.claimed,
+      features: featureNames,
+    };
   }
 
   #begin(call: RunningCall, bytes: Uint8Array): unknown {
     const { host, counts } = this.#gateway;
     const { value, cost } = decoded("The call", bytes);
-    // Clients of Coterie release 0.4.0 send a fifth item, so that place cannot get a new meaning.
     const [name, argument, limitMs, isRenewed] = Array.isArray(value) ? value : [];
     if (typeof name !== "string") throw new OptionError("The call is malformed.");
     if (name === "ping") return null;
@@ -475,7 +487,7 @@ export class Connection implements Caller {
   /** Closes the connection once the client's changes have their answers, or after `timeoutMs`. */
   drain(reason: Error, timeoutMs: number): void {
     if (this.closed.aborted || this.#gateway.host.failed?.aborted) return this.close(reason);
-    this.#drain.begin(reason, timeoutMs, this.#marksUrgency);
+    this.#drain.begin(reason, timeoutMs);
     this.#work();
   }
 

@@ -40,12 +40,11 @@ export class Drain {
   }
 
   /** A second call can only shorten the time. */
-  begin(reason: Error, timeoutMs: number, knowsHold: boolean): void {
+  begin(reason: Error, timeoutMs: number): void {
     const now = this.#clock.now();
     this.#timers.push(this.#clock.wake(now + timeoutMs, () => this.#close(reason)));
     if (this.begun.aborted) return;
     this.#beginning.abort(reason);
-    if (!knowsHold) return this.check();
     const giveUpIfIdle = (): void => {
       this.#needsReceipt = this.#changes.size > 0 || this.#changedAt > now - drainMs;
       this.check();

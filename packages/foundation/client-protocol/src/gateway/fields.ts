@@ -87,7 +87,7 @@ export function fieldsByType<Valid>(
   const type = (sent as Readonly<Record<string, unknown>> | undefined)?.[key];
   if (typeof type !== "string" || !Object.hasOwn(known, type))
     throw new OptionError(
-      `Unknown ${name}: ${shown(type)}. Does this member run an earlier release than the client?`,
+      `Unknown ${name}: ${shown(type)}. If the client is newer than its node, upgrade the nodes first.`,
     );
   return addFields({ [key]: type }, name, sent, known[type]!, ignored) as Valid;
 }

@@ -4,6 +4,7 @@ import { sleepUntil } from "@coterie/node-kit";
 import type { Carrier } from "../carrier.ts";
 import { remoteLimits } from "../frames.ts";
 import { publicMarkOf } from "../public-mark.ts";
+import { warningOf1xClient } from "../versions.ts";
 import type { Access } from "./access.ts";
 import type { Caller, Method, Methods } from "./call.ts";
 import { Connection } from "./connection.ts";
@@ -27,13 +28,15 @@ const helloMs = 10_000;
 /** With more clients than this, their renewals wait for each other, and share the writes to the disk. */
 const fewClients = 32;
 const gatherMs = 250;
+const refusedPeersMax = 1_000;
 
 /** Serves the clients of one node. It keeps nothing that a client needs, so a client can continue on any other node. */
 export class Gateway implements Disposable {
   readonly host: Host;
   readonly limits: GatewayLimits;
   readonly turns: Turns;
-  readonly #memory: RequestMemory;
+  /** The budget that HTTP requests share with the connections. */
+  readonly memory: RequestMemory;
   readonly #spreader: Spreader;
   readonly counts = { calls: 0, errors: 0, throttled: 0, dropped: 0 };
   readonly #services: GatewayOptions["services"];
@@ -43,7 +46,9 @@ export class Gateway implements Disposable {
   readonly #closing: AbortController = new AbortController();
   /** Aborted when the gateway is disposed of. */
   readonly closed: AbortSignal = this.#closing.signal;
-  readonly #unmeasure: Cancel | undefined;
+  readonly #unmeasure: Cancel;
+  /** The peers of Coterie 1.x that were reported. */
+  readonly #refused: Set<string> = new Set();
   #cancelSweep: Cancel | undefined;
   #gathering: Promise<void> | undefined;
 
@@ -51,7 +56,7 @@ export class Gateway implements Disposable {
     this.host = host;
     this.limits = { ...defaultLimits, ...limits };
     this.turns = new Turns(host.clock);
-    this.#memory = new RequestMemory(memoryBytes);
+    this.memory = new RequestMemory(memoryBytes);
     this.#spreader = new Spreader(host.clock);
     this.#services = services;
     this.#unmeasure = host.measure("gateway", () => {
@@ -60,35 +65,29 @@ export class Gateway implements Disposable {
     });
   }
 
-  /** The budget that HTTP requests share with the connections. A new member would change the type that programs know. */
-  static memoryOf(gateway: Gateway): RequestMemory {
-    return gateway.#memory;
-  }
-
   /** Opens all services, and returns their methods. */
-  static async methodsOf(gateway: Gateway): Promise<ReadonlyMap<string, Method>> {
-    for (const service of Object.keys(gateway.#services)) await gateway.method(service);
-    return gateway.#methods;
+  async allMethods(): Promise<ReadonlyMap<string, Method>> {
+    for (const service of Object.keys(this.#services)) await this.method(service);
+    return this.#methods;
   }
 
   /** Lets clients move to nodes that have fewer. Call it when a node has joined or returned. */
-  static spread(gateway: Gateway): void {
-    gateway.#spreader.start();
+  spread(): void {
+    this.#spreader.start();
   }
 
   /** Call it regularly. While the node is far behind, its clients move if they find a node that is not. */
-  static noteLag(gateway: Gateway, isBehind: boolean): void {
-    gateway.#spreader.noteLag(isBehind);
+  noteLag(isBehind: boolean): void {
+    this.#spreader.noteLag(isBehind);
   }
 
   /** Like `dismiss`, but first answers the open changes, for up to `timeoutMs`. */
-  static async drain(
-    gateway: Gateway,
+  async drain(
     reason: Error,
     timeoutMs: number,
     isMeant: (carrier: Carrier) => boolean = () => true,
   ): Promise<void> {
-    const closing = [...gateway.#connections].map(([connection, carrier]) => {
+    const closing = [...this.#connections].map(([connection, carrier]) => {
       if (!isMeant(carrier)) return undefined;
       const closed = new Promise((resolve) => connection.closed.addEventListener("abort", resolve));
       connection.drain(reason, timeoutMs);
@@ -106,15 +105,23 @@ export class Gateway implements Disposable {
     return this.#connections;
   }
 
-  /** Serves a client that has proven its access. */
-  accept(carrier: Carrier, access: Access): void {
-    const connection = new Connection(this, this.#memory, this.#spreader, carrier, access, () =>
+  /** Serves a client that has proven its access. `address` is empty for a local client. */
+  accept(carrier: Carrier, access: Access, address: string = ""): void {
+    const connection = new Connection(this, this.memory, this.#spreader, carrier, access, address, () =>
       this.#connections.delete(connection),
     );
     this.#connections.set(connection, carrier);
     connection.start();
     if (this.closed.aborted) connection.close(this.closed.reason);
     else this.#sweepLater();
+  }
+
+  /** A client has a new name after each start, so its address and its token identify it. */
+  note1xClient({ address, access }: Connection): void {
+    const peer = address === "" ? "on this machine" : `at ${address}, token ${access.name}`;
+    if (this.#refused.has(peer) || this.#refused.size >= refusedPeersMax) return;
+    this.#refused.add(peer);
+    this.host.warn(warningOf1xClient(this.host.id, peer));
   }
 
   /** Returns the method, or a promise if its service must be opened first. Undefined if there is no such method. */
@@ -183,7 +190,7 @@ export class Gateway implements Disposable {
     if (this.closed.aborted) return;
     this.#closing.abort(new StoppedError(`Node ${this.host.id} is stopping.`));
     this.#cancelSweep?.();
-    this.#unmeasure?.();
+    this.#unmeasure();
     this.dismiss(this.closed.reason);
     this.turns.stop();
   }

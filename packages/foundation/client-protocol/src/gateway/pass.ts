@@ -1,6 +1,6 @@
 import type { Host } from "@coterie/host";
 import type { Hello, Welcome } from "../frames.ts";
-import { Access } from "./access.ts";
+import type { Access } from "./access.ts";
 
 export interface PassSigner {
   readonly host: Host;
@@ -17,7 +17,7 @@ export function identify(
   { name, pass }: Pick<Hello, "name"> & { readonly pass: Hello["pass"] },
 ): Pick<Welcome, "id" | "pass" | "token"> {
   const ownId = `${access.name}.${name}`;
-  const terms = Access.termsOf(access);
+  const terms = access.terms;
   if (terms === undefined) return { id: ownId };
   const { scopes, createdAt, expiresAt } = terms;
   const sign = (id: string): readonly string[] =>

@@ -1,6 +1,5 @@
 // When a client leaves its node, and when it stays.
 import test from "ava";
-import { Gateway } from "../../src/internal-gateway.ts";
 import { networkOf } from "../support/networks.ts";
 
 const watch = (link) => link.call("test.poll", null, { isPoll: true }).catch(() => {});
@@ -134,7 +133,7 @@ test("clients that cannot move stay, and their node stops asking them", async (t
     calls.push(track(link.call("test.wait", ms, { ...options, timeoutMs: 30_000 })));
   }
   await network.connected({ pick: () => 0 });
-  Gateway.spread(nodes[0].gateway);
+  nodes[0].gateway.spread();
   await clock.pass(600_000);
   const { dials } = network;
   await clock.pass(600_000);

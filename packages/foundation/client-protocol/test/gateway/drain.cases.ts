@@ -1,6 +1,5 @@
 import { StoppedError, sleep } from "@coterie/host";
 import test from "ava";
-import { Gateway } from "../../src/internal-gateway.ts";
 import { gatewaysOf, never } from "../support/gateways.ts";
 
 const once = { isChange: true, isOnce: true };
@@ -20,7 +19,7 @@ async function start(options = {}, limits?) {
   await until(one.link.call("ping", null));
   const drain = () => {
     const since = clock.now();
-    return until(Gateway.drain(gateways[0], new StoppedError(), 1_000).then(() => clock.now() - since));
+    return until(gateways[0].drain(new StoppedError(), 1_000).then(() => clock.now() - since));
   };
   return { ...one, clock, gateways, until, written, drain };
 }
@@ -69,7 +68,7 @@ test("a client that always has an unrepeatable write open leaves a node that is 
   const writes = [];
   for (let second = 0; second < 10; second++) {
     writes.push(link.call("test.slow", null, { ...once, timeoutMs: 10_000 }));
-    if (second === 1) Gateway.noteLag(gateways[0], true);
+    if (second === 1) gateways[0].noteLag(true);
     await clock.pass(1_000);
   }
   t.deepEqual(await until(Promise.all(writes)), [0, 0, 1, 1, 1, 1, 1, 1, 1, 1]);
@@ -79,7 +78,7 @@ test("a client holds no call back for a move that a long wait prevents", async (
   const { link, clock, gateways, until } = await start();
   link.call("test.hang", null, { ...once, isPoll: true, timeoutMs: 60_000 }).catch(() => {});
   await clock.pass(10);
-  Gateway.noteLag(gateways[0], true);
+  gateways[0].noteLag(true);
   await clock.pass(100);
   t.is(await until(link.call("test.write", 1, { ...once, timeoutMs: 100 })), 0);
 });

@@ -46,8 +46,7 @@ test("a malformed frame ends only its own connection", async (t) => {
     "a length beyond the end": ({ near }) => near.send(new Uint8Array(20).fill(255)),
     "no greeting": ({ send }) => send(callOf(1, "echo")),
     "a name with a dot": ({ send }) =>
-      send({ ...hello, value: encode(["hello", { version: 1, name: "a.b" }]) }),
-    "a later version": ({ send }) => send({ ...hello, value: encode(["hello", { version: 99, name: "a" }]) }),
+      send({ ...hello, value: encode(["hello", { version: protocolVersion, name: "a.b" }]) }),
     "a result": ({ send }) => send(hello, { ...callOf(2, "echo"), kind: kinds.result }),
     "a number that is in use": ({ send }) => send(hello, callOf(2, "never"), callOf(2, "echo")),
   };
@@ -60,6 +59,33 @@ test("a malformed frame ends only its own connection", async (t) => {
   }
   t.is(await until(good.link.call("test.echo", 1)), 1);
   t.deepEqual([gateways[0].size, good.wires.length], [1, 1]);
+});
+
+test("a client of another version can run nothing, and each peer of 1.x is reported once", async (t) => {
+  const { connect, clock, gateways, warnings } = gatewaysOf({ echo });
+  async function refusalOf(version, address) {
+    const one = raw(connect(0, undefined, address));
+    one.send(
+      { ...hello, value: encode(["hello", { version, name: "a", isPaced: true }]) },
+      callOf(2, "echo"),
+    );
+    await clock.pass(5);
+    t.true(one.isClosed);
+    return one.answers.get(0);
+  }
+  for (const address of ["10.0.0.1", "", "10.0.0.1", ""]) {
+    const { classes, fields } = await refusalOf(1, address);
+    // Any other class would make the client try again in silence.
+    t.true(classes.includes("OptionError"));
+    t.regex(fields.message, /runs Coterie 1\.x.*From 1\.x/);
+  }
+  t.regex((await refusalOf(protocolVersion + 1, "10.0.0.2")).fields.message, /Upgrade the nodes first/);
+  t.deepEqual(
+    warnings.map((text) => /\((.*)\)/.exec(text)[1]),
+    ["at 10.0.0.1, token token", "on this machine"],
+  );
+  for (let i = 0; i < 1_100; i++) gateways[0].note1xClient({ address: `peer${i}`, access: { name: "a" } });
+  t.deepEqual([warnings.length, gateways[0].counts.calls], [1_000, 0]);
 });
 
 test("a few bytes that describe a huge value are refused before a method sees them [slow]", async (t) => {

@@ -5,15 +5,22 @@ import { Access, Gateway } from "../../src/internal-gateway.ts";
 
 /** Gateways with the service `test`, and clients that connect to them in turn. A frame takes 1 ms. */
 export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = new ManualClock() } = {}) {
+  const warnings = [];
   const gateways = Array.from({ length: count }, (_, i) => {
-    const host = { id: `g${i}`, clock, founderMarks: () => ["a/secret"] };
+    const host = {
+      id: `g${i}`,
+      clock,
+      founderMarks: () => ["a/secret"],
+      measure: () => () => {},
+      warn: (text) => warnings.push(text),
+    };
     const open = async (gateway) => (typeof methods === "function" ? methods(gateway, i) : methods);
     return new Gateway(host, { services: { test: open }, limits, memoryBytes });
   });
   let clients = 0;
 
   /** `loses` says which frames never arrive: `calls`, `answers`, or none. */
-  function connect(i = 0, access = new Access("token", "all")) {
+  function connect(i = 0, access = new Access("token", "all"), address = "") {
     const [near, far] = carrierPair(clock, () => 1);
     const wire = {
       near,
@@ -28,7 +35,7 @@ export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = ne
       const send = end.send.bind(end);
       end.send = (frame) => wire.loses === what || send(frame);
     }
-    gateways[i].accept(far, access);
+    gateways[i].accept(far, access, address);
     return wire;
   }
 
@@ -59,6 +66,7 @@ export function gatewaysOf(methods, { count = 1, limits, memoryBytes, clock = ne
   return {
     clock,
     gateways,
+    warnings,
     connect,
     client,
     until,

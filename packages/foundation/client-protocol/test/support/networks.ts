@@ -1,6 +1,5 @@
 import { seededRandom, sleep } from "@coterie/host";
 import { ManualClock } from "@coterie/test-support";
-import { decode, encode, FrameWriter, kinds, messagesIn } from "../../src/frames.ts";
 import { Link } from "../../src/internal.ts";
 import { Access, Gateway } from "../../src/internal-gateway.ts";
 import { echo, never } from "./gateways.ts";
@@ -45,31 +44,8 @@ function slowPair(clock, path, node) {
   return ends;
 }
 
-/** Lets this end greet, or answer the greeting, like a release without pacing. Each end then sees the other as such a release. */
-function speakFirstProtocol(end, kindsSeen) {
-  const { send } = end;
-  const writer = new FrameWriter(send);
-  let isFirst = true;
-  end.send = (frame) => {
-    for (const message of messagesIn(frame)) {
-      kindsSeen.add(message.kind);
-      if (isFirst) {
-        const value = decode(message.value);
-        const { id, node, cluster } = value;
-        const isHello = message.kind === kinds.call;
-        message.value = encode(
-          isHello ? ["hello", { version: 1, name: value[1].name }] : { id, node, cluster },
-        );
-      }
-      isFirst = false;
-      writer.add(message);
-    }
-    writer.flush();
-  };
-}
-
 /** Gateways behind a load balancer that takes them in turn. Tests may change `path` at any time. */
-export function networkOf({ count = 1, limits, isOld = false, ...given } = {}) {
+export function networkOf({ count = 1, limits, ...given } = {}) {
   const clock = new ManualClock();
   const path = { mbits: 1_000, tripMs: 2, handshakeMs: 0, ...given };
   const written = [];
@@ -81,7 +57,10 @@ export function networkOf({ count = 1, limits, isOld = false, ...given } = {}) {
     poll: { isPoll: true, run: never },
   };
   const nodes = Array.from({ length: count }, (_, i) => ({
-    gateway: new Gateway({ id: `g${i}`, clock }, { services: { test: async () => methods }, limits }),
+    gateway: new Gateway(
+      { id: `g${i}`, clock, measure: () => () => {} },
+      { services: { test: async () => methods }, limits },
+    ),
     ends: [],
     thaw() {
       this.isFrozen = false;
@@ -90,7 +69,7 @@ export function networkOf({ count = 1, limits, isOld = false, ...given } = {}) {
   }));
   let [turn, clients] = [0, 0];
   const network = {
-    ...{ clock, path, nodes, written, dials: 0, kindsSeen: new Set() },
+    ...{ clock, path, nodes, written, dials: 0 },
     /** `pick` returns the number of the next node. */
     client({ pick = () => turn++, ...options } = {}) {
       const dial = async (signal) => {
@@ -99,7 +78,6 @@ export function networkOf({ count = 1, limits, isOld = false, ...given } = {}) {
         await sleep(clock, 2 * path.tripMs + path.handshakeMs, signal);
         if (node.isDown) throw new Error("refused");
         const ends = slowPair(clock, path, node);
-        if (isOld) for (const end of ends) speakFirstProtocol(end, network.kindsSeen);
         node.gateway.accept(ends[1], new Access("token", "all"));
         return ends[0];
       };

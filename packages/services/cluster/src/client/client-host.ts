@@ -39,7 +39,7 @@ function clientClock(): Clock {
 /** A link on this machine's clock. No timer and no socket keeps the process running, unless the link has work. */
 export function createLink(
   dial: LinkOptions["dial"],
-  options: Pick<LinkOptions, "name" | "isLocal" | "token"> = {},
+  options: Pick<LinkOptions, "name" | "isLocal" | "token" | "addresses" | "warn"> = {},
 ): Link {
   const timer = withoutContext(() => setInterval(() => {}, 2 ** 30).unref());
   const link = new Link({

@@ -65,7 +65,9 @@ export async function connectTo(
   urls: readonly URL[],
   options: ClientOptions & ServicesOptions & Wait,
 ): Promise<ClusterClient> {
-  const { link } = new ClientToken(tokenSourceOf(options.token), webSocketDialer(urls), createLink);
+  const { link } = new ClientToken(tokenSourceOf(options.token), webSocketDialer(urls), (dial, own) =>
+    createLink(dial, { ...own, addresses: urls.length, warn }),
+  );
   const advice = (): string =>
     `No node answers at url (COTERIE_URL): ${link.problem || "the connection is still pending"}. Is the address right, and does coterie-server serve run there?`;
   const cancel = link.clock.wake(

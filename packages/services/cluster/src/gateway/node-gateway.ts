@@ -103,7 +103,7 @@ export class NodeGateway implements Disposable {
     if (importsNeedPool) void Promise.allSettled([import("ws"), import("../http/api.ts")]);
     this.tokens = tokensThrough(tokenCall(parts.tokens, localAccess));
     const { host, membership } = parts.cluster;
-    const spread = (): void => this.#gateway && Gateway.spread(this.#gateway);
+    const spread = (): void => this.#gateway?.spread();
     this.#ignoreEvents = [
       membership.on("joined", spread),
       membership.on("updated", spread),
@@ -162,7 +162,7 @@ export class NodeGateway implements Disposable {
 
   #serve(carrier: Carrier, access: Access, address: string): void {
     this.#origins.set(carrier, { address, connectedAt: this.gateway.host.clock.wall() });
-    this.gateway.accept(carrier, access);
+    this.gateway.accept(carrier, access, address);
   }
 
   /** The clients that are connected to this node. */
@@ -272,7 +272,7 @@ export class NodeGateway implements Disposable {
   /** Sends the clients that may find another node there, because this node closes. */
   refuseRemote(timeoutMs: number): void {
     const reason = this.#refuse();
-    if (this.#gateway) void Gateway.drain(this.#gateway, reason, timeoutMs, (one) => this.#remote.has(one));
+    if (this.#gateway) void this.#gateway.drain(reason, timeoutMs, (one) => this.#remote.has(one));
   }
 
   get isIdle(): boolean {
@@ -285,7 +285,7 @@ export class NodeGateway implements Disposable {
     if (failed.aborted) return;
     await Promise.all([
       this.#requests.drain(clock, timeoutMs),
-      this.#gateway && Gateway.drain(this.#gateway, this.#refuse(), timeoutMs),
+      this.#gateway?.drain(this.#refuse(), timeoutMs),
     ]);
   }
 
@@ -300,7 +300,7 @@ export class NodeGateway implements Disposable {
     this.#refusal ??= new StoppedError(`Node ${id} is leaving the cluster.`);
     await Promise.all([
       this.#dataRequests.drain(clock, drainMs, `Node ${id} is leaving the cluster.`),
-      this.#gateway && Gateway.drain(this.#gateway, this.#refusal, drainMs, this.#remoteExceptRemovers()),
+      this.#gateway?.drain(this.#refusal, drainMs, this.#remoteExceptRemovers()),
     ]);
   }
 
@@ -337,8 +337,7 @@ export class NodeGateway implements Disposable {
   #dismissIfTroubled(): void {
     const trouble = this.#trouble;
     if (!trouble) return;
-    if (this.#isRemoved)
-      void Gateway.drain(this.gateway, trouble, removedDrainMs, this.#remoteExceptRemovers());
+    if (this.#isRemoved) void this.gateway.drain(trouble, removedDrainMs, this.#remoteExceptRemovers());
     else this.gateway.dismiss(trouble, (carrier) => this.#remote.has(carrier));
   }
 
@@ -395,7 +394,7 @@ export class NodeGateway implements Disposable {
   async #checkLag(): Promise<void> {
     const { lag } = this.#parts;
     await lag.check(this.gateway.closed);
-    Gateway.noteLag(this.gateway, lag.isBehind);
+    this.gateway.noteLag(lag.isBehind);
   }
 
   /** The leases of the clients would not last until the next regular check. */

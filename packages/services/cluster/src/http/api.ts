@@ -4,7 +4,7 @@ import { AccessDeniedError } from "@coterie/client-protocol/internal";
 import {
   type Access,
   fieldsOf,
-  Gateway,
+  type Gateway,
   type Method,
   type Methods,
   optional,
@@ -234,11 +234,7 @@ export class HttpApi {
     if (!this.#callers.has(access))
       this.#callers.set(access, {
         routes: refusingUnknown(this.routesFor(access)),
-        budget: new HttpBudget(
-          host.clock,
-          limits,
-          Gateway.memoryOf(this.#gateway).shareOf(`HTTP ${access.name}`),
-        ),
+        budget: new HttpBudget(host.clock, limits, this.#gateway.memory.shareOf(`HTTP ${access.name}`)),
       });
     const { routes: usual, budget } = this.#callers.get(access)!;
     const routes =

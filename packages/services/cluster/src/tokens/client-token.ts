@@ -86,12 +86,8 @@ export class ClientToken implements LinkToken {
 
   demandSameClient(earlier: Welcome, next: Welcome): void {
     if (!this.mayChange || next.id === earlier.id) return;
-    if (earlier.pass && next.pass)
-      throw new AccessDeniedError(
-        "The new token has other scopes than the earlier one. Give it the same scopes, or restart the client.",
-      );
-    throw new Error(
-      `Node ${(next.pass ? earlier : next).node} runs a release in which a client cannot change its token. Upgrade the nodes, or restart the client.`,
+    throw new AccessDeniedError(
+      "The new token has other scopes than the earlier one. Give it the same scopes, or restart the client.",
     );
   }
 

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { json as parse } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { featureNames, RequestMemory } from "@coterie/client-protocol/internal";
-import { Gateway } from "@coterie/client-protocol/internal/gateway";
 import { StoppedError } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import { ManualClock, temporaryFolder, until } from "@coterie/test-support";
@@ -557,7 +556,7 @@ test("HTTP: requests wait for memory and are then refused, while another token i
 test("HTTP: reading jobs reserves memory for their inputs, unless the request waits", async (t) => {
   const { cluster, ask } = await start(t);
   const reserved = [];
-  Gateway.memoryOf(cluster.gateway.gateway).shareOf = () => ({
+  cluster.gateway.gateway.memory.shareOf = () => ({
     hasRoom: (bytes) => reserved.push(bytes) > 0,
     add() {},
   });

@@ -1,4 +1,4 @@
-import { Access, Gateway, Survey } from "@coterie/client-protocol/internal/gateway";
+import { Access, Survey } from "@coterie/client-protocol/internal/gateway";
 
 /** Ends a method before it acts. */
 const surveyed = new Error("The fields are known.");
@@ -47,7 +47,7 @@ export async function pathsOf(gateway) {
   const found = new Set();
   const signal = AbortSignal.abort();
   const caller = { id: "test.test", access: new Access("test", "all"), closed: signal, charge() {} };
-  for (const [name, method] of await Gateway.methodsOf(gateway))
+  for (const [name, method] of await gateway.allMethods())
     await Promise.try(() => method.run(new Paths(name, found), { caller, signal, timeoutMs: 1_000 })).catch(
       () => {},
     );
