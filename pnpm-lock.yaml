@@ -849,7 +849,7 @@ importers:
         specifier: workspace:^
         version: link:../teaching/election
       '@coterie/etcd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../servers/etcd
       '@coterie/gossip':
         specifier: workspace:^
@@ -918,7 +918,7 @@ importers:
         specifier: workspace:^
         version: link:../foundation/storage
       '@coterie/store':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../services/store
       '@coterie/tasks':
         specifier: workspace:^

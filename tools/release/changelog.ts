@@ -30,7 +30,7 @@ export function arrangeLatestRelease(changelog: string, folder: string): string 
   const arranged = marks
     .reduce((rest, mark) => rest.replaceAll(entriesWith(mark), ""), latest)
     .replace("\n", () => `\n${sections}`)
-    .replace("### Major Changes", "### First release")
+    .replace("### Major Changes", latest.startsWith("## 1.0.0\n") ? "### First release" : "### Major changes")
     .replace("### Minor Changes", "### New")
     .replace("### Patch Changes", "### Fixes and improvements")
     .replaceAll(/### .*\n+(?=###|$)/g, "")

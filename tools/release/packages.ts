@@ -59,14 +59,6 @@ export async function waitingChangesets(root: string): Promise<string[]> {
 export const namesPackage = (changeset: string, name: string): boolean =>
   new RegExp(`^\\s*["']?${name}["']?\\s*:`, "m").test(changeset.split("---")[1] ?? "");
 
-/** The packages to which a changeset gives a new major version. A package at 0.0.0 has made no promise yet, and is left out. */
-export function brokenPromises(changeset: string, packages: readonly Package[]): string[] {
-  const majors = (changeset.split("---")[1] ?? "").matchAll(/["']?([\w@/.-]+)["']?\s*:\s*["']?major\b/g);
-  return Array.from(majors, ([, name]) => name!).filter(
-    (name) => packages.find(({ manifest }) => manifest.name === name)?.manifest.version !== "0.0.0",
-  );
-}
-
 /** Whether one of these changesets names a package whose code the build of `@coterie/client` may copy. */
 export function changesClient(changesets: readonly string[], packages: readonly Package[]): boolean {
   const copied = ["@coterie/cluster", ...closure("@coterie/cluster", packages)];

@@ -1,19 +1,12 @@
-// Turns the waiting changesets into versions and changelogs, and adds the release to the table of versions. Two private packages
-// get the version of `coterie`: the root, which users install from git, and apps/cluster, whose command line reports it.
+// Turns the waiting changesets into versions and changelogs. Two private packages get the version of `coterie`:
+// the root, which users install from git, and apps/cluster, whose command line reports it.
 //
 //   node tools/release/version.ts
 import { readFile, writeFile } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
 import { arrangeLatestRelease } from "./changelog.ts";
 import { run } from "./command.ts";
-import {
-  brokenPromises,
-  changesClient,
-  publishedPackages,
-  waitingChangesets,
-  workspace,
-} from "./packages.ts";
-import { versionsPage, withRelease } from "./version-table.ts";
+import { changesClient, publishedPackages, waitingChangesets, workspace } from "./packages.ts";
 
 async function replaceIn(file: string, pattern: RegExp, replacement: string): Promise<void> {
   await writeFile(file, (await readFile(file, "utf8")).replace(pattern, replacement));
@@ -33,24 +26,10 @@ async function includeClient(waiting: readonly string[]): Promise<void> {
   );
 }
 
-/** Exits before any file has changed. */
-async function refuseMajors(waiting: readonly string[]): Promise<void> {
-  const packages = await publishedPackages(workspace);
-  for (const name of waiting) {
-    const broken = brokenPromises(await readFile(join(workspace, ".changeset", name), "utf8"), packages);
-    if (broken.length === 0) continue;
-    console.error(
-      `version: .changeset/${name} asks for a major version of ${broken.join(", ")}. Coterie promises that a program and its data work on every later release (docs/operations/upgrades.md#version-policy). Keep the old behavior, and make the changeset minor.`,
-    );
-    process.exit(1);
-  }
-}
-
 const waiting = await waitingChangesets(workspace);
 if (waiting.length === 0) {
   console.log("version: no changesets are waiting");
 } else {
-  await refuseMajors(waiting);
   const before = new Map((await publishedPackages(workspace)).map((p) => [p.folder, p.manifest.version]));
   await includeClient(waiting);
   await run("changeset", ["version"], { cwd: workspace });
@@ -67,10 +46,7 @@ if (waiting.length === 0) {
       await replaceIn(join(folder, "src/core/release.ts"), /(?<=name: ")[^"]+/, manifest.version);
     console.log(`version: ${manifest.name} ${manifest.version}`);
   }
-  const page = join(workspace, versionsPage);
-  const manifests = packages.map(({ manifest }) => manifest);
-  await writeFile(page, withRelease(await readFile(page, "utf8"), manifests));
   // The linter checks these pages too, and would reject the release's commit.
   const changelogs = changed.map(({ folder }) => join(folder, "CHANGELOG.md"));
-  await run("biome", ["format", "--write", page, ...changelogs], { cwd: workspace });
+  await run("biome", ["format", "--write", ...changelogs], { cwd: workspace });
 }

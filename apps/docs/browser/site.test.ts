@@ -25,11 +25,6 @@ test.after.always(() => {
 
 test("all links and anchors are valid, and all pages are in the menu", (t) => t.deepEqual(faults, []));
 
-test("the address of a page that has moved redirects to its new place", async (t) => {
-  const html = await (await fetch(`${home}releases/0.7.0/`)).text();
-  t.true(html.includes(`url=${base}releases/earlier/"`), html);
-});
-
 test("each entry point has an API page, to which its package's page links", async (t) => {
   for (const { folder, entries } of publishedPackages()) {
     const html = await (await fetch(`${home}packages/${folder}/`)).text();

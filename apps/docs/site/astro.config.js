@@ -5,13 +5,10 @@ import starlight from "@astrojs/starlight";
 import { defineConfig, passthroughImageService } from "astro/config";
 
 const folder = process.env.COTERIE_DOCS_BUILD;
-const { base, repository, sidebar, redirects } = JSON.parse(
-  readFileSync(join(folder, "settings.json"), "utf8"),
-);
+const { base, repository, sidebar } = JSON.parse(readFileSync(join(folder, "settings.json"), "utf8"));
 
 export default defineConfig({
   base,
-  redirects,
   srcDir: "site",
   outDir: join(folder, "site"),
   cacheDir: join(folder, "cache"),

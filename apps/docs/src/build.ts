@@ -16,9 +16,9 @@ import { promisify } from "node:util";
 import { buildPlayground } from "@coterie/playground/build";
 import { packageFolders } from "../../../tools/launch/projects.mjs";
 import { checkSite } from "./check.ts";
-import { addressOf, createLinks, type LinkOptions } from "./links.ts";
+import { createLinks, type LinkOptions } from "./links.ts";
 import { menuOf } from "./menu.ts";
-import { apiPages, listPages, moved, writtenPages } from "./pages.ts";
+import { apiPages, listPages, writtenPages } from "./pages.ts";
 import { filesMatching, inProjects, pageFiles, publishedPackages, root, workFolder } from "./repository.ts";
 
 export interface BuildOptions extends LinkOptions {
@@ -117,11 +117,8 @@ export async function buildSite(scratch: string, options: BuildOptions): Promise
   const entries = [];
   for (const page of pages) entries.push(await entryOf(page, { pages, links, base }));
   const { sidebar, unlisted } = menuOf(pages);
-  const redirects = Object.fromEntries(
-    Object.entries(moved).map(([from, to]) => [`/${from}/`, addressOf(base, to)]),
-  );
   writeFileSync(join(scratch, "entries.json"), JSON.stringify(entries));
-  writeFileSync(join(scratch, "settings.json"), JSON.stringify({ base, repository, sidebar, redirects }));
+  writeFileSync(join(scratch, "settings.json"), JSON.stringify({ base, repository, sidebar }));
 
   const astro = ["node_modules/astro/bin/astro.mjs", "build", "--config", "site/astro.config.js"];
   // With any other NODE_ENV, Starlight leaves out the search.

@@ -71,8 +71,7 @@ const contents: readonly Item[] = [
     reference,
     "api",
     within("reference", "command-line variables errors metrics limits platforms"),
-    ["concepts/glossary", "formats", "benchmarks"],
-    group("Releases", within("releases", "versions 1.2.0 1.1.0 1.0.0 earlier"), "changelogs"),
+    ["concepts/glossary", "formats", "benchmarks", "changelogs"],
     group("Compatible servers", "#servers", "conformance", "containers"),
     group(
       "Other packages",

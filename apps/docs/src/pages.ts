@@ -14,13 +14,6 @@ export interface Page {
 
 export const homeFile = "apps/docs/home.md";
 
-/** The former slugs of pages that have become part of another page, each with that page's slug. */
-export const moved: Readonly<Record<string, string>> = {
-  "releases/0.5.0": "releases/earlier",
-  "releases/0.6.0": "releases/earlier",
-  "releases/0.7.0": "releases/earlier",
-};
-
 const groupFolder = `^packages/(${groups.join("|")})/`;
 
 /** `packages/protocols/raft/docs/options.md` becomes `packages/raft/options`: a package keeps its address in any group. */

@@ -32,7 +32,7 @@ test("the API reference has what authors of protocols need, and no plumbing", (t
   const names = publishedPackages().flatMap(({ entries }) => entries.map(({ name }) => name));
   for (const name of ["host", "node-kit", "log-engine", "log-engine/contract", "objects/client"])
     t.true(names.includes(`@coterie/${name}`), name);
-  t.notRegex(names.join(" "), /\/(internal|remote|face|leader|service-kit)/);
+  t.notRegex(names.join(" "), /\/(internal|remote|face|leader)/);
 });
 
 test("every page is in the menu, and has its own address", (t) => {
@@ -204,7 +204,6 @@ test("on request, the site has its pages and the files that they link to, and us
   t.is(String(await current("changelogs/index.html")), "built");
   const outdated = withBuild("other");
   t.regex(String(await outdated("changelogs/index.html")), /<h1>Changelogs/);
-  t.is(await outdated("releases/0.7.0/index.html"), (await outdated("releases/earlier/index.html"))!);
   t.regex(String(await outdated("files/LICENSE.txt")), /MIT/);
   for (const path of [
     "../site.hash",

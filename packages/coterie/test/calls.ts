@@ -157,12 +157,4 @@ export const uses: Readonly<Record<string, Use>> = {
     cutOff: { peers: ["b"] },
     handler: (documents, act) => documents.use("notes", act),
   },
-  startCluster: {
-    calls: methods({ ready: [], store: [], tasks: [], reports: [], leave: [] }),
-    async handler(cluster, act) {
-      const tasks = await cluster.tasks();
-      await tasks.add("greet", 1);
-      return tasks.work("greet", act);
-    },
-  },
 };

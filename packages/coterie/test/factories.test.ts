@@ -174,10 +174,6 @@ const rows: Record<keyof typeof factories, Row> = {
     use: (documents) => documents.attachments.put("notes", Uint8Array.of(1)),
   },
   serveEtcd: { parts: withStore, options: { voters, port: 0 } },
-  startCluster: {
-    parts: (host, opened) => [opened.use(exported.createMembership(host))],
-    options: { founders: voters },
-  },
 };
 
 /** Public functions and classes that take a host, but have no row. */

@@ -2,7 +2,6 @@
 export { createBft } from "@coterie/bft";
 export { createBlockchain } from "@coterie/blockchain";
 export { createBroker } from "@coterie/broker";
-export { startCluster } from "@coterie/cluster";
 export { createCoordinator, openKeyValues, openReplicatedKeyValues } from "@coterie/commit";
 export { createCoordination } from "@coterie/coordination";
 export { createAntiEntropy, createLongMessages } from "@coterie/crdt";

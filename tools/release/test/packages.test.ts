@@ -55,13 +55,13 @@ test("missing metadata and a hard-coded repository are reported", (t) => {
   t.false(problems.includes("README.md"));
 });
 
-test("every released package has a changelog entry, and the root has the version of coterie", async (t) => {
+test("each changelog begins with its package's version, or has no release yet, and the root has the version of coterie", async (t) => {
   const root = JSON.parse(await readFile(join(workspace, "package.json"), "utf8"));
   for (const { manifest, folder } of await publishedPackages(workspace)) {
     if (manifest.name === "coterie") t.is(root.version, manifest.version);
     if (manifest.version === "0.0.0") continue;
     const changelog = await readFile(join(folder, "CHANGELOG.md"), "utf8");
-    t.true(changelog.includes(`\n## ${manifest.version}\n`), manifest.name);
+    t.true([undefined, manifest.version].includes(/^## (.*)/m.exec(changelog)?.[1]), manifest.name);
   }
 });
 

@@ -4,26 +4,33 @@ import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { arrangeLatestRelease } from "../changelog.ts";
 import { run } from "../command.ts";
-import { brokenPromises, publishedPackages, workspace } from "../packages.ts";
-import { versionsPage, withRelease } from "../version-table.ts";
+import { workspace } from "../packages.ts";
 
-test("a patch also releases the packages that need the exact version, and they still need it", async (t) => {
+/** A workspace with these files, after the version step of changesets. */
+async function versioned(t, files): Promise<string> {
   const cwd = temporaryFolder(t);
-  const read = (...path) => JSON.parse(readFileSync(join(...path), "utf8"));
-  const manifest = (name, base, version = "0.2.0") => ({ name, version, dependencies: { base } });
-  for (const [file, content] of Object.entries({
+  const root = {
     "package.json": { name: "root", private: true },
     "pnpm-workspace.yaml": "packages: [packages/*]",
+  };
+  for (const [file, content] of Object.entries({ ...root, ...files })) {
+    mkdirSync(dirname(join(cwd, file)), { recursive: true });
+    writeFileSync(join(cwd, file), typeof content === "string" ? content : JSON.stringify(content));
+  }
+  await run("changeset", ["version"], { cwd });
+  return cwd;
+}
+
+test("a patch also releases the packages that need the exact version, and they still need it", async (t) => {
+  const read = (...path) => JSON.parse(readFileSync(join(...path), "utf8"));
+  const manifest = (name, base, version = "0.2.0") => ({ name, version, dependencies: { base } });
+  const cwd = await versioned(t, {
     ".changeset/config.json": { ...read(workspace, ".changeset/config.json"), changelog: false, fixed: [] },
     ".changeset/fix.md": "---\nbase: patch\n---\n\nA fix.\n",
     "packages/base/package.json": manifest("base"),
     "packages/exact/package.json": manifest("exact", "workspace:*"),
     "packages/loose/package.json": manifest("loose", "workspace:^"),
-  })) {
-    mkdirSync(dirname(join(cwd, file)), { recursive: true });
-    writeFileSync(join(cwd, file), typeof content === "string" ? content : JSON.stringify(content));
-  }
-  await run("changeset", ["version"], { cwd });
+  });
   t.deepEqual(read(cwd, "packages/exact/package.json"), manifest("exact", "workspace:*", "0.2.1"));
   t.deepEqual(read(cwd, "packages/loose/package.json"), manifest("loose", "workspace:^"));
 });
@@ -47,7 +54,8 @@ test("what users must do comes before the other changes, and earlier releases st
     ),
   );
   t.is(arranged("### Patch Changes", "- Upgrading: Wait."), changelog("### Upgrading", "- Wait."));
-  t.is(arranged("### Major Changes", "- A new package."), changelog("### First release", "- A new package."));
+  t.is(arranged("### Major Changes", "- A break."), changelog("### Major changes", "- A break."));
+  t.regex(arrangeLatestRelease("# a\n\n## 1.0.0\n\n### Major Changes\n\n- New.\n", "a"), /### First release/);
   t.is(arranged("### Minor Changes", "- A feature."), changelog("### New", "- A feature."));
   t.is(
     arranged("No changes in this release."),
@@ -91,42 +99,21 @@ test("an entry begins in upper case after its mark is removed, unless it begins 
       );
 });
 
-const pageWith = (...rows: string[]): string => `# Versions\n\n${rows.join("\n")}\n\nA note.\n`;
-
-test("a release gets the first column of the versions, once, and earlier releases keep theirs", (t) => {
-  const manifests = Object.entries({ coterie: "0.7.0", raft: "0.6.0", added: "0.1.0" }).map(
-    ([name, version]) => ({ name, version }),
+test("a major release begins a changelog that has only its title", async (t) => {
+  const config = JSON.parse(readFileSync(join(workspace, ".changeset/config.json"), "utf8"));
+  const cwd = await versioned(t, {
+    ".changeset/config.json": {
+      ...config,
+      changelog: join(workspace, "tools/release/changelog.ts"),
+      fixed: [],
+    },
+    ".changeset/break.md": "---\na: major\n---\n\nUpgrading: Rename it.\n",
+    "packages/a/package.json": { name: "a", version: "1.2.0" },
+    "packages/a/CHANGELOG.md": "# a\n",
+  });
+  const written = readFileSync(join(cwd, "packages/a/CHANGELOG.md"), "utf8");
+  t.is(
+    arrangeLatestRelease(written, "packages/a").trim(),
+    "# a\n\n## 2.0.0\n\n### Upgrading\n\n- Rename it.",
   );
-  const before = pageWith(
-    "| Package | 0.6.0 | 0.5.0 |",
-    "| ------- | ----- | ----- |",
-    "| dropped | 0.1.1 |       |",
-    "| raft    | 0.5.0 | 0.4.1 |",
-  );
-  const after = pageWith(
-    "| Package | 0.7.0 | 0.6.0 | 0.5.0 |",
-    "| --- | --- | --- | --- |",
-    "| added | 0.1.0 |  |  |",
-    "| dropped |  | 0.1.1 |  |",
-    "| raft | 0.6.0 | 0.5.0 | 0.4.1 |",
-  );
-  t.is(withRelease(before, manifests), after);
-  t.is(withRelease(after, manifests.with(1, { name: "raft", version: "0.6.1" })), after);
-  t.throws(() => withRelease("# Versions\n", manifests), { message: /has no table/ });
-});
-
-test("the table of versions has the current release", async (t) => {
-  const page = readFileSync(join(workspace, versionsPage), "utf8");
-  const manifests = (await publishedPackages(workspace)).map(({ manifest }) => manifest);
-  t.is(withRelease(page, manifests), page);
-});
-
-test("a major changeset breaks a promise, unless its package is at 0.0.0", (t) => {
-  const packages = Object.entries({ "@x/old": "1.0.0", "@x/new": "0.0.0", plain: "1.2.0" }).map(
-    ([name, version]) => ({ manifest: { name, version } }),
-  );
-  const broken = (...lines) =>
-    brokenPromises(["---", ...lines, "---", "plain: major"].join("\r\n"), packages);
-  t.deepEqual(broken('"@x/old": major', "'@x/new': major", 'plain: "major"'), ["@x/old", "plain"]);
-  t.deepEqual(broken('"@x/old": minor', '"@x/new": major'), []);
 });

@@ -5,7 +5,7 @@ import { entryOf } from "../content.ts";
 import { addressOf, createLinks } from "../links.ts";
 import { visitLinks } from "../markdown.ts";
 import { menuOf } from "../menu.ts";
-import { listPages, moved, writtenPages } from "../pages.ts";
+import { listPages, writtenPages } from "../pages.ts";
 import { publishedPackages, read, root } from "../repository.ts";
 import { layOut } from "./layout.ts";
 
@@ -13,8 +13,6 @@ export function manualOnRequest(base: string): (path: string) => Promise<Buffer 
   const written = writtenPages();
   const pages = [...written, ...listPages(publishedPackages(), written).filter(({ slug }) => slug !== "api")];
   const byPath = new Map(pages.map((page) => [`${addressOf("", page.slug)}index.html`, page]));
-  for (const [from, to] of Object.entries(moved))
-    byPath.set(`${from}/index.html`, byPath.get(`${to}/index.html`)!);
   const links = createLinks(pages, { base });
   const { sidebar } = menuOf(pages);
   let hasAllLinks = false;

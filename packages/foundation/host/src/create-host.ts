@@ -41,13 +41,13 @@ import { ChangeLog } from "./change-log.ts";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
 import { mayHaveReplaced } from "./cluster-identity.ts";
 import { ClusterNames } from "./cluster-names.ts";
-import { takeFolder } from "./data-format.ts";
 import { HostOptionError, OutdatedFolderError } from "./errors.ts";
 import { birthOf, type Claim, claim, demandOwner } from "./folder.ts";
 import { Namesakes } from "./namesakes.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
 import { measureSyncs } from "./sync-times.ts";
+import { takeFolder } from "./take-folder.ts";
 import { WriteFence } from "./write-fence.ts";
 
 export interface HostOptions {

@@ -1,8 +1,6 @@
 import { type DataFormat, formatOf, readFormatMarker } from "@coterie/node-kit/internal";
-import { type Disk, fileDisk, lockFolder } from "@coterie/storage";
-import { FolderInUseError, isDiskFull } from "@coterie/storage/errors";
+import type { Disk } from "@coterie/storage";
 import { NewerDataError } from "./errors.ts";
-import { withReserve } from "./reserve.ts";
 
 export { type DataFormat, formatOf };
 
@@ -41,44 +39,4 @@ export async function demandKnownFormat(disk: Disk, directory: string): Promise<
       `The folder ${directory} has format ${needed.format}, and this release reads formats up to ${latest.format}`,
       needed.release,
     );
-}
-
-/** Whether a node has run on the folder, but none of this major release. Changes nothing on the disk. */
-export async function awaitsUpgrade(directory: string): Promise<boolean> {
-  const disk = fileDisk(directory);
-  const isUsed = (await disk.list("host")).some((name) => name.startsWith("identity"));
-  return isUsed && (await formatOf(disk)) < formatFloor.format;
-}
-
-/**
- * Locks a node's folder and writes its marker, which must precede every other change. `check` runs between the two, and can
- * throw to leave the folder as it was. Throws `NewerDataError`, and the errors of `lockFolder`.
- */
-export async function takeFolder(
-  directory: string,
-  lost?: (error: FolderInUseError) => void,
-  check?: () => Promise<void>,
-): Promise<AsyncDisposable> {
-  const disk = fileDisk(directory);
-  await demandKnownFormat(disk, directory);
-  const lock = await lockFolder(directory, lost).catch(async (cause: unknown) => {
-    if (!(cause instanceof FolderInUseError && (await awaitsUpgrade(directory)))) throw cause;
-    throw new FolderInUseError(directory, {
-      cause,
-      advice: `That process runs Coterie 1.x, which cannot run together with this release. Stop all processes of 1.x first. See "From 1.x" in the manual's page on upgrades.`,
-    });
-  });
-  try {
-    // The previous holder may have raised the format since the first look.
-    await demandKnownFormat(disk, directory);
-    await check?.();
-    await raiseFormat({ disk }).catch((error: unknown) => {
-      if (!isDiskFull(error)) throw error;
-      return withReserve(disk, () => raiseFormat({ disk }));
-    });
-    return lock;
-  } catch (error) {
-    await lock[Symbol.asyncDispose]();
-    throw error;
-  }
 }

@@ -10,8 +10,9 @@ import {
   identityOfRecovery,
   newIdentity,
 } from "./cluster-identity.ts";
-import { demandKnownFormat, takeFolder } from "./data-format.ts";
+import { demandKnownFormat } from "./data-format.ts";
 import { ForeignFolderError, HostOptionError, WornFolderError } from "./errors.ts";
+import { takeFolder } from "./take-folder.ts";
 
 /** Which node the folder belongs to, and how often it has started. A stored record may lack each optional member. */
 interface FolderOwner {

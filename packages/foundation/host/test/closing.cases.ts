@@ -1,16 +1,10 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { closable, requireHost } from "@coterie/node-kit";
 import { DiskError, openJournal } from "@coterie/storage";
 import test from "ava";
-import {
-  closable,
-  createHost,
-  FolderInUseError,
-  HostOptionError,
-  requireHost,
-  withHost,
-} from "../src/index.ts";
+import { createHost, FolderInUseError, HostOptionError, withHost } from "../src/index.ts";
 
 async function starter(t) {
   const directory = await mkdtemp(join(tmpdir(), "coterie-host-"));

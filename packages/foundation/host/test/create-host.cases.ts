@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileDisk, openAtomicFile, openJournal } from "@coterie/storage";
+import { fileDisk, lockFolder, openAtomicFile, openJournal } from "@coterie/storage";
 import test from "ava";
 import { formatOf, raiseFormat } from "../src/data-format.ts";
 import {
@@ -52,18 +52,7 @@ test("a folder of a later format is refused with the release that it needs, and 
       (await createHost({ id: "a", listen, directory }))[Symbol.asyncDispose]();
     const host = join(directory, "host");
     await start();
-    await writeFile(join(host, "format-1-needs-0.1.0"), "");
-    await start();
-    {
-      await using raised = await createHost({ id: "a", listen, directory });
-      t.is(await formatOf(raised.disk), 1);
-      await raiseFormat(raised);
-      t.is(await formatOf(raised.disk), 2);
-      await raiseFormat(raised, { format: 3, release: "0.5.0" });
-    }
-    await start();
-    t.true((await readdir(host)).includes("format-3-needs-0.5.0"));
-    for (const name of ["format-9-needs-1.3.0", "format-10-needs-1.4.0"])
+    for (const name of ["format-9-needs-2.3.0", "format-10-needs-2.4.0"])
       await writeFile(join(host, name), "");
     const contents = async (): Promise<unknown> =>
       Promise.all((await readdir(host)).map(async (name) => [name, await readFile(join(host, name))]));
@@ -71,9 +60,57 @@ test("a folder of a later format is refused with the release that it needs, and 
     for (const use of [start, () => folderOwner(directory), () => adoptFolder(directory)])
       await t.throwsAsync(use, {
         code: "HOST_NEWER_DATA",
-        message: /has format 10.*Coterie release 1\.4\.0/,
+        message: /has format 10.*Coterie release 2\.4\.0/,
       });
     t.deepEqual(await contents(), before);
+  }));
+
+/** Leaves the folder as Coterie 1.x would: with an identity, and without the marker of 2.0. */
+async function asOfFirstRelease(directory: string): Promise<void> {
+  await (await createHost({ id: "a", listen, directory })).close();
+  await rm(join(directory, "host/format-4-needs-2.0.0"));
+}
+
+const filesOf = async (directory: string): Promise<unknown> =>
+  Promise.all(
+    (await readdir(join(directory, "host")))
+      // Closing the lock file would release this process's lock.
+      .map(async (name) => [
+        name,
+        name.startsWith("lock") || (await readFile(join(directory, "host", name))),
+      ]),
+  );
+
+test("a start and an adoption mark the folder, and raiseFormat raises it only for later formats", (t) =>
+  folder(async (directory) => {
+    await asOfFirstRelease(directory);
+    await adoptFolder(directory);
+    t.is(await formatOf(fileDisk(directory)), 4);
+    await asOfFirstRelease(directory);
+    await using host = await createHost({ id: "a", listen, directory });
+    t.is(await formatOf(host.disk), 4);
+    const before = await filesOf(directory);
+    await raiseFormat(host);
+    await raiseFormat(host, { format: 3, release: "0.5.0" });
+    t.deepEqual(await filesOf(directory), before);
+    await raiseFormat(host, { format: 5, release: "2.1.0" });
+    t.is(await formatOf(host.disk), 5);
+  }));
+
+test("a folder of 1.x stays unchanged while it is held, read, or started under another id", (t) =>
+  folder(async (directory) => {
+    await asOfFirstRelease(directory);
+    const before = await filesOf(directory);
+    {
+      await using _lock = await lockFolder(directory);
+      for (const use of [() => createHost({ id: "a", listen, directory }), () => adoptFolder(directory)])
+        await t.throwsAsync(use, { instanceOf: FolderInUseError, message: /Coterie 1\.x.*From 1\.x/ });
+    }
+    await t.throwsAsync(createHost({ id: "b", listen, directory }), { instanceOf: ForeignFolderError });
+    t.deepEqual(await folderOwner(directory), { cluster: "coterie", id: "a" });
+    t.deepEqual(await filesOf(directory), before);
+    await using _host = await createHost({ id: "a", listen, directory });
+    await t.throwsAsync(createHost({ id: "a", listen, directory }), { message: /stop the other one/ });
   }));
 
 test("an invalid id does not take a folder, and a folder that earlier versions gave to such an id can be used", (t) =>

@@ -132,3 +132,21 @@ test("a node whose folder was copied up to four times is still known", (t) => {
     t.is(meet(founder("a"), copy, false).same, copies <= 4);
   }
 });
+
+test("a peer of 1.x keeps a new node from founding, until that peer is upgraded or the node has a cluster", (t) => {
+  const afterMeeting = (lineage = newIdentity("a", "1")) => {
+    const guard = guardOf("a", lineage);
+    t.is(guard.foundingObstacle(), undefined);
+    guard.metOldRelease("b", "tcp://127.0.0.1:7102");
+    return guard;
+  };
+  const waiting = afterMeeting();
+  waiting.judge("c", guardOf("c", newIdentity("c", "3")).say(), "comes");
+  t.regex(waiting.foundingObstacle(), /has met b at tcp.*From 1\.x/);
+  waiting.judge("b", guardOf("b", newIdentity("b", "2")).say(), "comes");
+  t.is(waiting.foundingObstacle(), undefined);
+  const alone = afterMeeting();
+  alone.settle(["a"]);
+  t.is(alone.foundingObstacle(), undefined);
+  t.is(afterMeeting({ ...newIdentity("a", "1"), settled: true }).foundingObstacle(), undefined);
+});

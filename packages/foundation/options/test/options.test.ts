@@ -66,22 +66,18 @@ test("an invalid option throws, with what is allowed", (t) => {
   t.throws(() => chooseOptions("start", {} as never, table, Own), { instanceOf: Own, code: "OWN" });
 });
 
-test("a mistyped option causes one warning, which suggests the right name", async (t) => {
-  const [start, open] = [`start${++runs}`, `open${runs}`];
-  const warnings: string[] = [];
-  const listen = ({ name, message }: Error): void => {
-    if (name === "CoterieOptionWarning") warnings.push(message);
-  };
-  process.on("warning", listen);
-  t.teardown(() => process.off("warning", listen));
-  for (let i = 0; i < 3; i++) choose({ nodes: ["a"], interval: 5, left: undefined }, start);
-  refuseUnknown(open, { zzz: 1 }, ["folder", "size"]);
-  refuseUnknown(open, undefined, ["folder"]);
-  await new Promise((resolve) => setImmediate(resolve));
-  t.deepEqual(warnings, [
-    `${start} has no option "interval" and ignores it. Did you mean intervalMs?`,
-    `${open} has no option "zzz" and ignores it. The options are folder, size.`,
-  ]);
+test("a mistyped option is refused each time, with the right name", (t) => {
+  for (let i = 0; i < 2; i++)
+    t.throws(() => choose({ nodes: ["a"], interval: 5 }, "start"), {
+      name: "OptionError",
+      message: 'start has no option "interval". Did you mean intervalMs?',
+    });
+  t.throws(() => refuseUnknown("open", { zzz: 1 }, ["folder", "size"], RangeError), {
+    instanceOf: RangeError,
+    message: 'open has no option "zzz". The options are folder, size.',
+  });
+  t.notThrows(() => choose({ nodes: ["a"], left: undefined }));
+  t.notThrows(() => refuseUnknown("open", undefined, ["folder"]));
 });
 
 test("nearest returns the name that was meant, or none", (t) => {
@@ -142,14 +138,14 @@ test("a misspelled name is recognised if it is more than half right", (t) => {
 });
 
 test.serial(
-  "a program that makes up names again and again is warned a limited number of times",
+  "a program that causes new warnings again and again is warned a limited number of times",
   async (t) => {
     const fresh = (await import(`../src/unknown.ts?run=${++runs}`)) as typeof import("../src/unknown.ts");
     let warned = 0;
     const listen = (): void => void warned++;
     process.on("warning", listen);
     t.teardown(() => process.off("warning", listen));
-    for (let i = 0; i < 1_500; i++) fresh.refuseUnknown("many", { [`made up ${i}`]: 1 }, ["folder"]);
+    for (let i = 0; i < 1_500; i++) fresh.warnOfSetting(`made up ${i}`);
     await new Promise((resolve) => setImmediate(resolve));
     t.true(warned > 900 && warned <= 1_000, `${warned}`);
   },

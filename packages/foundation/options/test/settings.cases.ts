@@ -7,8 +7,8 @@ import {
   splitList,
   unexpandedVariable,
   unquote,
-  warnOfUnknownVariables,
 } from "../src/index.ts";
+import { refuseMisspelledVariables } from "../src/internal.ts";
 
 test("a value loses its quotes and its comment, and nothing else", (t) => {
   for (const text of [
@@ -62,12 +62,15 @@ function warningsOf(env: Record<string, string>): string[] {
   const { emitWarning } = process;
   const warnings: string[] = [];
   process.emitWarning = (text) => void warnings.push(String(text));
-  warnOfUnknownVariables("open", env, ["ID", "DATA", "SEEDS", "SECRET"]);
-  process.emitWarning = emitWarning;
+  try {
+    refuseMisspelledVariables("open", env, ["ID", "DATA", "SEEDS", "SECRET"]);
+  } finally {
+    process.emitWarning = emitWarning;
+  }
   return warnings;
 }
 
-test("a misspelled variable gets a warning with the right name, and without its value", (t) => {
+test("a misspelled variable is refused with the right name, and without its value", (t) => {
   const names = [
     "COTERIE_SEED",
     "coterie_seeds",
@@ -75,13 +78,24 @@ test("a misspelled variable gets a warning with the right name, and without its 
     "COTTERIE_SEEDS",
     "COTERIE-SEEDS",
     "COTERIESEEDS",
+    "COTERIE_SEDES",
   ];
   for (const name of names)
-    t.deepEqual(warningsOf({ [name]: "x" }), [
-      `open ignores the environment variable ${name}. Did you mean COTERIE_SEEDS?`,
-    ]);
-  t.regex(warningsOf({ "\uFEFFCOTERIE_ID": "x" }).join(), /"\\uFEFFCOTERIE_ID". Did you mean COTERIE_ID/);
-  t.regex(warningsOf({ "export COTERIE_ID": "x" }).join(), /Did you mean COTERIE_ID/);
+    t.throws(() => warningsOf({ [name]: "x" }), {
+      name: "OptionError",
+      message: `open has no environment variable ${name}. Did you mean COTERIE_SEEDS? Rename the variable, or remove it.`,
+    });
+  t.throws(() => warningsOf({ "\uFEFFCOTERIE_ID": "x" }), {
+    message: /"\\uFEFFCOTERIE_ID". Did you mean COTERIE_ID/,
+  });
+  t.throws(() => warningsOf({ "export COTERIE_ID": "x" }), { message: /Did you mean COTERIE_ID/ });
+});
+
+test("a variable that may belong to another program only causes a warning", (t) => {
+  t.is(
+    warningsOf({ COTERIE_IP: "x", COTERIE_SECRET_ARN: "x", COTERIE_SEED: "1", COTERIE_SEEDS: "x" }).length,
+    3,
+  );
   t.regex(warningsOf({ COTERIE_DATA_DIR: "x" }).join(), /Did you mean COTERIE_DATA/);
   t.regex(warningsOf({ COTERIE_PORT: "7201" }).join(), /Its variables are COTERIE_ID, /);
 });

@@ -15,7 +15,6 @@ test.serial("every accepted value of an option is accepted by ZeroMQ", async (t)
     connectTimeoutMs: [1_000, dayMs],
     reconnectMs: [1, dayMs],
     reconnectMsMax: [1, dayMs],
-    highWaterMarkFrames: [1, 1_000_000],
     recordBytesMax: [1_000, 0x7fff_ffff],
     outboxBytesMax: [1, 0x7fff_ffff],
   };
@@ -71,15 +70,11 @@ test.serial("the longest names and addresses work, with security too", async (t)
 });
 
 // Serial, because other tests may cause warnings, too.
-test.serial("a mistyped option causes a warning that suggests the right name", async (t) => {
-  const warnings: string[] = [];
-  const note = ({ message }: Error) => void warnings.push(message);
-  process.on("warning", note);
-  await listenOnLoopback(t, "a", { outboxBytes: 1 } as object);
-  await until(t, () => warnings.length > 0, "a warning comes");
-  process.off("warning", note);
-  t.is(warnings.length, 1);
-  t.true(warnings[0]!.includes("outboxBytes") && warnings[0]!.includes("outboxBytesMax"));
+test("a mistyped option is refused with the right name", async (t) => {
+  await t.throwsAsync(listenOnLoopback(t, "a", { outboxBytes: 1 } as object), {
+    code: "ERR_INVALID_OPTION",
+    message: /"outboxBytes". Did you mean outboxBytesMax/,
+  });
 });
 
 test("inherited options protect a node", (t) => {

@@ -16,7 +16,7 @@ import { text } from "./support/text.ts";
 const settingsOf = (options) => zmqSettings({ id: "a", listen: "tcp://127.0.0.1:*", ...options });
 
 test("the errors for invalid options have different codes", (t) => {
-  const numbers = "outboxBytesMax epoch peersMax linksMax heartbeatIntervalMs heartbeatTimeoutMs";
+  const numbers = "outboxBytesMax peersMax linksMax heartbeatIntervalMs heartbeatTimeoutMs";
   for (const [code, list] of Object.entries({
     ERR_INVALID_NODE_ID: [{ id: "two words" }],
     ERR_INVALID_ADDRESS: [
@@ -28,7 +28,8 @@ test("the errors for invalid options have different codes", (t) => {
     ERR_INVALID_OPTION: [
       ...["0.0.0.0", "*", "[::]"].map((host) => ({ listen: `tcp://${host}:*`, insecure: true })),
       ...`${numbers} connectTimeoutMs reconnectMs reconnectMsMax`.split(" ").map((name) => ({ [name]: 0 })),
-      { epoch: 1.5 },
+      { epoch: 1 },
+      { highWaterMarkFrames: 128 },
       { lingerMs: -1 },
       { linksMax: 16_385 },
       { sockets: "udp" },

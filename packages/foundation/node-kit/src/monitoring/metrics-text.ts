@@ -89,9 +89,9 @@ export class MetricsText {
     this.#numbers(name.endsWith("_total") ? "counter" : "gauge", name, values, help);
   }
 
-  /** Adds a value of which nothing but its name is known. A new member would change the type that programs know. */
-  static addUntyped(text: MetricsText, name: string, values: Series<number>, help?: string): void {
-    text.#numbers("untyped", name, values, help);
+  /** Adds a value of which nothing but its name is known. */
+  untyped(name: string, values: Series<number>, help?: string): void {
+    this.#numbers("untyped", name, values, help);
   }
 
   histogram(name: string, values: Histogram | Series<Histogram | HistogramData>, help?: string): void {

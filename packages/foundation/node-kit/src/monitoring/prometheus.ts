@@ -21,12 +21,14 @@ export function prometheusMetrics(host: Host): string {
   const families = new Families();
   const labels = new PartLabels();
   const peers = new Set<NodeId>();
-  // A host without `measured` has only keys and values.
-  const parts = host.measured() ?? [{ name: "", source: () => host.metrics() ?? {} }];
-  for (const { name, source, description = ofEveryHost.find(({ prefix }) => prefix === name) } of parts) {
+  for (const {
+    name,
+    source,
+    description = ofEveryHost.find(({ prefix }) => prefix === name),
+  } of host.measured()) {
     if (description === undefined) {
       for (const [key, value] of Object.entries(source()))
-        families.addUndescribed(snakeCase(name === "" ? key : `${name}_${key}`), value);
+        families.addUndescribed(snakeCase(`${name}_${key}`), value);
       continue;
     }
     addPart(families, description, source, labels.next(name, description));
@@ -54,8 +56,9 @@ function addPart(
     const key = given in gauges || given in counters ? given : snakeCase(given);
     const named = `${key}_total` in counters ? `${key}_total` : key;
     const help = gauges[named] ?? counters[named];
-    if (help !== undefined)
-      add({ name: `${prefix}_${named}`, type: named in gauges ? "gauge" : "counter", help }, value);
+    if (help === undefined) continue;
+    if (named in gauges) add({ name: `${prefix}_${named}`, type: "gauge", help }, value);
+    else add({ name: `${prefix}_${named.replace(/_total$/, "")}_total`, type: "counter", help }, value);
   }
   more?.(add);
 }
@@ -114,8 +117,7 @@ class Families {
     const text = new MetricsText();
     for (const { metric, series } of this.#families.values()) {
       const parts = [`coterie_${metric.name}`, series as Series<never>, metric.help] as const;
-      if (metric.type === "untyped") MetricsText.addUntyped(text, ...parts);
-      else text[metric.type](...parts);
+      text[metric.type](...parts);
     }
     return text.toString();
   }

@@ -80,8 +80,9 @@ const callOptions = ["timeoutMs", "signal", "trace", "retryMs", "silenceMs"];
 const accepted = [...callOptions, "need", "remaining"];
 
 function checkCallOptions(options: CallOptions, isStrict: boolean): void {
+  // An `AbortController` is a valid set of options, and inherits `abort`.
   for (const name in options)
-    if (isStrict ? !accepted.includes(name) : name === "timeout")
+    if ((isStrict ? !accepted.includes(name) : name === "timeout") && Object.hasOwn(options, name))
       refuseUnknown("call", { [name]: options[name as keyof CallOptions] }, callOptions, InvalidOptionError);
 }
 

@@ -1,8 +1,8 @@
 import test from "ava";
-import { MetricsBoard, MetricsRegistry } from "../../src/index.ts";
+import { MetricsRegistry } from "../../src/index.ts";
 
 test("metrics of everything on a host have one spelling, and end with their source", (t) => {
-  const board = new MetricsBoard();
+  const board = new MetricsRegistry();
   let dropped = 0;
   board.add("transport", () => ({ droppedOutboxFull: ++dropped }));
   const first = board.add("gossip:map", () => ({ keys: 1 }));

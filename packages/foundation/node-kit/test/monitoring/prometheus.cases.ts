@@ -1,6 +1,6 @@
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { MetricsRegistry, OptionError, prometheusMetrics } from "../../src/index.ts";
+import { MetricsRegistry, prometheusMetrics } from "../../src/index.ts";
 
 function measuredHost() {
   const registry = new MetricsRegistry();
@@ -68,10 +68,4 @@ test("prometheusMetrics: parts beyond the limit share their gauges", (t) => {
     'coterie_shelf_open_boxes{shelf="(other)"} 10',
     'coterie_shelf_leads{shelf="(other)"} 0',
   ]);
-});
-
-test("prometheusMetrics: a program's own host needs no new member", (t) => {
-  const host = { clock: new ManualClock(), metrics: () => ({ transport_peers: 2 }) };
-  t.regex(prometheusMetrics(host), /^coterie_transport_peers 2$/m);
-  t.throws(() => prometheusMetrics(Promise.resolve(host)), { instanceOf: OptionError, message: /await/ });
 });

@@ -76,17 +76,6 @@ needs(
   }),
 );
 
-/** Binds the only name that releases up to 1.1.0 use. Resolves with undefined if it is taken. */
-async function asEarlierRelease(directory: string) {
-  const path = `\0coterie-${createHash("sha256")
-    .update(await realpath(directory))
-    .digest("hex")}`;
-  const server = createServer((socket) => socket.destroy()).unref();
-  return new Promise<typeof server | undefined>((resolve) =>
-    server.on("error", () => resolve(undefined)).listen({ path }, () => resolve(server)),
-  );
-}
-
 needs(
   "unshare",
   canMount,
@@ -100,25 +89,22 @@ needs(
     const [first, second] = [mounting(a), mounting(b, "without file lock")];
     t.deepEqual(await Promise.all([first.said, second.said]), ["held", "held"]);
     t.is(await mounting(b).said, "HOST_FOLDER_IN_USE");
-    // Whichever process has the name of the path, the other one takes it over.
     await first.kill();
-    const name = `@coterie-${createHash("sha256")
-      .update(await realpath(path))
-      .digest("hex")}-shared`;
-    await until(async () => (await readFile("/proc/net/unix", "latin1")).includes(name));
-    t.is(await asEarlierRelease(path), undefined);
     await second.kill();
   }),
 );
 
-test.skipIf(process.platform !== "linux")("an earlier release and this one refuse each other", (t) =>
-  folder(async (directory) => {
-    const earlier = await asEarlierRelease(directory);
-    await t.throwsAsync(lockFolder(directory), { code: "HOST_FOLDER_IN_USE" });
-    await new Promise((resolve) => earlier!.close(resolve));
-    await using _lock = await lockFolder(directory);
-    t.is(await asEarlierRelease(directory), undefined);
-  }),
+test.skipIf(process.platform !== "linux")(
+  "the name of a folder's socket is the one that every release binds",
+  (t) =>
+    folder(async (directory) => {
+      const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
+      const { dev, ino } = await stat(directory);
+      const name = `\0coterie-${sha256(await realpath(directory))}-${sha256(`0 ${dev}:${ino}`).slice(0, 24)}`;
+      const other = createServer().listen(name);
+      t.teardown(() => other.close());
+      await t.throwsAsync(lockFolder(directory), { code: "HOST_FOLDER_IN_USE" });
+    }),
 );
 
 test.skipIf(process.platform !== "linux")("a folder that is created again at a locked path is refused", (t) =>

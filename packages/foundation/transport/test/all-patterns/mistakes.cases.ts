@@ -65,19 +65,18 @@ test("mistakes: each pattern refuses an encode that would lose the message", asy
   }
 });
 
-test.serial("mistakes: an async encode only warns, unless it writes too late", async (t) => {
-  const warnings = warningsOf(t);
-  const rpc = closing(t, createRpc(hostOf(t)));
-  rpc.serve(echo, (value) => value);
-  const call = (encode) => rpc.call("a", { ...echo, request: { ...json, encode } }, 7);
-  t.is(await call(async (value, writer) => json.encode(value, writer)), 7);
-  t.is(await call(async (value, writer) => await json.encode(value, writer)), 7);
-  t.is(await call((value, writer) => Promise.resolve(json.encode(value, writer))), 7);
-  t.is(await call(async (_, writer) => writer), await call((_, writer) => writer));
-  const late = async (value, writer) => (await json.encode(value, writer)).uint32(1);
-  t.is(await call(late), 7);
-  await t.throwsAsync(async () => call(late), refusal(/encode must/));
-  t.is(warnings.length, 1);
+test("mistakes: each pattern refuses an async codec at once, also one that would write in time", (t) => {
+  for (const name of ["encode", "decode"]) {
+    const codec = { ...json, [name]: async (...input) => json[name](...input) };
+    for (const use of [
+      (host) => host.transport.open("c", codec),
+      (host) => closing(t, createRpc(host)).serve({ ...echo, request: codec }, () => {}),
+      (host) => createTopics(host, codec),
+      (host) => createPusher(host, codec),
+      (host) => createWorker(host, codec, [], () => {}),
+    ])
+      t.throws(() => use(hostOf(t)), refusal(new RegExp(`${name} must`)));
+  }
 });
 
 test("mistakes: a greeting's wrong result is named", async (t) => {
@@ -85,6 +84,7 @@ test("mistakes: a greeting's wrong result is named", async (t) => {
   for (const [name, wrong] of [
     ["say", async () => {}],
     ["say", () => Promise.resolve()],
+    ["say", () => "text"],
     ["judge", async () => {}],
     ["judge", () => Promise.resolve()],
     ["judge", () => true],
@@ -103,23 +103,23 @@ test("mistakes: a greeting's wrong result is named", async (t) => {
   );
 });
 
-test.serial("mistakes: calls that work go on, with at most one warning", async (t) => {
-  const warnings = warningsOf(t);
-  const rpc = closing(t, createRpc(hostOf(t)));
-  const codec = {
-    encode: (value, writer) => void json.encode(value, writer),
-    decode: async (...input) => json.decode(...input),
-  };
-  rpc.serve(echo, (value) => value);
-  t.is(await rpc.call("a", { ...echo, request: codec, response: codec }, 1), 1);
-  await callGroup(rpc, ["a"], echo, 1, { need: "first", remaining: "finish" });
-  t.deepEqual(warnings, []);
-  const late = { ...echo, name: "late", request: codec };
-  rpc.serve(late, (value) => value);
-  for (const value of [1, 2]) t.is(await rpc.call("a", late, value, { retry: 5 }), value);
-  t.is(warnings.length, 2);
-  t.regex(warnings.join(), /Did you mean retryMs.*codec.decode/);
-});
+test.serial(
+  "mistakes: a call with an unknown option or a promise for a request rejects, and never runs",
+  async (t) => {
+    const warnings = warningsOf(t);
+    const rpc = closing(t, createRpc(hostOf(t)));
+    const codec = { ...json, encode: (value, writer) => void json.encode(value, writer) };
+    const served = [];
+    rpc.serve(echo, (value) => served.push(value));
+    await rpc.call("a", { ...echo, request: codec }, 1);
+    await callGroup(rpc, ["a"], echo, 2, { need: "first", remaining: "finish" });
+    await t.throwsAsync(rpc.call("a", echo, 3, { retry: 5 }), refusal(/Did you mean retryMs/));
+    const late = { ...echo, name: "late", request: { ...json, decode: () => Promise.resolve(4) } };
+    rpc.serve(late, (value) => served.push(value));
+    await t.throwsAsync(rpc.call("a", late, 4), { message: /decode must/ });
+    t.deepEqual([served, warnings], [[1, 2], []]);
+  },
+);
 
 test("mistakes: each pattern checks its host, and close() frees its channel", async (t) => {
   const host = hostOf(t);

@@ -7,14 +7,11 @@ function connection(incarnation: string, options: Partial<IncomingConnection> = 
   return {
     from: "a",
     incarnation,
-    epoch: 1,
     lane: "control",
     sequence: ++connections,
     address: "tcp://127.0.0.1:9",
-    wire: 2,
     rejected: undefined,
     heardAt: 0,
-    judgedAt: 0,
     ...options,
   };
 }
@@ -24,16 +21,13 @@ const pass = (incoming: IncomingConnections, ticks: number) => {
   for (let i = 0; i < ticks; i++) incoming.tick();
 };
 
-test("a second process of a node has to wait while the first one is active, whatever their epochs", (t) => {
+test("a second process of a node has to wait while the first one is active", (t) => {
   const incoming = listening();
-  incoming.admit("1", connection("first", { epoch: 7 }));
-  for (const epoch of [6, 7, 8]) {
-    const rivals = incoming.rivals(connection("second", { epoch }));
-    t.deepEqual(
-      rivals.map(([route]) => route),
-      ["1"],
-    );
-  }
+  incoming.admit("1", connection("first"));
+  t.deepEqual(
+    incoming.rivals(connection("second")).map(([route]) => route),
+    ["1"],
+  );
   pass(incoming, 9);
   incoming.find("1");
   pass(incoming, 9);
@@ -82,8 +76,8 @@ test("messages in transit from an earlier process, or an earlier connection of a
 test("silent connections are forgotten; if there are too many, rejected ones are forgotten first", (t) => {
   const incoming = new IncomingConnections({ max: 2, silentTicks: 10 });
   incoming.admit("1", connection("first"));
-  incoming.remember("2", connection("x", { from: "b", rejected: "unproven" }));
-  incoming.remember("3", connection("y", { from: "c" }));
+  incoming.admit("2", connection("x", { from: "b", rejected: "unproven" }));
+  incoming.admit("3", connection("y", { from: "c" }));
   t.is(incoming.find("2"), undefined);
   t.truthy(incoming.find("1"));
   pass(incoming, 61);

@@ -3,9 +3,9 @@ import { generateKeys } from "@coterie/transport";
 import test from "ava";
 import fc from "fast-check";
 import { Hello, LinkKind } from "../../src/gen/link.ts";
-import { newNonce } from "../../src/legacy/routing-id.ts";
 import { question, readLinkFrame } from "../../src/wire/link-frame.ts";
 import { reversedHeader } from "../../src/wire/reversed.ts";
+import { newRoutingId } from "../../src/wire/routing-id.ts";
 import { addressOf, HandSockets } from "../support/hand-sockets.ts";
 
 const nowhere = addressOf("nowhere");
@@ -190,8 +190,8 @@ test("a crowded node can answer late, and only callers that it cannot dial keep 
 
 test("a peer that has not offered its connection is only dialed", async (t) => {
   const { net, b, hints } = await start();
-  const old = net.dial(b.address, `!${newNonce()}`);
-  const hello = { ...Hello.decode(new Uint8Array()), from: "old", to: "b", address: nowhere };
+  const old = net.dial(b.address, newRoutingId());
+  const hello = { ...Hello.decode(new Uint8Array()), wire: 3, from: "old", to: "b", address: nowhere };
   t.like(await old.say(question, Hello.encode(hello).finish()), [{ node: "b", reversible: false }]);
   await old.say(question);
   old.hold();
@@ -219,7 +219,7 @@ test("a connection that has proven a replaced key carries no new link", async (t
 test("a reversed connection must come from the node that was dialed", async (t) => {
   const { net, a } = await start();
   const [wire] = a.wires();
-  const hello = { ...Hello.decode(new Uint8Array()), from: "c", to: "a" };
+  const hello = { ...Hello.decode(new Uint8Array()), wire: 3, from: "c", to: "a" };
   wire.hold();
   wire.user.carried(reversedHeader(1), [question, Hello.encode(hello).finish()]);
   await net.calm();

@@ -10,8 +10,8 @@ import {
 } from "@coterie/transport";
 import test, { type ExecutionContext } from "ava";
 import { Dealer } from "zeromq";
-import { LinkKind } from "../../src/gen/link.ts";
-import { linkFrame } from "../../src/wire/link-frame.ts";
+import { Proofs } from "../../src/security/proof.ts";
+import { createHello } from "../../src/zmq/hello.ts";
 import { textFrame } from "../support/frames.ts";
 import { reachAfterRestart } from "../support/restart.ts";
 import { text, textMethod } from "../support/text.ts";
@@ -50,7 +50,14 @@ function hostile(
   return dealer;
 }
 
-const nonce = "n".repeat(22);
+/** Connects to b with mallory's key, as a. */
+function impostor(t: ExecutionContext, { keys, peers }, address: string, announced: string) {
+  const security = { ...keys.get("mallory"), peers };
+  const self = { id: "a", incarnation: "false", address: announced };
+  const target = { peer: "b", lane: "control" };
+  const { routingId, hello, serverKey } = createHello(self, target, 1, { security }, new Proofs(security));
+  return { socket: hostile(t, routingId, address, security, serverKey), hello };
+}
 
 test.serial("nodes that know each other's keys talk in both directions, on both lanes", async (t) => {
   const { node } = keyring("a", "b");
@@ -84,10 +91,10 @@ for (const sockets of ["net", "libzmq"] as const)
       const unknown = generateKeys();
       const serverKey = keys.get("a")!.publicKey;
       for (const id of ["b", "c"]) {
-        const intruder = hostile(t, `c${id}#1>a@${a.address}!${nonce}`, a.address, unknown, serverKey);
+        const intruder = hostile(t, id, a.address, unknown, serverKey);
         void intruder.send(record("let me in")).catch(() => undefined);
       }
-      const plain = hostile(t, `cb#1>a@${a.address}`, a.address);
+      const plain = hostile(t, "plain", a.address);
       void plain.send(record("in the clear")).catch(() => undefined);
       // An intruder tries repeatedly.
       await until(t, () => a.metrics().refusedKeys! >= 2, "the key is refused each time");
@@ -97,8 +104,8 @@ for (const sockets of ["net", "libzmq"] as const)
     },
   );
 
-test.serial("an admitted node cannot use another node's id, nor an invented token", async (t) => {
-  const { keys, node } = keyring("a", "b", "mallory");
+test.serial("an admitted node cannot use another node's id", async (t) => {
+  const { node, ...ring } = keyring("a", "b", "mallory");
   const [a, b] = [await node(t, "a"), await node(t, "b")];
   const heard: string[] = [];
   b.open("text", text).receive((from, message) => heard.push(`${from} ${message}`));
@@ -108,26 +115,11 @@ test.serial("an admitted node cannot use another node's id, nor an invented toke
   channel.send("b", "one");
   await until(t, () => heard.length === 1, "a is heard");
 
-  const serverKey = keys.get("b")!.publicKey;
-  const epoch = Date.now().toString(36);
-  const mallory = hostile(
-    t,
-    `ca#${epoch}>b@${a.address}!${nonce}`,
-    b.address,
-    keys.get("mallory")!,
-    serverKey,
-  );
-  await mallory.send(record("before hello"));
-  await mallory.send(linkFrame({ kind: LinkKind.HELLO }));
-  await mallory.send(record("after hello"));
-  await mallory.send(linkFrame({ kind: LinkKind.PROOF, token: "t".repeat(22) }));
-  await mallory.send(record("after a proof"));
-  await until(t, () => b.metrics().unproven === 4, "each is counted");
-  await until(
-    t,
-    () => (a.metrics().strangeChallenges ?? 0) > 0,
-    "the real a is asked, and knows of no such link",
-  );
+  const { socket, hello } = impostor(t, ring, b.address, a.address);
+  await socket.send(record("before hello"));
+  await socket.send(hello);
+  await socket.send(record("after hello"));
+  await until(t, () => b.metrics().unproven === 3, "each is counted");
   const reports = refusals.filter(({ reason, who }) => reason === "unproven" && who === `a ${a.address}`);
   t.is(reports.length, 1);
   channel.send("b", "two");
@@ -135,20 +127,13 @@ test.serial("an admitted node cannot use another node's id, nor an invented toke
   t.deepEqual(heard, ["a one", "a two"]);
 });
 
-test.serial("a false claim with a later epoch does not displace the real node", async (t) => {
-  const { keys, node } = keyring("a", "b", "mallory");
-  const [a, b] = [await node(t, "a", { epoch: 5 }), await node(t, "b")];
+test.serial("a false claim that comes first does not displace the real node", async (t) => {
+  const { node, ...ring } = keyring("a", "b", "mallory");
+  const [a, b] = [await node(t, "a"), await node(t, "b")];
   const heard: string[] = [];
   b.open("text", text).receive((from, message) => heard.push(`${from} ${message}`));
-  const mallory = hostile(
-    t,
-    `ca#zzzzzz>b@${(await silentServer(t)).address}!${nonce}`,
-    b.address,
-    keys.get("mallory")!,
-    keys.get("b")!.publicKey,
-  );
-  await mallory.send(linkFrame({ kind: LinkKind.HELLO }));
-  await mallory.send(record("I am the later a"));
+  const { socket, hello } = impostor(t, ring, b.address, (await silentServer(t)).address);
+  await socket.send(hello);
   await until(t, () => b.metrics().unproven === 1, "the claim is refused");
   a.connect("b", b.address);
   a.open("text", text).send("b", "here I am");

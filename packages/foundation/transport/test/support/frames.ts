@@ -2,6 +2,7 @@ import { channelId } from "@coterie/node-kit/wire";
 import { Counters } from "../../src/metrics.ts";
 import { Outbox, outboxLimits } from "../../src/outbox/outbox.ts";
 import { frameHeaderBytes, recordHeaderBytes } from "../../src/wire/frame.ts";
+import { createHello } from "../../src/zmq/hello.ts";
 import { text } from "./text.ts";
 
 /** A frame as links send it, with one record. */
@@ -28,4 +29,9 @@ export function textsIn(frame: Buffer): string[] {
     texts.push(text.decode(frame.subarray(start, at)));
   }
   return texts;
+}
+
+/** The routing id and the first message of a connection, without security. */
+export function helloFrom(id: string, to: string, { incarnation = "first", number = 1 } = {}) {
+  return createHello({ id, incarnation, address: "" }, { peer: to, lane: "control" }, number, {}, undefined);
 }

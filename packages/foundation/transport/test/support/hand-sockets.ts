@@ -1,8 +1,9 @@
 import { setImmediate as turn } from "node:timers/promises";
+import { Hello } from "../../src/gen/link.ts";
 import { Counters } from "../../src/metrics.ts";
 import { zmqSettings } from "../../src/options.ts";
 import { RefusedPeers } from "../../src/refused-peers.ts";
-import { readLinkFrame } from "../../src/wire/link-frame.ts";
+import { question, readLinkFrame } from "../../src/wire/link-frame.ts";
 import { Assembly } from "../../src/wire/pieces.ts";
 import { reversedMagic } from "../../src/wire/reversed.ts";
 import { ForeignSockets } from "../../src/zmq/foreign-sockets.ts";
@@ -30,6 +31,7 @@ class Wire {
   hadFault = false;
   isClosed = false;
   sending = false;
+  lane = "control";
   #urgent = [];
   #end = Promise.withResolvers();
   ended = this.#end.promise;
@@ -38,11 +40,9 @@ class Wire {
     Object.assign(this, parts);
   }
 
-  get lane() {
-    return this.route.startsWith("b") ? "bulk" : "control";
-  }
-
   sendFirst(message) {
+    if (Array.isArray(message) && message[0] === question && Hello.decode(message[1]).bulk)
+      this.lane = "bulk";
     this.#urgent.push([message].flat());
     this.send();
   }

@@ -10,7 +10,7 @@ export async function reachAfterRestart(
   listen: string,
 ): Promise<Transport> {
   const a = await node(t, "a", { reconnectMs: 10 });
-  const first = await node(t, "b", { listen, epoch: 1 });
+  const first = await node(t, "b", { listen });
   const { address } = first;
   const heard: string[] = [];
   first.open("text", text).receive((_, message) => heard.push(message));
@@ -19,7 +19,7 @@ export async function reachAfterRestart(
   channel.send("b", "one");
   await until(t, () => heard.length === 1, "the first incarnation is reached");
   await first[Symbol.asyncDispose]();
-  const second = await node(t, "b", { listen: address, epoch: 2 });
+  const second = await node(t, "b", { listen: address });
   second.open("text", text).receive((_, message) => heard.push(message));
   await until(t, () => channel.send("b", "two") && heard.length > 1, "the second incarnation is reached");
   return a;

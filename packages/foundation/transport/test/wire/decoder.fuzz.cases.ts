@@ -1,10 +1,8 @@
 import { channelId } from "@coterie/node-kit/wire";
-import { anyCharacter } from "@coterie/test-support/situations";
 import test from "ava";
 import fc from "fast-check";
 import { envelope, envelopeCodec } from "../../../node-kit/src/rpc/envelope.ts";
 import { Channels } from "../../src/channels.ts";
-import { parseIdentity } from "../../src/legacy/routing-id.ts";
 import { Counters } from "../../src/metrics.ts";
 import { Outbox, outboxLimits } from "../../src/outbox/outbox.ts";
 import { text } from "../support/text.ts";
@@ -114,23 +112,4 @@ test("a receiver that throws loses only its own message", (t) => {
   t.deepEqual(heard, ["good", "also good"]);
   t.deepEqual(told, [["Error: cannot bear it", "text"]]);
   t.is(counters.receiverErrors, 1);
-});
-
-test("invalid identities are refused, however long or strange", (t) => {
-  t.like(parseIdentity("ca#1>b@tcp://127.0.0.1:7101"), { lane: "control", from: "a", epoch: 1, to: "b" });
-  for (const bad of [
-    "",
-    "ca#1>b",
-    "xa#1>b@tcp://x:1",
-    "ca b#1>b@tcp://x:1",
-    `c${"a".repeat(65)}#1>b@t`,
-    "ca#>b@t",
-    "ca#zzzzzzzzzzz>b@t",
-  ])
-    t.is(parseIdentity(bad), undefined, bad);
-  fc.assert(
-    fc.property(fc.string({ maxLength: 255, unit: anyCharacter }), (bytes) => {
-      parseIdentity(bytes);
-    }),
-  );
 });

@@ -6,7 +6,7 @@ import { generateKeys } from "@coterie/transport";
 import test from "ava";
 import { Hello, LinkKind } from "../../src/gen/link.ts";
 import { Proofs } from "../../src/security/proof.ts";
-import { linkFrame, question, readLinkFrame } from "../../src/wire/link-frame.ts";
+import { linkFrame, question } from "../../src/wire/link-frame.ts";
 import { createHello } from "../../src/zmq/hello.ts";
 import { textFrame } from "../support/frames.ts";
 import { addressOf, HandSockets } from "../support/hand-sockets.ts";
@@ -76,7 +76,7 @@ test("a Hello that is damaged, or has an invalid id or address, admits no peer t
   const sockets = new HandSockets();
   const b = sockets.node("b");
   const say = ({ routingId, hello }) => sockets.dial(b.address, routingId).say(...hello);
-  t.deepEqual(await say({ ...helloOf("a"), hello: [question, Buffer.of(10, 99)] }), []);
+  t.deepEqual(await say({ ...helloOf("a"), hello: [Buffer.from(question), Buffer.of(10, 99)] }), []);
   t.deepEqual(kindsOf(await say(helloOf("two words"))), [LinkKind.REFUSAL]);
   t.deepEqual(kindsOf(await say(helloOf("b"))), [LinkKind.REFUSAL]);
   t.deepEqual(kindsOf(await say(helloOf("a", { address: "nonsense" }))), [LinkKind.ANSWER]);
@@ -226,7 +226,12 @@ test("a peer of 1.x that dials is refused with the upgrade, is reported once, an
     const judged = [];
     const greeting = { say: () => Buffer.of(), judge: (peer) => void judged.push(peer) };
     const b = sockets.node("b", { security, greeting });
-    const bytes = Hello.encode(Hello.create({ refusedFrom: "a", to: "b", address: addressOf("a") })).finish();
+    const bytes = Hello.encode({
+      ...Hello.decode(Buffer.of()),
+      refusedFrom: "a",
+      to: "b",
+      address: addressOf("a"),
+    }).finish();
     for (const letter of "xy") {
       const route = `ca#1>b@${addressOf("a")}!${letter.repeat(21)}2`;
       const proofs = security ? new Proofs(securityOf("a")).all(security.publicKey, route, bytes) : [];

@@ -17,14 +17,14 @@ for (const secured of [false, true]) {
   const how = secured ? "with CURVE" : "without CURVE";
   const of = (id: string) => (secured ? { security: { ...keys.get(id)!, peers } } : {});
 
-  test.serial(`a restarted node with an earlier or the same epoch is accepted, ${how}`, async (t) => {
+  test.serial(`a restarted node is accepted, ${how}`, async (t) => {
     const a = await listenOnLoopback(t, "a", of("a"));
     const heard: string[] = [];
     a.open("text", text).receive((_, message) => heard.push(message));
-    for (const epoch of [3, 3, 1, 2]) {
-      const b = await createZmqTransport({ id: "b", listen: "tcp://127.0.0.1:*", epoch, ...of("b") });
+    for (let start = 1; start <= 4; start++) {
+      const b = await createZmqTransport({ id: "b", listen: "tcp://127.0.0.1:*", ...of("b") });
       b.connect("a", a.address);
-      const word = `${heard.length}: epoch ${epoch}`;
+      const word = `start ${start}`;
       b.open("text", text).send("a", word);
       await until(t, () => heard.at(-1) === word, `${word} is heard`);
       await b[Symbol.asyncDispose]();
@@ -34,17 +34,17 @@ for (const secured of [false, true]) {
 
   test.serial(`of two processes with one id the first is accepted, and both are told, ${how}`, async (t) => {
     const told: [string, RefusedPeer][] = [];
-    const node = (name: string, id: string, epoch: number) =>
-      listenOnLoopback(t, id, { epoch, onRefused: (one) => told.push([name, one]), ...of(id) });
-    const a = await node("a", "a", 1);
+    const node = (name: string, id: string) =>
+      listenOnLoopback(t, id, { onRefused: (one) => told.push([name, one]), ...of(id) });
+    const a = await node("a", "a");
     const heard: string[] = [];
     a.open("text", text).receive((_, message) => heard.push(message));
-    const first = await node("first", "b", 1);
+    const first = await node("first", "b");
     first.connect("a", a.address);
     const channel = first.open("text", text);
     channel.send("a", "first");
     await until(t, () => heard.length === 1, "the first is heard");
-    const second = await node("second", "b", 2);
+    const second = await node("second", "b");
     second.connect("a", a.address);
     second.open("text", text).send("a", "second");
     await until(t, () => new Set(told.map(([name]) => name)).size === 3, "all three are told");

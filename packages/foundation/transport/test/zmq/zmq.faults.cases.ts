@@ -8,10 +8,19 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createZmqTransport, type LinkChange } from "@coterie/transport";
 import test from "ava";
 import { bytes } from "../../src/contract/codecs.ts";
-import { textFrame } from "../support/frames.ts";
+import { helloFrom, textFrame } from "../support/frames.ts";
 import { reachAfterRestart } from "../support/restart.ts";
 import { text } from "../support/text.ts";
 import { listenOnLoopback, ownLoopback, silentServer, stranger, until } from "../support/zmq.ts";
+
+/** A plain socket that has sent its Hello, and has the reply. */
+async function introduced(t, address: string, from: string, to: string) {
+  const { routingId, hello } = helloFrom(from, to);
+  const socket = stranger(t, routingId, address);
+  await socket.send(hello);
+  await socket.receive();
+  return socket;
+}
 
 for (const sockets of ["net", "libzmq"] as const) {
   test(`${sockets}: creating a transport on a port in use fails, with the address in the error`, async (t) => {
@@ -61,7 +70,7 @@ test("invalid frames are counted, and the valid ones between them arrive", async
   const a = await listenOnLoopback(t, "a", { recordBytesMax: 1_000, frameBytesTarget: 1_000 });
   const heard: string[] = [];
   a.open("text", text).receive((_, message) => heard.push(message));
-  const peer = stranger(t, `cb#1>a@${a.address}`, a.address);
+  const peer = await introduced(t, a.address, "b", "a");
   await peer.send(textFrame("text", "one"));
   await peer.send("neither magic nor version");
   await peer.send(["two", "parts"]);
@@ -80,9 +89,9 @@ test("a frame far above the limit closes its connection, and other peers are sti
   const a = await listenOnLoopback(t, "a", { recordBytesMax: 1_000, frameBytesTarget: 1_000 });
   const heard: string[] = [];
   a.open("text", text).receive((_, message) => heard.push(message));
-  const peer = stranger(t, `cb#1>a@${a.address}`, a.address);
+  const peer = await introduced(t, a.address, "b", "a");
   await peer.send(Buffer.alloc(1_000_000));
-  const other = stranger(t, `cc#1>a@${a.address}`, a.address);
+  const other = await introduced(t, a.address, "c", "a");
   await other.send(textFrame("text", "still here"));
   await until(t, () => heard.length === 1, "others are served");
   t.is(a.metrics().framesReceived, 1);
@@ -113,30 +122,14 @@ test.serial("a suggested address is used only while no better one is known", asy
   t.deepEqual(heard, ["old: suggested", "moved: suggested again", "old: told"]);
 });
 
-test("messages of an earlier process are rejected once a later one was accepted", async (t) => {
-  const a = await listenOnLoopback(t, "a");
-  const heard: string[] = [];
-  a.open("text", text).receive((_, message) => heard.push(message));
-  const old = stranger(t, `cb#1>a@${a.address}`, a.address);
-  await old.send(textFrame("text", "first incarnation"));
-  await until(t, () => heard.length === 1, "the first incarnation is heard");
-  const reborn = stranger(t, `cb#2>a@${a.address}`, a.address);
-  await reborn.send(textFrame("text", "second incarnation"));
-  await until(t, () => heard.length === 2, "the second incarnation is heard");
-  await old.send(textFrame("text", "zombie"));
-  const zombie = stranger(t, `bb#1>a@${a.address}`, a.address);
-  await zombie.send(textFrame("text", "zombie on another lane"));
-  await until(t, () => a.metrics().fenced === 2, "zombies are counted");
-  t.deepEqual(heard, ["first incarnation", "second incarnation"]);
-});
-
 test("no other process can use this node's id, and frames for another node are refused", async (t) => {
   const a = await listenOnLoopback(t, "a");
   const heard: string[] = [];
   a.open("text", text).receive((_, message) => heard.push(message));
-  await stranger(t, `ca#9>a@${a.address}`, a.address).send(textFrame("text", "I am you"));
-  await stranger(t, `cb#1>c@${a.address}`, a.address).send(textFrame("text", "for c"));
-  await until(t, () => a.metrics().fenced === 1 && a.metrics().misdirected === 1, "both are counted");
+  await (await introduced(t, a.address, "a", "a")).send(textFrame("text", "I am you"));
+  await (await introduced(t, a.address, "b", "c")).send(textFrame("text", "for c"));
+  await until(t, () => a.metrics().unproven === 2, "both frames are refused");
+  t.like(a.metrics(), { fenced: 1, misdirected: 1 });
   t.deepEqual(heard, []);
 });
 
