@@ -31,9 +31,9 @@ const healthy = {
   [writes(10)]: "0+1001x60",
   [writes("+Inf")]: "0+1001x60",
   "coterie_health_problems{}": 0,
-  "coterie_health_damage_found{}": 1,
-  "coterie_health_repairs{}": 1,
-  "coterie_health_scrub_passes{}": "0+2x60",
+  "coterie_health_damage_found_total{}": 1,
+  "coterie_health_repairs_total{}": 1,
+  "coterie_health_scrub_passes_total{}": "0+2x60",
   "coterie_transport_certificate_expiring{}": 0,
   "coterie_listener_certificate_expiring{}": 0,
   "coterie_tokens_expiring{}": 0,
@@ -50,7 +50,7 @@ const healthy = {
   "coterie_queue_used_bytes{}": 70,
   "coterie_queue_bytes_max{}": 100,
   "coterie_queue_fullest_ratio{}": 0.7,
-  "coterie_queue_died{}": 4,
+  "coterie_queue_died_total{}": 4,
   [jobs("ready")]: 50,
   [jobs("running")]: 5,
   [jobs("workers")]: 2,
@@ -66,7 +66,7 @@ const healthy = {
 
 const noWorkers = { [jobs("workers")]: 0, [jobs("running")]: 0 };
 const noAttempts = { ...noWorkers, [jobs("wait_seconds_count")]: 7 };
-const damage = { "coterie_health_damage_found{}": ["0x20 1x40", 0, 0] };
+const damage = { "coterie_health_damage_found_total{}": ["0x20 1x40", 0, 0] };
 
 /** The alerts that fire, the changed series, and the length of a step in minutes. */
 const cases = {
@@ -86,9 +86,9 @@ const cases = {
   "many pending writes": ["WritesPilingUp", { [group("pending_writes")]: [2_000, 0, 0] }],
   "slow writes": ["SlowWrites", { [writes(1)]: "0+900x60" }],
   "a disk that hangs": ["NodeHasProblem", { "coterie_health_problems{}": [0, 1, 0] }],
-  "a repair": ["DamagedData", { ...damage, "coterie_health_repairs{}": ["0x21 1x39", 0, 0] }],
+  "a repair": ["DamagedData", { ...damage, "coterie_health_repairs_total{}": ["0x21 1x39", 0, 0] }],
   "damage without a repair": ["DamagedData DamageNotRepaired", damage],
-  "no background check": ["DataNotVerified", { "coterie_health_scrub_passes{}": 9 }, 60],
+  "no background check": ["DataNotVerified", { "coterie_health_scrub_passes_total{}": 9 }, 60],
   "a node that is not ready": ["NodeNotReady", { "coterie_cluster_ready{}": [1, 0, 1] }],
   "an old certificate for links": ["CertificateExpiring", { "coterie_transport_certificate_expiring{}": 1 }],
   "an old certificate for clients": ["CertificateExpiring", { "coterie_listener_certificate_expiring{}": 1 }],
@@ -108,7 +108,7 @@ const cases = {
   ],
   "full queues": ["QueuesAlmostFull", { "coterie_queue_used_bytes{}": 90 }],
   "a full queue": ["OneQueueAlmostFull", { "coterie_queue_fullest_ratio{}": 0.9 }],
-  "a dead letter": ["NewDeadLetters", { "coterie_queue_died{}": "4x55 5x5" }],
+  "a dead letter": ["NewDeadLetters", { "coterie_queue_died_total{}": "4x55 5x5" }],
   "a rate limit": ["", { [jobs("oldest_wait_seconds")]: "0+60x60" }],
   "an old job": ["JobsWaitTooLong", problem("backlog")],
   "a job that hangs": ["JobsWaitTooLong", problem("stuck")],

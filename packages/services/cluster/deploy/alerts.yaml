@@ -60,20 +60,20 @@ groups:
           summary: "{{ $labels.instance }} has a problem, such as a disk that hangs."
           description: "The node's log names the problem."
       - alert: CoterieDamagedData
-        expr: increase(coterie_health_damage_found[1h]) > 0
+        expr: increase(coterie_health_damage_found_total[1h]) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has found damaged data."
           description: "The node repairs itself. If this happens again, replace its disk."
       - alert: CoterieDamageNotRepaired
-        expr: increase(coterie_health_damage_found[1h]) > 0 unless increase(coterie_health_repairs[1h]) > 0
+        expr: increase(coterie_health_damage_found_total[1h]) > 0 unless increase(coterie_health_repairs_total[1h]) > 0
         for: 15m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has not repaired its damaged data."
           description: "The repair needs another node with a good copy. Without one, restore a backup."
       - alert: CoterieDataNotVerified
-        expr: changes(coterie_health_scrub_passes[1d]) == 0
+        expr: changes(coterie_health_scrub_passes_total[1d]) == 0
         for: 1d
         labels: { severity: warning }
         annotations:
@@ -165,7 +165,7 @@ groups:
   - name: coterie-jobs
     rules:
       - alert: CoterieNewDeadLetters
-        expr: max by (job) (increase(coterie_queue_died[15m])) > 0
+        expr: max by (job) (increase(coterie_queue_died_total[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Jobs or messages have failed permanently."

@@ -54,16 +54,17 @@ export const hostCounters: Readonly<Record<string, string>> = {
 /** Adds all of the common metrics, for a server that does not export the host's metrics itself. */
 export function addServerMetrics(
   text: MetricsText,
-  host: Partial<Pick<Host, "metrics" | "transport">>,
+  host: Pick<Host, "metrics"> & Partial<Pick<Host, "transport">>,
   log: MeasuredLog,
 ): void {
-  const values = host.metrics?.() ?? {};
+  const values = host.metrics();
   for (const [type, descriptions] of [
     ["gauge", hostGauges],
     ["counter", hostCounters],
   ] as const)
     for (const [name, help] of Object.entries(descriptions))
-      if (name in values) text[type](`coterie_${name}`, values[name]!, help);
+      if (name in values)
+        text[type](`coterie_${name}${type === "counter" ? "_total" : ""}`, values[name]!, help);
   addGroupMetrics(text, [measureGroup(log)]);
   addRoundTrips(text, measureRoundTrips(host, [log]));
 }

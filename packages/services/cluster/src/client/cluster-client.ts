@@ -6,19 +6,18 @@ import { type Host, type NodeId, StoppedError, type Wait } from "@coterie/host";
 import { type Deadline, endsWithin } from "@coterie/node-kit";
 import type { Definitions, Objects } from "@coterie/objects";
 import { reachJobs } from "@coterie/objects/internal";
-import { remoteObjects } from "@coterie/objects/remote";
+import { remoteObjects } from "@coterie/objects/internal/remote";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
 import type { StoreNode } from "@coterie/store/internal";
 import type { TasksHandle } from "@coterie/tasks";
-import { remoteTasks } from "@coterie/tasks/remote";
+import { remoteTasks } from "@coterie/tasks/internal/remote";
 import type {
   ClusterEvents,
   ClusterHandle,
   ClusterObjectsOptions,
   ClusterServices,
   ClusterStatus,
-  HandleServices,
   NodeReport,
   ReadyOptions,
   ServiceName,
@@ -40,6 +39,7 @@ import type { HttpHandler } from "../http/handler.ts";
 import { OpenRequests } from "../http/open-requests.ts";
 import { type UpgradeHandler, upgradeHandler } from "../http/upgrade-handler.ts";
 import { type Inspector, remoteInspector } from "../inspector.ts";
+import { workerCounters } from "../metrics/worker-counters.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
 import type { ClientDescription } from "../services/description.ts";
 import { clientServices } from "../services/on-clients.ts";
@@ -183,7 +183,7 @@ export class ClusterClient implements ClusterHandle {
   services<Name extends keyof ClusterServices>(
     names: readonly Name[],
     wait: Wait = {},
-  ): Promise<Pick<HandleServices, Name>> {
+  ): Promise<Pick<ClusterServices, Name>> {
     const described = this.#serviceList.map(({ name }) => name);
     return openServices(this, described, (name) => this.#service(name, wait), names, wait);
   }
@@ -269,11 +269,12 @@ export class ClusterClient implements ClusterHandle {
         Object.keys(this.status().groups),
         this.#view.measurements,
       );
-    const typeOf = (name: string): string => (name.endsWith("_total") ? "counter" : "gauge");
-    const all = Object.entries(this.metrics()).map(
-      ([name, value]) =>
-        `# HELP coterie_${name} The value of ${name} in metrics().\n# TYPE coterie_${name} ${typeOf(name)}\ncoterie_${name} ${value}\n`,
-    );
+    const all = Object.entries(this.metrics()).map(([key, value]) => {
+      const name = `coterie_${key}${key in workerCounters ? "_total" : ""}`;
+      const help = workerCounters[key] ?? `The value of ${key} in metrics().`;
+      const type = name.endsWith("_total") ? "counter" : "gauge";
+      return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${name} ${value}\n`;
+    });
     return all.join("");
   }
 

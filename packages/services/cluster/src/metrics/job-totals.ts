@@ -1,4 +1,4 @@
-import type { JobListener, QueueLoad } from "@coterie/queue/remote";
+import type { JobListener, QueueLoad } from "@coterie/queue/internal/remote";
 import { Histogram, type HistogramData } from "@coterie/server-shell/internal";
 import { isReservedQueue } from "@coterie/service-blocks/internal";
 import { otherName } from "../problems/labels.ts";
@@ -15,8 +15,7 @@ export interface JobMeasurement extends QueueLoad {
   readonly completed: number;
   readonly failedAttempts: number;
   readonly failed: number;
-  /** Nodes of earlier releases do not send it. */
-  readonly expired?: number;
+  readonly expired: number;
   readonly wait: HistogramData;
   readonly run: HistogramData;
 }

@@ -1,8 +1,9 @@
-// The `# HELP` text of each metric, by type. A test compares these tables with docs/reference/metrics.md.
+// The `# HELP` text of each metric, by type and by its key in `metrics()`. A test compares these tables with docs/reference/metrics.md.
 import { membershipDescription } from "@coterie/gossip/internal";
 import { healthDescription, transportDescription } from "@coterie/host/internal";
 import { groupsDescription, logDescription } from "@coterie/log-engine/internal";
 import { hostGauges } from "@coterie/server-shell/internal";
+import { workerCounters } from "./worker-counters.ts";
 
 /** The parts of a node that describe their own metrics. */
 const parts = [
@@ -89,29 +90,5 @@ export const counters: Readonly<Record<string, string>> = {
   queue_expired: "Messages whose time to live expired.",
   queue_lost: "Deliveries that were lost because their process crashed, was blocked or was disconnected.",
   queue_died: "Messages that failed permanently.",
-  objects_calls: "Calls made on this node.",
-  objects_retries: "Number of times a call was retried.",
-  objects_commits:
-    "Store transactions that saved changes to objects. One transaction can cover several calls.",
-  objects_conflicts: "Commits that failed because the stored object had changed in the meantime.",
-  objects_works: "Background jobs started by objects.",
-  objects_work_failures: "Background jobs of objects that have failed.",
-  objects_works_interrupted:
-    "Objects whose work was aborted because it did not end before the object had to move.",
-  objects_calls_given_up: "Calls that were given up because three nodes failed while they had the call.",
-  objects_runs_completed: "Workflow runs that have completed on this node.",
-  objects_runs_failed: "Workflow runs that have failed on this node.",
-  objects_runs_blocked: "Number of times a workflow run was blocked or parked on this node.",
-  objects_step_failures: "Attempts of workflow steps that have thrown an error or timed out.",
-  objects_steps_lost: "Attempts of workflow steps that were lost with their node.",
-  objects_delivery_failures:
-    "Messages from a run to its parent, child or job that have failed and are sent again.",
-  objects_alarms: "Alarms that have run.",
-  objects_alarm_failures: "Alarms that have failed.",
-  outbox_polls: "Number of times the relay looked for rows to deliver.",
-  outbox_delivered: "Rows delivered to their queue.",
-  outbox_postponed: "Deliveries that were put off until a later attempt.",
-  outbox_failed: "Rows that the relay has given up on.",
-  outbox_possible_duplicates: "Rows delivered too late for the queue to recognize a duplicate.",
-  outbox_database_errors: "Attempts that failed because of a database error.",
+  ...workerCounters,
 };

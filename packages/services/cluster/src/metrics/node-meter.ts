@@ -2,7 +2,7 @@ import type { Cancel, Host } from "@coterie/host";
 import { nextInstant } from "@coterie/log-engine";
 import { endsWithin } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
-import { type JobWatch, type QueueLoad, timeJobs } from "@coterie/queue/remote";
+import { type JobWatch, type QueueLoad, timeJobs } from "@coterie/queue/internal/remote";
 import {
   type GroupMeasurement,
   measureGroup,
@@ -36,12 +36,11 @@ export interface Measurements {
   /** Whether the backlogs and workers in `jobs` are known. */
   readonly knowsLoads: boolean;
   readonly runs: readonly RunCount[];
-  /** Nodes of earlier releases do not send them. */
-  readonly problems?: readonly WorkProblem[];
-  /** The list of all problems. Nodes of earlier releases do not send it. */
-  readonly attention?: readonly ProblemLabels[];
+  readonly problems: readonly WorkProblem[];
+  /** The list of all problems. */
+  readonly attention: readonly ProblemLabels[];
   /** In seconds, by peer. */
-  readonly roundTrips?: Readonly<Record<string, number>>;
+  readonly roundTrips: Readonly<Record<string, number>>;
 }
 
 /** Measures the cluster's jobs and this node's writes, keeps their history, and looks for stuck work. */

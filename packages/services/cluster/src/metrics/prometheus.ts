@@ -31,7 +31,7 @@ const jobMetrics: readonly JobMetric[] = [
     "Attempts that have failed, timed out or were lost with their process.",
   ],
   ["failed_total", ({ failed }) => failed, "Jobs that have failed permanently."],
-  ["expired_total", ({ expired = 0 }) => expired, "Jobs that were deleted because their time to live ended."],
+  ["expired_total", ({ expired }) => expired, "Jobs that were deleted because their time to live ended."],
 ];
 
 function addJobMetrics(text: MetricsText, { jobs, knowsLoads }: Measurements): void {
@@ -83,14 +83,15 @@ export function prometheusText(
   for (const [name, series] of families) {
     // The application may run other protocols on the cluster's host, which add metrics of their own.
     const help = counters[name] ?? gauges[name] ?? `The value of ${name} in host.metrics().`;
-    text[name in counters ? "counter" : "add"](`coterie_${name}`, series, help);
+    text.add(`coterie_${name}${name in counters && !name.endsWith("_total") ? "_total" : ""}`, series, help);
   }
-  if (measurements) addGroupMetrics(text, measurements.groups);
-  if (measurements?.roundTrips) addRoundTrips(text, measurements.roundTrips);
-  if (measurements?.jobs.length) addJobMetrics(text, measurements);
-  if (measurements?.runs.length) addRunMetrics(text, measurements.runs);
-  if (measurements?.problems) addProblemMetrics(text, measurements.problems);
-  const attention = measurements?.attention?.map((labels) => [labelsOf(labels), 1] as const);
-  if (attention) text.gauge("coterie_problem", attention, "1 for each entry in the list of problems.");
+  if (measurements === undefined) return text.toString();
+  addGroupMetrics(text, measurements.groups);
+  addRoundTrips(text, measurements.roundTrips);
+  if (measurements.jobs.length > 0) addJobMetrics(text, measurements);
+  if (measurements.runs.length > 0) addRunMetrics(text, measurements.runs);
+  addProblemMetrics(text, measurements.problems);
+  const attention = measurements.attention.map((labels) => [labelsOf(labels), 1] as const);
+  text.gauge("coterie_problem", attention, "1 for each entry in the list of problems.");
   return text.toString();
 }

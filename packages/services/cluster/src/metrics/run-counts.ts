@@ -1,5 +1,5 @@
 import { type Clock, withoutContext } from "@coterie/host";
-import type { Views } from "@coterie/objects/remote";
+import type { Views } from "@coterie/objects/internal/remote";
 import type { Inspector } from "../inspector.ts";
 import { otherName } from "../problems/labels.ts";
 

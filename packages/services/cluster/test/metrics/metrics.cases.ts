@@ -6,6 +6,7 @@ import { defineWorkflow, openCluster } from "../../src/index.ts";
 import { counters, gauges } from "../../src/metrics/metric-descriptions.ts";
 
 const page = readFileSync(new URL("../../../../../docs/reference/metrics.md", import.meta.url), "utf8");
+const keyOf = (name) => (name in counters ? name : name.replace(/_total$/, ""));
 /** The rows of a section's table. */
 const describedIn = (section) =>
   Array.from(
@@ -21,7 +22,7 @@ const namedIn = (section) =>
   [...section.matchAll(/^- (Gauge|Counter)s: (.+)$/gm)].flatMap(([, type, names]) =>
     names
       .match(/\w+/g)
-      .map((name) => ({ name, type: type.toLowerCase(), help: gauges[name] ?? counters[name] })),
+      .map((name) => ({ name, type: type.toLowerCase(), help: gauges[name] ?? counters[keyOf(name)] })),
   );
 const sections = page.split(/^## /m).filter((section) => !section.startsWith("Your own stack"));
 const allRows = sections.flatMap((section) =>
@@ -39,9 +40,12 @@ const groups = ["cluster", "store", "queues", "coordination"];
 test("the metrics reference has the types and descriptions that Prometheus gets", (t) => {
   for (const [kind, descriptions] of Object.entries({ counter: counters, gauge: gauges }))
     t.deepEqual(
-      Object.fromEntries(rows.filter(({ type }) => type === kind).map(({ name, help }) => [name, help])),
+      Object.fromEntries(
+        rows.filter(({ type }) => type === kind).map(({ name, help }) => [keyOf(name), help]),
+      ),
       descriptions,
     );
+  for (const { name, type } of allRows) t.is(name.endsWith("_total"), type === "counter", name);
 });
 
 test("the metrics reference lists exactly the metrics of a node with all services [slow]", async (t) => {
@@ -75,12 +79,12 @@ test("the metrics reference lists exactly the metrics of a node with all service
   for (const { name, type, help } of [...documented, ...onlyText])
     t.true(text.includes(`# HELP coterie_${name} ${help}\n# TYPE coterie_${name} ${type}\n`), name);
 
-  const keys = expected(String, (name, group) => name.replace("raft_", `raft_${group}_`));
+  const keys = expected(keyOf, (name, group) => name.replace("raft_", `raft_${group}_`));
   t.deepEqual(Object.keys(cluster.metrics()).sort(), keys);
   const ofHost = documented.filter(
     ({ name, hasGroup }) => !hasGroup && !/^(backup|disk|cluster|store)_/.test(name),
   );
-  t.deepEqual(Object.keys(cluster.host.metrics()).sort(), ofHost.map(({ name }) => name).sort());
+  t.deepEqual(Object.keys(cluster.host.metrics()).sort(), ofHost.map(({ name }) => keyOf(name)).sort());
 });
 
 test("the metrics show how full the store and the queues are", async (t) => {
