@@ -7,8 +7,8 @@ import { checkNode, openLog, refuseUnknown } from "@coterie/node-kit";
 import type { Definitions, Objects } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { Store } from "@coterie/store";
-import type { Tasks, TasksHandle } from "@coterie/tasks";
-import type { ClusterObjectsOptions, HandleServices } from "../cluster.ts";
+import type { TasksHandle } from "@coterie/tasks";
+import type { ClusterObjectsOptions } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
 import type { ServicesOptions } from "../services/options.ts";
 import type { Tokens } from "../tokens/tokens.ts";
@@ -26,7 +26,7 @@ export interface ClientServices {
   readonly coordination: Coordination;
   readonly store: Store;
   readonly queues: Queues;
-  readonly tasks: Tasks;
+  readonly tasks: TasksHandle;
 }
 
 /**
@@ -54,7 +54,7 @@ export interface Client extends AsyncDisposable {
   services<Name extends keyof ClientServices>(
     names: readonly Name[],
     wait?: Wait,
-  ): Promise<Pick<HandleServices, Name>>;
+  ): Promise<Pick<ClientServices, Name>>;
   /** Resolves once this process has reached a majority of the cluster. Throws `TimeoutError` and `StoppedError`. */
   ready(wait?: Wait): Promise<void>;
   metrics(): Readonly<Record<string, number>>;
@@ -100,7 +100,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
 }
 
 function connectWith(options: ConnectOptions): Promise<Client> {
-  refuseUnknown("connect", options, optionNames);
+  refuseUnknown("connect", options, optionNames, ClusterOptionError);
   checkMiddleware(options.middleware);
   const urls = urlsOf(options);
   if (urls.length === 0)

@@ -11,7 +11,7 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import { OptionError, type Wait } from "@coterie/host";
-import { defaultPrefix, type Views } from "@coterie/objects/remote";
+import { defaultPrefix, type Views } from "@coterie/objects/internal/remote";
 import type { ClientsQuery, Inspector } from "../inspector.ts";
 import { readableProblems } from "../problems/readable.ts";
 

@@ -14,14 +14,7 @@ import {
 } from "@coterie/client-protocol/internal/gateway";
 import { BusyError, withoutContext } from "@coterie/host";
 import { sleepUntil } from "@coterie/node-kit";
-import type {
-  Cluster,
-  ClusterHandle,
-  ClusterStatus,
-  Decision,
-  ReadyOptions,
-  TransferOptions,
-} from "../cluster.ts";
+import type { ClusterHandle, ClusterStatus, Decision, ReadyOptions, TransferOptions } from "../cluster.ts";
 import { ClusterBackupError } from "../errors.ts";
 import type { Measurements, NodeMeter } from "../metrics/node-meter.ts";
 import type { MetricsHistoryOptions } from "../metrics-history.ts";
@@ -33,10 +26,10 @@ export interface View {
   readonly status: ClusterStatus;
   /** Only for clients on the node's machine. */
   readonly metrics: Readonly<Record<string, number>> | undefined;
-  /** Like `metrics`. Nodes of earlier releases do not send them. */
+  /** Like `metrics`. */
   readonly measurements?: Measurements | undefined;
   readonly isRemoved: boolean;
-  /** Asks a client on the node's machine to finish its work, because the node leaves. Missing up to 0.5.0. */
+  /** Asks a client on the node's machine to finish its work, because the node leaves. */
   readonly mustFinish?: boolean;
 }
 
@@ -68,7 +61,7 @@ export function operatorMethods(
     cluster,
     ready,
     meter,
-  }: { readonly cluster: ClusterHandle; readonly ready: Cluster["ready"]; readonly meter: NodeMeter },
+  }: { readonly cluster: ClusterHandle; readonly ready: ClusterHandle["ready"]; readonly meter: NodeMeter },
   local: LocalWork,
 ): Methods {
   const { clock } = gateway.host;
@@ -161,7 +154,7 @@ export function operatorMethods(
 }
 
 /** The client asks for one chunk after another. A backup ends with its connection. */
-function backupMethods(cluster: Cluster): Methods {
+function backupMethods(cluster: ClusterHandle): Methods {
   const open = new WeakMap<Caller, Map<number, AsyncIterator<Uint8Array>>>();
   const end = (backups: Map<number, AsyncIterator<Uint8Array>> | undefined, number: number): void => {
     backups

@@ -30,7 +30,7 @@ import type { ClusterHandle } from "../cluster.ts";
 import type { Inspector } from "../inspector.ts";
 import type { ReaderTokens } from "../tokens/reader-tokens.ts";
 import { localAccess, type TokenKeeper } from "../tokens/token-keeper.ts";
-import { checkBareHash, hashField, tokenCall } from "../tokens/token-methods.ts";
+import { tokenCall } from "../tokens/token-methods.ts";
 import { type TokenOptions, type Tokens, tokensThrough } from "../tokens/tokens.ts";
 import { HttpBudget } from "./budget.ts";
 import { hashIfAny } from "./credential.ts";
@@ -63,18 +63,10 @@ const forwardedFields = {
   target: text(65_536),
   headers: (name: string, value: unknown): unknown => fieldsOf(name, value, headerFields),
   token: optional(text(65_536)),
-  hash: optional(hashField),
   trace: (_: string, value: unknown): unknown => validTraceContext(value),
   body: (_: string, value: unknown): Uint8Array =>
     demandBody(isBytes(value) && value.length <= bodyBytesMax ? value : undefined),
 };
-
-interface NodeCall extends HttpCall {
-  /** Clients of release 1.1.0 and earlier send the token's hash instead of the token. */
-  readonly bare?: { readonly hash: string; readonly sender: Access } | undefined;
-}
-
-const hashIn = ({ bare, token }: NodeCall): string | undefined => bare?.hash ?? hashIfAny(token);
 
 /** Only the node that holds a lock can renew or release it, and an operator may need the other routes to deal with the disk. */
 const despiteDisk = /^\/(locks|members|leaders|verification)(\/|$)/;
@@ -169,15 +161,15 @@ export class HttpApi {
       "/workflows/{type}/{run}/events/{event}": { POST: (request) => workflows.send(access, request) },
       "/workflows/{type}/{run}/retry": { POST: (request) => workflows.retry(access, request) },
       "/workflows/{type}/{run}/stream": { GET: (request) => workflows.stream(access, request) },
-      ...this.#tokenRoutes(access, null),
+      ...this.#tokenRoutes(access),
       ...clusterRoutes(this.#cluster, access),
       ...queueRoutes(this.#cluster, access),
       ...runRoutes(this.#cluster, this.#inspector, access),
     };
   }
 
-  #tokenRoutes(access: Access, senderExpiresAt: number | null): Routes {
-    const tokens = tokensThrough(tokenCall(this.#tokens, access, senderExpiresAt));
+  #tokenRoutes(access: Access): Routes {
+    const tokens = tokensThrough(tokenCall(this.#tokens, access));
     return {
       "/tokens": {
         GET: async ({ wait }) => json({ tokens: await tokens.list(wait) }),
@@ -197,7 +189,7 @@ export class HttpApi {
   }
 
   /** For callers that cannot move to another node by themselves. */
-  async #answerAsMember(call: NodeCall): Promise<ApiAnswer> {
+  async #answerAsMember(call: HttpCall): Promise<ApiAnswer> {
     if (!needsMembership(call)) return this.#answer(call);
     this.#refuseIfLeaving();
     return this.#dataRequests.add(this.#answer(call, this.#dataRequests.closing));
@@ -209,7 +201,7 @@ export class HttpApi {
   }
 
   /** Throws `Problem`, and `AccessDeniedError` if the token is invalid. */
-  async #answer(call: NodeCall, leaving?: AbortSignal): Promise<ApiAnswer> {
+  async #answer(call: HttpCall, leaving?: AbortSignal): Promise<ApiAnswer> {
     const { host, limits, counts, closed } = this.#gateway;
     const [path = "", search] = call.target.split(/\?(.*)/s);
     if (path === descriptionPath) return json(description);
@@ -219,8 +211,8 @@ export class HttpApi {
     const trouble = waitOf(call) === "lock" ? this.#ending()?.message : diskTrouble;
     if (trouble) throw new Problem(503, "STORE_UNAVAILABLE", trouble, { mayHaveHappened: false });
     const checking = isOwnViewRoute(call.method, path)
-      ? this.#readers.check(hashIn(call)).then(({ access }) => access)
-      : this.#tokens.accessOf(hashIn(call));
+      ? this.#readers.check(hashIfAny(call.token)).then(({ access }) => access)
+      : this.#tokens.accessOf(hashIfAny(call.token));
     const access = await checking.catch((error: unknown) => {
       if (error instanceof AccessDeniedError) throw error;
       throw new Problem(
@@ -230,15 +222,12 @@ export class HttpApi {
         { mayHaveHappened: false },
       );
     });
-    const expiresAt = call.bare ? checkBareHash(call.bare.sender, access) : null;
     if (!this.#callers.has(access))
       this.#callers.set(access, {
         routes: refusingUnknown(this.routesFor(access)),
         budget: new HttpBudget(host.clock, limits, this.#gateway.memory.shareOf(`HTTP ${access.name}`)),
       });
-    const { routes: usual, budget } = this.#callers.get(access)!;
-    const routes =
-      expiresAt === null ? usual : { ...usual, ...refusingUnknown(this.#tokenRoutes(access, expiresAt)) };
+    const { routes, budget } = this.#callers.get(access)!;
     // `AbortSignal.any` would leave a trace of each request in the signals that last.
     const ending = new AbortController();
     const waiting = new AbortController();
@@ -301,18 +290,17 @@ export class HttpApi {
   /** For the clients that pass on the requests of their own servers. */
   get methods(): Methods {
     const run: Method["run"] = (sent, { signal, caller }) => {
-      const { body, hash, ...head } = fieldsOf<HttpHead & { body: Uint8Array; hash?: string }>(
+      const { body, ...head } = fieldsOf<HttpHead & { body: Uint8Array }>(
         "The request",
         sent,
         forwardedFields,
       );
-      const bare = hash === undefined ? undefined : { hash, sender: caller.access };
       const closing = movesWithClient(head) ? undefined : caller.draining;
-      const call = { ...head, bare, bodyBytes: body.length, body: async () => body, signal, closing };
-      const answering = this.#downloads.serve(head, `${caller.id} ${hashIn(call)}`, async () => {
+      const call = { ...head, bodyBytes: body.length, body: async () => body, signal, closing };
+      const answering = this.#downloads.serve(head, `${caller.id} ${hashIfAny(call.token)}`, async () => {
         if (caller.access === localAccess) return this.#answerAsMember(call);
         // A leaving node stays a member while it drains a connection.
-        if (needsMembership(head) && !caller.draining?.aborted) this.#refuseIfLeaving();
+        if (needsMembership(head) && !caller.draining.aborted) this.#refuseIfLeaving();
         return this.#answer(call);
       });
       return answerSafely(head.method, answering.catch(unauthorized));
@@ -342,8 +330,10 @@ function refusingUnknown(routes: Routes): Routes {
       const guard = (request: ApiRequest): Promise<ApiAnswer> => {
         const unknown = Object.keys(request.query).find((name) => !known.includes(name));
         if (unknown === undefined) return handler(request);
+        const hint =
+          unknown === "state" && known.includes("status") ? " Use status, and completed for done." : "";
         throw malformed(
-          `The parameter ${unknown.slice(0, 15)} is unknown. This route takes ${known.join(", ")}.`,
+          `The parameter ${unknown.slice(0, 15)} is unknown.${hint} This route takes ${known.join(", ")}.`,
         );
       };
       return [method, guard];

@@ -1,10 +1,9 @@
 import { addAbortListener } from "node:events";
-import { AccessDeniedError, Link, RequestMemory, UnsupportedError } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, type Link, RequestMemory } from "@coterie/client-protocol/internal";
 import { errorText } from "@coterie/node-kit";
 import { type ApiAnswer, Problem } from "@coterie/server-shell/internal/http";
 import { requestMemoryBytes } from "../heap.ts";
 import { HttpBudget } from "./budget.ts";
-import { hashIfAny } from "./credential.ts";
 import { descriptionPath, exchange, type HttpCall, type HttpService, requestIdHeader } from "./exchange.ts";
 import { type HttpHandler, httpHandler } from "./handler.ts";
 import type { OpenRequests } from "./open-requests.ts";
@@ -13,7 +12,6 @@ import { isRepeatable, waitOf } from "./waits.ts";
 /** Longer than the longest `timeoutMs` and `waitMs` together. */
 const forwardMs = 150_000;
 const reconnectMs = 10_000;
-const startPath = /^\/workflows\/[^/?]+\/[^/?]+(\?|$)/;
 
 /** Lets a client's node answer. The node checks each request's own token, so the client's token adds no rights. */
 export function forwardingHandler(link: Link, requests: OpenRequests, needsToken = false): HttpHandler {
@@ -33,47 +31,31 @@ export function forwardingHandler(link: Link, requests: OpenRequests, needsToken
 function forwardTo(link: Link): HttpService {
   const memory = new RequestMemory(requestMemoryBytes()).shareOf("HTTP");
   const budget = new HttpBudget(link.clock, { callsPerSecond: Infinity, bytesPerSecond: Infinity }, memory);
-  const hasCurrentNode = (): boolean => Link.supports(link, "forwarded-requests");
   let count = 0;
   return (call) =>
-    budget.spend(call, async ({ body, bodyBytes: _, signal, closing: _closing, token, ...head }) => {
+    budget.spend(call, async ({ body, bodyBytes: _, signal, closing: _closing, ...head }) => {
       const isChange = head.method !== "GET";
       const id = `${link.id}/${++count}`;
       // With a key, the link may send the request again after a failover.
       const takesKey = isChange && isRepeatable(head);
       const hasId = new URLSearchParams(head.target.replace(/^[^?]*/, "")).has("id");
       const key = head.headers["idempotency-key"] ?? (takesKey && !hasId ? id : undefined);
-      const sent = { ...head, headers: { ...head.headers, "idempotency-key": key }, body: await body() };
+      const headers = { ...head.headers, "idempotency-key": key, [requestIdHeader]: id };
+      const sent = { ...head, headers, body: await body() };
       // Otherwise the request would wait much longer for a node that is down.
       await link.call("ping", null, { signal, timeoutMs: reconnectMs }).catch((error: unknown) => {
         throw new Problem(503, "STORE_UNAVAILABLE", errorText(error), { mayHaveHappened: false });
       });
       const options = { timeoutMs: forwardMs, isPoll: true, isChange, isOnce: isChange && !takesKey };
-      const send = (isCurrent: boolean): Promise<ApiAnswer> => {
-        const form = isCurrent
-          ? { token, headers: { ...sent.headers, [requestIdHeader]: id } }
-          : { hash: hashIfAny(token) };
-        return untilClosing(call, (target, signal) =>
-          link.call<ApiAnswer>("http.request", { ...sent, ...form, target }, { ...options, signal }),
-        );
-      };
-      const [connections, wasCurrent] = [link.metrics().connections_total, hasCurrentNode()];
-      let answer = await send(wasCurrent).catch((error: unknown) => {
-        if (!(error instanceof UnsupportedError) || hasCurrentNode() === wasCurrent) throw error;
-      });
-      if (answer && link.metrics().connections_total === connections) return answer;
-      const unknownOutcome = (): never => {
-        const message =
-          "The connection to a node has ended before its answer, and the next node could not serve the request.";
-        throw new Problem(503, "STORE_UNAVAILABLE", message, { mayHaveHappened: isChange });
-      };
-      // During an upgrade, the next node may have refused the form that suited the first one.
-      if (!answer || (!wasCurrent && hasCurrentNode() && [401, 403].includes(answer.status)))
-        answer = await send(!wasCurrent).catch(unknownOutcome);
-      // Without the request's id, a start cannot tell its own run from an earlier one.
-      const mayBeOwnRun =
-        answer.status === 200 && startPath.test(head.target) && !(wasCurrent && hasCurrentNode());
-      return takesKey && (mayBeOwnRun || hidesFirstOutcome(answer)) ? unknownOutcome() : answer;
+      const connections = link.metrics().connections_total;
+      const answer = await untilClosing(call, (target, signal) =>
+        link.call<ApiAnswer>("http.request", { ...sent, target }, { ...options, signal }),
+      );
+      const mayBeRepeated = takesKey && link.metrics().connections_total !== connections;
+      if (!(mayBeRepeated && hidesFirstOutcome(answer))) return answer;
+      const message =
+        "The connection to a node has ended before its answer, and the next node could not serve the request.";
+      throw new Problem(503, "STORE_UNAVAILABLE", message, { mayHaveHappened: true });
     });
 }
 

@@ -1,5 +1,5 @@
 import { allowsReports } from "@coterie/objects/internal";
-import type { QueuesGuard } from "@coterie/queue/remote";
+import type { QueuesGuard } from "@coterie/queue/internal/remote";
 import { isReservedQueue } from "@coterie/service-blocks/internal";
 
 /** Reports belong to their workflow. The other queues concern jobs of all names, so they need a token for all names. */

@@ -1,5 +1,5 @@
 // Reads tokens and their scopes from a text. A token without scopes allows everything, so no other word may pass for a token.
-import { splitList, warnOfSetting } from "@coterie/node-kit";
+import { splitList } from "@coterie/node-kit";
 import { ClusterOptionError } from "../errors.ts";
 import { allScope, parseScope } from "./token-scopes.ts";
 
@@ -23,7 +23,9 @@ export const tokensIn = (text: string): { readonly token: string; readonly scope
 export function refuseStrayWords(texts: readonly string[]): void {
   const entries = texts.flatMap(entriesIn);
   if (entries.length === 0 && texts.join().includes("#"))
-    warnOfSetting(`${tokensSetting} has no token, because # begins a comment.`);
+    throw new ClusterOptionError(
+      `${tokensSetting} has no token, because # begins a comment. Use a token without #, or remove the setting.`,
+    );
   for (const [i, { scopes }] of entries.entries()) {
     const which = `Token ${i + 1} in ${tokensSetting}`;
     if (scopes.indexOf(allScope) > 0)
@@ -62,8 +64,6 @@ function isStrayWord(entries: readonly Entry[], i: number): boolean {
   const continuesScope = prefix !== "" && !hasScopes && !gap.includes("\n");
   const isId = continuesScope && readsLikeId(token) && !readsLikeId(previous!.token);
   if (!isId && !readsLikeName(token)) return false;
-  // Handwritten tokens often say what they are.
-  if (entries.every((one) => /token|secret/i.test(one.token))) return false;
   if (prefix !== "" || !separator.test(gap)) return true;
   if (hasScopes) return false;
   if (previous && (scopeBefore !== allScope || scopeWithoutColons.test(token))) return true;
@@ -75,6 +75,19 @@ const readsLikeId = (text: string): boolean =>
   /^(?:[a-z\d]{0,16}[-_./])+[a-z\d]{0,16}$/.test(text) && /[^\da-f-]/.test(text);
 
 const shapeOf = (text: string): string => text.replaceAll(/[a-z\d]/gi, "x");
+
+/** Whether a text is surely made up. `readsLikeName` also holds for up to one in seven short random texts. */
+export function consistsOfWords(text: string): boolean {
+  if (!readsLikeName(text)) return false;
+  if (/token|secret|password|changeme/i.test(text)) return true;
+  const parts = text.split(/[\W_]|(?<=[a-z]{3})(?=[A-Z][a-z]{3})/);
+  // More words than these are a passphrase.
+  return (
+    parts.length > 1 &&
+    parts.length <= 5 &&
+    parts.every((part) => /^(?:[A-Z]?[a-z]{1,12}|[A-Z]{1,12})?\d{0,4}$/.test(part))
+  );
+}
 
 /** Whether a text consists mostly of words, as `send-welcome-email` and `exportPDFReport2` do. */
 export function readsLikeName(text: string): boolean {

@@ -21,7 +21,7 @@ import type { TokenCall, TokenInfo } from "./tokens.ts";
 const ttlMsMax: number = 100 * 365 * 86_400_000;
 const defaultMs = 10_000;
 
-export const hashField: Check<string> = (name, value: unknown) => {
+const hashField: Check<string> = (name, value: unknown) => {
   if (typeof value === "string" && /^[0-9a-f]{64}$/.test(value)) return value;
   throw new ClusterOptionError(`${name} must be a SHA-256 hash in hexadecimal digits.`);
 };
@@ -55,28 +55,11 @@ function hasScope(access: Access, scope: string): boolean {
   return access.allows(service, right, prefix);
 }
 
-const mustUpgrade = (why: string): Error =>
-  new AccessDeniedError(
-    `The client that has passed this request on sends only the token's hash, and ${why}. Upgrade that client.`,
-  );
-
-/**
- * Backups contain the hashes of created tokens, so such a hash gives its sender no further rights. Returns the time by which the
- * tokens that the request creates must expire. Throws `AccessDeniedError`.
- */
-export function checkBareHash(sender: Access, { token }: TokenAccess): number | null {
-  if (token.createdAt === null) return null;
-  if (!token.scopes.every((scope) => hasScope(sender, scope)))
-    throw mustUpgrade("its own token lacks some of that token's rights");
-  return sender instanceof TokenAccess ? sender.token.expiresAt : null;
-}
-
 async function add(
   keeper: TokenKeeper,
   access: Access,
   sent: unknown,
   deadline: Deadline,
-  senderExpiresAt: number | null,
 ): Promise<TokenInfo> {
   const { name, hash, scopes, ttlMs } = fieldsOf<NewToken>("The token", sent, newFields);
   const creator = access instanceof TokenAccess ? access.token : undefined;
@@ -98,8 +81,6 @@ async function add(
     throw new AccessDeniedError(
       `A token cannot create a token that lasts longer than itself. Use a ttlMs below ${latest - createdAt}, or none.`,
     );
-  if (senderExpiresAt !== null && (expiresAt ?? Infinity) > senderExpiresAt)
-    throw mustUpgrade("the new token would outlast the client's own");
   const token = { name, hash, scopes: scopes.map(storedScope), createdAt, expiresAt };
   const refusal = await keeper.record.propose({ type: "addToken", token }, deadline.rest());
   if (refusal === "taken")
@@ -148,19 +129,14 @@ async function revoke(keeper: TokenKeeper, access: Access, sent: unknown, deadli
   keeper.update(await keeper.record.read(null, { consistency: "stale" }));
 }
 
-/** Manages the tokens with the rights of `access`. `senderExpiresAt` is the result of `checkBareHash`. */
-export function tokenCall(
-  keeper: TokenKeeper,
-  access: Access,
-  senderExpiresAt: number | null = null,
-): TokenCall {
+/** Manages the tokens with the rights of `access`. */
+export function tokenCall(keeper: TokenKeeper, access: Access): TokenCall {
   return async (method, argument, wait: Wait) =>
     ({ add, list, check, revoke })[method](
       keeper,
       access,
       argument,
       deadlineOf(keeper.host.clock, wait, defaultMs),
-      senderExpiresAt,
     );
 }
 

@@ -2,7 +2,7 @@ import { defaultLimits, type GatewayLimits } from "@coterie/client-protocol/inte
 import { chooseOptions, type OptionTable, warnOfSetting } from "@coterie/node-kit";
 import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
-import { readsLikeName, refuseStrayWords, tokensIn, tokensSetting } from "./token-list.ts";
+import { consistsOfWords, readsLikeName, refuseStrayWords, tokensIn, tokensSetting } from "./token-list.ts";
 import { allScope, checkScopes } from "./token-scopes.ts";
 import { hashOf, type TokenInfo } from "./tokens.ts";
 
@@ -76,6 +76,7 @@ function known(declared: DeclaredToken, i: number): KnownToken {
   // A misspelled `scopes` must not allow everything.
   if (Object.keys(others).length > 0)
     throw new ClusterOptionError(`Give ${which} no other fields than token and scopes.`);
+  // A random token may read like this by chance, so it must not stop the node.
   if (readsLikeName(token))
     warnOfSetting(
       `The text of ${which} reads like a name, so others could guess it. Replace it with the output of "openssl rand -hex 32".`,
@@ -88,6 +89,7 @@ function known(declared: DeclaredToken, i: number): KnownToken {
 
 function whyUnfit(token: string): string | undefined {
   if (token.length < 16) return "has fewer than 16 characters";
+  if (consistsOfWords(token)) return "consists of words, so others could guess it";
   return (
     whyGuessable(token) ??
     (/[^!-~]|[:,;]/.test(token) ? "has a space, a separator or a character outside ASCII" : undefined)

@@ -2,13 +2,10 @@ import type { Right, Scope } from "@coterie/client-protocol/internal/gateway";
 import { reportQueueOf } from "@coterie/objects/internal";
 import { ClusterOptionError } from "../errors.ts";
 
-/** The scope that allows everything, also in the services of later releases. */
+/** The scope that allows everything, also in services that are added later. */
 export const allScope = "all";
 
-/**
- * The cluster stores the right `add` as the right to write to this service. An earlier release grants nothing for a service that
- * it does not know, whereas an unknown right would let the token create tokens with the scope `all`.
- */
+/** Stored tokens have the right `add` as the right to write to this service. */
 export const addingService = "queuesadd";
 
 export const storedScope = (scope: string): string => scope.replace(/^queues:add/, `${addingService}:write`);

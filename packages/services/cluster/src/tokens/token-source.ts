@@ -18,7 +18,7 @@ export interface TokenSource {
 export function tokenSourceOf(option: string | TokenFunction | undefined): TokenSource {
   if (typeof option === "function") return { name: "the token's function", read: option };
   const name = "token (COTERIE_TOKEN)";
-  const text = option ?? accessTokenVariable();
+  const text = option ?? (plainValue(process.env.COTERIE_TOKEN ?? "") || undefined);
   if (text !== undefined) return { name, text: checkedToken(text, name) };
   const path = plainValue(process.env.COTERIE_TOKEN_FILE ?? "");
   return path === "" ? { name } : { name: "COTERIE_TOKEN_FILE", isFile: true, read: () => tokenIn(path) };
@@ -28,12 +28,6 @@ export function tokenSourceOf(option: string | TokenFunction | undefined): Token
 export function checkedToken(value: unknown, what: string): string {
   if (typeof value === "string" && /^[!-~]+$/.test(value)) return value;
   throw new ClusterOptionError(`${what} must be the text of a token, without spaces.`);
-}
-
-/** `coterie lock` may have put a fencing token into the variable. No access token is a number with fewer than 16 digits. */
-function accessTokenVariable(): string | undefined {
-  const text = plainValue(process.env.COTERIE_TOKEN ?? "");
-  return /^\d{0,15}$/.test(text) || text === process.env.COTERIE_FENCING_TOKEN ? undefined : text;
 }
 
 /** The errors leave out the path, which may be a token by mistake. */

@@ -34,7 +34,7 @@ export interface CreatedToken extends TokenInfo {
 export interface Tokens {
   /**
    * Once a cluster has had a token, programs on a node's own machine need one too. A client cannot create a token that has more
-   * rights than its own, or that lasts longer. Throws `MembersBehindError` during an upgrade from a release without tokens.
+   * rights than its own, or that lasts longer.
    */
   create(options: TokenOptions): Promise<CreatedToken>;
   /** The tokens that are valid. */

@@ -8,7 +8,7 @@ import test from "ava";
 import { openCluster } from "../../src/index.ts";
 
 const opening = `
-  import { defineWorkflow, resultOf } from "@coterie/objects/workflows";
+  import { defineWorkflow, runsOf } from "@coterie/objects/workflows";
   import { openCluster } from "${new URL("../../src/index.ts", import.meta.url)}";
   const order = defineWorkflow({ run: async (run, input) => [input, await run.waitForEvent("paid")].join() });
   const cluster = await openCluster();
@@ -40,7 +40,7 @@ test("a script starts a run and exits, and a later worker stays up and finishes 
   const starter = `const run = objects.get("order", "a"); console.log(await run.start("tea"), await run.send("paid", 5));`;
   t.deepEqual(await outputOf(start(calling + starter)), ["true true\n", 0, null]);
 
-  const waiting = outputOf(start(`${calling} console.log(await resultOf(objects, "order", "a"));`));
+  const waiting = outputOf(start(`${calling} console.log(await runsOf(objects).result("order", "a"));`));
   const worker = start(`await cluster.objects({ order }); process.once("SIGTERM", () => cluster.close());`);
   t.deepEqual(await waiting, ["tea,5\n", 0, null]);
   t.is(worker.exitCode, null);

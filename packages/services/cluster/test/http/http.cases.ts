@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { json as parse } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { featureNames, RequestMemory } from "@coterie/client-protocol/internal";
+import { RequestMemory } from "@coterie/client-protocol/internal";
 import { StoppedError } from "@coterie/host";
 import { defineWorkflow } from "@coterie/objects/workflows";
 import { ManualClock, temporaryFolder, until } from "@coterie/test-support";
@@ -65,8 +65,8 @@ test("HTTP: the caller's id reads and cancels a job, and rememberMs: 0 frees it"
   };
   t.is(await add("?id=x%2F1"), ids["x%2F1"]);
   for (const [own, id] of Object.entries(ids)) {
-    t.like((await ask(`GET /jobs/a/ids/${own}`)).value, { id, state: "waiting" });
-    t.like((await ask(`DELETE /jobs/a/ids/${own}`)).value, { id, state: "cancelled" });
+    t.like((await ask(`GET /jobs/a/ids/${own}`)).value, { id, status: "waiting" });
+    t.like((await ask(`DELETE /jobs/a/ids/${own}`)).value, { id, status: "cancelled" });
   }
   t.is((await ask("GET /jobs/a/ids/stream")).value.customId, "stream");
   t.not(await add("?id=x%2F1"), ids["x%2F1"]);
@@ -96,8 +96,8 @@ test("HTTP: a job is added once, and keeps its output, its error or its cancella
   await tasks.configure("a/b", { attemptsMax: 1, deadLetters: null });
   const added = await ask("POST /jobs/a%2Fb?id=one", { n: 1 });
   const { id } = added.value;
-  t.like(added, { status: 201, value: { name: "a/b", state: "waiting" } });
-  t.is((await ask(`GET /jobs/a%2Fb/${id}?waitMs=20`)).value.state, "waiting");
+  t.like(added, { status: 201, value: { name: "a/b", status: "waiting" } });
+  t.is((await ask(`GET /jobs/a%2Fb/${id}?waitMs=20`)).value.status, "waiting");
   const inputs = [];
   const handler = ({ input }) => {
     inputs.push(input);
@@ -105,18 +105,18 @@ test("HTTP: a job is added once, and keeps its output, its error or its cancella
     return input === "large" ? "x".repeat(300_000) : new Map([[1n, Uint8Array.of(1)]]);
   };
   await tasks.work("a/b", handler, { onError() {} });
-  const done = { name: "a/b", id, status: "completed", state: "done", output: [["1", "AQ=="]] };
+  const done = { name: "a/b", id, status: "completed", output: [["1", "AQ=="]] };
   t.deepEqual((await ask(`GET /jobs/a%2Fb/${id}?waitMs=60000`)).value, done);
   t.deepEqual((await ask("POST /jobs/a%2Fb", { n: 2 }, { "idempotency-key": '"one"' })).value, done);
   t.deepEqual(inputs, [{ n: 1 }]);
   const failed = (await ask("POST /jobs/a%2Fb?waitMs=60000", '"fail"')).value;
-  t.true(failed.state === "failed" && failed.error.includes("no luck"));
+  t.true(failed.status === "failed" && failed.error.includes("no luck"));
   t.regex((await ask("POST /jobs/a%2Fb?waitMs=60000", '"large"')).value.error, /more than 262144/);
   const later = (await ask("POST /jobs/a%2Fb?delayMs=60000")).value;
-  t.is(later.state, "delayed");
+  t.is(later.status, "delayed");
   t.is((await ask(`GET /jobs/other/${later.id}`)).code, "JOB_NOT_FOUND");
   await tasks.cancel(later.id);
-  t.is((await ask(`GET /jobs/a%2Fb/${later.id}`)).value.state, "cancelled");
+  t.is((await ask(`GET /jobs/a%2Fb/${later.id}`)).value.status, "cancelled");
   t.is((await ask(`GET /jobs/other/${id}`)).code, "JOB_NOT_FOUND");
   const brief = (await ask("POST /jobs/a%2Fb?keepMs=1000")).value;
   await until(async () => (await ask(`GET /jobs/a%2Fb/${brief.id}`)).status !== 200);
@@ -134,7 +134,7 @@ test("HTTP: jobs have tags and details, and can be listed and cancelled while th
   await tasks.work("a", handler, { onError() {} });
   const add = (id) => ask(`POST /jobs/a?id=${id}&tags=x,y&waitMs=60000`, '"quick"');
   const done = (await add("one")).value;
-  t.like(done, { state: "done", tags: ["x", "y"] });
+  t.like(done, { status: "completed", tags: ["x", "y"] });
   // The queue has forgotten the id by then, but the history has not.
   for (const id of ["two", "three"]) await sleep(5).then(() => add(id));
   t.deepEqual((await add("one")).value, done);
@@ -144,27 +144,28 @@ test("HTTP: jobs have tags and details, and can be listed and cancelled while th
   const { id } = (await ask("POST /jobs/a?tags=y", '"slow"')).value;
   await started.promise;
   const idsOf = async (query) => (await ask(`GET /jobs/a?${query}`)).value.jobs.map((job) => job.id);
-  t.deepEqual(await idsOf("tags=y&state=running"), [id]);
-  for (const query of ["status=completed", "state=done"]) t.is((await idsOf(query)).length, 3);
+  t.deepEqual(await idsOf("tags=y&status=running"), [id]);
+  t.is((await idsOf("status=completed")).length, 3);
+  t.regex((await ask("GET /jobs/a?state=done")).value.error.message, /state is unknown\. Use status/);
   const { next } = (await ask("GET /jobs/a?tags=x&limit=2")).value;
   t.deepEqual(await idsOf(`tags=x&after=${next}`), [done.id]);
   t.is((await ask(`DELETE /jobs/other/${id}`)).status, 404);
-  t.is((await ask(`DELETE /jobs/a/${id}?waitMs=60000`)).value.state, "cancelled");
-  t.is((await ask(`DELETE /jobs/a/${done.id}`)).value.state, "done");
-  for (const query of ["state=held", "state=done&status=failed", "since=x", "tags=,", "details=1"])
+  t.is((await ask(`DELETE /jobs/a/${id}?waitMs=60000`)).value.status, "cancelled");
+  t.is((await ask(`DELETE /jobs/a/${done.id}`)).value.status, "completed");
+  for (const query of ["status=held", "status=done", "since=x", "tags=,", "details=1"])
     t.is((await ask(`GET /jobs/a?${query}`)).status, 400, query);
 });
 
-test("HTTP: until all nodes are upgraded, results go to receipts, which can be read afterwards", async (t) => {
+test("HTTP: a stored receipt still gives a job's result, and holds its id", async (t) => {
   const { cluster, ask } = await start(t);
   const { tasks, queues } = await cluster.services(["tasks", "queues"]);
   await tasks.configure("a", { keepMs: 0 });
   await tasks.work("a", ({ input }) => input);
-  Object.defineProperty(queues.view.upgradeTo7, "isDone", { value: false, configurable: true });
-  const done = (await ask("POST /jobs/a?id=one&waitMs=60000", "1")).value;
-  t.like(done, { state: "done", output: 1 });
+  const receipt = { name: "a.http-results", id: "one", ttlMs: 60_000, delayMs: 120_000 };
+  const [{ id }] = (await tasks.addFlow({ ...receipt, children: [{ name: "a", input: 1 }] })).children;
+  const done = (await ask(`GET /jobs/a/${id}?waitMs=60000`)).value;
+  t.like(done, { status: "completed", output: 1 });
   t.is(await queues.history.get(done.id), null);
-  delete queues.view.upgradeTo7.isDone;
   t.deepEqual((await ask("POST /jobs/a?id=one", "2")).value, done);
   t.is((await ask("POST /jobs/a?id=two&waitMs=60000", "2")).value.output, 2);
   t.is((await queues.existing("a.http-results").counts()).put, 1);
@@ -236,7 +237,7 @@ test("HTTP: each route demands its scope, and a revocation ends a request that w
   t.is((await ask("DELETE /kv/own/a", undefined, { token })).status, 204);
   t.is((await ask("GET /kv/shared/a", undefined, { token })).code, "KEY_NOT_FOUND");
   const sms = (await ask("POST /jobs/sms", undefined, { token })).value;
-  t.is((await ask(`GET /jobs/sms/${sms.id}`, undefined, { token })).value.state, "waiting");
+  t.is((await ask(`GET /jobs/sms/${sms.id}`, undefined, { token })).value.status, "waiting");
   const { id } = (await ask("POST /jobs/mail", undefined, { token })).value;
   const waiting = ask(`GET /jobs/mail/${id}?waitMs=60000`, undefined, { token });
   t.is((await ask("GET /tokens")).value.tokens.at(-1).name, "mailer");
@@ -259,7 +260,8 @@ test("HTTP: a workflow starts without a worker, gets an event, and keeps its res
   await cluster.objects({
     order: defineWorkflow({ run: async (run, { price }) => price * (await run.waitForEvent("paid")) }),
   });
-  t.like((await ask("GET /workflows/order/a%2F1?waitMs=60000")).value, { id: "a/1", result: 6 });
+  const run = (await ask("GET /workflows/order/a%2F1?waitMs=60000")).value;
+  t.like(run, { id: "a/1", output: 6, result: undefined });
   t.is((await ask("POST /workflows/order/other/events/paid")).status, 404);
 });
 
@@ -269,7 +271,9 @@ test("HTTP: a run has tags, is retried, and its stream is read from a cursor", a
     write(new Date(attempt));
     if (attempt === 1) throw new Error("cut off");
   };
-  await cluster.objects({ chat: defineWorkflow({ run: (run) => run.step("talk", talk, { retries: 0 }) }) });
+  await cluster.objects({
+    chat: defineWorkflow({ run: (run) => run.step("talk", talk, { attemptsMax: 1 }) }),
+  });
   t.is((await ask("GET /workflows/chat/1/stream")).status, 404);
   t.is((await ask("POST /workflows/chat/1?tags=a,")).status, 400);
   await ask("POST /workflows/chat/1?tags=a,b&key=acme");
@@ -431,67 +435,15 @@ test.serial("a client does not remove a schedule a second time", async (t) => {
   t.true((await removal).mayCommit);
 });
 
-test.serial(
-  "HTTP: a forwarded request goes on between nodes that take a token or only its hash",
-  async (t) => {
-    const { url, cluster } = await start(t);
-    const create = async (scope) => (await cluster.tokens.create({ scopes: [scope] })).token;
-    const token = await create("all");
-    const { ask } = await serve(t, await openCluster({ url, token: await create("store:read") }));
-    const announce = (isCurrent) => {
-      const others = featureNames.filter((name) => name !== "forwarded-requests");
-      featureNames.splice(0, Infinity, ...others, ...(isCurrent ? ["forwarded-requests"] : []));
-    };
-    t.teardown(() => announce(true));
-    t.is((await ask("PUT /kv/a", "1", { token })).status, 200);
-    for (const [isCurrent, options] of [
-      [false, {}],
-      [true, { token }],
-    ]) {
-      cutAfter(cluster, Downloads.prototype, "serve", () => announce(isCurrent));
-      t.is((await ask("POST /jobs/a", "1", options)).status, 201);
-    }
-    t.is((await (await cluster.tasks()).counts("a")).waiting, 2);
-    cutAfter(cluster, Downloads.prototype, "serve", () => announce(false));
-    t.like(await ask("POST /workflows/order/1"), unknownOutcome);
-  },
-);
-
-test("HTTP: the hash of a created token gives a client no further rights, and no longer ones", (t) =>
+test("HTTP: a client cannot pass on a token's hash, which a backup contains", (t) =>
   withClients(async ({ node, create, linkOf }) => {
-    const senderWith = async (scopes, ttlMs?) => {
-      const own = await create(scopes, ttlMs);
-      const link = linkOf({ dial: (signal) => dialerOf(node)(signal, own) });
-      return (line, credential, body = {}) => {
-        const [method, target] = line.split(" ");
-        const request = {
-          method,
-          target,
-          headers: {},
-          ...credential,
-          body: Buffer.from(JSON.stringify(body)),
-        };
-        return link.call("http.request", request);
-      };
-    };
-    const assertRefused = ({ status, body }, wanted) => {
-      t.is(status, wanted);
-      t.regex(body, /Upgrade that client/);
-    };
-    const token = await create(["cluster:write", "jobs:add:mail"]);
-    const hash = hashOf(token);
-    const narrow = await senderWith(["cluster:write", "jobs:read"]);
-    for (const line of ["GET /tokens", "GET /health", "POST /jobs/mail"])
-      assertRefused(await narrow(line, { hash }), 401);
-    t.is((await narrow("GET /tokens", { token: hash })).status, 401);
-    t.is((await narrow("GET /tokens", { token })).status, 200);
-
-    const brief = await senderWith(["cluster:write", "jobs:write"], 60_000);
-    const scopes = ["cluster:read"];
-    for (const ttlMs of [undefined, 61_000])
-      assertRefused(await brief("POST /tokens", { hash }, { scopes, ttlMs }), 403);
-    t.is((await brief("POST /tokens", { hash }, { scopes, ttlMs: 1_000 })).status, 201);
-    t.is((await brief("POST /tokens", { token }, { scopes })).status, 201);
+    const own = await create(["cluster:write"]);
+    const link = linkOf({ dial: (signal) => dialerOf(node)(signal, own) });
+    const request = { method: "GET", target: "/tokens", headers: {}, body: Buffer.alloc(0) };
+    const send = (credential) => link.call("http.request", { ...request, ...credential });
+    await t.throwsAsync(send({ hash: hashOf(own) }), { code: "COTERIE_UNSUPPORTED" });
+    t.is((await send({ token: hashOf(own) })).status, 401);
+    t.is((await send({ token: own })).status, 200);
   }));
 
 test("HTTP: input arrives exactly, or is refused [slow]", async (t) => {

@@ -1,6 +1,6 @@
 import test from "ava";
 import { openClient } from "../../src/client/connect.ts";
-import { defineWorkflow, resultOf } from "../../src/index.ts";
+import { defineWorkflow, runsOf } from "../../src/index.ts";
 import { ClientToken } from "../../src/tokens/client-token.ts";
 import { tokenSourceOf } from "../../src/tokens/token-source.ts";
 import { sleep } from "../support/nodes.ts";
@@ -37,7 +37,7 @@ async function whileWorking(t, client, act) {
   done.resolve();
   await store.put("key", "1");
   t.deepEqual([await output, (await change).value.key], [1, "key"]);
-  t.deepEqual([await resultOf(objects, "flow", "1"), steps], [1, 1]);
+  t.deepEqual([await runsOf(objects).result("flow", "1"), steps], [1, 1]);
 }
 
 const tokensInUse = (node) => node.gateway.clients().map(({ token }) => token);

@@ -7,7 +7,7 @@ import { hashOf } from "../../src/tokens/tokens.ts";
 import { sleep } from "../support/nodes.ts";
 import { denied, dialerOf, withClients } from "../support/token-clients.ts";
 
-const { connectTasks, defineWorkflow, resultOf } = library;
+const { connectTasks, defineTask, defineWorkflow, runsOf } = library;
 const page = (path) => readFileSync(new URL(`../../../../../docs/${path}`, import.meta.url), "utf8");
 
 /** Runs a guide's examples in a client, and returns what they print. */
@@ -68,10 +68,13 @@ test("the right add allows adding jobs and learning their outcome, and nothing m
     const worker = await (await client("jobs:write:email")).tasks();
     const failure = Promise.withResolvers();
     await worker.configure("email", { attemptsMax: 1, rateMax: 100, concurrencyMax: 2 });
-    await worker.work("email", ({ input }) => input.toUpperCase(), {
-      onFailure: failure.resolve,
-      onError() {},
-    });
+    await worker.work(
+      defineTask("email", { onFailure: failure.resolve }),
+      ({ input }) => input.toUpperCase(),
+      {
+        onError() {},
+      },
+    );
     t.is(await tasks.result(id), "FIRST");
     await Array.fromAsync(tasks.stream(id));
     t.is((await tasks.search({ tags: ["tag"] })).tasks.length, 1);
@@ -83,7 +86,6 @@ test("the right add allows adding jobs and learning their outcome, and nothing m
     t.deepEqual(warnings, []);
 
     t.deepEqual((await node.tokens.list())[0].scopes, ["queues:add:email"]);
-    // Earlier releases know only the rights read and write.
     t.deepEqual((await node.tokenKeeper.record.read(null)).tokens.created[0].scopes, [
       "queuesadd:write:email",
     ]);
@@ -169,8 +171,8 @@ for (const hasOwnPrefix of [false, true])
         await connectTasks(objects, tasks);
         await tasks.work(team, () => team);
         await objects.get(type, "1").start();
-        t.is(await resultOf(objects, type, "1"), team);
-        await Array.fromAsync(library.streamOf(objects, type, "1"));
+        t.is(await runsOf(objects).result(type, "1"), team);
+        await Array.fromAsync(runsOf(objects).stream(type, "1"));
         teams.push(cluster);
       }
       const [ofShop, ofBank] = await Promise.all(teams.map(reportQueues));
@@ -180,17 +182,17 @@ for (const hasOwnPrefix of [false, true])
       t.deepEqual(warnings, []);
     }));
 
-test("a run gets the report that an earlier release has put into the shared queue", (t) =>
+test("a run gets a report that is stored in the shared queue", (t) =>
   withClients(async ({ node, client }) => {
     const cluster = await client("workflows:write:flow", "jobs:write:job", "jobs:write:workflow-results-");
     const objects = await cluster.objects({ flow: defineWorkflow({ run: (run) => run.task("job") }) });
     const tasks = await cluster.tasks();
-    // This is all that the earlier `connectTasks` leaves on the objects.
+    // Without the rest of `connectTasks`, a job reports to the shared queue.
     objects[Symbol.for("coterie.objects.tasks")] = tasks;
     await objects.get("flow", "1").start();
     await sleep(node, 1_000);
     t.regex(String(await reportQueues(node)), /^workflow-results-\w+$/);
     await connectTasks(objects, tasks);
     await tasks.work("job", () => 7);
-    t.is(await resultOf(objects, "flow", "1"), 7);
+    t.is(await runsOf(objects).result("flow", "1"), 7);
   }));

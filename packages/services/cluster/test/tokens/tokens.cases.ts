@@ -7,6 +7,7 @@ import { checkBackup } from "../../src/index.ts";
 import { raiseGroup } from "../../src/node/versions/raise-group.ts";
 import { nodeServices, versionOfService } from "../../src/services/list.ts";
 import { ReaderTokens } from "../../src/tokens/reader-tokens.ts";
+import { consistsOfWords } from "../../src/tokens/token-list.ts";
 import { gatewaySettings } from "../../src/tokens/token-options.ts";
 import { checkScopes, grantsOf } from "../../src/tokens/token-scopes.ts";
 import { hashOf, remoteTokens } from "../../src/tokens/tokens.ts";
@@ -318,4 +319,15 @@ test("a new cluster has the latest versions, so its first token needs no member 
         name,
       ),
     );
+});
+
+test("a declared token that is made of words, or is only a comment, is refused", (t) => {
+  const words = ["send-welcome-email", "sendWelcomeEmail2", "token-of-the-admin", "mysupersecretpassword"];
+  for (const tokens of [...words, `#${declared}`]) {
+    const { message } = t.throws(() => gatewaySettings({ tokens }), { name: "ClusterOptionError" }, tokens);
+    t.false(message.includes(tokens));
+  }
+  // These may be random, although they read like names.
+  for (const text of ["wokemabatrulinas", "Kab7TelorUmaqZix", "correct-horse-battery-staple-lamp-river"])
+    t.false(consistsOfWords(text), text);
 });

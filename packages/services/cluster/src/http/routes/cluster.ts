@@ -11,8 +11,8 @@ import {
   stream,
   wholeNumber,
 } from "@coterie/server-shell/internal/http";
-import { setLimit } from "@coterie/store/face";
-import type { Cluster, ClusterHandle } from "../../cluster.ts";
+import { setLimit } from "@coterie/store/internal/face";
+import type { ClusterHandle } from "../../cluster.ts";
 import { readableProblems, readableStatus } from "../../problems/readable.ts";
 import { demandBackup } from "../../tokens/token-keeper.ts";
 import { afterChange, malformed } from "./values.ts";
@@ -90,7 +90,7 @@ export function clusterRoutes(cluster: ClusterHandle, access: Access): Routes {
 
 /** Returns the node to remove. Throws `Problem` unless its successor is a member that answers. */
 async function replacedBy(
-  cluster: Cluster,
+  cluster: ClusterHandle,
   { name, query: { replaces }, wait }: ApiRequest,
 ): Promise<string> {
   const refusal = (text: string): Problem => new Problem(409, "NOT_APPLICABLE", text);
@@ -105,7 +105,7 @@ async function replacedBy(
   );
 }
 
-async function verify(cluster: Cluster, { disconnected }: ApiRequest): Promise<ApiAnswer> {
+async function verify(cluster: ClusterHandle, { disconnected }: ApiRequest): Promise<ApiAnswer> {
   const { id, clock, health } = cluster.host;
   if (health === undefined)
     throw new Problem(409, "NOT_APPLICABLE", `The host of ${id} cannot verify its files.`);
@@ -119,14 +119,14 @@ async function verify(cluster: Cluster, { disconnected }: ApiRequest): Promise<A
   return json({ id, findings: found.map(({ text }) => text) });
 }
 
-async function setQuota(cluster: Cluster, { name, query, wait }: ApiRequest): Promise<ApiAnswer> {
+async function setQuota(cluster: ClusterHandle, { name, query, wait }: ApiRequest): Promise<ApiAnswer> {
   const bytes = wholeNumber(
     "bytes",
     query.bytes ?? managedBytes,
     [1, Number.MAX_SAFE_INTEGER],
     "MALFORMED_REQUEST",
   );
-  if (name === "queues") await (await cluster.queues(wait)).setLimit!(bytes, wait);
+  if (name === "queues") await (await cluster.queues(wait)).setLimit(bytes, wait);
   else if (name === "store") await setLimit(await cluster.store(wait), bytes, wait);
   else throw malformed("Only store and queues have a quota.");
   return noContent;

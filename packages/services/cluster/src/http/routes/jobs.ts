@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 import type { Access } from "@coterie/client-protocol/internal/gateway";
 import type { Wait } from "@coterie/host";
 import type { ChildOutcome, LifeState, MessageLife, PutOptions, Queues } from "@coterie/queue";
-import { recordsHistory } from "@coterie/queue/remote";
 import {
   type ApiAnswer,
   type ApiRequest,
@@ -11,12 +10,11 @@ import {
   wholeNumber,
 } from "@coterie/server-shell/internal/http";
 import { continuing, isReservedQueue, traceIdIn } from "@coterie/service-blocks/internal";
-import type { TasksHandle } from "@coterie/tasks";
-import type { Cluster } from "../../cluster.ts";
-import { HttpReceipts, jobOfReceipt, outcomeInReceipt } from "../../legacy/http-receipts.ts";
+import type { ClusterHandle } from "../../cluster.ts";
+import { jobOfReceipt, outcomeInReceipt } from "../../legacy/http-receipts.ts";
 import { addingService } from "../../tokens/token-scopes.ts";
 import { requestIdHeader } from "../exchange.ts";
-import { type jobStates, jobStatuses } from "./openapi.ts";
+import { jobStatuses } from "./openapi.ts";
 import { streamPart } from "./streams.ts";
 import { afterChange, idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./values.ts";
 
@@ -25,8 +23,6 @@ interface Job {
   readonly id: number;
   readonly customId?: string | undefined;
   readonly status: (typeof jobStatuses)[number];
-  /** The older name of `status`. */
-  readonly state: (typeof jobStates)[number];
   readonly attempts?: number | undefined;
   readonly output?: unknown;
   readonly error?: string | undefined;
@@ -55,22 +51,15 @@ const statuses: Readonly<Record<LifeState, Job["status"]>> = {
   cancelled: "cancelled",
 };
 
-const withStatus = (status: Job["status"]): Pick<Job, "status" | "state"> => ({
-  status,
-  state: status === "completed" ? "done" : status,
-});
-
 const hasEnded = (job: Job | undefined): boolean =>
   !["waiting", "delayed", "running"].includes(job?.status ?? "");
 
 /** Adds, reads and cancels jobs. */
 export class HttpJobs {
-  readonly #cluster: Cluster;
-  readonly #receipts: HttpReceipts;
+  readonly #cluster: ClusterHandle;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: ClusterHandle) {
     this.#cluster = cluster;
-    this.#receipts = new HttpReceipts(cluster);
   }
 
   async add(access: Access, request: ApiRequest): Promise<ApiAnswer> {
@@ -107,8 +96,6 @@ export class HttpJobs {
     const input = await jsonBody(request);
     const sending = { ...wait, ...continuing(request.trace) };
     const [tasks, queues] = [await this.#cluster.tasks(wait), await this.#cluster.queues(wait)];
-    if (!replacing && tags.length === 0 && !(await recordsHistory(queues)))
-      return this.#receipts.add({ name, input, ...options }, key, options.delayMs + keepMs, sending);
     const rememberMs = key === undefined ? 0 : await rememberMsOf(queues, request);
     const isKey = key !== undefined && rememberMs > 0;
     // An id that is free after its job's end does not make a forwarded request safe to repeat.
@@ -137,7 +124,7 @@ export class HttpJobs {
     const waitMs = numberOf(request, "waitMs");
     const job = await this.#demand(request, 0);
     if (hasEnded(job)) return json(job);
-    const tasks = (await this.#cluster.tasks(wait)) as TasksHandle;
+    const tasks = await this.#cluster.tasks(wait);
     await tasks.cancel(job.id, { ...wait, running: true });
     return this.#cancelled(job.id, waitMs, request);
   }
@@ -148,7 +135,7 @@ export class HttpJobs {
       afterChange(`Job ${id} was told to stop, but its status is unknown.`),
     );
     // The queue may keep no ended jobs.
-    return json(job ?? { name, id, ...withStatus("cancelled") });
+    return json(job ?? { name, id, status: "cancelled" });
   }
 
   async getByCustomId(access: Access, request: ApiRequest): Promise<ApiAnswer> {
@@ -162,7 +149,7 @@ export class HttpJobs {
     const waitMs = numberOf(request, "waitMs");
     const found = await this.#withCustomId(request);
     const queue = (await this.#cluster.queues(wait)).existing(name);
-    const [id = found.id] = await queue.cancelByCustomId!(found.customId!, { ...wait, held: true });
+    const [id = found.id] = await queue.cancelByCustomId(found.customId!, { ...wait, held: true });
     return this.#cancelled(id, waitMs, request);
   }
 
@@ -170,7 +157,7 @@ export class HttpJobs {
   async #withCustomId({ name, wait, moreNames }: ApiRequest): Promise<MessageLife> {
     const id = moreNames![0]!;
     const { history } = await this.#cluster.queues(wait);
-    const found = await Promise.all([tagOf(id), id].map((one) => history!.find!(name, one, wait)));
+    const found = await Promise.all([tagOf(id), id].map((one) => history.find(name, one, wait)));
     const lives = found.filter((life) => life !== null).sort((a, b) => b.id - a.id);
     if (lives.length === 0 || isReservedQueue(name)) throw notFound(name, JSON.stringify(id));
     return lives.find((life) => !hasEnded(jobOf(life, false))) ?? lives[0]!;
@@ -182,16 +169,13 @@ export class HttpJobs {
     const id = idOf(request);
     const queues = await this.#cluster.queues(wait);
     if ((await lifeOf(queues, name, id, wait)) === undefined) throw notFound(name, id);
-    return streamPart((options) => queues.history!.read(id, options), this.#cluster.host.clock, request);
+    return streamPart((options) => queues.history.read(id, options), this.#cluster.host.clock, request);
   }
 
   async search(access: Access, request: ApiRequest): Promise<ApiAnswer> {
     const { name, query, wait } = request;
     access.demand("queues", "read", name);
-    const older = query.state === "done" ? "completed" : query.state;
-    const status = query.status ?? older;
-    if (status !== (older ?? status))
-      throw malformed("status replaces state, and the two disagree. Remove state.");
+    const { status } = query;
     const state = (Object.keys(statuses) as LifeState[]).filter(
       (one) => (status ?? statuses[one]) === statuses[one],
     );
@@ -207,7 +191,7 @@ export class HttpJobs {
     const hasDetails = flagOf(request, "details");
     if (isReservedQueue(name)) return json({ jobs: [] });
     const { history } = await this.#cluster.queues(wait);
-    const { messages, next } = await history!.search({ ...filter, ...page, ...wait });
+    const { messages, next } = await history.search({ ...filter, ...page, ...wait });
     return json({ jobs: messages.map((life) => jobOf(life, hasDetails)), next });
   }
 
@@ -230,8 +214,8 @@ export class HttpJobs {
     };
     const job = await find();
     if (waitMs === 0 || hasEnded(job)) return job;
-    const ended = await queues
-      .history!.waitFor(id, { signal: waitEnded, timeoutMs: waitMs })
+    const ended = await queues.history
+      .waitFor(id, { signal: waitEnded, timeoutMs: waitMs })
       .catch((error: Error) => {
         if (disconnected.aborted || !(waitEnded.aborted || error.name === "TimeoutError")) throw error;
       });
@@ -250,7 +234,7 @@ async function lifeOfKey(
   key: string,
   wait: Wait,
 ): Promise<MessageLife | undefined> {
-  return (await queues.history!.search({ tags: [tagOf(key)], queue: name, limit: 1, ...wait })).messages[0];
+  return (await queues.history.search({ tags: [tagOf(key)], queue: name, limit: 1, ...wait })).messages[0];
 }
 
 /** `rememberMs: 0` frees the parameter `id`. The header always makes a request safe to repeat. */
@@ -265,7 +249,7 @@ async function lifeOf(
   id: number,
   wait: Wait,
 ): Promise<MessageLife | undefined> {
-  const life = await queues.history!.get(id, wait);
+  const life = await queues.history.get(id, wait);
   return life?.queue === name && !isReservedQueue(name) ? life : undefined;
 }
 
@@ -275,7 +259,7 @@ function jobOf(life: MessageLife, hasDetails: boolean): Job {
   return {
     name,
     id,
-    ...withStatus(statuses[state]),
+    status: statuses[state],
     attempts: state === "done" || state === "cancelled" ? undefined : life.attempt,
     output: state === "done" ? (plain(life.result) ?? null) : undefined,
     error: state === "cancelled" ? undefined : reason,
@@ -301,10 +285,10 @@ function detailsOf({ body, putAt, endedAt, attempts }: MessageLife): object {
 }
 
 function jobOfOutcome(name: string, { id, isDone, result, reason, cause }: ChildOutcome): Job {
-  if (isDone) return { name, id, ...withStatus("completed"), output: plain(result) ?? null, error: reason };
+  if (isDone) return { name, id, status: "completed", output: plain(result) ?? null, error: reason };
   return (reason === "deleted" || reason === "cancelled") && !cause
-    ? { name, id, ...withStatus("cancelled") }
-    : { name, id, ...withStatus("failed"), error: reason };
+    ? { name, id, status: "cancelled" }
+    : { name, id, status: "failed", error: reason };
 }
 
 const idOf = ({ moreNames }: ApiRequest): number =>

@@ -9,12 +9,12 @@ import {
   type Routes,
   storeKeys,
 } from "@coterie/server-shell/internal/http";
-import type { Cluster } from "../../cluster.ts";
+import type { ClusterHandle } from "../../cluster.ts";
 import type { Inspector } from "../../inspector.ts";
 import { malformed } from "./values.ts";
 
 /** The routes for keys and locks, within the rights of one token. */
-export function keyAndLockRoutes(cluster: Cluster, inspector: () => Inspector, access: Access): Routes {
+export function keyAndLockRoutes(cluster: ClusterHandle, inspector: () => Inspector, access: Access): Routes {
   const routes = apiRoutes({
     clock: cluster.host.clock,
     keys: within(

@@ -59,8 +59,6 @@ export const parameters: Readonly<
   limit: bounded(1, 1_000, 100, "The maximum number of jobs, runs or queues in the answer."),
 };
 
-export const jobStates = ["waiting", "delayed", "running", "done", "failed", "cancelled"] as const;
-
 export const jobStatuses = ["waiting", "delayed", "running", "completed", "failed", "cancelled"] as const;
 
 export const runStatuses = ["running", "blocked", "completed", "failed", "cancelled"] as const;
@@ -89,7 +87,6 @@ const all = {
   }),
   replace: named("query", "Replaces the job with the same id.", { ...flag, default: false }),
   tags: named("query", "Tags of up to 100 characters, separated by commas: nine for a job, ten for a run."),
-  state: { ...named("query", "Use status.", { enum: jobStates }), deprecated: true },
   since: named(
     "query",
     "Lists only jobs that were added at this time or later, in milliseconds since 1970.",
@@ -127,12 +124,11 @@ const schemas = {
   Error: object(["error"], {
     error: object(["code", "message"], { code: text, message: text, mayHaveHappened: flag }),
   }),
-  Job: object(["name", "id", "status", "state"], {
+  Job: object(["name", "id", "status"], {
     name: text,
     id: { ...integer, description: "The job's number." },
     customId: { ...text, description: "The option id of tasks.add." },
     status: { enum: jobStatuses },
-    state: { enum: jobStates, deprecated: true },
     attempts: integer,
     output: { description: "What the handler has returned." },
     error: { ...text, description: "Why the latest attempt has failed, or why the output was not kept." },
@@ -162,7 +158,6 @@ const schemas = {
     id: text,
     status: text,
     output: {},
-    result: { deprecated: true },
     error: {},
     steps: {},
     waitingFor: {},
@@ -261,7 +256,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> 
     get: operation(
       "searchJobs",
       "Lists the jobs that have all given tags, newest first.",
-      ["status", "state", "tags", "since", "until", "after", "limit", "details"],
+      ["status", "tags", "since", "until", "after", "limit", "details"],
       {
         200: json(
           "A page. The last page has no next.",

@@ -11,14 +11,12 @@ import {
   wholeNumber,
 } from "@coterie/server-shell/internal/http";
 import { demandRemovable, isReservedQueue } from "@coterie/service-blocks/internal";
-import type { TasksHandle, TasksPage } from "@coterie/tasks";
-import type { Cluster } from "../../cluster.ts";
+import type { ClusterHandle } from "../../cluster.ts";
 import { listedQueues } from "./listed-queues.ts";
 import { jsonBody, malformed, numberOf, plain } from "./values.ts";
 
 /** The routes with which an operator repairs queues and schedules. */
-export function queueRoutes(cluster: Cluster, access: Access): Routes {
-  const tasksOf = (wait: Wait): Promise<TasksHandle> => cluster.tasks(wait) as Promise<TasksHandle>;
+export function queueRoutes(cluster: ClusterHandle, access: Access): Routes {
   const open = async (name: string, wait: Wait, right: "read" | "write" = "write"): Promise<Queue> => {
     access.demand("queues", right, name);
     const queues = await cluster.queues(wait);
@@ -50,14 +48,14 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     "/queues/{name}/options": {
       async GET({ name, wait }) {
         const queue = await open(name, wait, "read");
-        return json({ options: await queue.options(wait), origins: await queue.origins?.(wait) });
+        return json({ options: await queue.options(wait), origins: await queue.origins(wait) });
       },
       async POST(request) {
         const { name, wait } = request;
         access.demand("queues", "write", name);
         // A dead-letter queue exists only from the first failure on.
         const options = await optionsIn(request, await open(name.replace(/\.dead$/, ""), wait));
-        await (await tasksOf(wait)).configure(name, { ...options, ...wait });
+        await (await cluster.tasks(wait)).configure(name, { ...options, ...wait });
         return noContent;
       },
     },
@@ -66,7 +64,7 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     "/queues/{name}/retry": {
       POST: changing(async (queue, { name, query, wait }) => {
         await demandDeadLetters(queue, wait);
-        const tasks = await tasksOf(wait);
+        const tasks = await cluster.tasks(wait);
         if (query.number === undefined) return tasks.retryAll(name, wait);
         const id = wholeNumber("number", query.number, [1, Number.MAX_SAFE_INTEGER], "MALFORMED_REQUEST");
         const job = await tasks.get(name, id, wait);
@@ -99,14 +97,14 @@ export function queueRoutes(cluster: Cluster, access: Access): Routes {
     "/schedules": {
       async GET({ wait }) {
         access.demand("queues", "read", "");
-        const all = await (await tasksOf(wait)).storedSchedules({ ...wait, all: true });
+        const all = await (await cluster.tasks(wait)).storedSchedules({ ...wait, all: true });
         return json({ schedules: all.map(({ input: _, ...schedule }) => plain(schedule)) });
       },
     },
     "/schedules/{name}/{schedule}": {
       async DELETE({ name, moreNames, wait }) {
         access.demand("queues", "write", name);
-        if (await (await tasksOf(wait)).removeSchedule(name, moreNames![0]!, wait)) return noContent;
+        if (await (await cluster.tasks(wait)).removeSchedule(name, moreNames![0]!, wait)) return noContent;
         throw new Problem(404, "JOB_NOT_FOUND", "No stored schedule has this name and id.");
       },
     },
@@ -134,14 +132,17 @@ async function optionsIn(request: ApiRequest, queue: Queue): Promise<QueueOption
 }
 
 /** Other names may share the dead-letter queue, and keep their jobs. */
-async function deleteFailed(cluster: Cluster, queue: Queue, wait: Wait): Promise<number> {
-  const { tasks, queues } = await cluster.services(["tasks", "queues"], wait);
+async function deleteFailed(cluster: ClusterHandle, queue: Queue, wait: Wait): Promise<number> {
   const { deadLetters } = await queue.options(wait);
+  const queues = await cluster.queues(wait);
+  // A dead-letter queue exists only from the first failure on.
+  if (deadLetters === null || !(await queues.names(wait)).includes(deadLetters)) return 0;
+  const dead = queues.existing(deadLetters);
   let count = 0;
-  for (let after: string | undefined = ""; deadLetters !== null && after !== undefined; ) {
-    const page: TasksPage = await tasks.list(queue.name, { state: "failed", after, limit: 1_000, ...wait });
-    const ids = page.tasks.map(({ id }) => id);
-    if (ids.length > 0) count += (await queues.existing(deadLetters).delete(ids, wait)).length;
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const page: Awaited<ReturnType<Queue["list"]>> = await dead.list({ after, limit: 1_000, ...wait });
+    const ids = page.messages.filter(({ death }) => death?.queue === queue.name).map(({ id }) => id);
+    if (ids.length > 0) count += (await dead.delete(ids, wait)).length;
     after = page.next;
   }
   return count;

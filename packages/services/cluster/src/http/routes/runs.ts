@@ -1,13 +1,13 @@
 import type { Access } from "@coterie/client-protocol/internal/gateway";
-import { defaultPrefix } from "@coterie/objects/remote";
+import { defaultPrefix } from "@coterie/objects/internal/remote";
 import { type ApiAnswer, type ApiRequest, json, type Routes } from "@coterie/server-shell/internal/http";
-import type { Cluster } from "../../cluster.ts";
+import type { ClusterHandle } from "../../cluster.ts";
 import type { Inspector } from "../../inspector.ts";
 import { runStatuses } from "./openapi.ts";
 import { idempotencyKey, malformed, numberOf } from "./values.ts";
 
 /** The routes with which an operator finds and ends runs. */
-export function runRoutes({ host }: Cluster, inspector: () => Inspector, access: Access): Routes {
+export function runRoutes({ host }: ClusterHandle, inspector: () => Inspector, access: Access): Routes {
   const acting =
     (action: "cancel" | "end" | "resume") =>
     async (request: ApiRequest): Promise<ApiAnswer> => {

@@ -3,12 +3,12 @@ import type { Access } from "@coterie/client-protocol/internal/gateway";
 import type { Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
 import type { Objects } from "@coterie/objects";
-import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/remote";
-import type { RunInfo } from "@coterie/objects/workflows";
+import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/internal/remote";
+import type { RunRecord } from "@coterie/objects/workflows";
 import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/server-shell/internal/http";
 import { continuing } from "@coterie/service-blocks/internal";
 import type { StoreNode } from "@coterie/store/internal";
-import type { Cluster } from "../../cluster.ts";
+import type { ClusterHandle } from "../../cluster.ts";
 import { nextPartHeader, requestIdHeader } from "../exchange.ts";
 import { streamPart } from "./streams.ts";
 import { idempotencyKey, jsonBody, malformed, numberOf, plain, tagsIn } from "./values.ts";
@@ -23,11 +23,11 @@ function asProblem(error: Error & { readonly code?: string }): never {
 
 /** Starts and reads workflows. This node needs no definitions, and no worker needs to be up. */
 export class HttpWorkflows {
-  readonly #cluster: Cluster;
+  readonly #cluster: ClusterHandle;
   readonly #closed: AbortSignal;
   #opening: Promise<Objects> | undefined;
 
-  constructor(cluster: Cluster, closed: AbortSignal) {
+  constructor(cluster: ClusterHandle, closed: AbortSignal) {
     this.#cluster = cluster;
     this.#closed = closed;
   }
@@ -114,12 +114,12 @@ export class HttpWorkflows {
         () => {},
       );
     }
-    const run = await this.#inspect(request);
-    return json(plain({ ...run, output: run.result }));
+    const { result, ...run } = await this.#inspect(request);
+    return json(plain({ ...run, output: result }));
   }
 
-  async #inspect(request: ApiRequest): Promise<RunInfo> {
-    const run = (await this.#call(request, "inspect", [])) as RunInfo | null;
+  async #inspect(request: ApiRequest): Promise<RunRecord> {
+    const run = (await this.#call(request, "inspect", [])) as RunRecord | null;
     if (run === null) throw new Problem(404, "WORKFLOW_NOT_FOUND", "This workflow has no run with this id.");
     return run;
   }
