@@ -43,7 +43,7 @@ test("the built package uses every service, and its script ends by itself [slow]
   await using node = await openCluster({ inMemory: true, log: () => {} });
   await using server = createServer().on("upgrade", (...upgrade) => node.upgrade(...upgrade));
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const code = `import { connect, defineWorkflow, resultOf, TaskFailedError } from "@coterie/client";
+  const code = `import { connect, defineWorkflow, runsOf, TaskFailedError } from "@coterie/client";
     const client = await connect();
     const { tasks, store, coordination } = await client.services(["tasks", "store", "coordination"]);
     await coordination.withLock("lock", () => store.put("key", "value"));
@@ -55,7 +55,7 @@ test("the built package uses every service, and its script ends by itself [slow]
     await tasks.every("nightly", "0 3 * * *", null).stored;
     const objects = await client.objects({ double: defineWorkflow({ run: (run, n) => run.step("a", () => 2 * n) }) });
     await objects.get("double", "a").start(21);
-    console.log((await store.get("key")).value, error instanceof TaskFailedError, await resultOf(objects, "double", "a"));
+    console.log((await store.get("key")).value, error instanceof TaskFailedError, await runsOf(objects).result("double", "a"));
     await client.close();`;
   t.is(await print(code, { COTERIE_URL: `http://127.0.0.1:${server.address().port}` }), "8\nvalue true 42");
 });
@@ -71,14 +71,14 @@ test("the documented test recognizes each service's timeout in the built package
     response.end();
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const code = `import { connect, defineWorkflow, resultOf } from "@coterie/client";
+  const code = `import { connect, defineWorkflow, runsOf } from "@coterie/client";
     const client = await connect();
     const { tasks, store, queues, coordination } = await client.services(["tasks", "store", "queues", "coordination"]);
     const objects = await client.objects({ order: defineWorkflow({ run() {} }) });
     const soon = { timeoutMs: 200 };
     await fetch(process.env.COTERIE_URL + "/hold");
     const ends = await Promise.allSettled([store.put("key", "value", soon), queues.open("queue", soon), tasks.run("job", 1, soon),
-      coordination.withLock("lock", () => {}, soon), objects.get("order", "a", soon).start(), resultOf(objects, "order", "a", soon)]);
+      coordination.withLock("lock", () => {}, soon), objects.get("order", "a", soon).start(), runsOf(objects).result("order", "a", soon)]);
     await fetch(process.env.COTERIE_URL + "/release");
     console.log(ends.filter(({ reason }) => reason.name.endsWith("TimeoutError")).length);
     await client.close();`;

@@ -7,25 +7,27 @@ import {
   defineWorkflow,
   LockTimeoutError,
   openCluster,
-  type Run,
-  resultOf,
+  runsOf,
   type Store,
-  type Task,
+  type TaskContext,
   TaskFailedError,
-  type Tasks,
+  type TasksHandle,
   TimeoutError,
+  type WorkflowRun,
 } from "@coterie/client";
 
 const counter = defineObject({
   initial: { count: 0 },
   methods: { add: (object, by: number) => (object.state.count += by) },
 });
-const order = defineWorkflow({ run: async (run: Run, id: string) => run.step("pay", () => id.length) });
+const order = defineWorkflow({
+  run: async (run: WorkflowRun, id: string) => run.step("pay", () => id.length),
+});
 
 export async function main(): Promise<void> {
   const client: Client = await openCluster({ url: "http://127.0.0.1:7200" });
-  const { tasks, store }: { tasks: Tasks; store: Store } = await client.services(["tasks", "store"]);
-  await tasks.work("email", ({ input }: Task<{ to: string }>) => input.to);
+  const { tasks, store }: { tasks: TasksHandle; store: Store } = await client.services(["tasks", "store"]);
+  await tasks.work("email", ({ input }: TaskContext<{ to: string }>) => input.to);
   (await store.get("key"))?.revision satisfies number | undefined;
 
   const length = defineTask<string, number>("length");
@@ -37,7 +39,7 @@ export async function main(): Promise<void> {
   (await objects.get("counter", "a").add(1)) satisfies number;
   // @ts-expect-error The method takes a number.
   await objects.get("counter", "a").add("1");
-  (await resultOf(objects, "order", "a")) satisfies number;
+  (await runsOf(objects).result("order", "a")) satisfies number;
 
   try {
     await tasks.run("email", { to: "ada@example.com" });

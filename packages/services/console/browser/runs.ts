@@ -10,7 +10,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { defineObject, defineWorkflow, openCluster, resultOf } from "@coterie/cluster";
+import { defineObject, defineWorkflow, openCluster, runsOf } from "@coterie/cluster";
 import { createConsole } from "../src/index.ts";
 import { openStage } from "./stage.ts";
 
@@ -29,7 +29,7 @@ const order = defineWorkflow({
       await sleep(60);
       if (isBankDown && cents % 2 === 1) throw new Error(`The bank has answered 503 for ${customer}`);
     };
-    await run.step("charge card", chargeCard, { retries: 2, backoffMs: 80 });
+    await run.step("charge card", chargeCard, { attemptsMax: 3, backoffMs: 80 });
     await run.step("send receipt", () => sleep(40));
     return { paid: cents };
   },
@@ -69,7 +69,7 @@ for (const [i, cents] of prices.entries())
     .get("order", `A-${1040 + i}`)
     .start({ customer: `c${i}@example.com`, cents }, { tags: ["web"] });
 for (const product of ["tea", "<b>cups</b>"]) await objects.get("cart", "ann").add(product, 450);
-await Promise.allSettled([0, 1, 3, 4, 5].map((i) => resultOf(objects, "order", `A-${1040 + i}`)));
+await Promise.allSettled([0, 1, 3, 4, 5].map((i) => runsOf(objects).result("order", `A-${1040 + i}`)));
 
 await using stage = await openStage(createConsole(node));
 const page = await stage.browser.newPage({ viewport: { width: 1280, height: 800 } });

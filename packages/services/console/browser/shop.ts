@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Cluster, type ClusterHandle, defineWorkflow, openCluster } from "@coterie/cluster";
+import { type ClusterHandle, defineWorkflow, openCluster } from "@coterie/cluster";
 import { createText } from "@coterie/crdt";
 
 export interface Shop extends AsyncDisposable {
-  readonly nodes: readonly Cluster[];
+  readonly nodes: readonly ClusterHandle[];
 }
 
 /** A cluster of five nodes in memory, with the data of a web shop and some trouble. */
@@ -33,7 +33,7 @@ export async function openShop(): Promise<Shop> {
 const aborted = (signal: AbortSignal): Promise<unknown> =>
   new Promise((resolve) => signal.addEventListener("abort", resolve));
 
-async function addJobs(cluster: Cluster, closing: AbortSignal): Promise<void> {
+async function addJobs(cluster: ClusterHandle, closing: AbortSignal): Promise<void> {
   const [queues, tasks] = [await cluster.queues(), await cluster.tasks()];
   for (const name of ["mails", "payments"]) await queues.open(name, { attemptsMax: 3, backoffMs: 100 });
   const failing = {
@@ -83,7 +83,7 @@ async function addJobs(cluster: Cluster, closing: AbortSignal): Promise<void> {
 }
 
 /** A flow with a failed child. */
-async function addAlbum(tasks: Awaited<ReturnType<Cluster["tasks"]>>): Promise<void> {
+async function addAlbum(tasks: Awaited<ReturnType<ClusterHandle["tasks"]>>): Promise<void> {
   await tasks.configure("resize", { attemptsMax: 2, backoffMs: 200 });
   await tasks.work<string, string>(
     "resize",
@@ -115,7 +115,7 @@ async function addRuns(cluster: ClusterHandle): Promise<void> {
         await sleep(250);
         if (customer === "Grace") throw new Error("The card was declined");
       }
-      await run.step("charge card", chargeCard, { retries: 2, backoffMs: 200 });
+      await run.step("charge card", chargeCard, { attemptsMax: 3, backoffMs: 200 });
       return run.step("ship", () => sleep(300, "shipped"));
     },
   });
@@ -125,7 +125,7 @@ async function addRuns(cluster: ClusterHandle): Promise<void> {
     await objects.get("order", `order-${4_810 + i}`).start({ customer, cents });
 }
 
-async function addData(cluster: Cluster): Promise<void> {
+async function addData(cluster: ClusterHandle): Promise<void> {
   const store = await cluster.store();
   await store.put("flags/new-checkout", "on");
   await store.put(
@@ -140,7 +140,7 @@ async function addData(cluster: Cluster): Promise<void> {
   for (const name of ["faq", "terms"]) await documents.import({ name, bytes: text.updateSince(new Map()) });
 }
 
-async function holdLocks(nodes: readonly Cluster[], closing: AbortSignal): Promise<void> {
+async function holdLocks(nodes: readonly ClusterHandle[], closing: AbortSignal): Promise<void> {
   for (const [i, name] of ["import/catalogue", "leader/reports", "leader/reports"].entries()) {
     const coordination = await nodes[i]!.coordination();
     coordination.lead(name, () => aborted(closing), { signal: closing }).catch(() => {});

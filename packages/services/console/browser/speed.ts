@@ -2,7 +2,7 @@
 //
 //   npm run nx -- speed @coterie/console [ENTRIES]      default: 100,000
 import { cpus, loadavg } from "node:os";
-import { type Cluster, openCluster } from "@coterie/cluster";
+import { type ClusterHandle, openCluster } from "@coterie/cluster";
 import { createText, Writer } from "@coterie/crdt";
 import { openJournal } from "@coterie/storage";
 import { createConsole } from "../src/index.ts";
@@ -27,7 +27,7 @@ async function inBatches(what: string, fill: (numbers: number[]) => Promise<unkn
   console.log(`${count} ${what}: ${((user + system) / 1e6).toFixed(1)} s of processor time`);
 }
 
-async function fill(cluster: Cluster): Promise<void> {
+async function fill(cluster: ClusterHandle): Promise<void> {
   const store = await cluster.store();
   await inBatches("keys", (all) =>
     store.txn({ do: all.map((i) => ({ put: nameOf(i), value: `{"stock":${i}}` })) }, wait),

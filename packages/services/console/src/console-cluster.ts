@@ -1,10 +1,10 @@
 // biome-ignore lint/suspicious/noTsIgnore: whether the import fails depends on what the user has installed
 /** @ts-ignore The cluster is an optional peer. Only this form of comment is kept in the declaration file. */
-import type { Cluster, ClusterHandle } from "@coterie/cluster";
+import type { ClusterHandle } from "@coterie/cluster";
 
 /** The members of a cluster that the console uses. */
 export type ConsoleCluster = Pick<
-  Cluster,
+  ClusterHandle,
   | "host"
   | "status"
   | "reports"

@@ -108,6 +108,10 @@ export class Pages {
         403,
         renderNotice({ state: "failed", result: `Nothing was changed. ${FOREIGN_ORIGIN.message}` }),
       );
+    if (request.header("x-console-script") === "1") {
+      const result = "Nothing was changed, because this page is from Coterie 1.x. Reload the page.";
+      return reply(400, renderNotice({ state: "failed", result }));
+    }
     const form = new URLSearchParams(await request.body());
     const order = orderOf(form, panel);
     if (!hasToken(request, form.get("token")) || !mayUse(visit.rights, order.action?.label ?? "")) {

@@ -43,6 +43,8 @@ export function createConsole(
     typeof (clusterOrOptions as Partial<ConsoleCluster> | null)?.status === "function"
       ? (clusterOrOptions as ConsoleCluster)
       : undefined;
+  if (!cluster && Object.keys(clusterOptions ?? {}).length > 0)
+    throw new ConsoleOptionError("createConsole takes a cluster and options, or only options with panels.");
   const options = cluster ? clusterOptions : (clusterOrOptions as ConsoleOptions);
   checkOptions(options);
   const subject: Subject = cluster

@@ -23,7 +23,7 @@ export interface ConsoleOptions {
 export function checkOptions(options: ConsoleOptions): void {
   if (typeof options !== "object" || options === null)
     throw new ConsoleOptionError("createConsole takes a cluster and options, or only options with panels.");
-  refuseUnknown("createConsole", options, ["title", "panels", "authorize", "onAction"]);
+  refuseUnknown("createConsole", options, ["title", "panels", "authorize", "onAction"], ConsoleOptionError);
   for (const name of ["authorize", "onAction"] as const)
     if (!["undefined", "function"].includes(typeof options[name]))
       throw new ConsoleOptionError(`${name} must be a function.`);

@@ -128,7 +128,7 @@ test("without Sec-Fetch-Site, a form must come from the address that the browser
     Object.assign(user.headers, headers);
     return /Send 7\./.test((await user.press("Send secret")).text);
   };
-  const [origin, script] = ["http://ops.example", { "x-console-script": "1" }];
+  const [origin, script] = ["http://ops.example", { "x-console-script": "2" }];
   t.true(await isSent({ origin: "http://host" }));
   t.true(await isSent({ origin, "x-forwarded-host": "ops.example" }));
   t.true(await isSent({ origin, "x-real-ip": "10.0.0.1", ...script }), "the proxy hides the address");
@@ -162,9 +162,25 @@ test("a form arrives whether or not a middleware has parsed it", async (t) => {
       }),
   ];
   for (const parse of middlewares) {
-    const headers = { cookie: `coterie-console=${token}`, "x-console-script": "1" };
+    const headers = { cookie: `coterie-console=${token}`, "x-console-script": "2" };
     t.regex((await (await served(t, parse))(headers, `token=${token}&action=Send&id=7`)).text, /Send 7\./);
   }
+});
+
+test("a page of 1.x that is still open changes nothing, and asks for a reload", async (t) => {
+  const token = "t".repeat(32);
+  const headers = { cookie: `coterie-console=${token}`, "x-console-script": "1" };
+  const { text } = await (await served(t, async () => {}))(headers, `token=${token}&action=Send&id=7`);
+  t.regex(text, /^<p class="notice failed">Nothing was changed.*Reload the page/);
+});
+
+test("a misspelled option, or options in the place of the cluster, are refused", (t) => {
+  const authorize = () => undefined;
+  t.throws(() => createConsole({ authorise: authorize }), {
+    name: "ConsoleOptionError",
+    message: /authorize/,
+  });
+  t.throws(() => createConsole({}, { authorize }), { name: "ConsoleOptionError" });
 });
 
 test("text of users stays text on every page, in every question and in every result [slow]", async (t) => {

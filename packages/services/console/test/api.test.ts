@@ -1,13 +1,13 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { type Cluster, openCluster } from "@coterie/cluster";
+import { type ClusterHandle, openCluster } from "@coterie/cluster";
 import test from "ava";
 import { apiRoutes } from "../src/api/shared.ts";
 import { type Access, createConsole } from "../src/index.ts";
 
-let opening: Promise<Cluster> | undefined;
-function opened(): Promise<Cluster> {
+let opening: Promise<ClusterHandle> | undefined;
+function opened(): Promise<ClusterHandle> {
   opening ??= openCluster({ inMemory: true, log: () => {} });
   return opening;
 }

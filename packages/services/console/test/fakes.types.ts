@@ -1,8 +1,8 @@
 // The console asks only for the members of a cluster that it uses.
-import type { Cluster, ClusterHandle, ClusterWithObjects } from "@coterie/cluster";
+import type { ClusterHandle } from "@coterie/cluster";
 import { type ConsoleCluster, createConsole } from "../src/index.ts";
 
-declare const fitting: [Cluster, ClusterWithObjects, ClusterHandle, Omit<Cluster, "leave" | "on" | "close">];
+declare const fitting: [ClusterHandle, Omit<ClusterHandle, "leave" | "on" | "close">];
 for (const cluster of fitting) createConsole(cluster, {});
 
 declare const used: ConsoleCluster;

@@ -30,7 +30,7 @@ const linkOf = (period: MetricsPeriod, queue: string | undefined): Link => ({
   filters: { period, ...(queue !== undefined && { queue }) },
 });
 
-/** Charts of what the node has measured. A cluster of an earlier release has none. */
+/** Charts of what the node has measured. */
 export function chartsPanels(cluster: ConsoleCluster): Panel[] {
   const read = cluster.metricsHistory?.bind(cluster);
   if (read === undefined) return [];

@@ -10,7 +10,7 @@ const unknown = "To see them, pass createConsole the whole result of openCluster
 const silentText = (nodes: readonly string[]): string | undefined =>
   nodes.length === 0
     ? undefined
-    : `The clients of ${nodes.join(", ")} are missing, because there was no answer. A node of an earlier release does not list its clients.`;
+    : `The clients of ${nodes.join(", ")} are missing, because there was no answer.`;
 
 export function clientsPanel({ inspector }: ConsoleCluster): Panel {
   return {

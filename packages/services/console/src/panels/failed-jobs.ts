@@ -114,14 +114,8 @@ export function failedPanel(reader: QueueReader): Panel {
   const { cluster } = reader;
 
   const retryAll = async (dead: readonly KnownQueue[], signal: AbortSignal): Promise<string> => {
-    const queues = await reader.queues(signal);
     let moved = 0;
-    for (const queue of dead)
-      moved += await retryEach(reader, queue, signal).catch((error: Error) => {
-        // While a node is down, the group may not accept commands for single messages yet. It can still move a whole queue.
-        if (error.name !== "MembersBehindError" || queue.sources.length !== 1) throw error;
-        return queues.existing(queue.name).moveTo(queue.sources[0]!, { signal });
-      });
+    for (const queue of dead) moved += await retryEach(reader, queue, signal);
     return `${counted(moved, "job was", "jobs were")} queued again.`;
   };
 

@@ -159,7 +159,7 @@ export async function jobPage(
   const all = await reader.all(signal);
   const parent = job.parent === undefined ? undefined : await readJob(queues, job.parent, signal);
   const above = all.find((one) => one.name === parent?.queue);
-  // For a job of an earlier release, only its parent names the run.
+  // A stored job without an owner has a parent that names the run.
   const run = ownerOf(job) ?? (above?.owner?.kind === "workflow" ? ownerIn(inputOf(parent!)) : undefined);
   const isAlone = run !== undefined || above?.kind === "internal";
   const flow = isAlone ? undefined : await flowSection(reader, job, numberIn(filters.from ?? ""), signal);

@@ -18,7 +18,7 @@ export async function streamSection(
   const signal = AbortSignal.any([given, over.signal]);
   const stream = new StreamText();
   try {
-    for await (const event of history!.read(id, { signal })) stream.add(event);
+    for await (const event of history.read(id, { signal })) stream.add(event);
   } catch (error) {
     if (!over.signal.aborted) throw error;
   } finally {

@@ -122,7 +122,7 @@ function cancelRunningAction(reader: QueueReader): Action {
         // Only `tasks` tells a caller that waits for the output. It leaves other messages alone.
         async ({ id, queue }) =>
           (await tasks.cancel(id, { running: true, signal })) ||
-          queues.existing(queue).cancel?.(id, { signal }),
+          queues.existing(queue).cancel(id, { signal }),
       );
       return outcome((await Promise.all(cancelled)).filter(Boolean).length, ids, "job", "cancelled");
     },

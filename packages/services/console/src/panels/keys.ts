@@ -62,8 +62,8 @@ async function internalKeys(
   signal: AbortSignal,
 ): Promise<Required<Stretch>[]> {
   const known = await inspector?.internalKeys({ signal }).catch((error: Error) => {
-    // A client's token may cover only some keys, and its node may run an earlier release.
-    if (error.name !== "AccessDeniedError" && error.name !== "OptionError") throw error;
+    // A client's token may cover only some keys.
+    if (error.name !== "AccessDeniedError") throw error;
   });
   const all = (known ?? [defaultPrefix])
     // "0" follows "/".

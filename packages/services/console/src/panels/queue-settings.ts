@@ -3,7 +3,7 @@ import { spanText } from "../format.ts";
 import { here } from "./services.ts";
 
 const alwaysShown: readonly string[] = ["attemptsMax", "backoffMs", "holdMsMax"];
-/** A node of an earlier release does not say what has set an option. These options hold jobs back or delete them. */
+/** These options hold jobs back or delete them, so they are shown even if a stored queue does not say what has set them. */
 const limits: readonly string[] = ["concurrencyMax", "rateMax", "keyRateMax", "ttlMs"];
 const headings = {
   definition: "Set by the definition",
@@ -13,13 +13,8 @@ const headings = {
 
 /** The settings in force, with the names that programs use, grouped by what has set them. */
 export async function settingsText(queue: Queue, signal: AbortSignal): Promise<string> {
-  const [options, origins] = await Promise.all([
-    queue.options(here(signal)),
-    queue
-      .origins?.(here(signal))
-      .catch((error: Error) => (error.name === "UnsupportedError" ? undefined : Promise.reject(error))),
-  ]);
-  const originOf = new Map(Object.entries(origins ?? {}));
+  const [options, origins] = await Promise.all([queue.options(here(signal)), queue.origins(here(signal))]);
+  const originOf = new Map(Object.entries(origins));
   const shown = Object.entries(options).filter(
     ([name, value]) =>
       originOf.has(name) || alwaysShown.includes(name) || (limits.includes(name) && Number.isFinite(value)),

@@ -6,8 +6,8 @@ import { namesIn } from "./job-text.ts";
 import { detailsOf, previewOf, timeOf } from "./messages.ts";
 import { checkOpen, pageFrom } from "./services.ts";
 
-type Tasks = Awaited<ReturnType<ClusterHandle["tasks"]>>;
-type Schedule = Awaited<ReturnType<Tasks["storedSchedules"]>>[number];
+type TasksHandle = Awaited<ReturnType<ClusterHandle["tasks"]>>;
+type Schedule = Awaited<ReturnType<TasksHandle["storedSchedules"]>>[number];
 
 const keyOf = ({ name, id }: Schedule): string => JSON.stringify([name, id]);
 
@@ -36,8 +36,8 @@ function rowOf(schedule: Schedule): Row {
 }
 
 export function schedulesPanel(cluster: ConsoleCluster): Panel {
-  const tasksOf = async (signal: AbortSignal): Promise<Tasks> =>
-    (await checkOpen(cluster, "queues").tasks({ signal })) as Tasks;
+  const tasksOf = async (signal: AbortSignal): Promise<TasksHandle> =>
+    checkOpen(cluster, "queues").tasks({ signal });
   const list = async (signal: AbortSignal): Promise<readonly Schedule[]> =>
     (await tasksOf(signal)).storedSchedules({ all: true, signal });
   const change = async (

@@ -34,7 +34,7 @@ async function send(form: HTMLFormElement, submitter: HTMLElement | null): Promi
   body.set("once", `${body.get("once")}.${sent++}`);
   const time = timeFieldOf(form);
   if (time) body.set("offset", String(new Date(time.value).getTimezoneOffset()));
-  const headers = { "x-console-script": "1" };
+  const headers = { "x-console-script": "2" };
   const request = { method: "POST", body, headers, signal: AbortSignal.timeout(30_000) };
   const text = await fetch(form.getAttribute("action")!, request)
     .then((response) => response.text())

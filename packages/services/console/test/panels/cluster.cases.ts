@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { type Cluster, openCluster } from "@coterie/cluster";
+import { type ClusterHandle, openCluster } from "@coterie/cluster";
 import { until } from "@coterie/test-support";
 import test from "ava";
 import { createConsole } from "../../src/index.ts";
@@ -51,7 +51,7 @@ test("the overview lists each node's problems with advice, and then the repair",
       { ...repair, at: now },
     ],
   };
-  const panel = createConsole({ host: cluster.host, status: () => reported } as unknown as Cluster, {
+  const panel = createConsole({ host: cluster.host, status: () => reported } as unknown as ClusterHandle, {
     authorize: () => "read",
   });
   const { text } = await new Visitor(panel).open();
@@ -65,7 +65,7 @@ test("the overview shows a failing backup, and the node stays ready", async (t) 
     ...cluster.status(),
     backup: { url: "s3://b", ageMs: 1, problem: "The backup is failing." },
   };
-  const panel = createConsole({ host: cluster.host, status: () => status } as unknown as Cluster, {
+  const panel = createConsole({ host: cluster.host, status: () => status } as unknown as ClusterHandle, {
     authorize: () => "read",
   });
   const { text } = await new Visitor(panel).open();

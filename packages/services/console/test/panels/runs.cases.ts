@@ -1,4 +1,4 @@
-import { defineObject, defineWorkflow, resultOf } from "@coterie/cluster";
+import { defineObject, defineWorkflow, runsOf } from "@coterie/cluster";
 import { testCluster } from "@coterie/cluster/testing";
 import { until } from "@coterie/test-support";
 import test from "ava";
@@ -41,7 +41,7 @@ for (const side of ["node", "client"] as const)
       bank.isDown = false;
       const objects = await (await connect()).objects({ order });
       t.regex((await user.press("Retry")).text, /1 run was retried/);
-      t.is(await resultOf(objects, "order", "o1"), "shipped");
+      t.is(await runsOf(objects).result("order", "o1"), "shipped");
       t.deepEqual(done, ["reserve o1", "charge o1"]);
       t.regex(
         (await user.open(...runPage("order/o1"))).text,
@@ -69,7 +69,7 @@ test("a retry from an earlier step repeats that step, and looking wakes no run",
 
   bank.isDown = false;
   await (await user.press("Retry from this step")).press("Retry from this step");
-  await resultOf(objects, "order", "o1");
+  await runsOf(objects).result("order", "o1");
   t.deepEqual(done, ["reserve o1", "reserve o1", "charge o1"]);
   t.is((await user.open(...runPage("order/o1"))).text.match(/completed reserve/g)?.length, 1);
 });
@@ -89,7 +89,7 @@ test("a waiting run takes an event or a cancellation, also while no worker runs 
   await user.press("Send “approved”");
   t.regex((await user.press("Send the event", { value: "{oops" })).text, /\{oops.*must be JSON/);
   await user.press("Send the event", { value: '{"by":"Bo"}' });
-  t.deepEqual(await resultOf(first, "order", "a"), { by: "Bo" });
+  t.deepEqual(await runsOf(first).result("order", "a"), { by: "Bo" });
 
   await Promise.all([first[Symbol.asyncDispose](), node.advance(1_000)]);
   await (await user.open(...runPage("order/b"))).press("Send an event");
@@ -99,8 +99,8 @@ test("a waiting run takes an event or a cancellation, also while no worker runs 
   );
   await (await (await user.open("Runs")).press("Cancel run order c")).press("Cancel run");
   const second = await node.objects({ order });
-  t.is(await resultOf(second, "order", "b"), 5);
-  await t.throwsAsync(resultOf(second, "order", "c"), { message: /cancelled in the console/ });
+  t.is(await runsOf(second).result("order", "b"), 5);
+  await t.throwsAsync(runsOf(second).result("order", "c"), { message: /cancelled in the console/ });
 });
 
 test("runs are listed newest first, filtered, searched, and grouped by their errors [slow]", async (t) => {
@@ -189,14 +189,14 @@ test("a parent and its child link to each other, and a long history has pages", 
   const part = defineWorkflow({ run: async () => new Map([[1n, new Date(0)]]) });
   const whole = defineWorkflow({
     async run(run) {
-      await run.step("doomed", () => Promise.reject(new Error("caught")), { retries: 0 }).catch(() => {});
+      await run.step("doomed", () => Promise.reject(new Error("caught")), { attemptsMax: 1 }).catch(() => {});
       await Promise.all(Array.from({ length: 120 }, (_, i) => run.step(`s${i}`, () => i)));
       await run.child("last", "part");
     },
   });
   const objects = await node.objects({ whole, part });
   await objects.get("whole", "w").start();
-  await resultOf(objects, "whole", "w");
+  await runsOf(objects).result("whole", "w");
   t.regex((await user.open(...runPage("whole/w"))).text, /101 of 122 steps.*failed doomed.*completed s21 /);
   t.notRegex(user.text, /completed s20 /);
   t.regex((await user.follow("Earlier steps")).text, /completed s0 .*completed s20 /);
@@ -211,7 +211,7 @@ test("a very large history shows its beginning and its end [slow]", async (t) =>
   const large = defineWorkflow({
     async run(run) {
       for (let i = 0; i < 220; i++) await run.step(`s${i}`, () => "x".repeat(60_000));
-      await run.step("last", () => Promise.reject(new Error("too much")), { retries: 0 });
+      await run.step("last", () => Promise.reject(new Error("too much")), { attemptsMax: 1 });
     },
   });
   await (await node.objects({ large })).get("large", "l").start();
@@ -337,7 +337,7 @@ test("text of users stays text on the pages of runs and objects", async (t) => {
     async run(run, { fails }: { fails: boolean; text: string }) {
       await run.step(hostile, () => hostile);
       if (!fails) await run.waitForEvent(hostile);
-      await run.step(`${hostile}2`, () => Promise.reject(new Error(hostile)), { retries: 0 });
+      await run.step(`${hostile}2`, () => Promise.reject(new Error(hostile)), { attemptsMax: 1 });
     },
   });
   const box = defineObject({

@@ -1,10 +1,10 @@
-import { type Cluster, openCluster } from "@coterie/cluster";
+import { type ClusterHandle, openCluster } from "@coterie/cluster";
 import type { ExecutionContext } from "ava";
 import { createConsole } from "../../src/index.ts";
 import { Visitor } from "./visitor.ts";
 
 /** A cluster of one node, and a user who may do everything. */
-export async function visited(t: ExecutionContext): Promise<{ cluster: Cluster; user: Visitor }> {
+export async function visited(t: ExecutionContext): Promise<{ cluster: ClusterHandle; user: Visitor }> {
   const cluster = await openCluster({ id: "a", inMemory: true });
   t.teardown(() => cluster[Symbol.asyncDispose]());
   const panel = createConsole(cluster, { authorize: () => ({ user: "ann", may: "write" }) });
@@ -13,7 +13,7 @@ export async function visited(t: ExecutionContext): Promise<{ cluster: Cluster; 
 
 /** Lets a job fail for good for each input. */
 export async function fail(
-  cluster: Cluster,
+  cluster: ClusterHandle,
   name: string,
   inputs: readonly unknown[],
   reason = "no such address",

@@ -45,7 +45,7 @@ export function shop() {
         if (bank.isDown) throw new Error(`Card ${run.id} of ${customer} was declined`);
         done.push(`charge ${run.id}`);
       };
-      await run.step("charge", charge, { retries: 1, backoffMs: 1 });
+      await run.step("charge", charge, { attemptsMax: 2, backoffMs: 1 });
       return "shipped";
     },
   });

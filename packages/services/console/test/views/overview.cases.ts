@@ -99,7 +99,7 @@ test("all is well only if the runs could be checked", async (t) => {
     (await userOf(withoutInspector as never).open()).text,
     /needs attention.*runs could not be checked/,
   );
-  // A worker of an earlier release does this when it starts.
+  // The index counts only with the revision of this key.
   await objects.store.put("$objects/reserve", " ");
   t.regex((await user.open()).text, /needs? attention.*The runs of order are not indexed yet/);
   t.regex((await user.open("Runs")).text, /Runs of order may be missing/);
