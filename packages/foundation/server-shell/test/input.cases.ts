@@ -1,8 +1,7 @@
 // Input arrives exactly or is refused.
 
-import { parseArgs } from "node:util";
 import { seededRandom, TimeoutError } from "@coterie/host";
-import { divertWarnings, parseExactJson, warnOfRepeatedFlags } from "@coterie/node-kit";
+import { divertWarnings, parseExactJson } from "@coterie/node-kit";
 import test from "ava";
 import { parseChanges, problemOf } from "../src/internal-http.ts";
 
@@ -40,19 +39,6 @@ test("JSON: only a key that one object has twice is refused", (t) => {
     t.throws(() => parseExactJson(text), { message: /twice/ });
   for (const text of ['{"if":{"a":1},"if":{}}', '{"put":{"a":"\\ud800"}}'])
     t.throws(() => parseChanges(Buffer.from(text)), { code: "MALFORMED_TRANSACTION" });
-});
-
-test("a flag whose value is dropped causes a warning", (t) => {
-  const options = { a: { type: "string" }, b: { type: "string", multiple: true }, c: { type: "string" } };
-  const { tokens, values } = parseArgs({
-    args: "--a 1 --a=2 --b 1 --b 2 --c 1 --c 1".split(" "),
-    options,
-    tokens: true,
-  });
-  t.deepEqual(
-    warningsOf(() => warnOfRepeatedFlags(tokens, values)).map((text) => text.slice(0, 3)),
-    ["--a"],
-  );
 });
 
 test("an unexpected error is logged, and is no outage", (t) => {

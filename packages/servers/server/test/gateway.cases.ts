@@ -26,15 +26,14 @@ test.serial(
       const lines = [];
       console.log = (line) => lines.push(line);
       console.error = () => {};
-      const program = new Command().exitOverride();
+      const program = new Command().exitOverride().configureOutput({ writeErr() {} });
       gatewayCommands(program);
       await program.parseAsync([...words, "--url", `127.0.0.1:${server.address().port}`], { from: "user" });
       return lines.join("\n");
     };
     const inputs = [];
     await (await cluster.tasks()).work("echo", ({ input }) => inputs.push(input) && input);
-    // A fencing token from `coterie lock` is no access token.
-    process.env.COTERIE_TOKEN = "42";
+    process.env.COTERIE_TOKEN = "";
     t.is(await coterie("jobs", "add", "echo", '{"a":1}', "--wait"), '{"a":1}');
     t.deepEqual([inputs, losses < 0, process.exitCode], [[{ a: 1 }], true, undefined]);
     const id = await coterie("jobs", "add", "echo", "--delay", "1h", "--id", "later");
@@ -44,10 +43,9 @@ test.serial(
     const tagged = await coterie("jobs", "add", "echo", "7", "--delay", "1h", "--tags", "a,b");
     t.is(await coterie("jobs", "cancel", "echo", tagged), "cancelled");
     t.is(await coterie("jobs", "list", "echo", "--tags", "b"), `${tagged} cancelled`);
-    for (const flag of ["--status=completed", "--state=done"])
-      t.is(await coterie("jobs", "list", "echo", flag), `${id - 1} completed`);
-    await t.throwsAsync(coterie("jobs", "list", "echo", "--status=failed", "--state=done"), {
-      message: /disagree/,
+    t.is(await coterie("jobs", "list", "echo", "--status=completed"), `${id - 1} completed`);
+    await t.throwsAsync(coterie("jobs", "list", "echo", "--state", "done"), {
+      message: /Did you mean --status/,
     });
     t.regex(
       await coterie("jobs", "get", "echo", `${id - 1}`, "--details"),

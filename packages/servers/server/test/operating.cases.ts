@@ -98,7 +98,7 @@ test.serial("failed jobs and runs are retried, deleted and cancelled [slow]", as
   t.is(await ask("jobs retry other --all"), "retried 2");
   t.is(await ask("jobs move other mail"), "moved 2");
   t.regex(await ask("jobs counts"), /mail +│ 3 .* yes/);
-  t.is(await ask("jobs purge mail --state waiting"), "deleted 3");
+  t.is(await ask("jobs purge mail --status waiting"), "deleted 3");
   for (const name of ["workflow-results-0123abcd", "coterie.workflow-results.order"]) {
     const reports = await (await cluster.queues()).open(name);
     await reports.put(1);
@@ -174,24 +174,26 @@ test.serial("each route demands its right [slow]", async (t) => {
   t.regex(await ask(["backup", file], { COTERIE_TOKEN: await tokenFor("cluster:write") }), /^failed.*store/);
 });
 
-test.serial("a server without the operator's routes is asked through its console [slow]", async (t) => {
-  const { cluster, url, ask } = await start(t);
-  const pages = createConsole(cluster, {
-    authorize: ({ headers }) => (headers.authorization === `Bearer ${admin}` ? "write" : undefined),
-  });
-  const old = await listen(t, (request, response) =>
-    request.url.startsWith("/console")
-      ? pages(request, response)
-      : response.writeHead(404).end('{"error":{"code":"ROUTE_UNKNOWN","message":"No."}}'),
-  );
-  t.regex(await ask(`members --url ${old}`), /leader/);
-  t.regex(await ask(`problems --url ${old}`), /^failed.*upgrade it/);
-  // COTERIE_NODES counts before COTERIE_URL, and does not get COTERIE_TOKEN.
-  const COTERIE_NODES = `${old}/console`;
-  t.regex(await ask("members", { COTERIE_NODES }), /^failed.*denies access/);
-  t.regex(await ask("members", { COTERIE_NODES, COTERIE_API_TOKEN: admin }), /leader/);
-  t.regex(await ask(`members --url ${url}`, { COTERIE_NODES }), /leader/);
-});
+test.serial(
+  "a missing route is explained, and a console needs --nodes and its own token [slow]",
+  async (t) => {
+    const { cluster, url, ask } = await start(t);
+    const pages = createConsole(cluster, {
+      authorize: ({ headers }) => (headers.authorization === `Bearer ${admin}` ? "write" : undefined),
+    });
+    const old = await listen(t, (request, response) =>
+      request.url.startsWith("/console")
+        ? pages(request, response)
+        : response.writeHead(404).end('{"error":{"code":"ROUTE_UNKNOWN","message":"No."}}'),
+    );
+    t.regex(await ask(`members --url ${old}`), /^failed.*has no route.*--nodes/);
+    // COTERIE_NODES counts before COTERIE_URL, and does not get COTERIE_TOKEN.
+    const COTERIE_NODES = `${old}/console`;
+    t.regex(await ask("members", { COTERIE_NODES }), /^failed.*denies access/);
+    t.regex(await ask("members", { COTERIE_NODES, COTERIE_API_TOKEN: admin }), /leader/);
+    t.regex(await ask(`members --url ${url}`, { COTERIE_NODES }), /leader/);
+  },
+);
 
 test.serial("recover and adopt take only the folder of a stopped node [slow]", async (t) => {
   const directory = temporaryFolder(t);
@@ -235,13 +237,9 @@ test.serial(
     t.regex(limited, /^failed.*may not read/);
     t.notRegex(limited, /mail|order/);
 
-    const old = await listen(t, (request, response) => {
-      request.url = request.url.replace("problems", "missing");
-      cluster.handle(request, response);
-    });
     cluster.host.health.impair("A sync hangs.");
     t.regex(await ask("status"), /A sync hangs/);
-    t.regex(await ask(`problems --url ${old}`), /^failed.*earlier release.*A sync hangs/s);
+    t.regex(await ask("problems"), /^failed.*A sync hangs/s);
   },
 );
 

@@ -1,5 +1,5 @@
-import { folderOwner, type NodeId, OptionError } from "@coterie/host";
-import { noteRecovery } from "@coterie/host/clusters";
+import { folderOwner, type NodeId, OptionError, raiseFormat } from "@coterie/host";
+import { noteRecovery } from "@coterie/host/internal";
 import { Marker } from "@coterie/service-blocks/internal";
 import { type Disk, fileDisk, isDamage, lockFolder } from "@coterie/storage";
 
@@ -33,6 +33,8 @@ export async function recoverNode<Report>(
   survivors: number,
   recover: () => Promise<Report>,
 ): Promise<Report> {
+  // The folder's marker precedes every change.
+  await raiseFormat({ disk });
   await recovering.set(disk);
   if (survivors === 1) await noteRecovery(disk);
   const report = await recover();

@@ -1,4 +1,4 @@
-/** What a server needs to show its node's own view without a majority. A server may run a later cluster, so only add to this. */
+/** What a server needs to show its node's own view without a majority. A server accepts any cluster of its major version, so only add to this. */
 export interface OwnView<Cluster> {
   /** Until `openCluster` has resolved, use it only to read the node's state. */
   readonly cluster: Cluster;

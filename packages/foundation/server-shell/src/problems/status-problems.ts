@@ -86,13 +86,10 @@ function* dataProblems({ quotas = [], backup }: KnownStatus): Iterable<ListedPro
   yield { kind: "backup", about: "cluster", text: `${shortened(backup.problem, 500)} ${advice}` };
 }
 
-/**
- * The part of a node's list that follows from its status. For a node of Coterie release 0.3.0, which has no list, readers call this
- * themselves.
- */
+/** The part of a node's list that follows from its status. */
 export function statusProblems(status: KnownStatus, now: number): ListedProblem[] {
   const outage = outageOf(status);
-  // One cause gets one entry. Other nodes and earlier releases send only texts.
+  // One cause gets one entry. Other nodes send only texts.
   const health = [...healthProblems(status)].filter(
     ({ text }) => !outage || !text.includes(" hears no leader of "),
   );

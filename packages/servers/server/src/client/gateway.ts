@@ -40,18 +40,13 @@ export function gatewaysOf(text: string): string[] {
   );
 }
 
-/** `coterie lock` may have put a fencing token into the variable. No access token is a number with fewer than 16 digits. */
-export function accessTokenVariable(): string | undefined {
-  const text = plainValue(process.env.COTERIE_TOKEN ?? "");
-  return /^\d{0,15}$/.test(text) || text === process.env.COTERIE_FENCING_TOKEN ? undefined : text;
-}
-
 /** The token of `COTERIE_TOKEN` or `COTERIE_TOKEN_FILE`. Throws `SettingsError`, and the errors of the file. */
 export function gatewayToken(): string | undefined {
   const file = plainValue(process.env.COTERIE_TOKEN_FILE ?? "");
-  const text = accessTokenVariable() ?? (file ? readFileSync(file, "utf8").trim() : undefined);
+  const variable = plainValue(process.env.COTERIE_TOKEN ?? "");
+  const text = variable || (file ? readFileSync(file, "utf8").trim() : undefined);
   if (text === undefined || /^[!-~]+$/.test(text)) return text;
-  const source = accessTokenVariable() ? "COTERIE_TOKEN must be" : `${file} must have`;
+  const source = variable ? "COTERIE_TOKEN must be" : `${file} must have`;
   throw new SettingsError(`${source} the text of one token, without spaces.`);
 }
 

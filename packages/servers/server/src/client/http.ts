@@ -25,9 +25,6 @@ function routeUrl(node: string, route: string): URL {
   return url;
 }
 
-/** The routes that a server of an earlier release has only in its console. */
-const ofConsole = /^(GET \/(status|members|backup|keys)|POST \/txn|(PUT|DELETE) \/(members|locks))\b/;
-
 /** Sends one request to one node. */
 export async function fetchRoute(node: string, route: string, init: RequestInit): Promise<Response> {
   const url = routeUrl(node, route);
@@ -35,15 +32,7 @@ export async function fetchRoute(node: string, route: string, init: RequestInit)
   // The parsers of the program that has mounted the routes must not read the body. Only the demo's nodes store the type.
   if (init.body && !headers.has("content-type") && (isGateway(node) || url.searchParams.has("api")))
     headers.set("content-type", "application/octet-stream");
-  if (!isGateway(node)) return fetch(url, { ...init, headers });
-  const sent = { ...init, headers, redirect: "manual" } as const;
-  const response = await fetch(url, sent);
-  if (response.status !== 404 || !ofConsole.test(`${init.method ?? "GET"} ${route}`)) return response;
-  if ((await bodyOf<ErrorBody>(response.clone()))?.error?.code !== "ROUTE_UNKNOWN") return response;
-  const second = await fetch(routeUrl(`${node.slice(0, -gatewayPath.length)}/console`, route), sent);
-  if (![401, 404].includes(second.status)) return second;
-  await second.body?.cancel();
-  return response;
+  return fetch(url, { ...init, headers, ...(isGateway(node) && { redirect: "manual" }) });
 }
 
 export function authorization(token: string | undefined): Record<string, string> {
@@ -81,7 +70,7 @@ export function refusalOf(response: Response, body: ErrorBody | undefined): Requ
     return new RequestRefusedError(
       response.status,
       code,
-      `${origin} has no route ${pathname}. If the node runs an earlier release, upgrade it, or use its console with a token that has the scope all. For a console at another path, or for the demo, use --nodes.`,
+      `${origin} has no route ${pathname}. If this program is newer than the node, upgrade the node. For a console, or for the demo, use --nodes.`,
     );
   return new RequestRefusedError(response.status, code, message);
 }

@@ -2,12 +2,8 @@ import { isUtf8 } from "node:buffer";
 import { existsSync, readFileSync } from "node:fs";
 import type { Command, Option } from "commander";
 import { SettingsError } from "../errors.ts";
-import { note } from "../terminal.ts";
 
-/** A script may override its own defaults for these commands by repeating a flag, and its node must still start. */
-const servers = ["serve", "node", "start"];
-
-/** Commander silently keeps only the last value of a repeated flag. Makes a command and its subcommands report that. */
+/** Commander silently keeps only the last value of a repeated flag. Makes a command and its subcommands refuse that. */
 export function guardRepeatedFlags(command: Command): void {
   for (const inner of command.commands) guardRepeatedFlags(inner);
   for (const option of command.options) if (option.required || option.optional) guard(command, option);
@@ -20,12 +16,8 @@ function guard(command: Command, option: Option): void {
   option.argParser((text: string, earlier: unknown) => {
     const isRepeated = command.getOptionValueSource(option.attributeName()) === "cli";
     if (isRepeated && option.long === "--tags") return `${earlier},${text}`;
-    if (isRepeated && text !== earlierText) {
-      const problem = `${option.long} is given more than once`;
-      if (option.envVar === undefined && !servers.includes(command.name()))
-        throw new SettingsError(`${problem}. Give it only once.`);
-      note(`${problem}, and only its last value counts.`);
-    }
+    if (isRepeated && text !== earlierText)
+      throw new SettingsError(`${option.long} is given more than once. Give it only once.`);
     earlierText = text;
     return parse(text, earlier);
   });

@@ -1,5 +1,4 @@
 import type { Command } from "commander";
-import { stateOption } from "../commands/jobs/job-status.ts";
 import { commandName } from "../terminal.ts";
 import { duration, whole } from "./arguments.ts";
 import { gatewayCommand } from "./options.ts";
@@ -35,7 +34,6 @@ export function gatewayCommands(program: Command): void {
     .action(async (name, id, options) => (await jobs()).getJob(name, id, options));
   gatewayCommand(ofJobs, "list <name>", "print the newest jobs with their statuses")
     .option("--status <status>", "only waiting, delayed, running, completed, failed or cancelled jobs")
-    .addOption(stateOption())
     .option("--tags <list>", "only jobs with all of these tags, separated by commas")
     .option("--limit <count>", "the maximum number of jobs; default: 100", whole(1, 1_000))
     .action(async (name, options) => (await jobs()).listJobs(name, options));

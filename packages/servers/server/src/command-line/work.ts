@@ -1,5 +1,4 @@
 import { type Command, Option } from "commander";
-import { stateOption, wantedState } from "../commands/jobs/job-status.ts";
 import {
   changeQueue,
   configureQueue,
@@ -45,9 +44,8 @@ export function queueCommands(jobs: Command): void {
         "waiting",
       ]),
     )
-    .addOption(stateOption().choices(["failed", "waiting"]))
     .action((name, options) => {
-      const only = wantedState(options);
+      const only = options.status;
       if (only === undefined) throw new SettingsError("Give --status failed or --status waiting.");
       return changeQueue(name, "purge", options, { only });
     });

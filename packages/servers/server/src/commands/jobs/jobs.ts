@@ -2,12 +2,11 @@ import { randomUUID } from "node:crypto";
 import { buffer } from "node:stream/consumers";
 import { askGateway, type GatewayOptions } from "../../client/gateway.ts";
 import { note, say, sayResult } from "../../terminal.ts";
-import { type StatusOptions, statusOf, wantedState } from "./job-status.ts";
 
 interface Job {
   readonly name: string;
   readonly id: number;
-  readonly state: string;
+  readonly status: string;
   readonly output?: unknown;
   readonly error?: string;
   readonly progress?: unknown;
@@ -39,7 +38,8 @@ interface GetOptions extends WaitOptions {
   readonly details?: boolean;
 }
 
-interface ListOptions extends GatewayOptions, StatusOptions {
+interface ListOptions extends GatewayOptions {
+  readonly status?: string;
   readonly tags?: string;
   readonly limit?: number;
 }
@@ -47,7 +47,7 @@ interface ListOptions extends GatewayOptions, StatusOptions {
 /** Below the idle limit of common load balancers. */
 const pollMs = 25_000;
 
-const hasEnded = ({ state }: Job): boolean => ["done", "failed", "cancelled"].includes(state);
+const hasEnded = ({ status }: Job): boolean => ["completed", "failed", "cancelled"].includes(status);
 const waits = ({ wait, timeout }: WaitOptions): boolean => wait === true || timeout !== undefined;
 
 const read = (name: string, id: number, waitMs: number, options: GetOptions): Promise<Job> =>
@@ -57,7 +57,7 @@ const read = (name: string, id: number, waitMs: number, options: GetOptions): Pr
     query: { waitMs, details: options.details ? "true" : undefined },
   });
 
-const summaryOf = ({ state, error }: Job): string => statusOf(state) + (error ? `: ${error}` : "");
+const summaryOf = ({ status, error }: Job): string => status + (error ? `: ${error}` : "");
 
 export async function addJob(name: string, input: string | undefined, options: AddOptions): Promise<void> {
   // With a key, the request can be sent again after a failure.
@@ -76,7 +76,7 @@ export async function addJob(name: string, input: string | undefined, options: A
 export async function getJob(name: string, id: number, options: GetOptions): Promise<void> {
   const job = await read(name, id, 0, options);
   if (waits(options)) return awaitEnd(job, options);
-  const output = job.state === "done" ? [JSON.stringify(job.output)] : [];
+  const output = job.status === "completed" ? [JSON.stringify(job.output)] : [];
   sayResult(options.json, job, [summaryOf(job), ...output, ...detailsOf(job)].join("\n"));
 }
 
@@ -86,14 +86,14 @@ function detailsOf({ details, progress }: Job): string[] {
   if (progress !== undefined) lines.push(`progress: ${JSON.stringify(progress)}`);
   for (const { attempt, worker, outcome, startedAt, error, stack = error } of details.attempts) {
     const time = startedAt === null ? "" : ` at ${new Date(startedAt).toISOString()}`;
-    lines.push(`attempt ${attempt} on ${worker}${time}: ${statusOf(outcome)}`);
+    lines.push(`attempt ${attempt} on ${worker}${time}: ${outcome === "done" ? "completed" : outcome}`);
     if (stack !== undefined) lines.push(stack.replace(/^/gm, "  "));
   }
   return lines;
 }
 
 export async function listJobs(name: string, options: ListOptions): Promise<void> {
-  const query = { state: wantedState(options), tags: options.tags, limit: options.limit };
+  const query = { status: options.status, tags: options.tags, limit: options.limit };
   type Page = { readonly jobs: readonly Job[]; readonly next?: string };
   const page = await askGateway<Page>(options, { method: "GET", path: ["jobs", name], query });
   if (options.json) return say(JSON.stringify(page));
@@ -106,8 +106,8 @@ export async function cancelJob(name: string, id: number, options: GatewayOption
   const request = { method: "DELETE", path: ["jobs", name, id], query: { waitMs: 3_000 } };
   const job = await askGateway<Job>(options, request);
   sayResult(options.json, job, summaryOf(job));
-  if (job.state === "running") note(`job ${id} ends as cancelled once its handler has ended`);
-  else if (job.state !== "cancelled") process.exitCode = 1;
+  if (job.status === "running") note(`job ${id} ends as cancelled once its handler has ended`);
+  else if (job.status !== "cancelled") process.exitCode = 1;
 }
 
 async function awaitEnd(first: Job, options: WaitOptions): Promise<void> {
@@ -116,14 +116,14 @@ async function awaitEnd(first: Job, options: WaitOptions): Promise<void> {
   let job = first;
   for (let polls = 0; !hasEnded(job) && performance.now() < until; polls++) {
     if (polls === 1)
-      note(`job ${id} is ${job.state}${job.state === "waiting" ? `: does a worker take ${name}?` : ""}`);
+      note(`job ${id} is ${job.status}${job.status === "waiting" ? `: does a worker take ${name}?` : ""}`);
     const waitMs = Math.min(polls === 0 ? 3_000 : pollMs, Math.ceil(until - performance.now()));
     job = await read(name, id, Math.max(0, waitMs), options);
   }
-  const isComplete = job.state === "done" && job.error === undefined;
+  const isComplete = job.status === "completed" && job.error === undefined;
   if (options.json || isComplete) say(JSON.stringify(options.json ? job : job.output));
   if (isComplete) return;
-  const state = hasEnded(job) ? `has ended as ${statusOf(job.state)}` : `is still ${job.state}`;
-  note(`job ${id} ${state}${job.error ? `: ${job.error}` : ""}`);
+  const outcome = hasEnded(job) ? `has ended as ${job.status}` : `is still ${job.status}`;
+  note(`job ${id} ${outcome}${job.error ? `: ${job.error}` : ""}`);
   process.exitCode = 1;
 }

@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { accessTokenVariable } from "../../client/gateway.ts";
 import { aborted } from "../../terminal.ts";
 
 /** The time that a program gets to end after its lock is lost. */
@@ -64,9 +63,7 @@ export async function runLocked(
 ): Promise<number> {
   const over = AbortSignal.any([interrupt, lost]);
   if (over.aborted) return 128 + constants.signals.SIGTERM;
-  // Older programs read the fencing token from COTERIE_TOKEN, but a program that is a client needs its access token there.
-  const older = accessTokenVariable() === undefined && { COTERIE_TOKEN: String(token) };
-  const env = { ...process.env, ...older, COTERIE_FENCING_TOKEN: String(token) };
+  const env = { ...process.env, COTERIE_FENCING_TOKEN: String(token) };
   const child = spawn(file, args, { stdio: "inherit", env });
   let tree: Process[] = [];
   const stop = (): void => {

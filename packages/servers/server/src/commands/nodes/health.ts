@@ -3,7 +3,6 @@ import { splitList } from "@coterie/options";
 import { printable } from "@coterie/options/internal";
 import type { ListedProblem } from "@coterie/server-shell/internal";
 import { askGateway, type GatewayOptions, gatewaysOf } from "../../client/gateway.ts";
-import { RequestRefusedError } from "../../errors.ts";
 import { note, sayResult } from "../../terminal.ts";
 import { table } from "../table.ts";
 
@@ -31,25 +30,11 @@ export async function ready(
   }
 }
 
-/** A node's status, with its list of problems. */
-async function attentionOf(
-  options: GatewayOptions,
-): Promise<ClusterStatus & { readonly attention: readonly ListedProblem[] }> {
-  try {
-    return await askGateway(options, { method: "GET", path: ["problems"] });
-  } catch (error) {
-    if (!(error instanceof RequestRefusedError) || error.status !== 404) throw error;
-    const [status, { statusProblems }] = await Promise.all([
-      healthOf(options),
-      import("@coterie/server-shell/internal"),
-    ]);
-    note(`${status.id} runs an earlier release, so only its console shows failed jobs and runs`);
-    return { ...status, attention: statusProblems(status, Date.now()) };
-  }
-}
-
 export async function problems(options: GatewayOptions): Promise<void> {
-  const status = await attentionOf(options);
+  const status = await askGateway<ClusterStatus & { readonly attention: readonly ListedProblem[] }>(options, {
+    method: "GET",
+    path: ["problems"],
+  });
   const { members, attention } = status;
   const lines = attention.map(({ text }) => printable(text));
   sayResult(options.json, status, lines.join("\n") || `${status.id} knows of no problem`);
