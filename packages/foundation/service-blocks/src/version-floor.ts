@@ -108,7 +108,7 @@ export class VersionFloor<Command> {
     this.#callers.refuseAll(error);
   }
 
-  /** Must be called when the log has been disposed of, which then refuses later calls itself. */
+  /** Must be called just before the log is disposed of, which then refuses later calls itself. */
   close(error: () => Error): void {
     this.#ended.abort();
     this.#refuseAll(error);

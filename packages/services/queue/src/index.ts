@@ -44,7 +44,6 @@ export type {
   QueueOptions,
   QueuesLog,
   QueuesOptions,
-  RefuseOptions,
   RejectOptions,
   RequeueOptions,
 } from "./options.ts";

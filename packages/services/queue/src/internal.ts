@@ -2,6 +2,7 @@
 
 export type { BaseQueues } from "./node/base-queues.ts";
 export { type HeldMessage, onAcknowledged } from "./node/delivery/delivery.ts";
+export { queuesFloor } from "./node/floor.ts";
 export type { MessageOutcome, Outcomes } from "./node/history/outcomes.ts";
 export { NamedQueue } from "./node/named-queue.ts";
 export { keepsTurn } from "./node/puts/put-commands.ts";

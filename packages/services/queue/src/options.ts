@@ -198,8 +198,8 @@ export const queueTable: OptionTable<QueueOptions> = {
   keepMax: { default: historyLimits.keepMax, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
 };
 
-/** The options of an existing queue. `jitter` is optional, so that a program's own implementation of `Queue` needs none. */
-export type CurrentOptions = Required<Omit<QueueOptions, "jitter">> & Pick<QueueOptions, "jitter">;
+/** The options of an existing queue. */
+export type CurrentOptions = Required<QueueOptions>;
 
 /** `@coterie/tasks` names the options that come from a job's definition, and the overrides that end. */
 export type DeclaredOptions = QueueOptions & {
@@ -225,7 +225,7 @@ export function chooseQueueOptions(
   }
   if (given.failureQueue === queue)
     throw new OptionError(`The failureQueue of ${queue} must be another queue.`);
-  // Without the settings of versions 3, 7 and 10, members of earlier releases can apply the command.
+  // A queue has the other settings only once they were chosen, which some rules tell apart from their defaults.
   const defaults = Object.fromEntries(
     chosen.filter(([name]) => !(name in unlimited || name in version7Settings || name === "jitter")),
   );
@@ -321,7 +321,7 @@ function shown(value: unknown): string {
   return typeof value === "string" ? JSON.stringify(value) : String(value);
 }
 
-// The functions below warn about unknown options, and throw `OptionError` for invalid ones.
+// The functions below throw `OptionError` for unknown and invalid options.
 
 export function checkPut(options: PutOptions): void {
   refuseUnknown("put", options, putNames);
@@ -423,9 +423,6 @@ export interface RequeueOptions extends Wait {
   /** How long the message waits before it is redelivered. Default: 0. */
   readonly delayMs?: number | undefined;
 }
-
-/** @deprecated Use `RejectOptions`. */
-export type RefuseOptions = RejectOptions;
 
 export function checkRejection(options: RejectOptions & Wait): void {
   refuseUnknown("reject", options, ["retryAfterMs", "reason", "cause", ...waitNames]);

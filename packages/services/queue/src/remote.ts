@@ -1,7 +1,7 @@
 // The queues for a process without a node, and the methods with which a gateway serves it.
 
 export { occupySlot } from "./node/delivery/delivery.ts";
-export { numberOfPut, recordsHistory } from "./node/history/readiness.ts";
+export { numberOfPut } from "./node/history/put-numbers.ts";
 export { endFormerSessions } from "./node/sessions/former-sessions.ts";
 export {
   type JobListener,

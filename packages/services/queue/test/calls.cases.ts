@@ -2,7 +2,7 @@
 import { TimeoutError } from "@coterie/host";
 import test from "ava";
 import { limits } from "../src/core/limits.ts";
-import { behind, endOf, laggingNodes, lowerLimits, never } from "./support/lagging-nodes.ts";
+import { endOf, laggingNodes, lowerLimits, never } from "./support/lagging-nodes.ts";
 import { testOnNodes, throughClients } from "./support/roles.ts";
 
 const leaf = { queue: "q", body: 0 };
@@ -66,8 +66,9 @@ test.serial("each argument is accepted at its limit, and refused beyond it witho
     [
       (options) => message.reject(options),
       [],
-      [{ retryAfterMs: -1 }, { retryAfterMs: Number.NaN }, { reason: 5 }],
+      [{ retryAfterMs: -1 }, { retryAfterMs: Number.NaN }, { reason: 5 }, { delayMs: 5 }],
     ],
+    [(options) => message.requeue(options), [], [{ delay: 5 }]],
   ]) {
     for (const value of valid) await t.notThrowsAsync(until((async () => call(value))()), String(call));
     const { length } = log.proposed;
@@ -196,79 +197,33 @@ test("a put uses room that has come while its refusal was on the way", async (t)
   t.is(await until(queue.put("y")), 2);
 });
 
-testOnNodes(
-  "puts keep their order while the group is asked for its version, and it is asked again only later",
-  async (t) => {
-    const { queue, until, log, clock, sent, state } = await laggingNodes({}, { versionMax: 3 });
-    log.before = ({ type }) => type === "upgrade" && never();
-    const puts = [
-      queue.put("first", { id: "x" }),
-      queue.put("second"),
-      queue.put("hasty", { timeoutMs: 100 }).catch((error) => error),
-    ];
-    t.like(await until(Promise.all(puts)), [1, 2, { name: "TimeoutError", mayCommit: false }]);
-    const since = clock.now();
-    await until(Promise.all([queue.put(0, { id: "y" }), queue.reschedule(1, 5, { keyOrder: "due" })]));
-    t.deepEqual([sent("upgrade").length, log.proposed.filter(({ version }) => version === 3).length], [1, 1]);
-    await clock.pass(10_000);
-    await until(queue.put(0, { id: "z" }));
-    t.deepEqual([sent("upgrade").length, clock.now()], [2, since + 10_000]);
-    log.before = () => {};
-    await clock.pass(11_000);
-    await until(queue.put(0, { delayMs: 1 }));
-    t.true(state.isUpgraded);
-  },
-);
-
-testOnNodes(
-  "the first call that sets a message aside upgrades the group, unless a consumer has an earlier release",
-  async (t) => {
-    for (const [supports, type] of [
-      [3, "set-aside"],
-      [2, "reschedule"],
-      [undefined, "reschedule"],
-    ]) {
-      const { a, queue, until, log } = await laggingNodes({}, { versionMax: 3 });
-      await until(a.log.propose({ type: "open", client: "old", epoch: 1, leaseMs: 60_000, supports }));
-      t.true(await until(queue.reschedule(await until(queue.put(0)), 500, { keyOrder: "due" })));
-      t.is(log.proposed.at(-1).type, type);
-    }
-  },
-);
-
-testOnNodes(
-  "opening a queue sends a command only for a change, and needs version 3 only for its settings",
-  async (t) => {
-    const { a, until, log, queue, sent } = await laggingNodes(
-      { attemptsMax: 7, subjects: ["a"] },
-      { versionMax: 3 },
-    );
-    const commandsOf = async (options) => {
-      const { length } = sent("open-queue");
-      await until(a.open("q", options));
-      return sent("open-queue")
-        .slice(length)
-        .map(({ version = 0, settings }) => [version, ...Object.keys(settings)].join());
-    };
-    const unlimited = Number.POSITIVE_INFINITY;
-    t.deepEqual(await commandsOf({ attemptsMax: 7, subjects: ["a"], rateMax: unlimited }), []);
-    t.deepEqual(await commandsOf({ subjects: ["b"], rateMax: unlimited }), ["0,subjects"]);
-    t.deepEqual(await commandsOf({ holdMsMax: 5 }), ["0,holdMsMax"]);
-    t.deepEqual(await commandsOf({ holdMsMax: unlimited }), ["0,holdMsMax"]);
-    t.deepEqual(await commandsOf({ rateMax: 5 }), ["3,rateMax"]);
-    t.deepEqual(await commandsOf({ rateMax: unlimited }), ["3,rateMax"]);
-    t.deepEqual(await commandsOf({ deadLetters: null }), ["0,deadLetters"]);
-    t.like(await queue.options(), { attemptsMax: 7, rateMax: unlimited, deadLetters: null });
-    log.before = () => Promise.reject(behind());
-    t.is(await until(endOf(a.open("new"))), "MembersBehindError");
-    log.before = never;
-    const stop = new AbortController();
-    const calls = [{}, { timeoutMs: 100 }, { signal: stop.signal }].map((wait) => endOf(a.open("new", wait)));
-    stop.abort();
-    t.deepEqual(await until(Promise.all(calls.slice(1))), ["TimeoutError", "AbortError"]);
-    t.true(log.members.get("a").host.clock.now() < 200);
-  },
-);
+testOnNodes("opening a queue sends a command only for a change", async (t) => {
+  const { a, until, log, queue, sent } = await laggingNodes({ attemptsMax: 7, subjects: ["a"] });
+  const commandsOf = async (options) => {
+    const { length } = sent("open-queue");
+    await until(a.open("q", options));
+    return sent("open-queue")
+      .slice(length)
+      .map(({ settings }) => Object.keys(settings).join());
+  };
+  const unlimited = Number.POSITIVE_INFINITY;
+  t.deepEqual(await commandsOf({ attemptsMax: 7, subjects: ["a"], rateMax: unlimited }), []);
+  t.deepEqual(await commandsOf({ subjects: ["b"], rateMax: unlimited }), ["subjects,rateMax"]);
+  t.deepEqual(await commandsOf({ holdMsMax: 5 }), ["holdMsMax"]);
+  t.deepEqual(await commandsOf({ holdMsMax: unlimited }), ["holdMsMax"]);
+  t.deepEqual(await commandsOf({ rateMax: 5 }), ["rateMax"]);
+  t.deepEqual(await commandsOf({ rateMax: unlimited }), ["rateMax"]);
+  t.deepEqual(await commandsOf({ deadLetters: null }), ["deadLetters"]);
+  t.like(await queue.options(), { attemptsMax: 7, rateMax: unlimited, deadLetters: null });
+  log.before = () => Promise.reject(new RangeError());
+  t.is(await until(endOf(a.open("new"))), "RangeError");
+  log.before = never;
+  const stop = new AbortController();
+  const calls = [{}, { timeoutMs: 100 }, { signal: stop.signal }].map((wait) => endOf(a.open("new", wait)));
+  stop.abort();
+  t.deepEqual(await until(Promise.all(calls.slice(1))), ["TimeoutError", "AbortError"]);
+  t.true(log.members.get("a").host.clock.now() < 200);
+});
 
 test("a queue of another cluster refuses what works only here, and so does its dead-letter queue", async (t) => {
   const clusters = { berlin: { nodes: ["b1"] }, loop: "round", round: "loop" };

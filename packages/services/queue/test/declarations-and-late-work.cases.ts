@@ -1,5 +1,4 @@
 import test from "ava";
-import { checkMove } from "../src/node/early-moves.ts";
 import { Scene } from "./support/scene.ts";
 
 function start(settings = {}, version = 11) {
@@ -128,21 +127,4 @@ test("declarations: since version 12, an option stays while a running worker dec
   t.like(queue.settings, { ...limits, backoffMs: 8 });
   scene.do({ type: "close", session: first });
   t.like(queue.settings, defaults);
-});
-
-test("early moves: only a time that the program has planned prevents one", (t) => {
-  const scene = new Scene({ backoffMs: 100, backoffMsMax: 1_000, keepMs: 1_000, keyRateMax: 1 });
-  scene.do({ type: "upgrade", version: 10 });
-  scene.open("to");
-  scene.consume(scene.session("worker"), 9);
-  for (const text of ["retried", "rescheduled", "postponed"]) scene.put(text);
-  for (const text of ["first", "limited"]) scene.put(text, { key: "k" });
-  scene.end("first");
-  for (const text of ["retried", "rescheduled"]) scene.end(text, "refused");
-  scene.do({ type: "reschedule", version: 2, queue: "q", ids: [2], delayMs: 1e6 });
-  scene.end("postponed", "refused", { retryAfterMs: 0 });
-  scene.end("postponed", "refused", { retryAfterMs: 100, isPostponed: true });
-  const move = (id) => () => checkMove(scene.machine.state, { queue: "q", to: "to", ids: [id] });
-  for (const id of [1, 5]) t.notThrows(move(id));
-  for (const id of [2, 3]) t.throws(move(id), { message: /would lose its delay/ });
 });

@@ -279,7 +279,7 @@ test("a queue with messages or consumers cannot become one of another cluster", 
   t.deepEqual(forward(), { values: [] });
 });
 
-test("before version 10, a dead-letter queue inherits declared settings, as on members of earlier releases", (t) => {
+test("before version 10, a dead-letter queue inherits declared settings", (t) => {
   for (const version of [9, 10]) {
     const scene = new Scene({ attemptsMax: 1, declared: { attemptsMax: 1 } });
     scene.do({ type: "upgrade", version });

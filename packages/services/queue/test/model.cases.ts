@@ -2,7 +2,6 @@ import { depth } from "@coterie/test-support";
 import test from "ava";
 import { isSameFlow } from "../src/core/flows/shapes.ts";
 import { limits } from "../src/core/limits.ts";
-import { NamedQueue } from "../src/node/named-queue.ts";
 import { checkModel } from "./support/check-model.ts";
 import { situations } from "./support/model.ts";
 import { Scene } from "./support/scene.ts";
@@ -125,22 +124,6 @@ test.serial("hundreds of sessions, consumers and messages leave nothing behind",
   const before = size();
   for (let i = 0; i < 300; i++) cycle();
   t.true(size() < before + 20, "only numbers have grown");
-});
-
-test.serial("a queue can be purged while a member that may have an earlier release is down", async (t) => {
-  const proposed = [];
-  const log = {
-    async propose(command) {
-      proposed.push(command);
-      if (command.version === 1)
-        throw Object.assign(new Error("b is behind"), { name: "MembersBehindError" });
-      return { values: [proposed.length === 2 ? limits.stepMax : 3] };
-    },
-  };
-  const queue = new NamedQueue("q", { log, timeoutMs: 1_000 });
-  t.is(await queue.purge(), limits.stepMax + 3);
-  const purge = { type: "purge", queue: "q" };
-  t.deepEqual(proposed, [{ ...purge, version: 1 }, purge, purge]);
 });
 
 test.serial("a paused queue does not deliver the next suspect of a lost process", (t) => {

@@ -6,6 +6,7 @@ import "./keys/keys-and-cancelling.simulation.cases.ts";
 import "./delivery/delays.simulation.cases.ts";
 import "./ids/ended-flows.simulation.cases.ts";
 import "./retries/failures.simulation.cases.ts";
+import "./floor.simulation.cases.ts";
 import "./puts/forwarded-puts.simulation.cases.ts";
 import "./history/history.simulation.cases.ts";
 import "./history/queued-search.simulation.cases.ts";

@@ -2,6 +2,7 @@ import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { Machine } from "../src/core/machine.ts";
+import { queuesFloor } from "../src/node/floor.ts";
 import { openQueues } from "../src/node/queues.ts";
 
 test("a node without a vote holds back commands that its release lacks, and is refused if it comes too late", async (t) => {
@@ -11,7 +12,13 @@ test("a node without a vote holds back commands that its release lacks, and is r
     nodes: ["voter", "old", "new"],
     start: (host) => {
       host.warn = (text) => warnings.push(text);
-      const machine = Object.assign(new Machine(), host.id === "old" && { version: 1 });
+      const machine = new Machine();
+      // In a later release, pausing needs a version above the floor.
+      const later = {
+        version: queuesFloor + 1,
+        versionOf: ({ type, version = 0 }) => (type === "pause" ? queuesFloor + 1 : version),
+      };
+      if (host.id !== "old") Object.assign(machine, later);
       return openQueues(host, { log: createRaft, voters: ["voter"], votes: host.id === "voter" }, machine);
     },
   });

@@ -2,8 +2,7 @@
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { Downtime } from "../src/node/downtime.ts";
-import { keepsTurn } from "../src/node/puts/put-commands.ts";
-import { behind, laggingNodes, never } from "./support/lagging-nodes.ts";
+import { laggingNodes, never } from "./support/lagging-nodes.ts";
 import { Scene } from "./support/scene.ts";
 
 test("failed messages cause one warning at once and then at most one per minute, and none after the close", async (t) => {
@@ -82,35 +81,19 @@ test("a queue is unserved only if it has had ready messages, no consumer and no 
   t.deepEqual(reports, [{}, { unserved: 3 }, { unserved: 3, polled: 2, failing: 3 }]);
 });
 
-test("the leader discards outdated ids once all consumers can follow, and pauses after a refusal", async (t) => {
-  const { a, queue, until, clock, log, sent, state } = await laggingNodes({ rememberMs: 1_000 });
+test("the leader discards outdated ids and tries again after an error", async (t) => {
+  const { queue, until, clock, log, sent, state } = await laggingNodes({ rememberMs: 1_000 });
   await until(queue.put(0, { id: "x" }));
-  await until(a.log.propose({ type: "open", client: "old", epoch: 1, leaseMs: 12_000, supports: 3 }));
-  log.before = ({ type }) => type === "forget-ids" && Promise.reject(behind());
-  const counts = [];
-  for (const ms of [11_000, 5_000, 55_000])
-    counts.push(await clock.pass(ms).then(() => sent("forget-ids").length));
+  log.before = ({ type }) => type === "forget-ids" && Promise.reject(new Error("No majority."));
+  await clock.pass(6_000);
+  t.deepEqual([sent("forget-ids").length, state.queues.get("q").ids.get("x")], [1, 1]);
   log.before = () => {};
   await clock.pass(70_000);
-  t.deepEqual(
-    [counts, sent("forget-ids").length, state.queues.get("q").ids.get("x")],
-    [[0, 1, 1], 2, undefined],
-  );
-});
-
-test("version 11 and its field appear only from folder format 2, and version 12 from format 3", async (t) => {
-  for (const format of [1, 2, 3]) {
-    const { queue, until, clock, sent, state } = await laggingNodes({}, { format });
-    await clock.pass(11_000);
-    await until(queue.put(0, { key: "k", delayMs: 500, keyOrder: "due", [keepsTurn]: true }));
-    const [put] = sent("put")[0].messages;
-    t.deepEqual([state.isVersion11, "keepsTurn" in put, put.isAside], [format >= 2, format >= 2, true]);
-    t.is(state.isVersion12, format === 3);
-  }
+  t.deepEqual([sent("forget-ids").length, state.queues.get("q").ids.get("x")], [2, undefined]);
 });
 
 /** A member with messages that are due after 100 seconds, and one that a consumer holds. */
-function member({ leader = "n1", isDone = true, wallMs = 0 } = {}) {
+function member({ leader = "n1", wallMs = 0 } = {}) {
   const [scene, clock, delays] = [new Scene({ holdMsMax: 100_000 }), new ManualClock(), []];
   const body = Uint8Array.of(1);
   scene.do({
@@ -119,24 +102,23 @@ function member({ leader = "n1", isDone = true, wallMs = 0 } = {}) {
     messages: [{ body, delayMs: 100_000 }, { body }, { body, ttlMs: 100_000 }],
     at: 1,
   });
-  // An earlier release has not recorded the time of this put.
+  // A stored put may lack its time.
   scene.put("old", { delayMs: 100_000 });
   scene.consume(scene.session("x"), 1);
   clock.wall = () => clock.time + 1 + wallMs;
-  const upgrade = { isDone, requests: 0, request: async () => upgrade.requests++ };
   const log = {
     status: () => ({ leader }),
     barrier: async () => {},
     propose: async (command) => delays.push(...command.delays.map((delay) => delay.slice(0, 3))),
   };
-  const downtime = new Downtime({ id: "n1", clock }, scene.machine, log, upgrade);
+  const downtime = new Downtime({ id: "n1", clock }, scene.machine, log);
   downtime.onChange();
   const lose = (ms) => {
     clock.time += ms;
     downtime.onChange();
     return idle();
   };
-  return { downtime, delays, lose, clock, upgrade };
+  return { downtime, delays, lose, clock };
 }
 
 test("only the leader shortens delays, by the downtime that it has measured, and never beyond their wall-clock time", async (t) => {
@@ -161,15 +143,4 @@ test("only the leader shortens delays, by the downtime that it has measured, and
     await downtime.start().then(idle);
     t.deepEqual(delays, Array(count).fill([1, 100_000, 40_000]));
   }
-});
-
-test("downtime waits for the upgrade of the group, and no longer than until the close", async (t) => {
-  const [upgraded, closed] = [member({ isDone: false }), member({ isDone: false })];
-  for (const { lose } of [upgraded, closed]) await lose(30_000);
-  t.deepEqual([upgraded.delays, upgraded.upgrade.requests], [[], 1]);
-  upgraded.upgrade.isDone = true;
-  await upgraded.clock.pass(5_000);
-  closed.downtime.close();
-  await idle();
-  t.deepEqual([upgraded.delays, closed.clock.alarms.size], [[[1, 100_000, 70_000]], 0]);
 });

@@ -2,8 +2,8 @@ import { type Host, type NodeId, sleep } from "@coterie/host";
 import { type Consumer, createQueues, type Queues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import type { Settings } from "@coterie/simulation";
-import type { Policy, Task, TaskContext, TasksHandle } from "../src/index.ts";
 import * as policies from "../src/index.ts";
+import { defineTask, type Policy, type TaskContext, type TasksHandle } from "../src/index.ts";
 import { nodeTasks } from "../src/remote.ts";
 import { connect, serve } from "./clients.ts";
 
@@ -18,7 +18,7 @@ export interface Job {
 }
 
 /** A running task. */
-export interface Running extends Pick<Task<Job>, "id" | "attempt" | "signal"> {
+export interface Running extends Pick<TaskContext<Job>, "id" | "attempt" | "signal"> {
   /** When this process, by its own clock, was first seen to do what another one does too. */
   doubledAt?: number;
 }
@@ -105,14 +105,14 @@ async function begin(member: Member): Promise<void> {
       await queues.open("job", { attemptsMax: 100, lostAttemptsMax: 100, backoffMs: 100, backoffMsMax: 400 });
       // The hook is not the cause of these crashes either.
       await queues.open("job.failures", { lostAttemptsMax: 100 });
-      member.worker = await tasks.work<Job, string>("job", (task) => perform(member, task), {
-        concurrency,
+      const job = defineTask<Job, string>("job", {
         async onFailure({ input }) {
           // Long enough that crashes interrupt the hook.
           await sleep(host.clock, 2_000);
           member.done.push(`failure of ${input.name}`);
         },
       });
+      member.worker = await tasks.work(job, (task) => perform(member, task), { concurrency });
     } catch {
       await new Promise<void>((resolve) => host.clock.wake(host.clock.now() + 100, resolve));
     }

@@ -39,7 +39,6 @@ export { createTasks } from "./node-tasks.ts";
 export type {
   BalancerOptions,
   CompletedTask,
-  FailedTask,
   FailedTaskContext,
   ScheduleOptions,
   TasksOptions,
@@ -53,25 +52,14 @@ export type {
   SearchTasksOptions,
   StreamOptions,
   TaskAttempt,
-  TaskRecord,
-  TaskRecordState,
-  TaskRecordsPage,
   TaskStatus,
 } from "./outcomes/task-history.ts";
 export type { Schedule, ScheduleInfo, StoredScheduleInfo } from "./schedules/schedules.ts";
 export type {
   CancelOptions,
-  ListTasksOptions,
   TaskCounts,
-  TaskInfo,
   TaskReadOptions,
   TaskState,
-  TasksPage,
 } from "./stored-tasks.ts";
-export type {
-  RunOptions,
-  StoredSchedulesOptions,
-  Tasks,
-} from "./tasks.ts";
-export type { HandlerOf, TasksHandle } from "./tasks-handle.ts";
-export type { Task, TaskContext } from "./working/attempts.ts";
+export type { HandlerOf, RunOptions, StoredSchedulesOptions, TasksHandle } from "./tasks-handle.ts";
+export type { TaskContext } from "./working/attempts.ts";

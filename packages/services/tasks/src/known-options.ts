@@ -1,5 +1,5 @@
-import type { Wait } from "@coterie/host";
-import { refuseUnknown, warnOfSetting } from "@coterie/node-kit";
+import { OptionError, type Wait } from "@coterie/host";
+import { refuseUnknown } from "@coterie/node-kit";
 import type { PutOptions, QueueOptions } from "@coterie/queue";
 import type { TaskWorkOptions } from "./options.ts";
 
@@ -51,7 +51,6 @@ const work: Names<TaskWorkOptions> = {
   prefetch: true,
   retryAfterMs: true,
   onError: true,
-  onFailure: true,
   weight: true,
   startTimeoutMs: true,
 };
@@ -144,6 +143,7 @@ const hints: ReadonlyMap<string, string> = new Map([
   ["backoffMs", "Set it in defineTask or configure."],
   ["backoffMsMax", "Set it in defineTask or configure."],
   ["onFailure", "Set it in defineTask."],
+  ["jobId", "To add a job only once, pass id to add."],
   ["idempotencyKey", "To add a job only once, pass id to add. The option key does not do that."],
 ]);
 const hinted: ReadonlySet<Call> = new Set([
@@ -157,29 +157,25 @@ const hinted: ReadonlySet<Call> = new Set([
 /** A caller that adds a job may mean its own wait. */
 const addingHints: typeof hints = new Map([...hints].filter(([name]) => name !== "timeout"));
 
-const hintsOf = (call: Call): typeof hints | undefined =>
-  hinted.has(call) ? ("whenFull" in namesOf[call] ? addingHints : hints) : undefined;
+const searchHints: typeof hints = new Map([["state", 'Use status, with "completed" for "done".']]);
 
-/** Such a call sets nothing, so its caller has probably meant the limit of an attempt. */
-export function warnOfLoneTimeout(task: unknown, options: Wait): void {
-  if (typeof task === "string" && options.timeoutMs !== undefined && Object.keys(options).length === 1)
-    warnOfSetting(`timeoutMs only limits how long configure waits. ${timeLimit}`);
+function hintsOf(call: Call): typeof hints | undefined {
+  if (call === "search") return searchHints;
+  return hinted.has(call) ? ("whenFull" in namesOf[call] ? addingHints : hints) : undefined;
 }
 
-/** Warns about unknown options, and removes them. Otherwise, the queue would warn under the names of its own calls. */
+/** Such a call sets nothing, so its caller has probably meant the limit of an attempt. */
+export function refuseLoneTimeout(task: unknown, options: Wait): void {
+  if (typeof task === "string" && options.timeoutMs !== undefined && Object.keys(options).length === 1)
+    throw new OptionError(`timeoutMs only limits how long configure waits. ${timeLimit}`);
+}
+
+/** Returns the options. Throws `OptionError` for an unknown one, which the queue would refuse under the name of its own call. */
 export function knownOptions<Options extends object>(call: Call, options: Options): Options {
   const names = namesOf[call];
   if (Object.keys(options).every((name) => Object.hasOwn(names, name))) return options;
   // Calls that add jobs pass on an `id` even if they do not list it, because the queue applies or refuses it.
-  const isKept = ([name]: [string, unknown]): boolean =>
-    Object.hasOwn(names, name) || (name === "id" && "whenFull" in names);
-  const entries = Object.entries(options);
-  refuseUnknown(
-    call,
-    Object.fromEntries(entries.filter((entry) => !isKept(entry))),
-    names,
-    undefined,
-    hintsOf(call),
-  );
-  return Object.fromEntries(entries.filter(isKept)) as Options;
+  const checked = "whenFull" in names ? { ...options, id: undefined } : options;
+  refuseUnknown(call, checked, names, OptionError, hintsOf(call));
+  return options;
 }

@@ -2,7 +2,6 @@ import type { Host } from "@coterie/host";
 import { chooseOptions } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { Assigner } from "./assignment/assigner.ts";
-import { ReplyQueue } from "./legacy/replies.ts";
 import { checkParts, type TasksOptions, tasksTable } from "./options.ts";
 import { QueuedTasks } from "./queued-tasks.ts";
 import { ownProcess, type Scheduler } from "./schedules/scheduler.ts";
@@ -23,7 +22,6 @@ export function nodeTasks(
   const { assign } = chooseOptions("createTasks", options, tasksTable);
   checkParts(host, queues);
   return new QueuedTasks(host, queues, {
-    replies: new ReplyQueue(host, queues),
     assigner: assign && new Assigner(host, queues, assign),
     storing: scheduler && { store: scheduler.storeFor(ownProcess(host)), isDefault: false, scheduler },
   });

@@ -32,17 +32,13 @@ export interface WorkOptions extends NotifyOptions<Delivery> {
   readonly startTimeoutMs?: number;
 }
 
-/** @deprecated Use `FailedTaskContext`, which has all that `onFailure` gets. */
-export interface FailedTask<Input = unknown> {
+/** A failed job, as the library passes it to `onFailure`. A release may add members. */
+export interface FailedTaskContext<Input = unknown> {
   readonly id: number;
   /** The value that was added. If the schema has refused it, it may have any shape. */
   readonly input: Input;
   /** What `run` would throw. Its `cause` is a copy of the handler's last error. */
   readonly error: TaskFailedError;
-}
-
-/** A failed job, as the library passes it to `onFailure`. A release may add members. */
-export interface FailedTaskContext<Input = unknown> extends FailedTask<Input> {
   /** The option `id` with which the job was added. */
   readonly customId?: string;
   /** The key that the job's handler has got. For a request of the hook itself, such as a refund, add a suffix. */
@@ -65,8 +61,6 @@ export interface CompletedTask<Input = unknown, Output = unknown> {
 export interface TaskWorkOptions<Input = unknown, Output = unknown> extends WorkOptions {
   /** Called at most once for each job of this worker, when the cluster has recorded it as completed. Default: none. */
   readonly onCompleted?: ((job: CompletedTask<Input, Output>) => unknown) | undefined;
-  /** @deprecated Pass it to `defineTask`. */
-  readonly onFailure?: ((task: FailedTaskContext<Input>) => unknown) | undefined;
 }
 
 export interface ScheduleOptions {
@@ -116,7 +110,7 @@ const scheduleTable: OptionTable<ScheduleOptions> = {
   stored: { default: false },
 };
 
-/** Warns about unknown options. Throws `OptionError`. */
+/** Throws `OptionError`. */
 export function chooseScheduleOptions(given: ScheduleOptions): ChosenSchedule {
   const { timeZone, id, key, tags, ...chosen } = chooseOptions(
     "every",
@@ -134,12 +128,17 @@ export function chooseScheduleOptions(given: ScheduleOptions): ChosenSchedule {
   };
 }
 
-/** Whether a value has properties, all of which are named like options of `every`. */
-export function looksLikeScheduleOptions(value: unknown): boolean {
-  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return false;
-  const names = Object.keys(value);
-  // Many inputs have tags.
-  return names.some((name) => name !== "tags") && names.every((name) => Object.hasOwn(scheduleTable, name));
+/** For a call of `every` without options. Throws `OptionError` if all properties of the input are named like options. */
+export function checkScheduleInput(name: string, input: unknown): void {
+  if (typeof input !== "object" || input === null || ArrayBuffer.isView(input)) return;
+  const names = Object.keys(input);
+  const { id = "", key = "" } = input as ScheduleOptions;
+  // Many inputs have only tags, or the number of a record.
+  if (names.every((one) => one === "tags") || typeof id !== "string" || typeof key !== "string") return;
+  if (names.every((one) => Object.hasOwn(scheduleTable, one)))
+    throw new OptionError(
+      `The input of the schedule of ${name} looks like options. Options are the fourth argument: every(name, pattern, null, options). If the input is correct, pass {} as the options.`,
+    );
 }
 
 export interface BalancerOptions {

@@ -11,9 +11,9 @@ const reports = values<unknown>();
 
 interface Pacing {
   /** The least time between two reports. */
-  readonly pauseMs?: number;
+  readonly pauseMs: number;
   /** Called for a report that can never be sent. */
-  readonly onInvalid?: (error: unknown) => void;
+  readonly onInvalid: (error: unknown) => void;
 }
 
 /** Sends the progress of one attempt, one report at a time. Keeps only the latest of the reports that wait. */
@@ -26,7 +26,7 @@ export class ProgressReports {
   #isSending = false;
   #isClosed = false;
 
-  constructor(clock: Clock, send: (progress: unknown) => Promise<unknown>, pacing: Pacing = {}) {
+  constructor(clock: Clock, send: (progress: unknown) => Promise<unknown>, pacing: Pacing) {
     this.#pacing = pacing;
     this.#clock = clock;
     this.#send = send;
@@ -45,7 +45,7 @@ export class ProgressReports {
     await Promise.resolve();
     while (this.#latest !== undefined) {
       const bytes = await this.#sendLatest();
-      const pauseMs = Math.max(this.#pacing.pauseMs ?? 0, bytes > smallBytesMax ? bytes / bytesPerMs : 0);
+      const pauseMs = Math.max(this.#pacing.pauseMs, bytes > smallBytesMax ? bytes / bytesPerMs : 0);
       if (pauseMs > 0) await this.#closing.next([], this.#clock.now() + pauseMs, 0);
     }
     this.#isSending = false;
@@ -61,20 +61,15 @@ export class ProgressReports {
       await this.#send(progress);
       return bytes;
     } catch (error) {
-      if (bytes === undefined || error instanceof OptionError) this.#pacing.onInvalid?.(error);
+      if (bytes === undefined || error instanceof OptionError) this.#pacing.onInvalid(error);
       return 0;
     }
   }
 
-  /** Like `close`, but sends the waiting report now, even if another one is in flight. */
+  /** Accepts no further reports, and sends the waiting one now, even if another one is in flight. */
   flush(): void {
-    this.close();
-    if (this.#latest !== undefined) void this.#sendLatest();
-  }
-
-  /** Accepts no further reports. A report that waits is still sent. */
-  close(): void {
     this.#isClosed = true;
     this.#closing.onChange();
+    if (this.#latest !== undefined) void this.#sendLatest();
   }
 }

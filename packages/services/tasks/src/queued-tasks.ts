@@ -3,7 +3,7 @@ import { hookOf, ownHandler } from "@coterie/host/internal";
 import { Deadline, errorText } from "@coterie/node-kit";
 import type { Consumer, Delivery, PutOptions, Queue, QueueOptions, Queues } from "@coterie/queue";
 import { NamedQueue } from "@coterie/queue/internal";
-import { eitherName, type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
+import { type StreamEvent, traceOption } from "@coterie/service-blocks/internal";
 import type { AddedTask } from "./adding/flows.ts";
 import { type AddAllOptions, TaskProducer } from "./adding/task-producer.ts";
 import type { Assigner } from "./assignment/assigner.ts";
@@ -16,12 +16,12 @@ import {
   nameOf,
   withScheduleDefaults,
 } from "./definition.ts";
-import { type AddingCall, knownOptions, warnOfLoneTimeout } from "./known-options.ts";
-import { Replies, type ReplyRoute } from "./legacy/replies.ts";
+import { type AddingCall, knownOptions, refuseLoneTimeout } from "./known-options.ts";
 import {
   checkedListener,
   checkHandler,
   checkOptions,
+  checkScheduleInput,
   type ScheduleOptions,
   type TaskWorkOptions,
 } from "./options.ts";
@@ -48,16 +48,12 @@ import {
 } from "./schedules/schedules.ts";
 import {
   type CancelOptions,
-  type ListTasksOptions,
   StoredTasks,
   type TaskCounts,
-  type TaskInfo,
   type TaskMessage,
   type TaskReadOptions,
-  type TasksPage,
 } from "./stored-tasks.ts";
-import type { RunOptions } from "./tasks.ts";
-import type { TasksHandle } from "./tasks-handle.ts";
+import type { RunOptions, StoredSchedulesOptions, TasksHandle } from "./tasks-handle.ts";
 import { Attempts, type TaskContext, timestampMin } from "./working/attempts.ts";
 import { HandlerThreads } from "./working/handler-threads.ts";
 import { TaskWorker } from "./working/task-worker.ts";
@@ -68,7 +64,6 @@ type Due = Date | number;
 
 /** What differs between a node and a client. */
 export interface TasksParts {
-  readonly replies: ReplyRoute;
   readonly assigner?: Assigner | null;
   readonly storing?: Storing | undefined;
 }
@@ -77,8 +72,6 @@ export interface TasksParts {
 export class QueuedTasks implements TasksHandle {
   readonly #host: Host;
   readonly #queues: Queues;
-  readonly #replies: Replies;
-  readonly #route: ReplyRoute;
   readonly #outcomes: TaskOutcomes;
   readonly #consumers: Set<Consumer> = new Set();
   readonly #stored: StoredTasks;
@@ -91,17 +84,14 @@ export class QueuedTasks implements TasksHandle {
   /** While closing, no more workers start, but running handlers may still add jobs. */
   #isClosing = false;
   #isClosed = false;
-  #hasWarnedOfTimestamp = false;
 
-  constructor(host: Host, queues: Queues, { replies, assigner = null, storing }: TasksParts) {
+  constructor(host: Host, queues: Queues, { assigner = null, storing }: TasksParts) {
     this.#host = host;
     this.#assigner = assigner;
     this.#queues = queues;
     this.#unserved = new UnservedTasks(host, queues);
-    this.#replies = new Replies(host, queues, replies);
-    this.#route = replies;
-    this.#outcomes = new TaskOutcomes(host, queues, this.#replies);
-    this.#stored = new StoredTasks(host.clock, queues, this.#replies);
+    this.#outcomes = new TaskOutcomes(host, queues);
+    this.#stored = new StoredTasks(host.clock, queues);
     this.#retries = new TaskRetries(host, queues, this.#stored);
     this.#history = new TaskHistory(host.clock, queues, this.#outcomes);
     this.#producer = new TaskProducer(host, queues, this.#outcomes);
@@ -111,7 +101,7 @@ export class QueuedTasks implements TasksHandle {
   /** A lost run must be reported even on a host that shows no warnings. */
   #warn(text: string): void {
     this.#host.warn(text);
-    if (!this.#host.warn || "simulated" in this.#host.warn) process.emitWarning(text, "CoterieWarning");
+    if ("simulated" in this.#host.warn) process.emitWarning(text, "CoterieWarning");
   }
 
   async work(
@@ -132,14 +122,8 @@ export class QueuedTasks implements TasksHandle {
     const name = nameOf(task);
     checkHandler(name, handler);
     checkOptions("work", options, "{ concurrency: 4 }");
-    const {
-      startTimeoutMs: timeoutMs,
-      onFailure: olderHook,
-      onCompleted,
-      ...own
-    } = knownOptions("work", options);
-    const hook = isDefinition(task) ? task.onFailure : undefined;
-    const onFailure = eitherName("onFailure of defineTask", hook, "onFailure of work", olderHook);
+    const { startTimeoutMs: timeoutMs, onCompleted, ...own } = knownOptions("work", options);
+    const onFailure = isDefinition(task) ? task.onFailure : undefined;
     if (onFailure !== undefined && typeof onFailure !== "function")
       throw new OptionError(`onFailure must be a function, not ${String(onFailure)}.`);
     if (onCompleted !== undefined && typeof onCompleted !== "function")
@@ -158,13 +142,7 @@ export class QueuedTasks implements TasksHandle {
       };
       const queue = await open(name, isDefinition(task) ? asDeclared(settings) : settings);
       if (this.#isClosing) throw this.#stopped();
-      const attempts = new Attempts(
-        this.#host,
-        task,
-        this.#replies,
-        traceOption(options) === false,
-        own.retryAfterMs,
-      );
+      const attempts = new Attempts(this.#host, task, traceOption(options) === false, own.retryAfterMs);
       const run = typeof handler === "function" ? handler : threads!.run;
       const handle = ownHandler((message: Delivery<TaskMessage<never>>) => {
         const output = attempts.run(run, message);
@@ -236,7 +214,7 @@ export class QueuedTasks implements TasksHandle {
 
   async configure(task: Named, options: ConfigureOptions & Wait = {}): Promise<void> {
     checkOptions("configure", options, "{ concurrencyMax: 5 }");
-    warnOfLoneTimeout(task, options);
+    refuseLoneTimeout(task, options);
     const { signal, timeoutMs, ...given } = knownOptions("configure", options);
     const time = new Deadline(this.#host.clock, { signal, timeoutMs });
     await configure(this.#queues, task, given, time);
@@ -251,6 +229,8 @@ export class QueuedTasks implements TasksHandle {
     if (options !== undefined) checkOptions("every", options, '{ timeZone: "Europe/Vienna" }');
     if (this.#isClosing) throw this.#stopped();
     const name = nameOf(task);
+    // A schema says what an input is.
+    if (options === undefined && !hasInputSchema(task)) checkScheduleInput(name, input);
     checkInput(task, input)?.catch((error) =>
       this.#warn(`The jobs of the schedule ${JSON.stringify(pattern)} will fail. ${errorText(error)}`),
     );
@@ -267,9 +247,7 @@ export class QueuedTasks implements TasksHandle {
     return this.#schedules.list();
   }
 
-  async storedSchedules(
-    options: Wait & { readonly name?: Named | undefined; readonly all?: boolean | undefined } = {},
-  ): Promise<readonly StoredScheduleInfo[]> {
+  async storedSchedules(options: StoredSchedulesOptions = {}): Promise<readonly StoredScheduleInfo[]> {
     checkOptions("storedSchedules", options, '{ name: "report" }');
     const { name, all, ...wait } = knownOptions("storedSchedules", options);
     return this.#schedules.listStored({ name: name && nameOf(name), all }, wait);
@@ -285,16 +263,8 @@ export class QueuedTasks implements TasksHandle {
     return this.#schedules.remove(nameOf(task), id, wait);
   }
 
-  list<Input>(task: Named, options: ListTasksOptions): Promise<TasksPage<Input>> {
-    return this.#stored.list(nameOf(task), options) as Promise<TasksPage<Input>>;
-  }
-
   counts(task: Named, options: TaskReadOptions = {}): Promise<TaskCounts> {
     return this.#stored.counts(nameOf(task), options);
-  }
-
-  inspect(id: number, options: TaskReadOptions = {}): Promise<TaskInfo | null> {
-    return this.#stored.inspect(id, options);
   }
 
   get<Input, Output>(...args: Lookup<TaskReadOptions>): Promise<FoundTask<Input, Output> | null> {
@@ -322,19 +292,14 @@ export class QueuedTasks implements TasksHandle {
     ...args: [number, Due, (Wait | undefined)?] | [Named, number | string, Due, (Wait | undefined)?]
   ): Promise<boolean> {
     const at = typeof args[0] === "number" || args.length < 3 ? 1 : 2;
-    return this.#change("reschedule", args.toSpliced(at, 1) as Lookup<Wait>, (id, wait) =>
-      this.#reschedule(id, args[at] as Due, wait),
-    );
-  }
-
-  #reschedule(id: number, due: Due, wait: Wait): Promise<boolean> {
-    if (typeof due === "number" && due >= timestampMin && !this.#hasWarnedOfTimestamp) {
-      this.#hasWarnedOfTimestamp = true;
-      this.#warn(
-        `reschedule got a delay of ${due} ms for job ${id}, which is more than 30 years. If the number is a timestamp, pass new Date(timestamp).`,
+    const due = args[at] as Due;
+    if (typeof due === "number" && due >= timestampMin)
+      throw new OptionError(
+        `reschedule got a delay of ${due} ms, which is more than 30 years. If the number is a timestamp, pass new Date(timestamp).`,
       );
-    }
-    return this.#stored.reschedule(id, due, wait);
+    return this.#change("reschedule", args.toSpliced(at, 1) as Lookup<Wait>, (id, wait) =>
+      this.#stored.reschedule(id, due, wait),
+    );
   }
 
   retry(...args: Lookup<Wait>): Promise<boolean> {
@@ -371,19 +336,16 @@ export class QueuedTasks implements TasksHandle {
     const time = new Deadline(this.#host.clock, wait);
     this.#isClosing = true;
     this.#unserved[Symbol.dispose]();
-    this.#replies.limitRetries();
     const added = this.#schedules.stop(time);
     await Promise.all([added, ...[...this.#consumers].map((consumer) => consumer.close(time.left))]);
   }
 
   async close(wait: Wait = {}): Promise<void> {
     checkOptions("close", wait, "{ timeoutMs: 8_000 }");
-    const time = new Deadline(this.#host.clock, wait);
     await this.drain(wait);
     this.#isClosed = true;
     this.#assigner?.[Symbol.dispose]();
     this.#outcomes.close();
-    await this.#route.close(time);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -2,6 +2,7 @@ import type { Storable, Wait } from "@coterie/host";
 import type { NoFaults } from "@coterie/node-kit";
 import type { Consumer, PutOptions } from "@coterie/queue";
 import type { OutputStream, StreamEvent } from "@coterie/service-blocks/internal";
+import type { AddedTask } from "./adding/flows.ts";
 import type { AddAllOptions } from "./adding/task-producer.ts";
 import type {
   AnyTaskDefinition,
@@ -14,15 +15,8 @@ import type {
 import type { ScheduleOptions, TaskWorkOptions } from "./options.ts";
 import type { FoundTask, FoundTasks, SearchTasksOptions, StreamOptions } from "./outcomes/task-history.ts";
 import type { ConfigureOptions } from "./queues/queue-settings.ts";
-import type { Schedule, StoredScheduleInfo } from "./schedules/schedules.ts";
-import type {
-  CancelOptions,
-  ListTasksOptions,
-  TaskCounts,
-  TaskReadOptions,
-  TasksPage,
-} from "./stored-tasks.ts";
-import type { RunOptions, Tasks } from "./tasks.ts";
+import type { Schedule, ScheduleInfo, StoredScheduleInfo } from "./schedules/schedules.ts";
+import type { CancelOptions, TaskCounts, TaskReadOptions } from "./stored-tasks.ts";
 import type { TaskContext } from "./working/attempts.ts";
 
 /**
@@ -30,6 +24,18 @@ import type { TaskContext } from "./working/attempts.ts";
  * With overloads, the compiler would explain a wrong input as a wrong first argument.
  */
 type Either<Definition, Defined, Named> = AnyTaskDefinition extends Definition ? Named : Defined;
+
+/** Options of `run`. `timeoutMs` limits the wait for the output. Default: no limit. */
+export interface RunOptions<Progress = unknown> extends Omit<PutOptions, "id" | "replace" | "delayMsMax"> {
+  readonly onProgress?: (progress: Progress) => void;
+}
+
+export interface StoredSchedulesOptions extends Wait {
+  /** Lists only the schedules of this job. Default: all that the client's token may read. */
+  readonly name?: string | AnyTaskDefinition | undefined;
+  /** Also lists the schedules that end with their processes. Default: false. */
+  readonly all?: boolean | undefined;
+}
 
 /** The handler of a defined job, for a function in another file: `const handler: HandlerOf<typeof email> = …`. */
 export type HandlerOf<Definition extends AnyTaskDefinition> = (
@@ -40,7 +46,7 @@ export type HandlerOf<Definition extends AnyTaskDefinition> = (
  * The tasks of a node or a client. Each call takes a definition in place of a name, and infers its types from it. Only the
  * library creates a handle, and a release may add members. For a fake, name the members that you use: `Pick<TasksHandle, "add">`.
  */
-export interface TasksHandle extends Tasks {
+export interface TasksHandle extends AsyncDisposable {
   /**
    * Starts a worker. If the handler throws, the job is retried according to its queue's options. A job may run twice if a
    * process crashes while working on it. With a definition, the call also sets the definition's options of the queue. With a URL as
@@ -62,6 +68,10 @@ export interface TasksHandle extends Tasks {
     input: Storable<Either<Definition, TaskInput<Definition>, Input>, Check>,
     options?: PutOptions,
   ): Promise<number>;
+  /** Adds up to 10,000 jobs, all or none. Each has its own name and options, and may have children. Throws like `addFlow`. */
+  addAll(tasks: readonly NewTask[], options?: AddAllOptions): Promise<readonly AddedTask[]>;
+  /** Adds a job that waits for its children, together with the children. Throws `FlowConflictError`, and like `add`. */
+  addFlow(task: NewTask, options?: AddAllOptions): Promise<AddedTask>;
   /** Adds a job, and resolves with its output. Throws `TaskFailedError`, `TaskCancelledError`, and like `add`. */
   run<
     Output,
@@ -103,22 +113,14 @@ export interface TasksHandle extends Tasks {
    * `holdMsMax` limits the duration of each attempt; `timeoutMs` only limits how long this call waits.
    */
   configure(task: string | AnyTaskDefinition, options?: ConfigureOptions & Wait): Promise<void>;
-  /** The stored schedules of all processes, sorted by name and id. With `all`, also those that end with their processes. */
-  storedSchedules(
-    options?: Wait & {
-      readonly name?: string | AnyTaskDefinition | undefined;
-      readonly all?: boolean | undefined;
-    },
-  ): Promise<readonly StoredScheduleInfo[]>;
-  /** Adds a job of a schedule now, and returns its number. The tasks of `openCluster` always have this method. */
-  runSchedule?(task: string | AnyTaskDefinition, id: string, wait?: Wait): Promise<number>;
-  /** Removes a stored schedule, and stops it in this process. Returns whether there was such a schedule. */
+  /** The schedules of this process, in the order of their declaration. */
+  schedules(): readonly ScheduleInfo[];
+  /** The stored schedules of all processes, sorted by name and id. */
+  storedSchedules(options?: StoredSchedulesOptions): Promise<readonly StoredScheduleInfo[]>;
+  /** Adds a job of a schedule now, and returns its number. */
+  runSchedule(task: string | AnyTaskDefinition, id: string, wait?: Wait): Promise<number>;
+  /** Removes a stored schedule, and stops it in this process. Returns whether there was such a schedule. The next `every` stores it again. */
   removeSchedule(task: string | AnyTaskDefinition, id: string, wait?: Wait): Promise<boolean>;
-  /** @deprecated Use `search({ name, status })`. It returns the newest job first, and this call the next to start. */
-  list<Input = unknown, Definition extends AnyTaskDefinition = AnyTaskDefinition>(
-    task: string | Definition,
-    options: ListTasksOptions,
-  ): Promise<TasksPage<Either<Definition, TaskInput<Definition>, Input>>>;
   counts(task: string | AnyTaskDefinition, options?: TaskReadOptions): Promise<TaskCounts>;
   /** Returns a job in any state; null if it is unknown, or has ended and is no longer kept. */
   get(id: number, options?: TaskReadOptions): Promise<FoundTask | null>;
@@ -162,7 +164,7 @@ export interface TasksHandle extends Tasks {
   cancel(task: string | AnyTaskDefinition, id: number | string, options?: CancelOptions): Promise<boolean>;
   /** The same, for a job of any name. */
   cancel(id: number, options?: CancelOptions): Promise<boolean>;
-  /** Makes a waiting or delayed job due at a date, or after a delay in milliseconds. Returns whether it did. */
+  /** Makes a waiting or delayed job due at a date, or after a delay in milliseconds. Returns whether it did. Throws `OptionError` for a number that looks like a timestamp. */
   reschedule(
     task: string | AnyTaskDefinition,
     id: number | string,
@@ -180,6 +182,13 @@ export interface TasksHandle extends Tasks {
   /** Pauses delivery of jobs with this name until `resume`. Running jobs continue, and you can still add jobs. */
   pause(task: string | AnyTaskDefinition, wait?: Wait): Promise<void>;
   resume(task: string | AnyTaskDefinition, wait?: Wait): Promise<void>;
+  /**
+   * Stops workers and the schedules that are not stored, and waits for the running jobs, like disposing. After `timeoutMs`, or when
+   * the signal is aborted, it interrupts them and resolves: their signals are aborted, and they go back to the queue without a
+   * failure. Without `timeoutMs` and `signal`, it aborts the signals after five seconds, and waits until the handlers have ended.
+   * So a handler that awaits this call must pass `timeoutMs`.
+   */
+  close(wait?: Wait): Promise<void>;
   /** The first half of `close`: stops schedules and workers, and waits for the running jobs. `add` and `run` still work. */
   drain(wait?: Wait): Promise<void>;
 }

@@ -1,7 +1,6 @@
 import { jsonCodec } from "@coterie/transport";
 import test from "ava";
 import { createTasks, leastLoaded, TaskFailedError } from "../src/index.ts";
-import { expectReplies } from "./support/client-world.ts";
 import { start } from "./support/small-world.ts";
 import { testOnNodes } from "./support/through-clients.ts";
 
@@ -54,7 +53,7 @@ test("a caller learns that a task has failed for good, or was deleted", async (t
   t.like(deleted.error, { name: "TaskCancelledError", mayCommit: false });
 });
 
-test("replies for an earlier process of the node are ignored, and errors of listeners too", async (t) => {
+test("errors of a listener to progress are ignored", async (t) => {
   const { world, begin, ask, sleep } = await start();
   await ask(({ host, tasks }) =>
     tasks.work("job", async ({ progress }) => {
@@ -63,7 +62,6 @@ test("replies for an earlier process of the node are ignored, and errors of list
       return "right";
     }),
   );
-  await ask(expectReplies);
   const output = begin(({ tasks }) =>
     tasks.run("job", 1, {
       onProgress() {
@@ -71,13 +69,6 @@ test("replies for an earlier process of the node are ignored, and errors of list
       },
     }),
   );
-  await ask(async ({ host, queues }) => {
-    const replies = await queues.open("replies.n1");
-    await sleep(host, 200);
-    const { call } = (await queues.existing("job").list()).messages[0].body.replyTo;
-    for (const epoch of [host.epoch - 1, host.epoch + 1]) await replies.put({ epoch, call, output: "wrong" });
-    await replies.put({ epoch: host.epoch, call: call - 1, output: "of an earlier call" });
-  });
   await world.until(() => output.isOver, 5_000);
   t.is(output.value, "right");
 });
@@ -138,7 +129,7 @@ test("closing waits for running tasks, which may still add others, and leaves no
       await tasks[Symbol.asyncDispose]();
       order.push("closed");
       await t.throwsAsync(tasks.add("job", 1), { name: "StoppedError" });
-      const names = (await queues.names()).filter((name) => !name.includes("replies"));
+      const names = await queues.names();
       t.deepEqual(names.sort(), ["coterie.schedules", "coterie.stored-schedules", "idle", "job", "tick"]);
     });
   });

@@ -21,7 +21,7 @@ test("cancel finds a task that is moved at any moment of the call", async (t) =>
       const moved = sleep(host, afterMs / 4).then(() => queues.existing("job").move([id], "elsewhere"));
       const isCancelled = await tasks.cancel(id);
       outcomes.add((await moved).length);
-      return { isCancelled, left: await tasks.inspect(id) };
+      return { isCancelled, left: await queues.inspect(id) };
     });
     t.deepEqual([isCancelled, left], [true, null]);
   }
@@ -53,14 +53,18 @@ test("progress is sent one report at a time, in order, and the latest report is 
     const clock = new ManualClock();
     const sent = [];
     let [running, most, hasFailed] = [0, 0, false];
-    const reports = new ProgressReports(clock, async ({ number }) => {
-      sent.push(number);
-      most = Math.max(most, ++running);
-      await new Promise((resolve) => clock.wake(clock.now() + 5, resolve));
-      running--;
-      hasFailed = isLikely(0.3);
-      if (hasFailed) throw new Error("full");
-    });
+    const reports = new ProgressReports(
+      clock,
+      async ({ number }) => {
+        sent.push(number);
+        most = Math.max(most, ++running);
+        await new Promise((resolve) => clock.wake(clock.now() + 5, resolve));
+        running--;
+        hasFailed = isLikely(0.3);
+        if (hasFailed) throw new Error("full");
+      },
+      { pauseMs: 0, onInvalid() {} },
+    );
     for (let number = 1; number <= 6; number++) {
       situations.reach("during a send", running > 0);
       situations.reach("during a pause", running === 0 && clock.alarms.size > 0);
@@ -69,7 +73,7 @@ test("progress is sent one report at a time, in order, and the latest report is 
       await clock.pass(pick([0, 3, 10, 50]));
     }
     await clock.pass(100);
-    reports.close();
+    reports.flush();
     reports.add({ number: 7 });
     await clock.pass(100);
     deepEqual([most, sent.at(-1)], [1, 6]);

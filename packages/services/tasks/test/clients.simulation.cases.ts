@@ -1,15 +1,15 @@
 import test from "ava";
 import fc from "fast-check";
-import { leastLoaded } from "../src/index.ts";
+import { defineTask, leastLoaded } from "../src/index.ts";
 import { remoteTasks } from "../src/remote.ts";
-import { expectReplies, start } from "./support/client-world.ts";
+import { start } from "./support/client-world.ts";
 
 const double = ({ input, progress }) => {
   progress("begun");
   return 2 * input;
 };
 
-test("a token for one name adds, runs and works it, with progress and flows, and leaves no queue and no reply behind", async (t) => {
+test("a token for one name adds, runs and works it, with progress and flows, and leaves no queue behind", async (t) => {
   const { world, ask } = await start({ prefixes: { n2: "email", n3: "email" } });
   await ask("n3", ({ tasks }) => tasks.work("email", double));
   await ask("n3", ({ tasks }) => tasks.work("email.sum", ({ children }) => children[0].output + 1));
@@ -32,63 +32,6 @@ test("a token for one name adds, runs and works it, with progress and flows, and
   );
   const calls = () => world.node("n2").link.metrics().calls_open;
   t.is(calls(), 1, "the poll for outcomes");
-});
-
-test("a client gets only its own replies, also from a worker of an earlier release", async (t) => {
-  const { world, ask, messages } = await start({ prefixes: { n3: "email" } });
-  world.on("n2", expectReplies);
-  const outcome = {};
-  world.on(
-    "n2",
-    ({ tasks }) => void tasks.run("bill", 1).then((output) => Object.assign(outcome, { output })),
-  );
-  await world.runFor(500);
-  const [{ id, body }] = await messages("bill");
-  const { queue, epoch, call } = body.replyTo;
-  const heal = world.partition(["n2"], ["n1", "n3"]);
-  await ask("n1", async ({ queues }) => {
-    const replies = await queues.open(queue, { ttlMs: 3_600_000, deadLetters: null });
-    await replies.put({ epoch, call, output: "secret" }, { id: `output ${id}` });
-  });
-  await ask("n3", async ({ link }) => {
-    await link.call("tasks.acknowledge", 1e9);
-    await t.throwsAsync(link.call("tasks.replies", 0, { isPoll: true, timeoutMs: 500 }), {
-      name: "TimeoutError",
-    });
-    const reply = (to, task) => link.call("tasks.reply", { to, task, content: { output: 1 } });
-    await t.throwsAsync(reply(body.replyTo, "bill"), { code: "COTERIE_ACCESS_DENIED" });
-    await t.throwsAsync(reply({ ...body.replyTo, queue: "bill" }, "email"), {
-      message: /not a queue for replies/,
-    });
-  });
-  heal();
-  await world.until(() => "output" in outcome, 10_000);
-  t.is(outcome.output, "secret");
-});
-
-test("the replies for killed clients expire, and make room if their queue is full [slow]", async (t) => {
-  const { world, ask, restart, messages } = await start({ clients: 1 });
-  world.on("n2", expectReplies);
-  for (let i = 0; i < 3; i++) {
-    world.on("n2", ({ tasks }) => void tasks.run("job", i));
-    await world.runFor(200);
-    await restart("n2");
-    world.on("n2", expectReplies);
-  }
-  await ask("n1", ({ tasks }) => tasks.work("job", ({ input }) => input));
-  // The three replies must reach the age of ten seconds between the same two retries, which are 100 ms apart.
-  await world.runFor(250);
-  const left = await messages("coterie.replies");
-  t.is(left.length, 3);
-  await ask("n1", ({ queues }) => queues.open("coterie.replies", { bytesMax: 3 * (left[0].bytes + 320) }));
-  t.is(await ask("n2", ({ tasks }) => tasks.run("job", "room")), "room");
-  world.on("n2", ({ tasks }) => void tasks.run("job", 1, { delayMs: 500 }));
-  await world.runFor(200);
-  world.crash("n2");
-  await world.runFor(1_000);
-  t.is((await messages("coterie.replies")).length, 1);
-  await world.runFor(300_000);
-  t.deepEqual(await messages("coterie.replies"), []);
 });
 
 test("a full group refuses new tasks, and workers still finish runs and flows", async (t) => {
@@ -151,14 +94,9 @@ test("no malformed call stops a node or its stored schedules", async (t) => {
     priority: 1,
     ttlMs: 5,
   };
-  const to = { queue: "coterie.replies", epoch: "gone", call: 1 };
   const calls = fc.oneof(
-    fc.tuple(
-      fc.constantFrom("change", "reply", "remove", "schedules", "acknowledge"),
-      fc.anything({ maxDepth: 1 }),
-    ),
+    fc.tuple(fc.constantFrom("change", "remove", "schedules"), fc.anything({ maxDepth: 1 })),
     spoiled(declaration).map((one) => ["change", { action: "store", declarations: [one] }]),
-    spoiled({ to, task: "job", content: { output: 1 }, id: 1 }).map((reply) => ["reply", reply]),
   );
   const names = await ask("n2", async ({ link, tasks }) => {
     const all = new Set();
@@ -185,7 +123,7 @@ test("onFailure runs although the last attempt and the first call of the hook ki
   const calls = [];
   const never = (what) => new Promise(() => calls.push(what));
   const work = (at, onFailure) =>
-    ask(at, ({ tasks }) => tasks.work("crash", () => never("handler"), { onFailure }));
+    ask(at, ({ tasks }) => tasks.work(defineTask("crash", { onFailure }), () => never("handler")));
   await work("n2", () => never("hook of a dead process"));
   const id = await ask("n1", ({ tasks }) => tasks.add("crash", 7, { attemptsMax: 1 }));
   await world.until(() => calls.length === 1, 5_000);

@@ -84,7 +84,7 @@ test("a definition gives defaults to its tasks, and its worker sets the options 
     tasks.every(report, "* * * * * *", 4);
   });
   await world.runFor(1_200);
-  const page = await ask(({ tasks }) => tasks.list(report, { state: "waiting" }));
+  const page = await ask(({ tasks }) => tasks.search({ name: report, status: "waiting" }));
   t.deepEqual(
     [...new Set(page.tasks.map(({ input, priority, key }) => `${input}${key}${priority}`))].sort(),
     ["1a7", "2a6", "3b7", "4a7"],

@@ -4,10 +4,9 @@ import { z } from "zod";
 import {
   defineTask,
   type HandlerOf,
-  type Task,
+  type TaskContext,
   type TaskDefinition,
   type TaskInput,
-  type Tasks,
   type TasksHandle,
 } from "../src/index.ts";
 
@@ -31,13 +30,13 @@ export async function accepted(tasks: TasksHandle): Promise<void> {
   const handler: HandlerOf<typeof resize> = ({ input }) => input.width.toFixed();
   await tasks.work(resize, handler);
   await tasks.work(defineTask<null, void>("clean"), async () => {});
-  (await tasks.list(email, { state: "failed" })).tasks[0]?.input satisfies Mail | undefined;
+  (await tasks.search({ name: email, status: "failed" })).tasks[0]?.input satisfies Mail | undefined;
   await Promise.all([tasks.configure(email), tasks.pause(email), tasks.counts(remind)]);
   (await tasks.result(remind, 1)) satisfies number;
   (await tasks.get(email, 1))?.output?.sent satisfies boolean | undefined;
   (await tasks.search({ name: resize, tags: ["a"] })).tasks[0]?.input.width satisfies number | undefined;
   await tasks.search({ name: "resize" });
-  await tasks.work(remind, new URL("file:///remind.js"), { onFailure: ({ input }) => input.at.length });
+  await tasks.work(remind, new URL("file:///remind.js"), { onCompleted: ({ input }) => input.at.length });
   await tasks.work(remind, ({ attempt, postpone }) => (attempt > 1 ? 1 : postpone(1_000)));
   ({ width: 1 }) satisfies TaskInput<typeof resize>;
 }
@@ -54,15 +53,15 @@ export async function generic<In, Out>(
 export async function byName<Name extends string, Value>(tasks: TasksHandle, name: Name, value: Value) {
   await tasks.add(name, value);
   await tasks.add<Mail>("email", { to: "ada" });
-  await tasks.work("email", ({ input }: Task<Mail>) => input.to);
-  await tasks.work(name, ({ input }: Task<Mail>) => input.to);
+  await tasks.work("email", ({ input }: TaskContext<Mail>) => input.to);
+  await tasks.work(name, ({ input }: TaskContext<Mail>) => input.to);
   await tasks.work<Mail, string>("email", ({ input }) => input.to);
   const claimed: number = await tasks.run("count", null);
   const claimedByName: number = await tasks.run(name, null);
   const add: (name: string, input: unknown) => Promise<number> = tasks.add.bind(tasks);
   const forward = (...args: Parameters<typeof tasks.add>) => tasks.add(...args);
   const fake: Pick<TasksHandle, "add"> = { add: async () => 1 };
-  return [claimed, claimedByName, add, forward("a", 1), fake, tasks satisfies Tasks];
+  return [claimed, claimedByName, add, forward("a", 1), fake];
 }
 
 export async function refused(tasks: TasksHandle): Promise<void> {
@@ -95,7 +94,7 @@ export async function refused(tasks: TasksHandle): Promise<void> {
   // @ts-expect-error A wrong output of the handler.
   await tasks.work(email, () => "sent");
   // @ts-expect-error The handler of another task.
-  await tasks.work(email, ({ input }: Task<{ width: number }>) => ({ sent: input.width > 0 }));
+  await tasks.work(email, ({ input }: TaskContext<{ width: number }>) => ({ sent: input.width > 0 }));
   // @ts-expect-error The schema contradicts the type.
   defineTask<Mail>("email", { input: z.object({ to: z.number() }) });
   // @ts-expect-error A function cannot be stored.

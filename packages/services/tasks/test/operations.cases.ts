@@ -32,8 +32,8 @@ async function run(program, options = {}) {
   return ended;
 }
 
-const inputs = async (tasks, name, state) =>
-  (await tasks.list(name, { state })).tasks.map(({ input }) => input);
+const inputs = async (tasks, name, status) =>
+  (await tasks.search({ name, status })).tasks.map(({ input }) => input).reverse();
 
 test("tasks are listed by state, and only the failed tasks of one name are retried", async (t) => {
   const seen = await run(async ({ tasks, queues, sleep }) => {
@@ -57,7 +57,7 @@ test("tasks are listed by state, and only the failed tasks of one name are retri
     const lists = {};
     for (const state of ["waiting", "delayed", "running", "failed"])
       lists[state] = await inputs(tasks, "mail", state);
-    const before = { lists, counts: await tasks.counts("mail"), failed: await tasks.inspect(ids[0]) };
+    const before = { lists, counts: await tasks.counts("mail"), failed: await tasks.get(ids[0]) };
     isBroken = false;
     const results = [await tasks.retry(later), await tasks.reschedule(ids[0], 0), await tasks.retry(ids[0])];
     results.push(await tasks.retryAll("mail"), await tasks.reschedule(later, 200));
@@ -76,7 +76,7 @@ test("tasks are listed by state, and only the failed tasks of one name are retri
     failed: ["a", "b", "c"],
   });
   t.deepEqual(seen.counts, { waiting: 1, delayed: 1, running: 1, failed: 4, isPaused: false });
-  t.like(seen.failed, { name: "mail", state: "failed", input: "a", attempts: 1 });
+  t.like(seen.failed, { name: "mail", status: "failed", input: "a" });
   t.regex(seen.failed.error, /a is bad/);
   t.deepEqual(seen.results, [false, false, true, 2, true]);
   t.deepEqual(seen.done, ["a", "b", "c", "later"]);
@@ -94,7 +94,7 @@ for (const [how, options] of Object.entries({
       await other.work("mail", ({ input }) => input);
       const calls = ["a", "b"].map((input) => other.run("mail", input).catch(({ code }) => code));
       await sleep(3_000);
-      const { id } = (await tasks.list("mail", { state: "waiting" })).tasks.find(
+      const { id } = (await tasks.search({ name: "mail", status: "waiting" })).tasks.find(
         ({ input }) => input === "a",
       );
       const cancelled = [await tasks.cancel(id), await tasks.cancel(id)];
@@ -116,7 +116,7 @@ for (const [how, options] of Object.entries({
       );
       const output = other.run("film", null);
       await sleep(3_000);
-      const [{ id }] = (await tasks.list("film", { state: "running" })).tasks;
+      const [{ id }] = (await tasks.search({ name: "film", status: "running" })).tasks;
       const isCancelled = await tasks.cancel(id);
       await tasks.close({ timeoutMs: 1_000 });
       await sleep(500);
@@ -151,41 +151,49 @@ test("a cancelled task's id adds nothing, and a new id adds the task", async (t)
   t.deepEqual(seen, [true, ["new"]]);
 });
 
-test("reschedule warns once about a delay that looks like a timestamp", async (t) => {
-  const warnings = [];
-  await run(async ({ queues, host }) => {
-    const tasks = createTasks(Object.assign(host, { warn: (text) => warnings.push(text) }), queues);
+test("a mistaken call is refused before it has any effect, and the error says what to do", async (t) => {
+  const unknown = { xyzzy: 1 };
+  const mistakes = [
+    [(tasks) => tasks.configure("mail", { ...unknown, attemptsMax: 2 }), /^configure has no option "xyzzy"/],
+    [
+      (tasks) => tasks.configure("mail", { timeoutMs: 100 }),
+      /only limits how long configure waits.*holdMsMax/,
+    ],
+    [(tasks) => tasks.work("mail", () => {}, unknown), /^work has no option "xyzzy".*retryAfterMs, onError/],
+    [(tasks) => tasks.work("mail", () => {}, { timeoutMs: 100 }), /^work has no option.*set holdMsMax/],
+    [(tasks) => tasks.work("mail", () => {}, { onFailure() {} }), /"onFailure". Set it in defineTask/],
+    [(tasks) => tasks.add("mail", 1, { jobId: "a" }), /^add has no option "jobId".*pass id/],
+    [(tasks) => tasks.addAll([{ name: "mail" }], unknown), /^addAll has no option/],
+    [(tasks) => tasks.addAll([{ name: "mail", ...unknown }]), /^A job of a batch or flow has no option/],
+    [(tasks) => tasks.run("mail", 2, unknown), /^run has no option/],
+    [(tasks) => tasks.search({ state: "done" }), /"state". Use status/],
+    [(tasks, id) => tasks.reschedule(id, 1.8e12), /^reschedule got a delay of 1800000000000 ms.*new Date/],
+  ];
+  const seen = await run(async ({ tasks, queues }) => {
     const id = await tasks.add("remind", 1);
-    for (const due of [3e11, new Date(1.7e12), 1.8e12, 1.9e12]) await tasks.reschedule(id, due);
+    const errors = [];
+    for (const [call] of mistakes) errors.push(await call(tasks, id).catch((error) => error));
+    const { status } = await tasks.get(id);
+    const moved = [await tasks.reschedule(id, 3e11), await tasks.reschedule(id, new Date(1.8e12))];
+    return { errors, status, moved, names: await queues.names() };
   });
-  t.is(warnings.length, 1);
-  t.regex(warnings[0], /^reschedule got a delay of 1800000000000 ms.*new Date/);
+  for (const [i, { name, message }] of seen.errors.entries()) {
+    t.is(name, "OptionError");
+    t.regex(message, mistakes[i][1]);
+  }
+  t.deepEqual([seen.status, seen.moved, seen.names], ["waiting", [true, true], ["remind"]]);
 });
 
-test("a warning about an unknown option names the call of tasks, and all its options", async (t) => {
-  const warnings = [];
-  const listener = ({ message }) => message.includes('"xyzzy"') && warnings.push(message);
-  process.on("warning", listener);
-  t.teardown(() => process.off("warning", listener));
-  const unknown = { xyzzy: 1 };
+test("a job whose handler makes a refused call is kept as failed, and corrected code completes it", async (t) => {
   const seen = await run(async ({ tasks }) => {
-    await tasks.configure("mail", { ...unknown, attemptsMax: 2 });
-    await tasks.work("mail", ({ input }) => input, unknown);
-    const id = await tasks.add("mail", 1, { ...unknown, delayMs: 50_000 });
-    await tasks.addAll([{ name: "mail", ...unknown }], unknown);
-    return [await tasks.run("mail", 2, unknown), (await tasks.inspect(id)).state];
+    let options = { jobId: "a" };
+    await tasks.work("order", () => tasks.add("mail", 1, options), { onError() {} });
+    const id = await tasks.add("order", 1, { attemptsMax: 2 });
+    const { cause } = await tasks.result(id).catch((error) => error);
+    options = { id: "a" };
+    await tasks.retry(id);
+    await tasks.result(id);
+    return [cause.name, (await tasks.counts("mail")).waiting];
   });
-  await new Promise(setImmediate);
-  t.deepEqual(seen, [2, "delayed"]);
-  t.deepEqual(
-    warnings.map((text) => text.split(" has no option")[0]),
-    ["configure", "work", "add", "addAll", "A job of a batch or flow", "run"],
-  );
-  t.regex(warnings[1], /retryAfterMs, onError/);
-
-  const warned = new Promise((resolve) =>
-    process.on("warning", ({ message }) => message.includes('"timeoutMs"') && resolve(message)),
-  );
-  await run(async ({ tasks }) => void (await tasks.work("mail", () => {}, { timeoutMs: 100 })));
-  t.regex(await warned, /^work has no option "timeoutMs".*set holdMsMax/);
+  t.deepEqual(seen, ["OptionError", 1]);
 });

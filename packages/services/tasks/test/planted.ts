@@ -9,14 +9,6 @@ export const planted = [
     test: "test/quick.test.ts",
   },
   {
-    name: "busy-is-final",
-    what: "drops an output because the log was busy",
-    file: "src/legacy/replies.ts",
-    find: "if (!isPassing(error) || clock.now()",
-    replace: "if (isPassing(error) || clock.now()",
-    test: "test/nodes.simulation.test.ts",
-  },
-  {
     name: "progress-ignored",
     what: "a new leader repeats the runs of stored schedules",
     file: "src/schedules/records/stored-schedules.ts",

@@ -1,5 +1,5 @@
-// What deployments, renames and blocked processes do to jobs. Folder format 3 brings version 12 of the queues.
-import { raiseFormat, sleep } from "@coterie/host";
+// What deployments, renames and blocked processes do to jobs.
+import { sleep } from "@coterie/host";
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
@@ -10,15 +10,14 @@ import { createTasks, defineTask } from "../src/index.ts";
 const [day, none] = [86_400_000, Number.POSITIVE_INFINITY];
 
 /** n1 is a node, and the others are its clients. */
-async function start(format = 3) {
-  const [warnings, folder] = [[], { format }];
+async function start() {
+  const warnings = [];
   const world = new World({
     seed: "releases",
     nodes: 3,
     async start(host) {
       host.warn = (text) => warnings.push(text);
       if (host.id !== "n1") return { host, ...connect(host, ["n1"], {}) };
-      if (folder.format === 3) await raiseFormat(host, { format: 3, release: "0.5.0" });
       const queues = await createQueues(host, { log: createRaft, voters: ["n1"] });
       serve(host, queues);
       return { host, queues, tasks: createTasks(host, queues) };
@@ -38,7 +37,6 @@ async function start(format = 3) {
   const configure = (at, options, task = "job") => ask(at, ({ tasks }) => tasks.configure(task, options));
   return {
     world,
-    folder,
     warnings,
     ask,
     work,
@@ -75,109 +73,106 @@ const everything = {
 for (const [at, role, leaseMs] of [
   ["n1", "a node", 10_000],
   ["n2", "a client", 3_000],
-])
-  for (const format of [1, 3]) {
-    const check = (title, act) =>
-      test.serial(`${role}, format ${format}: ${title} [slow]`, async (t) => act(t, await start(format)));
+]) {
+  const check = (title, act) => test.serial(`${role}: ${title} [slow]`, async (t) => act(t, await start()));
 
-    check(
-      "each option that leaves a definition returns to its default",
-      async (t, { ask, work, options, origins }) => {
-        await ask(at, ({ tasks }) => tasks.add("job", 1));
-        const defaults = await options();
-        await (await work(at, everything))();
-        await (await work(at))();
-        t.like(await options(), { rateMax: 9, failureQueue: "job.failures" });
-        await work(at, {});
-        t.deepEqual([await options(), await origins()], [defaults, {}]);
-      },
+  check(
+    "each option that leaves a definition returns to its default",
+    async (t, { ask, work, options, origins }) => {
+      await ask(at, ({ tasks }) => tasks.add("job", 1));
+      const defaults = await options();
+      await (await work(at, everything))();
+      await (await work(at))();
+      t.like(await options(), { rateMax: 9, failureQueue: "job.failures" });
+      await work(at, {});
+      t.deepEqual([await options(), await origins()], [defaults, {}]);
+    },
+  );
+
+  check("an override stays until it is reset", async (t, { work, configure, options, origins }) => {
+    await (await work(at, { rateMax: 1, backoffMs: 1, jitter: 1 }))();
+    await configure(at, { rateMax: 50, backoffMs: 50, concurrencyMax: 2 });
+    await work(at, { backoffMs: 1, jitter: 1 });
+    t.like(await options(), { rateMax: 50, backoffMs: 50 });
+    await configure(at, { reset: ["rateMax"] });
+    await configure(at, {}, defineTask("job", { backoffMs: 1, jitter: 1 }));
+    t.like(await options(), { rateMax: none, backoffMs: 1, concurrencyMax: 2 });
+    t.deepEqual(await origins(), {
+      backoffMs: "definition",
+      jitter: "definition",
+      concurrencyMax: "configure",
+    });
+    await t.throwsAsync(configure(at, { reset: ["rate"] }), { name: "OptionError" });
+  });
+
+  check("an add warns if its id belongs to a cancelled job", async (t, { ask, warnings }) => {
+    await ask(at, async ({ tasks }) => {
+      for (const [name, more] of Object.entries({
+        kept: {},
+        secret: { keepMs: 0 },
+        free: { rememberMs: 0 },
+        batch: {},
+      })) {
+        const options = { id: "a", delayMs: day, ...more };
+        await tasks.add(name, 1, options);
+        await tasks.add(name, 1, options);
+        await tasks.cancel(name, "a");
+        await (name === "batch" ? tasks.addAll([{ name, ...options }]) : tasks.add(name, 1, options));
+      }
+    });
+    t.deepEqual(
+      warnings.map((text) => /to (\w+).*cancelled.*rememberMs: 0/.exec(text)?.[1]),
+      ["kept", "secret", "batch"],
     );
+  });
 
-    check("an override stays until it is reset", async (t, { work, configure, options, origins }) => {
-      await (await work(at, { rateMax: 1, backoffMs: 1, jitter: 1 }))();
-      await configure(at, { rateMax: 50, backoffMs: 50, concurrencyMax: 2 });
-      await work(at, { backoffMs: 1, jitter: 1 });
-      t.like(await options(), { rateMax: 50, backoffMs: 50 });
-      await configure(at, { reset: ["rateMax"] });
-      await configure(at, {}, defineTask("job", { backoffMs: 1, jitter: 1 }));
-      t.like(await options(), { rateMax: none, backoffMs: 1, concurrencyMax: 2 });
-      t.deepEqual(await origins(), {
-        backoffMs: "definition",
-        jitter: "definition",
-        concurrencyMax: "configure",
-      });
-      await t.throwsAsync(configure(at, { reset: ["rate"] }), { name: "OptionError" });
+  check("a move makes no job early", async (t, { ask }) => {
+    await ask(at, async ({ tasks, queues }) => {
+      const [later, order] = [await tasks.add("old", 0, { id: "later", delayMs: day }), []];
+      const first = await tasks.add("old", 1, { id: "first", key: "k" });
+      const flow = await tasks.addFlow({ name: "parent", children: [{ name: "old", input: 2, key: "k" }] });
+      await tasks.add("job", 3, { key: "k" });
+      const moved = queues.existing("old").moveTo("job");
+      t.is(await moved, 3);
+      await tasks.work("job", ({ input }) => order.push(input));
+      await tasks.work("parent", ({ children }) => children[0].output);
+      t.deepEqual([await tasks.result(flow.id), order], [2, [1, 2, 3]]);
+      t.is(await tasks.add("job", 1, { id: "first" }), first);
+      t.like(await tasks.get("job", "later"), { id: later, status: "delayed" });
+      t.true(await tasks.cancel("job", "later"));
     });
+  });
 
-    check("an add warns if its id belongs to a cancelled job", async (t, { ask, warnings }) => {
-      await ask(at, async ({ tasks }) => {
-        for (const [name, more] of Object.entries({
-          kept: {},
-          secret: { keepMs: 0 },
-          free: { rememberMs: 0 },
-          batch: {},
-        })) {
-          const options = { id: "a", delayMs: day, ...more };
-          await tasks.add(name, 1, options);
-          await tasks.add(name, 1, options);
-          await tasks.cancel(name, "a");
-          await (name === "batch" ? tasks.addAll([{ name, ...options }]) : tasks.add(name, 1, options));
-        }
-      });
-      t.deepEqual(
-        warnings.map((text) => /to (\w+).*cancelled.*rememberMs: 0/.exec(text)?.[1]),
-        ["kept", "secret", "batch"],
+  for (const attemptsMax of [1, 5])
+    for (const [concurrency, workMs] of [
+      [1, 2_000],
+      [1, 1.6 * leaseMs],
+      [3, 1.6 * leaseMs],
+    ])
+      check(
+        `late work counts, with ${attemptsMax} attempts, ${concurrency} slots and ${workMs} ms`,
+        async (t, { world, ask }) => {
+          const seen = [];
+          const job = defineTask("job", { attemptsMax, onFailure: () => seen.push("failed") });
+          await ask(at, ({ tasks, host }) =>
+            tasks.work(job, () => seen.push("started") && sleep(host.clock, workMs).then(() => 7), {
+              concurrency,
+              onCompleted: () => seen.push("completed"),
+            }),
+          );
+          const id = await ask(at, ({ tasks }) => tasks.add(job, 1));
+          await world.runFor(500);
+          world.pause(at);
+          await world.runFor(1.3 * leaseMs);
+          world.resume(at);
+          await world.runFor(20_000);
+          // With a free slot, the retry does not wait for the lost attempt.
+          const retries = concurrency > 1 && attemptsMax > 1 ? ["started"] : [];
+          t.deepEqual(seen, ["started", ...retries, "completed"]);
+          t.is(await ask(at, ({ tasks }) => tasks.result(id)), 7);
+        },
       );
-    });
-
-    check("a move makes no job early", async (t, { ask }) => {
-      await ask(at, async ({ tasks, queues }) => {
-        const [later, order] = [await tasks.add("old", 0, { id: "later", delayMs: day }), []];
-        const first = await tasks.add("old", 1, { id: "first", key: "k" });
-        const flow = await tasks.addFlow({ name: "parent", children: [{ name: "old", input: 2, key: "k" }] });
-        await tasks.add("job", 3, { key: "k" });
-        const moved = queues.existing("old").moveTo("job");
-        if (format === 1) return t.throwsAsync(moved, { message: /would lose its delay/ });
-        t.is(await moved, 3);
-        await tasks.work("job", ({ input }) => order.push(input));
-        await tasks.work("parent", ({ children }) => children[0].output);
-        t.deepEqual([await tasks.result(flow.id), order], [2, [1, 2, 3]]);
-        t.is(await tasks.add("job", 1, { id: "first" }), first);
-        t.like(await tasks.get("job", "later"), { id: later, status: "delayed" });
-        t.true(await tasks.cancel("job", "later"));
-      });
-    });
-
-    for (const attemptsMax of format === 3 ? [1, 5] : [5])
-      for (const [concurrency, workMs] of [
-        [1, 2_000],
-        [1, 1.6 * leaseMs],
-        [3, 1.6 * leaseMs],
-      ])
-        check(
-          `late work counts, with ${attemptsMax} attempts, ${concurrency} slots and ${workMs} ms`,
-          async (t, { world, ask }) => {
-            const seen = [];
-            const job = defineTask("job", { attemptsMax, onFailure: () => seen.push("failed") });
-            await ask(at, ({ tasks, host }) =>
-              tasks.work(job, () => seen.push("started") && sleep(host.clock, workMs).then(() => 7), {
-                concurrency,
-                onCompleted: () => seen.push("completed"),
-              }),
-            );
-            const id = await ask(at, ({ tasks }) => tasks.add(job, 1));
-            await world.runFor(500);
-            world.pause(at);
-            await world.runFor(1.3 * leaseMs);
-            world.resume(at);
-            await world.runFor(20_000);
-            // With a free slot, the retry does not wait for the lost attempt.
-            const retries = concurrency > 1 && attemptsMax > 1 ? ["started"] : [];
-            t.deepEqual(seen, ["started", ...retries, "completed"]);
-            t.is(await ask(at, ({ tasks }) => tasks.result(id)), 7);
-          },
-        );
-  }
+}
 
 test("a queue follows the workers that still run, and a restart shortens no retention [slow]", async (t) => {
   const { world, work, options } = await start();
@@ -197,16 +192,10 @@ test("a queue follows the workers that still run, and a restart shortens no rete
   t.like(await options(), { keepMs: 7 * day, failureQueue: null });
 });
 
-test("settings of version 10 keep their origins, and an override outlasts a rollback [slow]", async (t) => {
-  const { world, folder, warnings, work, configure, options } = await start(1);
+test("an override outlasts a rollback [slow]", async (t) => {
+  const { warnings, work, configure, options } = await start();
   await work("n2", {});
-  await (await work("n3", { backoffMs: 7 }))();
   await configure("n1", { rateMax: 50 });
-  folder.format = 3;
-  world.crash("n1");
-  world.start("n1");
-  await world.runFor(15_000);
-  t.like(await options(), { backoffMs: 1_000, rateMax: 50 });
   const stop = await work("n3", { rateMax: 1 });
   t.like(await options(), { rateMax: 1 });
   t.notRegex(warnings.join(), /override/);
@@ -215,14 +204,14 @@ test("settings of version 10 keep their origins, and an override outlasts a roll
   t.regex(warnings.join(), /override of job applies again.*rateMax is now 50/);
 });
 
-for (const [what, format, before, after, expected] of [
-  ["stored progress", 1, { progress: 1 }, undefined, 1],
-  ["lost progress", 3, undefined, { progress: 1 }, 2],
-  ["a lost chunk", 3, undefined, { chunks: [1] }, 2],
-  ["a stream that has restarted", 1, { chunks: [1] }, undefined, 2],
+for (const [what, before, after, expected] of [
+  ["stored progress", { progress: 1 }, undefined, 1],
+  ["lost progress", undefined, { progress: 1 }, 2],
+  ["a lost chunk", undefined, { chunks: [1] }, 2],
+  ["a stream that has restarted", { chunks: [1] }, undefined, 2],
 ])
   test(`late work with ${what} takes ${expected} attempts [slow]`, async (t) => {
-    const { world, ask } = await start(format);
+    const { world, ask } = await start();
     let starts = 0;
     await ask("n2", async ({ queues, host }) => {
       const queue = await queues.open("plain");

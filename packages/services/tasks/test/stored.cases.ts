@@ -1,7 +1,5 @@
 // Listing and changing stored tasks, and what happens after a refusal.
-import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
-import { Replies, ReplyQueue } from "../src/legacy/replies.ts";
 import { start } from "./support/small-world.ts";
 
 const states = ["waiting", "delayed", "running", "failed"];
@@ -37,15 +35,14 @@ async function withAllStates() {
 
 test("each task is listed in its state only, and a name without a queue has no tasks", async (t) => {
   const { ids, call, counts } = await withAllStates();
-  for (const state of states) {
-    const { tasks } = await call("list", "job", { state });
-    t.deepEqual(tasks, [{ ...(await call("inspect", ids[state])), dueInMs: tasks[0].dueInMs }]);
-    t.is(tasks[0].dueInMs > 599_000, state === "delayed");
-    t.like(tasks[0], { id: ids[state], name: "job", state });
-    t.deepEqual(await call("list", "none", { state }), { tasks: [], next: undefined });
+  for (const status of states) {
+    const { tasks } = await call("search", { name: "job", status });
+    t.like(tasks, [{ id: ids[status], name: "job", status }, undefined]);
+    t.is(tasks[0].dueInMs > 599_000, status === "delayed");
+    t.deepEqual(await call("search", { name: "none", status }), { tasks: [], next: undefined });
   }
-  t.like(await call("inspect", ids.failed), { input: "fails", attempts: 1 });
-  t.regex((await call("inspect", ids.failed)).error, /no/);
+  t.like(await call("get", ids.failed), { input: "fails", attempts: [{ outcome: "failed" }, undefined] });
+  t.regex((await call("get", ids.failed)).error, /no/);
   t.deepEqual(
     [await counts("none"), await call("retryAll", "none"), await call("resume", "none")],
     ["0000", 0, undefined],
@@ -72,7 +69,7 @@ test("retrying all failed tasks of a name leaves those of another name in the sa
   const { ids, call } = await withAllStates();
   t.deepEqual([await call("retryAll", "job"), await call("retryAll", "job")], [1, 0]);
   t.deepEqual(
-    [(await call("inspect", ids.failed)).state, (await call("inspect", ids.foreign)).state],
+    [(await call("get", ids.failed)).status, (await call("get", ids.foreign)).status],
     ["waiting", "failed"],
   );
 });
@@ -84,7 +81,7 @@ test("a caller learns that its task was cancelled or is late, and invalid argume
     ["work", "job", {}],
     ["run", "job", 1, { onProgress: 1 }],
     ["run", "job", 1, null],
-    ["list", "job", { state: "done" }],
+    ["search", { status: "done" }],
   ])
     await t.throwsAsync(call(name, ...parts), { name: "OptionError" });
   await t.throwsAsync(call("run", "job", "late", { timeoutMs: 300 }), {
@@ -92,37 +89,29 @@ test("a caller learns that its task was cancelled or is late, and invalid argume
   });
   const cancelled = begin(({ tasks }) => tasks.run("job", "cancelled"));
   await world.runFor(100);
-  const { tasks } = await call("list", "job", { state: "waiting" });
+  const { tasks } = await call("search", { name: "job", status: "waiting" });
   t.deepEqual(
     tasks.map(({ input }) => input),
-    ["late", "cancelled"],
+    ["cancelled", "late"],
   );
-  await call("cancel", tasks[1].id);
+  await call("cancel", tasks[0].id);
   await world.runFor(100);
   t.is(cancelled.error.name, "TaskCancelledError");
 });
 
-test("an output is sent again after errors that pass, and otherwise the caller is told why it is missing", async (t) => {
-  const sentAfter = async (errors) => {
-    const clock = { ms: 0, now: () => clock.ms, wake: (at, act) => act(Object.assign(clock, { ms: at })) };
-    const sent = [];
-    const put = async (reply) => {
-      const error = "output" in reply && errors();
-      if (error) throw error;
-      sent.push("output" in reply ? "output" : "reason");
-    };
-    const [host, queues] = [{ id: "a", clock }, { open: async () => ({ put }) }];
-    await new Replies(host, queues, new ReplyQueue(host, queues)).sendOutput({ queue: "replies.q" }, 1, {
-      id: 7,
-    });
-    return sent.join();
-  };
-  const once =
-    (...errors) =>
-    () =>
-      errors.shift();
-  const unknown = Object.assign(new Error("lost"), { mayCommit: true });
-  t.is(await sentAfter(once(new TimeoutError("slow"), new BusyError("busy"), unknown)), "output");
-  t.is(await sentAfter(once(new Error("too large"))), "reason");
-  t.is(await sentAfter(() => new BusyError("for ever")), "reason");
+test("a stored job that names a queue for replies runs, and stored replies expire", async (t) => {
+  const { world, ask } = await start();
+  const id = await ask(async ({ queues, tasks }) => {
+    const replies = await queues.open("replies.n1", { ttlMs: 5_000, deadLetters: null });
+    await replies.put({ epoch: 1, call: 1, output: "unread" });
+    await tasks.work("job", ({ input, progress }) => progress(1) ?? input + 1);
+    const put = (queue) =>
+      queues.existing("job").put({ input: 1, replyTo: { queue, epoch: 1, call: 2 } }, { keep: true });
+    await put("coterie.replies");
+    return put("replies.n1");
+  });
+  t.is(await ask(({ tasks }) => tasks.result(id)), 2);
+  await world.runFor(6_000);
+  t.like(await ask(({ queues }) => queues.existing("replies.n1").counts()), { put: 1, ready: 0 });
+  t.deepEqual((await ask(({ queues }) => queues.names())).toSorted(), ["job", "replies.n1"]);
 });

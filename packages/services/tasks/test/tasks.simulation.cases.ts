@@ -3,12 +3,12 @@ import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import type { World } from "@coterie/simulation";
 import test from "ava";
-import { createTasks, type Tasks } from "../src/index.ts";
+import { createTasks, type TasksHandle } from "../src/index.ts";
 import { nodeOf, roleWorld } from "./support/through-clients.ts";
 
 /** Three nodes in virtual time. */
 class Group {
-  readonly world: World<Tasks>;
+  readonly world: World<TasksHandle>;
 
   /** `pendingMax`: commands that wait to be committed at a node; more are refused. */
   constructor(seed: string, pendingMax = 1_000) {
@@ -21,7 +21,7 @@ class Group {
     });
   }
 
-  start<Value>(id: NodeId, act: (node: Tasks) => Promise<Value>): { settled?: Value | Error } {
+  start<Value>(id: NodeId, act: (node: TasksHandle) => Promise<Value>): { settled?: Value | Error } {
     const ending: { settled?: Value | Error } = {};
     this.world.on(id, (node) => {
       act(node).then(
@@ -32,7 +32,7 @@ class Group {
     return ending;
   }
 
-  async ask<Value>(id: NodeId, act: (node: Tasks) => Promise<Value>): Promise<Value> {
+  async ask<Value>(id: NodeId, act: (node: TasksHandle) => Promise<Value>): Promise<Value> {
     await this.world.until(() => this.world.node(id) !== undefined, 10_000);
     const ending = this.start(id, act);
     await this.world.until(() => "settled" in ending, 60_000);
@@ -50,7 +50,7 @@ test("a task on another node reports progress, and returns its output", async (t
     }),
   );
   const heard: unknown[] = [];
-  const run = (n: number) => (node: Tasks) =>
+  const run = (n: number) => (node: TasksHandle) =>
     node.run<number>("square", n, { onProgress: (progress) => heard.push(progress) });
   t.is(await group.ask("n1", run(7)), 49);
   t.is(await group.ask("n2", run(8)), 64);
@@ -99,7 +99,7 @@ test("without a worker, the caller's timeout ends, and the task is done later", 
   const group = new Group("later");
   // Waits until there is a leader.
   await group.ask("n1", (node) => node.add("earlier", 1));
-  const late = (node: Tasks) => node.run("later", 1, { timeoutMs: 1_000 });
+  const late = (node: TasksHandle) => node.run("later", 1, { timeoutMs: 1_000 });
   await t.throwsAsync(group.ask("n1", late), { name: "TimeoutError", message: /The job continues/ });
   const done: unknown[] = [];
   await group.ask("n2", (node) => node.work("later", ({ input }) => void done.push(input)));
@@ -109,7 +109,7 @@ test("without a worker, the caller's timeout ends, and the task is done later", 
 
 test("invalid tasks are refused at once, as are all calls after disposal", async (t) => {
   const group = new Group("refused");
-  const refused: [(node: Tasks) => unknown, RegExp][] = [
+  const refused: [(node: TasksHandle) => unknown, RegExp][] = [
     [(node) => node.work("x", undefined as never), /needs a handler/],
     [(node) => node.run("x", 1, 500 as never), /\{ timeoutMs: 10_000 \}/],
     [(node) => node.run("x", 1, { onProgress: 5 as never }), /onProgress must be a function/],
@@ -124,7 +124,7 @@ test("invalid tasks are refused at once, as are all calls after disposal", async
   t.throws(() => createTasks(host, Promise.resolve() as never), { message: /is an await missing/ });
 
   await group.ask("n1", async (node) => node[Symbol.asyncDispose]());
-  const calls: ((node: Tasks) => unknown)[] = [
+  const calls: ((node: TasksHandle) => unknown)[] = [
     (node) => node.run("x", 1),
     (node) => node.add("x", 1),
     (node) => node.every("x", "* * * * *", 1),

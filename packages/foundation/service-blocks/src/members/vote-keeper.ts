@@ -93,7 +93,7 @@ export class VoteKeeper implements Disposable {
     return this.#member.inspect().members.isVoter(id) || this.#wanted().includes(id);
   }
 
-  /** Whether a member runs and its vote counts. Undefined if it has never reported: earlier versions do not report. */
+  /** Whether a member runs and its vote counts. Undefined if it has never reported. */
   isVoting(id: NodeId): boolean | undefined {
     const state = this.#stateOf(id);
     return state === undefined ? undefined : state === "voter";

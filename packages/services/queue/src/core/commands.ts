@@ -72,7 +72,7 @@ export interface Ending {
   readonly reason?: string;
   /** For a rejected message: it only waits, without a failure. Before the upgrade to version 7, it counts as a failure. */
   readonly isPostponed?: true;
-  /** For a rejected message: the record of the error. Earlier releases ignore it. */
+  /** For a rejected message: the record of the error. */
   readonly error?: string;
   /** For the history, and for the parent of an acknowledged message. Only commands of version 3 add messages that have a parent. */
   readonly result?: Uint8Array;
@@ -86,11 +86,22 @@ export type Command =
       readonly defaults: QueueSettings;
     }
   | { readonly type: "remove-queue"; readonly queue: string }
-  /** `at` is the wall-clock time of the node that sends the command. Earlier releases ignore it. */
-  | { readonly type: "put"; readonly queue: string; readonly messages: readonly Put[]; readonly at?: number }
+  /** `at` is the wall-clock time of the node that sends the command. Without `version`, a message does not record its `id` and `isAside`. */
+  | {
+      readonly type: "put";
+      readonly version?: 3 | 7 | 10;
+      readonly queue: string;
+      readonly messages: readonly Put[];
+      readonly at?: number;
+    }
   /** Puts a copy into every queue that subscribes to the message's subject. */
-  | { readonly type: "publish"; readonly message: Put & { readonly subject: string }; readonly at?: number }
-  /** Without `version`, messages with a key may stay in an index and be delivered again, as in earlier releases. */
+  | {
+      readonly type: "publish";
+      readonly version?: 3 | 7 | 10;
+      readonly message: Put & { readonly subject: string };
+      readonly at?: number;
+    }
+  /** Without `version` and before version 10, messages with a key may stay in an index and be delivered again. */
   | { readonly type: "purge"; readonly queue: string; readonly version?: 1 }
   | {
       readonly type: "move";
@@ -100,7 +111,7 @@ export type Command =
       /** Ignored before version 10. Begins after this message. The result's second value is the next `afterId`, or 0. */
       readonly afterId?: number;
     }
-  /** `supports` is the version of the client's state machine. Earlier releases ignore it. */
+  /** `supports` is the version of the client's state machine. */
   | {
       readonly type: "open";
       readonly client: string;

@@ -36,7 +36,6 @@ export class QueuesMachine {
   readonly results: ByteCodec<Result> = values<Result>();
   /** Version 1: `purge` and `move` of messages with keys. Version 2: `Operation`. Versions 3 to 12: `Addition`. */
   readonly version = 12;
-  readonly unreportedVersion = 1;
   state: State = new State();
   /** The number of the latest delivery passed to `onDelivered`. A restored snapshot may contain older and newer deliveries. */
   #reported = 0;
@@ -194,7 +193,7 @@ function* performOpening(state: State, command: CommandOf<"open-queue">): Steps<
   return result;
 }
 
-/** A node falls back to version 0 while a member is down. That version does not know the rules of version 10. */
+/** A log may have these commands without a version even after version 10, whose rules version 0 does not know. */
 function stepVersionOf(state: State, { version }: CommandOf<"purge" | "move">): number | undefined {
   return state.isVersion10 ? 1 : version;
 }

@@ -37,7 +37,7 @@ export interface Outcome {
   readonly result: Body;
   /** Why the child has failed, or why its result was not kept; "": neither. */
   readonly reason: string;
-  /** The record of the child's last error. Earlier releases do not record it, so it does not count towards any size. */
+  /** The record of the child's last error. A snapshot may lack it, so it does not count towards any size. */
   readonly error?: string;
 }
 
@@ -176,7 +176,7 @@ export interface Message {
   readonly replacement: Replacement | null;
   /** Since version 12. */
   readonly declined: Declined | null;
-  // Earlier releases do not record the following fields, so no command may depend on them.
+  // A snapshot may lack the following fields, so no command may depend on them.
   /** The wall-clock time at which the delay ends; 0: unknown. All members know it for a delay with `shiftedAt`. */
   readonly dueWall: number;
   /** The wall-clock time of the put; 0: unknown. */
@@ -191,7 +191,7 @@ export interface Message {
   readonly shape: string;
 }
 
-/** The reason after a lost attempt. This text is part of the replicated state, so all releases must write the same text. */
+/** The reason after a lost attempt. This text is part of the replicated state, so it must not change. */
 export const storedLostReason = "whoever had it was lost";
 
 /** The reason of a message that `cancel` has deleted. */

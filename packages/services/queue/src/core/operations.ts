@@ -16,10 +16,7 @@ import { type Declare, declare } from "./sessions/declarations.ts";
 import { closeSession } from "./sessions/leases.ts";
 import type { State } from "./state.ts";
 
-/**
- * Commands of operators. They are not part of `Command`, because that type is public: programs may pass logs with the types of
- * an earlier release.
- */
+/** Commands of operators. */
 export type Operation = { readonly queue: string; readonly version: 2 } & (
   | { readonly type: "pause"; readonly isPaused: boolean }
   | { readonly type: "delete-messages"; readonly ids: readonly number[] }
@@ -92,7 +89,7 @@ export type Addition =
   | { readonly type: "upgrade"; readonly version: 10 }
   /** Includes version 10. The other commands of version 11 must follow it. */
   | { readonly type: "upgrade"; readonly version: 11 }
-  /** Includes version 11. Changes the effects of existing commands. */
+  /** Includes all earlier versions but 6. Changes the effects of existing commands. */
   | { readonly type: "upgrade"; readonly version: 12 };
 
 const additions = new Set<string>([

@@ -45,7 +45,7 @@ export interface Session {
   readonly openedAt?: number;
   /** Before version 8: if not null, the session is reserved for a suspect of this queue. It always holds a message, and gets no others. */
   judges: string | null;
-  /** The version of the client's state machine. Earlier releases do not record it, so no command may depend on it. */
+  /** The version of the client's state machine. A snapshot may lack it, so no command may depend on it. */
   supports?: number;
   /** Since version 11: the definitions of the workers for each queue, with the log index of their declaration. */
   declarations?: Map<string, { readonly definitions: readonly Declared[]; readonly index: number }>;

@@ -73,7 +73,7 @@ interface StoredOwnIds {
   readonly ids: readonly (readonly [id: string, message: number, end: number, shape: string])[];
 }
 
-/** Fields with default values are omitted. So fields from later releases take no space in messages that do not use them. */
+/** Fields with default values are omitted. So new fields take no space in messages that do not use them. */
 type StoredMessage = { readonly id: number; readonly queue: string; readonly body: Uint8Array } & Partial<
   Omit<Message, "id" | "queue" | "body">
 >;

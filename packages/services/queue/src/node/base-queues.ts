@@ -25,8 +25,8 @@ import type { Catalog } from "./views.ts";
 export interface Queues extends AsyncDisposable {
   /** The replicated log, for its status and metrics. */
   readonly log: QueuesLog;
-  /** The lives of messages, also after their end. The result of `createQueues` always has this property. */
-  readonly history?: History;
+  /** The lives of messages, also after their end. */
+  readonly history: History;
   /**
    * Opens the queue with this name, and creates it if it does not exist. The given options apply in both cases. Throws
    * `OptionError`, `GroupLimitError`, and the log's errors.
@@ -56,14 +56,14 @@ export interface Queues extends AsyncDisposable {
   onChange(listener: () => void): () => void;
   /**
    * Calls the listener every five seconds with the queues whose messages no consumer has taken since the last call, each with its
-   * number of ready messages. Returns a function that removes the listener. The result of `createQueues` always has this method.
+   * number of ready messages. Returns a function that removes the listener.
    */
-  onUnserved?(listener: (ready: ReadonlyMap<string, number>) => void): () => void;
+  onUnserved(listener: (ready: ReadonlyMap<string, number>) => void): () => void;
   /**
    * Sets the group's limit for all messages and remembered ids together, in place of 1 GiB. A full group refuses only puts. Throws
-   * `OptionError`, and the log's errors. The result of `createQueues` always has this method.
+   * `OptionError`, and the log's errors.
    */
-  setLimit?(bytesMax: number, wait?: Wait): Promise<void>;
+  setLimit(bytesMax: number, wait?: Wait): Promise<void>;
   metrics(): Readonly<Record<string, number>>;
   /**
    * Takes no more messages, waits until this node has finished those that it holds, and disposes of the queues. After
@@ -83,6 +83,8 @@ export abstract class BaseQueues implements Queues {
   #closing: Promise<void> | undefined;
 
   abstract onChange(listener: () => void): () => void;
+  abstract onUnserved(listener: (ready: ReadonlyMap<string, number>) => void): () => void;
+  abstract setLimit(bytesMax: number, wait?: Wait): Promise<void>;
   abstract metrics(): Readonly<Record<string, number>>;
   protected abstract closedError(): Error;
   /** Called once. */

@@ -3,12 +3,10 @@ import { type Host, StoppedError } from "@coterie/host";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { pagesOf } from "../core/collections.ts";
 import type { Command } from "../core/commands.ts";
-import { limits } from "../core/limits.ts";
 import type { QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
 import type { Addition, Shortened } from "../core/operations.ts";
 import type { QueuesLog } from "../options.ts";
-import type { Upgrade } from "./upgrade.ts";
 
 /** A delay that ends later by less than this time is not corrected. */
 const toleranceMs = 500;
@@ -17,14 +15,13 @@ const retryMs = 5_000;
 /**
  * Makes delays count through downtime. Log time stands still while the group has no leader, so the next leader shortens the
  * delays by the lost time. A leader that ran during the downtime has measured that time with its monotonic clock. Only a leader
- * that has just started must trust the wall clock. No delay ends before its wall-clock time. One command covers all delays that
- * began since version 5. Earlier delays are shortened one by one, and thereby change to shifted time.
+ * that has just started must trust the wall clock. No delay ends before its wall-clock time. One command covers all delays in
+ * shifted time. Stored delays from before version 5 are shortened one by one, and thereby change to shifted time.
  */
 export class Downtime {
   readonly #host: Host;
   readonly #machine: QueuesMachine;
   readonly #log: QueuesLog;
-  readonly #upgrade: Upgrade;
   readonly #closed: AbortController = new AbortController();
   /** This node's clock minus log time: the lowest value since the last correction. Downtime raises the value. */
   #lagMs = Number.POSITIVE_INFINITY;
@@ -33,11 +30,10 @@ export class Downtime {
   #isCorrecting = false;
   #hasStarted = false;
 
-  constructor(host: Host, machine: QueuesMachine, log: QueuesLog, upgrade: Upgrade) {
+  constructor(host: Host, machine: QueuesMachine, log: QueuesLog) {
     this.#host = host;
     this.#machine = machine;
     this.#log = log;
-    this.#upgrade = upgrade;
   }
 
   /** Must be called once on each member. */
@@ -94,7 +90,8 @@ export class Downtime {
       const lostMs = this.#lostMs;
       this.#lostMs = 0;
       try {
-        if (await this.#shorten(lostMs)) continue;
+        await this.#shorten(lostMs);
+        continue;
       } catch (error) {
         if (error instanceof StoppedError && !isUnavailable(error)) break;
       }
@@ -104,33 +101,24 @@ export class Downtime {
     this.#isCorrecting = false;
   }
 
-  /** Returns false if the group cannot apply the command yet. */
-  async #shorten(lostMs: number): Promise<boolean> {
+  async #shorten(lostMs: number): Promise<void> {
     const { clock } = this.#host;
     const { time, timers } = this.#machine.state;
     const at = Math.floor(clock.wall());
     if (Math.min(lostMs, timers.lateMs(time, at)) >= toleranceMs)
       await this.#propose({ type: "skip-downtime", version: 5, lostMs: Math.floor(lostMs), at });
     for (const batch of pagesOf(timers.fixed)) {
-      const delays = batch.flatMap((message) => this.#shortened(message, lostMs));
-      if (delays.length > 0) {
-        if (!this.#upgrade.isDone) await this.#upgrade.request();
-        if (!this.#upgrade.isDone) return false;
-        await this.#propose({ type: "shorten-delays", version: 3, delays });
-      } else if (batch.length === limits.stepMax)
-        await new ChangeWaiter(clock).next([this.#closed.signal], clock.now() + 1);
+      const delays = batch.map((message) => this.#shortened(message, lostMs));
+      if (delays.length > 0) await this.#propose({ type: "shorten-delays", version: 3, delays });
     }
-    return true;
   }
 
-  /** Empty if the delay need not change. */
-  #shortened({ id, availableAt, dueWall }: Message, lostMs: number): Shortened[] {
-    const { time, hasManyJudges } = this.#machine.state;
+  #shortened({ id, availableAt, dueWall }: Message, lostMs: number): Shortened {
+    const { time } = this.#machine.state;
     const byLogMs = availableAt - time;
     const byWallMs = dueWall === 0 ? byLogMs : dueWall - this.#host.clock.wall();
     const leftMs = Math.ceil(Math.max(byWallMs, byLogMs - lostMs));
-    if (hasManyJudges) return [[id, availableAt, leftMs, dueWall]];
-    return byLogMs - leftMs >= toleranceMs ? [[id, availableAt, leftMs, dueWall]] : [];
+    return [id, availableAt, leftMs, dueWall];
   }
 
   async #propose(command: Addition): Promise<void> {

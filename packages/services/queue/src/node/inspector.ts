@@ -65,7 +65,7 @@ export interface MessageInfo<Body = unknown> {
   readonly cause?: ErrorInfo;
   /** For a dead letter: why the message failed, and in which queue. */
   readonly death: Death | undefined;
-  /** When the message was put, by the clock of the node that put it. Undefined for messages from earlier releases. */
+  /** When the message was put, by the clock of the node that put it. Undefined if the stored message has no such time. */
   readonly putAt: Date | undefined;
   /** The remaining delay. */
   readonly dueInMs: number | undefined;

@@ -10,25 +10,18 @@ import { wasCancelled } from "./puts/cancelled-ids.ts";
 import type { PutCommand } from "./puts/put-commands.ts";
 import { checkAfterPut, checkBeforePut, type Flows } from "./puts/repeated-flows.ts";
 import { type Lack, Room } from "./puts/wait-for-room.ts";
-import { Upgrade } from "./upgrade.ts";
 import type { InboxView, ProducerView } from "./views.ts";
 
 /** The group as this node's copy of the state shows it. */
 export class LocalView implements ProducerView, InboxView {
   readonly hasWallClock = true;
   readonly supports: number;
-  readonly upgrade: Upgrade;
-  readonly upgradeTo7: Upgrade;
-  readonly upgradeTo10: Upgrade;
   readonly room: Room;
   readonly #log: QueuesLog;
   readonly #machine: QueuesMachine;
 
-  constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock, timeoutMs: number) {
+  constructor(log: QueuesLog, machine: QueuesMachine, clock: Clock) {
     this.supports = machine.version;
-    this.upgrade = new Upgrade(log, machine, clock, timeoutMs);
-    this.upgradeTo7 = new Upgrade(log, machine, clock, timeoutMs, 7);
-    this.upgradeTo10 = new Upgrade(log, machine, clock, timeoutMs, 10);
     this.room = new Room(machine, clock);
     this.#log = log;
     this.#machine = machine;
@@ -51,14 +44,6 @@ export class LocalView implements ProducerView, InboxView {
         ? new Set(command.puts.flatMap((put) => put?.queue ?? []))
         : this.queuesOf(command);
     return this.room.spareBytes(queues);
-  }
-
-  get takesBatches(): boolean {
-    return this.upgradeTo10.isDone;
-  }
-
-  get keepsTurns(): boolean {
-    return this.#machine.state.isVersion11;
   }
 
   /** A later batch would miss the log's write of this turn. */
@@ -95,10 +80,6 @@ export class LocalView implements ProducerView, InboxView {
 
   wasCancelled(number: number): boolean {
     return wasCancelled(this.#machine.state, number);
-  }
-
-  get isVersion11(): boolean {
-    return this.#machine.state.isVersion11;
   }
 
   settingsOf(queue: string): QueueSettings | undefined {

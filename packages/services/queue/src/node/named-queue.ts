@@ -1,9 +1,8 @@
 import { type Cancel, OptionError, TimeoutError, type Wait, type Waiting } from "@coterie/host";
 import { hookOf, isOwnHandler } from "@coterie/host/internal";
 import type { ReadOptions } from "@coterie/log-engine";
-import { endsWithin } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
-import type { Command, Peeked } from "../core/commands.ts";
+import type { Command, CommandOf, Peeked } from "../core/commands.ts";
 import { limits } from "../core/limits.ts";
 import type { Addition, Operation } from "../core/operations.ts";
 import type { Origins } from "../core/settings/origins.ts";
@@ -26,12 +25,10 @@ import {
 import type { Delivery, HeldMessage } from "./delivery/delivery.ts";
 import type { Inbox } from "./delivery/inbox.ts";
 import { type Consumer, type Handler, Worker } from "./delivery/worker.ts";
-import type { Move } from "./early-moves.ts";
 import type { Counts, Inspector, MessagesPage } from "./inspector.ts";
 import type { Producer } from "./puts/producer.ts";
 import { shownDeath } from "./retries/lost-attempts.ts";
 import { missingWindows } from "./sessions/rate-windows.ts";
-import type { ProducerView } from "./views.ts";
 
 /** A message that `peek` has found. */
 export interface WaitingMessage<Body>
@@ -64,8 +61,8 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
   counts(options?: ReadOptions): Promise<Counts>;
   /** The queue's current options. */
   options(options?: ReadOptions): Promise<CurrentOptions>;
-  /** What has set each option. The others have their defaults. Every queue of this package has this method. */
-  origins?(options?: ReadOptions): Promise<Origins>;
+  /** What has set each option. The others have their defaults. */
+  origins(options?: ReadOptions): Promise<Origins>;
   /** Stops deliveries to all consumers. Puts continue, and held messages can be settled. Throws `QueueElsewhereError`. */
   pause(wait?: Wait): Promise<void>;
   resume(wait?: Wait): Promise<void>;
@@ -73,11 +70,11 @@ export interface Queue<Body = unknown> extends AsyncIterable<Delivery<Body>> {
   delete(ids: readonly number[], wait?: Wait): Promise<readonly number[]>;
   /**
    * Deletes a message, even if it is held. Its consumer's signal is then aborted, and the message keeps its place in the limits
-   * until the consumer settles it. Returns false if the message is not in this queue. Every queue of this package has this method.
+   * until the consumer settles it. Returns false if the message is not in this queue.
    */
-  cancel?(id: number, wait?: Wait): Promise<boolean>;
+  cancel(id: number, wait?: Wait): Promise<boolean>;
   /** Cancels the messages with this option `id` in one step, and returns their numbers. It skips held ones unless `held` is set. */
-  cancelByCustomId?(
+  cancelByCustomId(
     customId: string,
     options?: Wait & { readonly held?: boolean },
   ): Promise<readonly number[]>;
@@ -100,12 +97,9 @@ export interface QueueParts {
   readonly inbox: Inbox;
   readonly producer: Producer;
   readonly inspector: Inspector;
-  readonly upgrade: ProducerView["upgrade"];
   readonly timeoutMs: number;
   /** Throws `AccessDeniedError` if a client knows that it may not consume the queue. */
   readonly demandConsumer?: (queue: string) => void;
-  /** A client leaves this check to its gateway. */
-  readonly checkMove?: (move: Move) => void;
 }
 
 const bodies = values<unknown>();
@@ -292,24 +286,17 @@ export class NamedQueue<Body> implements Queue<Body> {
     delayMs: number,
     options: Wait & Pick<PutOptions, "keyOrder"> = {},
   ): Promise<boolean> {
-    const { keyOrder = "put", signal, timeoutMs = this.#parts.timeoutMs } = options;
+    const { keyOrder = "put", ...wait } = options;
     checkId(id);
     checkDelay(delayMs);
     checkKeyOrder(keyOrder);
-    const {
-      log,
-      upgrade,
-      inbox: { clock },
-    } = this.#parts;
-    const deadline = clock.now() + timeoutMs;
-    const attempt = keyOrder !== "put" ? upgrade.request() : undefined;
-    if (attempt) await endsWithin(clock, attempt, { signal, timeoutMs });
-    const about = { queue: this.name, delayMs: Math.max(0, delayMs), at: Math.round(clock.wall()) };
+    checkWait("reschedule", wait);
+    const { log, inbox } = this.#parts;
+    const about = { queue: this.name, delayMs: Math.max(0, delayMs), at: Math.round(inbox.clock.wall()) };
     const command: Operation | Addition =
-      keyOrder !== "put" && upgrade.isDone
-        ? { type: "set-aside", version: 3, id, ...about }
-        : { type: "reschedule", version: 2, ids: [id], ...about };
-    const wait = { signal, timeoutMs: attempt ? Math.max(0, deadline - clock.now()) : timeoutMs };
+      keyOrder === "put"
+        ? { type: "reschedule", version: 2, ids: [id], ...about }
+        : { type: "set-aside", version: 3, id, ...about };
     return valuesOf(await log.propose(command as unknown as Command, wait), this.name).length > 0;
   }
 
@@ -319,34 +306,22 @@ export class NamedQueue<Body> implements Queue<Body> {
       if (!Array.isArray(ids) || ids.length > limits.stepMax)
         throw new OptionError(`ids must be a list of at most ${limits.stepMax} numbers of messages.`);
       for (const id of ids) checkId(id);
-      if (operation.type === "move-messages") this.#parts.checkMove?.(operation);
     }
     return valuesOf(await this.#parts.log.propose(operation as unknown as Command, wait), this.name);
   }
 
   purge(wait: Wait = {}): Promise<number> {
-    return this.#inSteps({ type: "purge", queue: this.name }, wait);
+    return this.#inSteps({ type: "purge", version: 1, queue: this.name }, wait);
   }
 
   async moveTo(to: string, wait: Wait = {}): Promise<number> {
     checkName(to);
-    this.#parts.checkMove?.({ queue: this.name, to });
-    return this.#inSteps({ type: "move", queue: this.name, to, afterId: 0 }, wait);
+    return this.#inSteps({ type: "move", version: 1, queue: this.name, to, afterId: 0 }, wait);
   }
 
-  async #inSteps(command: Extract<Command, { readonly version?: 1 }>, wait: Wait): Promise<number> {
-    const { log, timeoutMs: usualMs } = this.#parts;
-    const half = { ...wait, timeoutMs: (wait.timeoutMs ?? usualMs) / 2 };
-    let next: Command = { ...command, version: 1 };
-    const step = async (cursor: object): Promise<readonly number[]> => {
-      const result = await log.propose({ ...next, ...cursor }, half).catch((error: Error) => {
-        if (error.name !== "MembersBehindError") throw error;
-        // A member is down or runs an earlier release, and cannot confirm that it supports version 1.
-        next = command;
-        return log.propose({ ...next, ...cursor }, half);
-      });
-      return valuesOf(result, this.name);
-    };
+  async #inSteps(command: CommandOf<"purge" | "move">, wait: Wait): Promise<number> {
+    const step = async (cursor: object): Promise<readonly number[]> =>
+      valuesOf(await this.#parts.log.propose({ ...command, ...cursor }, wait), this.name);
     for (let sum = 0, cursor = {}; ; ) {
       const [count = 0, after] = await step(cursor).catch((error) => rethrowAfter(sum, error));
       sum += count;

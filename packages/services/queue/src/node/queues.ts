@@ -1,10 +1,9 @@
 import { join } from "node:path";
 import { ifAvailable } from "@coterie/disk-state/internal";
 import { type Cancel, Events, type Host, OptionError, StoppedError, type Wait, Waiting } from "@coterie/host";
-import { formatOf } from "@coterie/host/clusters";
-import { type FollowedMember, MembersBehindError } from "@coterie/log-engine";
+import { type FollowedMember, presumeVersion } from "@coterie/log-engine";
 import { type Chosen, chooseOptions, requireHost } from "@coterie/node-kit";
-import { LogClock, type LogTime, openGroup } from "@coterie/service-blocks/internal";
+import { LogClock, type LogTime, openGroup, type VersionFloor } from "@coterie/service-blocks/internal";
 import type { Command } from "../core/commands.ts";
 import { Machine, type QueuesMachine } from "../core/machine.ts";
 import type { Message } from "../core/message.ts";
@@ -14,7 +13,7 @@ import { BaseQueues, type Queues } from "./base-queues.ts";
 import { Inbox } from "./delivery/inbox.ts";
 import { DiskMachine } from "./disk/disk-machine.ts";
 import { Downtime } from "./downtime.ts";
-import { checkMove } from "./early-moves.ts";
+import { aboveFloor, floorOf, queuesFloor } from "./floor.ts";
 import { Clusters } from "./forwarding/clusters.ts";
 import { Forwarder } from "./forwarding/forwarder.ts";
 import { HistoryReader } from "./history/history.ts";
@@ -58,12 +57,12 @@ export async function openQueues(
   const chosen = chooseOptions("createQueues", options, queuesTable);
   requireHost("createQueues", host);
   const { log: openLog, voters, votes, folder, group, timeoutMs } = chosen;
-  const format = await formatOf(host.disk);
   const machine = given ?? queuesMachine(host, group, votes ? folder : undefined);
+  presumeVersion(machine, queuesFloor);
   // With two journal writes at a time, messages wait less while the disk is still writing earlier entries.
   const settings = { votes, group, voters, stateMachine: machine, timeoutMs, journalWritesMax: 2 };
   const { log, followers } = await openGroup(host, openLog, settings);
-  return new QueuesNode(host, machine, log, chosen, followers, format);
+  return new QueuesNode(host, machine, log, chosen, followers);
 }
 
 /** A new state machine, which keeps its state in `folder` or else in memory. Opens no file yet. */
@@ -82,7 +81,7 @@ function logTimeOf({ state }: QueuesMachine): LogTime {
   return { time: state.time, nextDue: ifAvailable(() => state.nextDue) ?? Number.POSITIVE_INFINITY };
 }
 
-/** The public fields, apart from `log` and `history`, are for the gateway. */
+/** The public fields, apart from `log` and `history`, are for the gateway. Commands must go through `parts.log`. */
 export class QueuesNode extends BaseQueues {
   readonly log: QueuesLog;
   readonly history: HistoryReader;
@@ -93,6 +92,7 @@ export class QueuesNode extends BaseQueues {
   readonly catalog: LocalCatalog;
   readonly parts: QueueParts;
   readonly #observers: Set<Observer> = new Set();
+  readonly #floor: VersionFloor<Command>;
   readonly #logClock: LogClock<{ readonly type: "tick" }>;
   readonly #clusters: Clusters;
   readonly #forwarder: Forwarder;
@@ -103,23 +103,24 @@ export class QueuesNode extends BaseQueues {
   readonly #events: Events<{ change: undefined }> = new Events();
   #timer: JobTimer | undefined;
 
-  /** `followers` serves nodes without a vote. `format` is that of the host's folder. */
+  /** `followers` serves nodes without a vote. */
   constructor(
     host: Host,
     machine: QueuesMachine,
-    log: QueuesLog,
+    given: QueuesLog,
     options: Chosen<QueuesOptions>,
     followers?: FollowedMember<unknown>["followers"],
-    format: number = 1,
   ) {
     super();
     const { clock } = host;
     const { timeoutMs } = options;
-    this.log = log;
+    this.log = given;
+    this.#floor = floorOf(clock, given, machine, timeoutMs);
+    const log = aboveFloor(given, this.#floor);
     this.machine = machine;
     this.#followers = followers;
-    const view = new LocalView(log, machine, clock, timeoutMs);
-    const { upgrade, room } = view;
+    const view = new LocalView(log, machine, clock);
+    const { room } = view;
     this.view = view;
     const inbox = new Inbox(host, view, log, options);
     const producer = new Producer(log, view, clock, timeoutMs);
@@ -132,16 +133,14 @@ export class QueuesNode extends BaseQueues {
       inbox,
       producer,
       inspector,
-      upgrade,
       timeoutMs,
-      checkMove: (move) => checkMove(machine.state, move),
     };
     this.#logClock = new LogClock(host, log, { type: "tick" }, () => logTimeOf(machine));
     this.#clusters = new Clusters(host, log, options, (queue) => room.demandForDeadLetters(queue));
-    this.catalog = new LocalCatalog(log, machine, this.#clusters, clock);
+    this.catalog = new LocalCatalog(log, machine, this.#clusters);
     const watchers = new Watchers(machine, clock);
     this.watchers = watchers;
-    this.outcomes = new Outcomes({ upgrade: view.upgradeTo10, follow: watchers.follow.bind(watchers) });
+    this.outcomes = new Outcomes({ follow: watchers.follow.bind(watchers) });
     this.history = new HistoryReader(this.parts, this.catalog, watchers.wait.bind(watchers));
     this.#forwarder = new Forwarder(host, machine, log, this.#clusters);
     machine.onDelivered = (message) => {
@@ -160,7 +159,7 @@ export class QueuesNode extends BaseQueues {
       inbox.onCancelled(message);
       for (const observer of this.#observers) observer.onCancelled(message);
     };
-    this.#watchdog = new Watchdog(host, machine, log, inbox, inspector, format);
+    this.#watchdog = new Watchdog(host, machine, log, inbox, inspector);
     machine.onDied = (message, reason) => {
       this.#watchdog.onDied(message, reason);
       this.#timer?.onDied(message);
@@ -173,11 +172,11 @@ export class QueuesNode extends BaseQueues {
       watchers.onRestored();
       for (const observer of this.#observers) observer.onRestored();
     };
-    this.#downtime = new Downtime(host, machine, log, upgrade);
+    this.#downtime = new Downtime(host, machine, log);
     if (options.votes) void this.#downtime.start();
     machine.onChange = (index) => {
+      this.#floor.onChange();
       this.#downtime.onChange();
-      this.#watchdog.onChange();
       room.onChange();
       watchers.onChange(index);
       inspector.onChange(machine.state.time);
@@ -185,7 +184,7 @@ export class QueuesNode extends BaseQueues {
       this.#forwarder.onChange();
       this.#events.emit("change", undefined);
     };
-    this.#measured = host.measure("queue", () => this.#numbers()) ?? (() => {});
+    this.#measured = host.measure("queue", () => this.#numbers());
   }
 
   observe(observer: Observer): Cancel {
@@ -212,7 +211,6 @@ export class QueuesNode extends BaseQueues {
     return this.#watchdog.events.on("unserved", listener);
   }
 
-  /** `steadyBytes` needs version 11. */
   async setLimit(bytesMax: number, wait: Wait = {}, steadyBytes?: number): Promise<void> {
     if (!(Number.isSafeInteger(bytesMax) && bytesMax >= 1))
       throw new OptionError(`bytesMax must be a whole number of at least 1, not ${String(bytesMax)}.`);
@@ -223,16 +221,8 @@ export class QueuesNode extends BaseQueues {
       ...(steadyBytes && { version: 11, steadyBytes }),
     };
     await this.log.barrier(wait);
-    const { quota, sessions } = this.machine.state;
-    if (quota === bytesMax && !steadyBytes) return;
-    // The log asks only members. Consumers without a vote apply the commands too.
-    const behind = [...sessions.values()].filter(({ supports = 0 }) => supports < 5);
-    if (behind.length > 0)
-      throw new MembersBehindError(
-        command.version,
-        behind.map(({ client }) => client),
-      );
-    await this.log.propose(command as unknown as Command, wait);
+    if (this.machine.state.quota === bytesMax && !steadyBytes) return;
+    await this.parts.log.propose(command as unknown as Command, wait);
   }
 
   #numbers(): Record<string, number> {
@@ -281,6 +271,7 @@ export class QueuesNode extends BaseQueues {
     this.#measured();
     await this.#followers?.drain?.();
     this.#followers?.[Symbol.dispose]();
+    this.#floor.close(error);
     await this.log[Symbol.asyncDispose]();
   }
 }

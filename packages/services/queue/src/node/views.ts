@@ -7,7 +7,6 @@ import type { QueueOptions } from "../options.ts";
 import type { PutCommand } from "./puts/put-commands.ts";
 import type { Flows } from "./puts/repeated-flows.ts";
 import type { Lack, Room } from "./puts/wait-for-room.ts";
-import type { Upgrades } from "./upgrade.ts";
 
 /** Knows and creates queues. */
 export interface Catalog {
@@ -20,7 +19,7 @@ export interface Catalog {
   change(queue: string, settings: QueueOptions, wait: Wait): Promise<void>;
 }
 
-export interface ProducerView extends Upgrades {
+export interface ProducerView {
   /** Whether this process's wall clock may decide when a date has come. */
   readonly hasWallClock: boolean;
   readonly room: Pick<Room, "wait" | "close"> & Partial<Pick<Room, "onChange">>;
@@ -28,10 +27,6 @@ export interface ProducerView extends Upgrades {
   lackFor?(command: PutCommand): Lack | undefined;
   /** How many bytes the queues of the command will take, even if other processes put messages meanwhile. */
   spareBytesFor?(command: PutCommand): number;
-  /** Whether the group is known to have the command `put-batch`. */
-  readonly takesBatches: boolean;
-  /** Whether the group is known to have version 11. Before that, a client may fail over to a gateway that refuses `keepsTurn`. */
-  readonly keepsTurns: boolean;
   /** Whether the first put of a turn joins the batch too. A client's frame leaves only at the end of the turn anyway. */
   readonly collectsFirst?: boolean;
   /** Calls `flush` when a new batch has collected for long enough. */
@@ -51,9 +46,6 @@ export interface ProducerView extends Upgrades {
 export interface InboxView {
   /** The version of this process's state machine. */
   readonly supports: number;
-  /** Whether the group is known to take declarations and late acknowledgements. */
-  readonly isVersion11?: boolean;
-  readonly upgradeTo7?: ProducerView["upgradeTo7"];
   settingsOf(queue: string): QueueSettings | undefined;
   /** Whether this process learns of the deliveries to this session. */
   hasSession(session: number): boolean;

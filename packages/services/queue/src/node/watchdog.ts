@@ -16,8 +16,6 @@ const checkMs = 5_000;
 /** Failures within this time share a warning. */
 const collectMs = 50;
 const warnEveryMs = 60_000;
-/** The pause after the group has refused a command, for instance during a rolling upgrade. */
-const retryMs = 60_000;
 
 /** The failures of one queue since its last warning. */
 interface Failures {
@@ -29,7 +27,7 @@ interface Failures {
   cancel: Cancel;
 }
 
-/** Looks after what no caller waits for: messages that have failed, queues without consumers, outdated ids, and upgrades. */
+/** Looks after what no caller waits for: messages that have failed, queues without consumers, and outdated ids. */
 export class Watchdog {
   readonly events: Events<{ unserved: ReadonlyMap<string, number> }> = new Events();
   readonly #host: Host;
@@ -37,31 +35,16 @@ export class Watchdog {
   readonly #log: QueuesLog;
   readonly #inbox: Inbox;
   readonly #inspector: Inspector;
-  /** The format of the node's folder when the queues opened. */
-  readonly #format: number;
   readonly #failures: Map<string, Failures> = new Map();
   /** The queues without consumers at the last check, each with its number of ended deliveries. */
   #idle: Map<string, number> = new Map();
-  /** When the command of each version may be proposed again. */
-  readonly #retriesAt: Map<number, number> = new Map();
   /** The planned warnings about overrides. */
   readonly #returned: Map<string, Cancel> = new Map();
   #cancel: Cancel;
   #isClosed = false;
-  #hasOldMembers = false;
   #hasWarnedOfHistory = false;
-  /** The upgrade that `onChange` has tried last, and when it may try that upgrade again. */
-  #looked = { version: 0, until: 0 };
 
-  constructor(
-    host: Host,
-    machine: QueuesMachine,
-    log: QueuesLog,
-    inbox: Inbox,
-    inspector: Inspector,
-    format: number,
-  ) {
-    this.#format = format;
+  constructor(host: Host, machine: QueuesMachine, log: QueuesLog, inbox: Inbox, inspector: Inspector) {
     this.#host = host;
     this.#machine = machine;
     this.#log = log;
@@ -136,8 +119,7 @@ export class Watchdog {
     const isOutdated = ({ memories, ownIds }: Queue): boolean =>
       Object.values(memories).some(([ids, forMs]) => ids.areOutdated(time, forMs)) ||
       ifAvailable(() => ownIds?.areOutdated(time)) === true;
-    if (queues.some(isOutdated)) void this.#propose({ type: "forget-ids", version: 4 });
-    this.#upgrade();
+    if (queues.some(isOutdated)) this.#forgetIds();
     this.#checkHistory();
   }
 
@@ -153,39 +135,6 @@ export class Watchdog {
     );
   }
 
-  /** Must be called whenever the state has changed. A new group must not meet its first crash with the rules of an old version. */
-  onChange(): void {
-    const { id, clock } = this.#host;
-    const [version] = this.#missingVersions;
-    if (version === undefined || (version === this.#looked.version && clock.now() < this.#looked.until))
-      return;
-    if (this.#log.status().leader !== id) return;
-    this.#looked = { version, until: clock.now() + checkMs };
-    // A command is being applied.
-    queueMicrotask(() => this.#upgrade());
-  }
-
-  /** Version 10 includes 5, 7, 8 and 9, which a group needs by themselves only while a member runs an earlier release. */
-  get #missingVersions(): (5 | 6 | 7 | 8 | 9 | 10 | 11 | 12)[] {
-    const { hasManyJudges, quota, followsQuota, isVersion7, isVersion8, reserveStart } = this.#machine.state;
-    const missing: (5 | 6 | 7 | 8 | 9 | 11 | 12)[] = quota === undefined || followsQuota ? [] : [6];
-    if (this.#format >= 2 && !this.#machine.state.isVersion11) missing.push(11);
-    if (this.#format >= 3 && !this.#machine.state.isVersion12) missing.push(12);
-    if (this.#machine.state.isVersion10) return missing;
-    if (this.#hasOldMembers && !hasManyJudges) missing.push(5);
-    if (this.#hasOldMembers && !isVersion7) missing.push(7);
-    if (this.#hasOldMembers && !isVersion8) missing.push(8);
-    if (this.#hasOldMembers && reserveStart === undefined) missing.push(9);
-    return [...missing, 10];
-  }
-
-  #upgrade(): void {
-    for (const version of this.#missingVersions)
-      void this.#propose({ type: "upgrade", version }).then(() => {
-        if (version === 10) this.#hasOldMembers = !this.#machine.state.isVersion10;
-      });
-  }
-
   /** Consumers that poll are not always registered, so a queue counts only if no delivery has ended between two checks. */
   #findUnserved(idle: readonly Queue[]): void {
     const before = this.#idle;
@@ -197,21 +146,13 @@ export class Watchdog {
     );
   }
 
-  async #propose(command: Addition): Promise<void> {
-    const { id, clock } = this.#host;
+  #forgetIds(): void {
+    const { id } = this.#host;
     // In a protocol without a leader, each member proposes the command.
     if ((this.#log.status().leader ?? id) !== id) return;
-    if (clock.now() < (this.#retriesAt.get(command.version) ?? 0)) return;
-    // The log asks only members. Consumers without a vote apply the commands too.
-    for (const { supports = 0 } of this.#machine.state.sessions.values())
-      if (supports < command.version) return;
-    this.#retriesAt.set(command.version, clock.now() + retryMs);
-    try {
-      await this.#log.propose(command as unknown as Command, { timeoutMs: checkMs });
-      this.#retriesAt.delete(command.version);
-    } catch {
-      // There is no majority, or a member runs an earlier release.
-    }
+    const command: Addition = { type: "forget-ids", version: 4 };
+    // After an error, the next check tries again.
+    this.#log.propose(command as unknown as Command, { timeoutMs: checkMs }).catch(() => {});
   }
 
   close(): void {

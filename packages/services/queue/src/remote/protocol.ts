@@ -1,4 +1,4 @@
-// The arguments and results of the gateway's methods. Clients of earlier releases use them too, so fields may only be added.
+// The arguments and results of the gateway's methods. Within a major release, fields may only be added.
 import type { RemoteLog } from "@coterie/client-protocol/internal";
 import type { Answer, Command, Query, Result } from "../core/commands.ts";
 import type { MessageNews } from "../core/history/life.ts";
@@ -20,15 +20,12 @@ export interface Cursor {
   readonly session: number;
   /** The number of the latest delivery that the client has got. */
   readonly after: number;
-  readonly takesRows?: true;
 }
 
 /** The result of `deliveries`, which is null if the session has ended. */
-export interface News {
+export interface News<Delivery = DeliveryRow> {
   readonly after: number;
-  readonly delivered: readonly Delivered[];
-  /** The deliveries, for a client that takes rows. `delivered` is then empty. */
-  readonly rows?: readonly DeliveryRow[];
+  readonly delivered: readonly Delivery[];
   /** The settings of the messages' queues, without their subjects. */
   readonly settings: ReadonlyMap<string, QueueSettings>;
   /** The deliveries that the group has ended, because they took too long. */
@@ -49,10 +46,6 @@ export interface LookedUp {
   readonly settings: QueueSettings | undefined;
   /** False if the client's token does not allow consuming. */
   readonly mayConsume?: boolean;
-  /** Whether the group has the command `put-batch`. The result of a `put` tells this too, because an upgrade may come later. */
-  readonly takesBatches?: boolean;
-  /** Whether the group has version 11. The results of commands tell this too. */
-  readonly keepsTurns?: boolean;
 }
 
 /** The result of `outcomes`. */

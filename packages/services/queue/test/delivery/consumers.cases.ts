@@ -283,7 +283,9 @@ testOnNodes(
 testOnNodes(
   "a suspect that goes to a session which ends in the same command gets a failure, as before version 5, but starts no handler",
   async (t) => {
-    const { a, b, queue, until, clock, state } = await laggingNodes({ attemptsMax: 9 }, { versionMax: 4 });
+    const { a, b, queue, until, clock, state } = await laggingNodes({ attemptsMax: 9 });
+    for (const { machine } of [a.log, b.log])
+      Object.assign(machine.state, { hasManyJudges: false, isVersion8: false });
     const propose = (command) => until(a.log.propose(command));
     const id = await until(queue.put("x"));
     await crashWith({ member: a.log, until, clock }, "q");

@@ -1,22 +1,18 @@
 import { calmRaft } from "@coterie/raft/test/calm-raft";
 import test from "ava";
-import { Machine } from "../../src/core/machine.ts";
-import { openQueues } from "../../src/node/queues.ts";
+import { createQueues } from "../../src/index.ts";
 import { nodeOf, roleWorld } from "../support/role-world.ts";
 
 const ids = ["n1", "n2", "n3"];
 const voters = ids.map(nodeOf);
 
-/** Three members, which record when they get each message. `versions` makes members report an earlier version. */
-async function began(versions = {}) {
+/** Three members, which record when they get each message. */
+async function began() {
   const got = {};
   const world = roleWorld({
     seed: "delays",
     ids,
-    open(host, _, id) {
-      const machine = Object.assign(new Machine(), { version: versions[id] ?? 3 });
-      return openQueues(host, { log: calmRaft, voters }, machine);
-    },
+    open: (host) => createQueues(host, { log: calmRaft, voters }),
     start(queues) {
       const receive = ({ body }) => {
         got[body] = Math.round(world.now / 1_000);
@@ -81,18 +77,4 @@ test("one entry makes any number of delays count through downtime, and shortens 
   t.like(got, { later: 100, early: 110 });
   // A client may need a second to connect again.
   t.true(got.new === 80 || got.new === 81, `${got.new}`);
-});
-
-test("ids, delays and keyOrder work as before while a member has an earlier release", async (t) => {
-  const { world, got } = await began({ n3: 2 });
-  world.on("n1", (queues) => {
-    const queue = queues.existing("q");
-    for (const body of ["first", "again"])
-      void queue.put(body, { id: "x", key: "k", delayMs: 5_000, keyOrder: "due" });
-    void queue.put("second", { key: "k" });
-  });
-  await world.run(15_000);
-  t.deepEqual(Object.keys(got), ["first", "second"]);
-  t.true(got.first >= 10 && got.first <= 11, `${got.first}`);
-  t.deepEqual(world.failures, []);
 });

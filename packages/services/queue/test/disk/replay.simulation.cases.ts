@@ -54,7 +54,6 @@ test("replay: a read that has waited for its client does not show the older stat
 
 test("replay: a message that the older state lacks is not reported as gone", (t) =>
   onNode(async ({ host, queues, queue }) => {
-    await queues.outcomes.upgrade.request();
     const id = await queue.put("x");
     await queues.log.propose({ type: "jump", version: 8, to: id + 1 });
     await reopen(queues);
@@ -79,9 +78,8 @@ test("replay: a message that the older state lacks is not reported as gone", (t)
 for (const where of ["log", "file"])
   test(`replay: a caller that awaits a retried message does not get its earlier failure from the ${where}`, (t) =>
     onNode(async ({ queues, queue }) => {
-      await queues.outcomes.upgrade.request();
       const id = await queue.put("x");
-      await (await queue.get()).refuse();
+      await (await queue.get()).reject();
       t.like(await outcomeOf(queues, id), { state: "failed" });
       if (where === "file") await queues.machine.sync();
       await queues.existing("dead").move([id], "q");
@@ -94,7 +92,6 @@ for (const where of ["log", "file"])
 
 test("replay: an outcome arrives although no command follows the repair", (t) =>
   onNode(async ({ queues, queue }) => {
-    await queues.outcomes.upgrade.request();
     const id = await queue.put("x");
     await queue.delete([id]);
     await reopen(queues, { commits: true });

@@ -9,14 +9,13 @@ import { encodeError } from "../../src/node/retries/stored-error.ts";
 import { roleWorld } from "../support/role-world.ts";
 import { testOnNodes } from "../support/roles.ts";
 
-/** Node `a` runs this release, and node `b` has the given version. */
-async function start(version = 6) {
+async function start() {
   const machine = new Machine();
   const world = roleWorld({
     seed: 1,
     ids: ["a", "b"],
     open(host, voters, id) {
-      const own = id === "a" ? machine : Object.assign(new Machine(), { version });
+      const own = id === "a" ? machine : new Machine();
       return openQueues(host, { log: calmRaft, voters }, own);
     },
   });
@@ -52,13 +51,6 @@ test("the ids of ended flows are kept for rememberMs, and then discarded without
   t.true(size() < before + 100);
 });
 
-test("a group with a member of version 3 uses that version, and keeps its ids", async (t) => {
-  const { world, machine, ask } = await start(3);
-  await ask(async (queues) => (await queues.open("q", { rememberMs: 1 })).put(1, { id: "one" }));
-  await world.runFor(15_000);
-  t.deepEqual([machine.state.isUpgraded, machine.state.queues.get("q").ids.get("one")], [true, 1]);
-});
-
 test("snapshots keep the shapes of flows, and flows without a stored shape are checked by their messages", async (t) => {
   const { machine, ask } = await start();
   await ask(async (queues) => {
@@ -75,7 +67,7 @@ test("snapshots keep the shapes of flows, and flows without a stored shape are c
   };
   t.deepEqual(await fits(machine.snapshot(), "ended", 1), [true, false]);
   t.deepEqual(await fits(machine.snapshot(), "waiting", 3), [true, false]);
-  // The head of an earlier release has no `shapesAfter`.
+  // A stored head may have no `shapesAfter`.
   const bytes = Buffer.concat([...machine.snapshot()]);
   const end = 4 + bytes.readUInt32LE(0);
   const { shapesAfter, ...head } = values().decode(bytes.subarray(4, end));

@@ -132,14 +132,3 @@ test("a new group begins at the latest version", async (t) => {
   const { state, clock } = await laggingNodes();
   t.deepEqual([state.hasManyJudges, state.isVersion7, state.isVersion8, clock.now()], [true, true, true, 0]);
 });
-
-test("the leader upgrades as far as all consumers and members can follow", async (t) => {
-  const { a, until, clock, log, state } = await laggingNodes({}, { versionMax: 4 });
-  const versionsAfter = (ms) => clock.pass(ms).then(() => [state.hasManyJudges, state.isVersion8]);
-  await until(a.log.propose({ type: "open", client: "old", epoch: 1, leaseMs: 100_000, supports: 4 }));
-  log.versionMax = 7;
-  t.deepEqual(await versionsAfter(99_000), [false, false]);
-  t.deepEqual(await versionsAfter(10_000), [true, false]);
-  log.versionMax = 8;
-  t.deepEqual(await versionsAfter(65_000), [true, true]);
-});

@@ -217,7 +217,7 @@ test("keyPriority orders a key and its list, and the key keeps its turn", (t) =>
   t.is(line.run(), "3 4 2 1 b c low");
 });
 
-test("keepsTurn counts only after the upgrade to version 11, because earlier releases ignore it", (t) => {
+test("keepsTurn counts only after the upgrade to version 11", (t) => {
   for (const version of [10, 11]) {
     const line = new Line();
     line.do({ type: "upgrade", version });

@@ -167,9 +167,8 @@ test("while a member is down, a client can do what a node can do", async (t) => 
   world.crash("g3");
   await ask("a", async (queues) => (await queues.open("q")).put("x", { id: "x", key: "k" }));
   t.is(await ask("a", (queues) => queues.existing("q").purge()), 1);
-  t.false(state.isUpgraded);
-  const pause = (queues) => queues.existing("q").pause();
-  await t.throwsAsync(ask("a", pause), { name: "MembersBehindError" });
+  await ask("a", (queues) => queues.existing("q").pause());
+  t.true(state.queues.get("q").isPaused);
 });
 
 test("a put waits while the dead-letter queue is full, and a flow that repeats an id with another shape fails", async (t) => {

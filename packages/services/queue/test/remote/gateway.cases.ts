@@ -1,6 +1,5 @@
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import { OptionError } from "@coterie/host";
-import { MembersBehindError } from "@coterie/log-engine";
 import { encodePooled } from "@coterie/state-machine";
 import { depth, isShort } from "@coterie/test-support";
 import test from "ava";
@@ -133,19 +132,17 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
       request =
         type in queryFields ? queries.queryOf(sent, caller) : await commands.commandOf(sent, { caller });
     } catch (error) {
-      const keepsDelay = error instanceof MembersBehindError && /would lose its delay/.test(error.message);
-      if (!(error instanceof OptionError || keepsDelay || error.code === "QUEUE_FLOW_CONFLICT")) throw error;
+      if (!(error instanceof OptionError || error.code === "QUEUE_FLOW_CONFLICT")) throw error;
       return void refused++;
     }
     accepted.add(type);
     if (type in queryFields) return void queries.answerOf(request);
     const { version = 0, supports = machine.version, at = clock.wall(), client = caller.id } = request;
-    const versionMax =
-      type === "cancel-id" || type === "put-batch"
-        ? 10
-        : type === "cancel-message" || type === "report"
-          ? 7
-          : 3;
+    const versionMax = ["cancel-id", "put", "publish", "put-batch"].includes(type)
+      ? 10
+      : type === "cancel-message" || type === "report"
+        ? 7
+        : 3;
     if (version > versionMax || supports !== machine.version || at !== clock.wall() || client !== caller.id)
       throw new Error(`The gateway has passed on a field of ${type}.`);
     machine.apply(machine.commands.decode(machine.commands.encode(request)), { index: ++index, time: index });

@@ -35,10 +35,9 @@ function endTurns(clock) {
 
 /**
  * Two nodes without a network, on a log that the test controls. Node `a` leads, and `queue` is its queue `q`. Through
- * clients, `a` and `b` are clients of these nodes. `member` is the log of the leader. With `versionMax`, the group refuses
- * later upgrades until the test raises `log.versionMax`.
+ * clients, `a` and `b` are clients of these nodes. `member` is the log of the leader.
  */
-export async function laggingNodes(queueOptions = {}, { versionMax, format, ...options } = {}) {
+export async function laggingNodes(queueOptions = {}, options = {}) {
   const [clock, log, warnings] = [new ManualClock(), new LaggingLog(), []];
   clock.wall = () => clock.time + 1e9;
   if (throughClients.isOn) endTurns(clock);
@@ -46,23 +45,25 @@ export async function laggingNodes(queueOptions = {}, { versionMax, format, ...o
   const transportOf = network();
   const hostOf = (id) => {
     const warn = (text) => warnings.push(`${id}: ${text}`);
-    return { id, epoch: 1, clock, random: seededRandom(id), warn, transport: transportOf(id) };
+    return {
+      id,
+      epoch: 1,
+      clock,
+      random: seededRandom(id),
+      warn,
+      measure: () => () => {},
+      transport: transportOf(id),
+    };
   };
   const [a, b] = ["a", "b"].map((id) => {
     const [host, machine] = [hostOf(throughClients.isOn ? `${id}-node` : id), new Machine()];
-    const node = new QueuesNode(host, machine, log.open(host, machine), chosen, undefined, format);
+    const node = new QueuesNode(host, machine, log.open(host, machine), chosen);
     if (!throughClients.isOn) return node;
     addSessions(node.log, machine);
     serve(host, node);
     return connect(hostOf(id), [host.id], { leaseMs: 3_000, ...options }, 3_600_000);
   });
   const [member] = log.members.values();
-  const propose = member.propose.bind(member);
-  log.versionMax = versionMax;
-  member.propose = (command, wait) =>
-    command.type === "upgrade" && command.version > log.versionMax
-      ? Promise.reject(behind())
-      : propose(command, wait);
   const until = (call) => clock.until(call);
   const queue = await until(a.open("q", queueOptions));
   const sent = (type) => log.proposed.filter((command) => command.type === type);
@@ -77,8 +78,6 @@ export const endOf = (call) =>
   );
 
 export const never = () => new Promise(() => {});
-
-export const behind = () => Object.assign(new Error("A member is behind."), { name: "MembersBehindError" });
 
 /** Lowers limits of the group until the end of a test, which must be serial. */
 export function lowerLimits(t, lower) {

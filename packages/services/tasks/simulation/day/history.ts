@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import type { Task } from "../../src/index.ts";
+import type { TaskContext } from "../../src/index.ts";
 
 /** The input of a task. */
 export interface Job {
@@ -22,7 +22,7 @@ export interface Life {
 
 /** One call of a handler. */
 export interface Attempt {
-  readonly task: Task<Job>;
+  readonly task: TaskContext<Job>;
   readonly life: Life;
   readonly startedAt: number;
   end?: { readonly at: number; readonly how: "done" | "threw" | "aborted" };

@@ -2,7 +2,7 @@ import type { Host, NodeId } from "@coterie/host";
 import { createQueues, type Queues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
-import { createTasks, type ScheduleOptions, type Task, type Tasks } from "../../src/index.ts";
+import { createTasks, type ScheduleOptions, type TaskContext, type TasksHandle } from "../../src/index.ts";
 import type { Attempt, History, Job, Life } from "./history.ts";
 
 /** The size of a simulated day. The durations of tasks and faults follow from `leaseMs`. */
@@ -25,7 +25,7 @@ export interface DaySettings {
 export interface Process {
   readonly life: Life;
   readonly queues: Queues;
-  readonly tasks: Tasks;
+  readonly tasks: TasksHandle;
   readonly schedules: readonly Disposable[];
 }
 
@@ -98,7 +98,12 @@ async function startWorkers(host: Host, { life, tasks }: Process, around: Surrou
 }
 
 /** Each version of the handler takes its own time, and returns its own output. */
-async function perform({ clock }: Host, life: Life, task: Task<Job>, around: Surroundings): Promise<string> {
+async function perform(
+  { clock }: Host,
+  life: Life,
+  task: TaskContext<Job>,
+  around: Surroundings,
+): Promise<string> {
   const { history, now } = around;
   const { id, input, signal, children } = task;
   const attempt: Attempt = { task, life, startedAt: now() };

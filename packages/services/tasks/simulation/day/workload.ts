@@ -1,6 +1,6 @@
 import type { Random } from "@coterie/host";
 import { pick } from "@coterie/simulation";
-import type { NewTask, Tasks } from "../../src/index.ts";
+import type { NewTask, TasksHandle } from "../../src/index.ts";
 import type { Added, Job } from "./history.ts";
 import type { Surroundings } from "./program.ts";
 
@@ -8,7 +8,7 @@ const kinds = ["plain", "keys", "keys", "delay", "date", "priorities", "batch", 
 
 /** Adds a few tasks of one kind, and records those that are confirmed. `wall` is the time on the clock of the process. */
 export async function addTasks(
-  tasks: Tasks,
+  tasks: TasksHandle,
   wall: number,
   random: Random,
   around: Surroundings,

@@ -21,10 +21,7 @@ export interface AddedTask {
 /** How a child has ended. */
 export interface ChildResult {
   readonly id: number;
-  /** The library always sets it. */
-  readonly status?: "completed" | "failed" | "cancelled" | "expired";
-  /** @deprecated Use `status`. */
-  readonly isDone: boolean;
+  readonly status: "completed" | "failed" | "cancelled" | "expired";
   readonly output: unknown;
   /** The child's last error, `deleted`, `cancelled` or `expired`. If the child has completed: why its output could not be sent. */
   readonly error: string | undefined;
@@ -108,5 +105,5 @@ function statusOf(reason: string | undefined): "failed" | "cancelled" | "expired
 
 export function childResultOf({ id, isDone, result, reason, cause }: ChildOutcome): ChildResult {
   const status = isDone ? "completed" : cause ? "failed" : statusOf(reason);
-  return { id, status, isDone, output: result, error: reason, ...(cause && { cause }) };
+  return { id, status, output: result, error: reason, ...(cause && { cause }) };
 }

@@ -1,5 +1,6 @@
 import type { Deadline } from "@coterie/node-kit";
 import type { Flow, Queues } from "@coterie/queue";
+import type { BaseQueues } from "@coterie/queue/internal";
 import { values } from "@coterie/state-machine";
 import { awaitQueues, openQueue } from "../queues/open-queue.ts";
 
@@ -9,8 +10,6 @@ export interface Adding {
   readonly names: Iterable<string>;
   /** The schemas that check asynchronously. */
   readonly checks: readonly Promise<unknown>[];
-  /** Called once the queues are known. Returns a promise if the jobs must wait for an upgrade. */
-  readonly upgrade?: () => Promise<unknown> | undefined;
 }
 
 const bodies = values<unknown>();
@@ -20,13 +19,12 @@ const bodies = values<unknown>();
  * arguments. Later jobs with the same key or id wait behind it.
  */
 export class JobLine {
-  /** Queues that a program has implemented itself have no `knows`. */
-  readonly #queues: Queues & { knows?(name: string): boolean };
+  readonly #queues: BaseQueues;
   /** For each key or id: resolves once all of its waiting jobs have left. */
   readonly #tails: Map<string, Promise<unknown>> = new Map();
 
   constructor(queues: Queues) {
-    this.#queues = queues;
+    this.#queues = queues as BaseQueues;
   }
 
   send<Result>(
@@ -34,18 +32,16 @@ export class JobLine {
     time: Deadline,
     put: (flows: readonly Flow[]) => Promise<Result>,
   ): Promise<Result> {
-    const { flows, names, checks, upgrade } = adding;
+    const { flows, names, checks } = adding;
     const earlier =
       this.#tails.size === 0 ? [] : lanesOf(flows).flatMap((lane) => this.#tails.get(lane) ?? []);
     const isReady =
-      earlier.length + checks.length === 0 &&
-      [...names].every((name) => this.#queues.knows?.(name)) &&
-      !upgrade?.();
+      earlier.length + checks.length === 0 && [...names].every((name) => this.#queues.knows(name));
     return isReady ? put(flows) : this.#sendLater(adding, Promise.all(earlier), time, put);
   }
 
   async #sendLater<Result>(
-    { flows, names, checks, upgrade }: Adding,
+    { flows, names, checks }: Adding,
     earlier: Promise<unknown>,
     time: Deadline,
     put: (flows: readonly Flow[]) => Promise<Result>,
@@ -63,7 +59,7 @@ export class JobLine {
           `The schema has not checked the input within ${time.timeoutMs} ms. No job was added.`,
         );
       await Promise.all([...names].map((name) => openQueue(time, this.#queues, name)));
-      await awaitQueues(time, Promise.all([earlier, upgrade?.()]));
+      await awaitQueues(time, earlier);
       // The next job follows without waiting for the result.
       return put(copies);
     } finally {

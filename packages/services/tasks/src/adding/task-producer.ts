@@ -112,7 +112,7 @@ export class TaskProducer {
     time: Deadline,
     put: (root: Flow) => Promise<number>,
   ): Promise<unknown> {
-    return this.#line.send({ ...adding, upgrade: () => this.#outcomes.prepare() }, time, ([root]) => {
+    return this.#line.send(adding, time, ([root]) => {
       const add: AddAwaited = (replyTo, awaited) =>
         put({ ...root!, ...awaited, body: { ...(root!.body as TaskMessage<unknown>), replyTo } });
       return this.#outcomes.run(root!.queue, add, onProgress, time);

@@ -1,7 +1,14 @@
 import { type Clock, OptionError, type Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
-import { type Attempt, type ErrorInfo, type MessageLife, NoMessageError, type Queues } from "@coterie/queue";
-import { abortableStream, eitherName, type StreamEvent, traceIdIn } from "@coterie/service-blocks/internal";
+import {
+  type Attempt,
+  type ErrorInfo,
+  type History,
+  type MessageLife,
+  NoMessageError,
+  type Queues,
+} from "@coterie/queue";
+import { abortableStream, type StreamEvent, traceIdIn } from "@coterie/service-blocks/internal";
 import { type AnyTaskDefinition, nameOf } from "../definition.ts";
 import { errorOf, TaskNotFoundError } from "../errors.ts";
 import { knownOptions } from "../known-options.ts";
@@ -18,20 +25,16 @@ import type { TaskOutcomes } from "./task-outcomes.ts";
 /** The status of a job that is queued or has ended. */
 export type TaskStatus = TaskState | "completed" | "cancelled" | "expired";
 
-/** @deprecated Use `TaskStatus`. */
-export type TaskRecordState = TaskState | "done" | "cancelled" | "expired";
-
 /** One delivery of a job to a worker. */
 export type TaskAttempt = Attempt;
 
-/** @deprecated Use `FoundTask`, which also has `status`. */
-export interface TaskRecord<Input = unknown, Output = unknown> {
+/** All that the cluster knows about a job. A release may add members. */
+export interface FoundTask<Input = unknown, Output = unknown> {
   readonly id: number;
   /** The option `id` with which the job was added. */
   readonly customId?: string;
   readonly name: string;
-  /** @deprecated Use `status`, which says "completed" for "done". */
-  readonly state: TaskRecordState;
+  readonly status: TaskStatus;
   readonly input: Input;
   /** What the handler has returned, once the job has completed. */
   readonly output: Output | undefined;
@@ -54,11 +57,6 @@ export interface TaskRecord<Input = unknown, Output = unknown> {
   readonly run?: { readonly prefix: string; readonly type: string; readonly id: string };
   /** The id of the job's OpenTelemetry trace, if it has one. */
   readonly traceId?: string;
-}
-
-/** All that the cluster knows about a job. A release may add members. */
-export interface FoundTask<Input = unknown, Output = unknown> extends TaskRecord<Input, Output> {
-  readonly status: TaskStatus;
   /** For a delayed job: the remaining delay. */
   readonly dueInMs?: number;
   /** For a queued job with children: how many it still waits for. */
@@ -71,8 +69,6 @@ export interface SearchTasksOptions<Definition = AnyTaskDefinition> extends Task
   readonly name?: string | Definition | undefined;
   /** Only jobs with this status, or with one of these. */
   readonly status?: TaskStatus | readonly TaskStatus[] | undefined;
-  /** @deprecated Use `status`, with "completed" for "done". */
-  readonly state?: TaskRecordState | undefined;
   /** The job must have each of these tags. */
   readonly tags?: readonly string[] | undefined;
   /** Finds only jobs that were added at or after this time. */
@@ -85,16 +81,11 @@ export interface SearchTasksOptions<Definition = AnyTaskDefinition> extends Task
   readonly limit?: number | undefined;
 }
 
-/** @deprecated Use `FoundTasks`. */
-export interface TaskRecordsPage<Input = unknown, Output = unknown> {
-  readonly tasks: readonly TaskRecord<Input, Output>[];
+/** A page of `search`. */
+export interface FoundTasks<Input = unknown, Output = unknown> {
+  readonly tasks: readonly FoundTask<Input, Output>[];
   /** Pass this cursor as `after` to get the next page. Undefined on the last page. */
   readonly next: string | undefined;
-}
-
-/** A page of `search`. */
-export interface FoundTasks<Input = unknown, Output = unknown> extends TaskRecordsPage<Input, Output> {
-  readonly tasks: readonly FoundTask<Input, Output>[];
 }
 
 export interface StreamOptions extends Pick<Wait, "signal"> {
@@ -113,18 +104,13 @@ const isQueued = ({ state }: MessageLife): boolean => ["waiting", "delayed", "he
 /** Reads the queues' history as jobs. */
 export class TaskHistory {
   readonly #clock: Clock;
-  readonly #queues: Queues;
+  readonly #history: History;
   readonly #outcomes: TaskOutcomes;
 
   constructor(clock: Clock, queues: Queues, outcomes: TaskOutcomes) {
     this.#outcomes = outcomes;
     this.#clock = clock;
-    this.#queues = queues;
-  }
-
-  get #history(): NonNullable<Queues["history"]> {
-    if (this.#queues.history) return this.#queues.history;
-    throw new OptionError("These queues keep no history. Update @coterie/queue.");
+    this.#history = queues.history;
   }
 
   async get(args: Lookup<TaskReadOptions>): Promise<FoundTask | null> {
@@ -146,13 +132,11 @@ export class TaskHistory {
 
   async search(given: SearchTasksOptions): Promise<FoundTasks> {
     checkOptions("search", given, '{ status: "failed" }');
-    const { state, ...current } = given;
-    const { name, status, ...options } = knownOptions("search", current);
-    const wanted = eitherName("status", status, "state", state === "done" ? "completed" : state);
+    const { name, status, ...options } = knownOptions("search", given);
     const { messages, next } = await this.#history.search({
       ...options,
       queue: name && nameOf(name),
-      state: wanted === undefined ? undefined : [wanted].flat().map(lifeStateOf),
+      state: status === undefined ? undefined : [status].flat().map(lifeStateOf),
     });
     return { tasks: messages.filter(({ body }) => isTaskMessage(body)).map(recordOf), next };
   }
@@ -187,7 +171,7 @@ export class TaskHistory {
     read: TaskReadOptions,
   ): Promise<MessageLife | null> {
     const life = await (typeof id === "string"
-      ? this.#history.find!(name!, id, read)
+      ? this.#history.find(name!, id, read)
       : this.#history.get(id, read));
     return life && isTaskMessage(life.body) && (name ?? life.queue) === life.queue ? life : null;
   }
@@ -227,7 +211,6 @@ function recordOf(life: MessageLife): FoundTask {
     ...(life.customId && { customId: life.customId }),
     name: life.queue,
     status: state === "held" ? "running" : state === "done" ? "completed" : state,
-    state: state === "held" ? "running" : state,
     input: (life.body as TaskMessage<unknown>).input,
     output: life.result,
     progress,

@@ -1,15 +1,14 @@
-import { type Host, StoppedError, TimeoutError, Waiting, withoutContext } from "@coterie/host";
+import { type Host, StoppedError, Waiting, withoutContext } from "@coterie/host";
 import { type Deadline, guarded } from "@coterie/node-kit";
 import { type Queues, reasonOf } from "@coterie/queue";
 import type { MessageOutcome, Outcomes } from "@coterie/queue/internal";
 import { errorOf, TaskFailedError, TaskTimeoutError } from "../errors.ts";
-import { type Replies, type ReplyTo, unusedReplyTo } from "../legacy/replies.ts";
-import { awaitQueues } from "../queues/open-queue.ts";
+import { awaitedMarker, type ReplyTo } from "../stored-tasks.ts";
 
 export type ProgressListener = ((progress: unknown) => void) | undefined;
 
 /** Adds a job with this field in its body, and with these additional options. */
-export type AddAwaited = (replyTo: ReplyTo, options?: object) => Promise<number>;
+export type AddAwaited = (replyTo: ReplyTo, options: object) => Promise<number>;
 
 const unknownReason =
   "it was sent to another cluster, which reports no outcome, or it has ended and is no longer kept: see keepMs.";
@@ -22,19 +21,14 @@ function stoppedBy(cause: unknown): Error {
 /** The calls that wait for jobs. They take the outcome from the command that ends the job, which every node applies. */
 export class TaskOutcomes {
   readonly #host: Host;
-  readonly #queues: Queues;
-  /** Queues that a program has implemented itself have none. */
-  readonly #outcomes: Outcomes | undefined;
-  readonly #replies: Replies;
+  readonly #outcomes: Outcomes;
   readonly #calls: Waiting<MessageOutcome | null>;
   #lastCall = 0;
   #stopped: (() => Error) | undefined;
 
-  constructor(host: Host, queues: Queues, replies: Replies) {
+  constructor(host: Host, queues: Queues) {
     this.#host = host;
-    this.#queues = queues;
-    this.#outcomes = (queues as { readonly outcomes?: Outcomes }).outcomes;
-    this.#replies = replies;
+    this.#outcomes = (queues as Queues & { readonly outcomes: Outcomes }).outcomes;
     this.#calls = new Waiting(host.clock);
     host.failed?.addEventListener("abort", this.#onFailed);
   }
@@ -44,23 +38,12 @@ export class TaskOutcomes {
   #stop(error: () => Error): void {
     this.#stopped = error;
     this.#calls.refuseAll(error);
-    this.#replies.stop(error);
-  }
-
-  /** Returns a promise if `run` should wait, because it is not known yet whether the members report outcomes. */
-  prepare(): Promise<unknown> | undefined {
-    return this.#outcomes?.upgrade.request();
-  }
-
-  /** False until all members run a release that reports outcomes. */
-  get #areReported(): boolean {
-    return this.#outcomes?.upgrade.isDone === true && this.#stopped === undefined;
   }
 
   /** Adds a job, and waits for its output. */
   async run(name: string, add: AddAwaited, onProgress: ProgressListener, time: Deadline): Promise<unknown> {
-    if (!this.#areReported) return this.#replies.ask(name, add, onProgress, time);
-    const id = await add(unusedReplyTo(onProgress !== undefined), this.#outcomes!.putOptions);
+    if (this.#stopped) throw this.#stopped();
+    const id = await add(awaitedMarker(onProgress !== undefined), this.#outcomes.putOptions);
     const outcome = await this.#wait(name, id, time, { onProgress });
     if (outcome === null) throw new TaskFailedError(name, id, unknownReason, 0, "unknown");
     const error = errorOf(outcome);
@@ -69,17 +52,8 @@ export class TaskOutcomes {
   }
 
   /** Waits for a job that any process has added. Resolves with null if its outcome is unknown. */
-  async waitFor(name: string, id: number, time: Deadline): Promise<MessageOutcome | null> {
-    try {
-      const upgrade = this.prepare();
-      if (upgrade) await awaitQueues(time, upgrade);
-      if (this.#areReported) return await this.#wait(name, id, time);
-      return await this.#queues.history!.waitFor(id, time.left);
-    } catch (error) {
-      throw error instanceof TimeoutError && !time.left.signal?.aborted
-        ? new TaskTimeoutError(name, id, time.timeoutMs, false)
-        : error;
-    }
+  waitFor(name: string, id: number, time: Deadline): Promise<MessageOutcome | null> {
+    return this.#wait(name, id, time);
   }
 
   /** `added` is for the call that has added the job. */
@@ -95,7 +69,7 @@ export class TaskOutcomes {
     const { timeoutMs = Number.POSITIVE_INFINITY, signal } = time.left;
     const timedOut = (): Error => new TaskTimeoutError(name, id, time.timeoutMs, isAdded);
     const outcome = this.#calls.wait(call, { signal }, timeoutMs, { timedOut });
-    const cancel = this.#outcomes!.follow(
+    const cancel = this.#outcomes.follow(
       id,
       {
         onOutcome: (ended) => this.#calls.answer(call, ended),

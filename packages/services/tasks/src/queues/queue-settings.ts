@@ -27,10 +27,5 @@ export async function configure(
   if (defined.length > 0 || !hasGiven) await open({ ...asDeclared(task.queueOptions), ...given });
   // The queue has skipped the values that equal the definition's, even if the caller wants them back.
   if (hasGiven) await open(given);
-  else if (defined.length > 0)
-    await open({ reset: defined }).catch((error: Error) => {
-      // The gateway runs an earlier release.
-      if (error.name !== "UnsupportedError") throw error;
-      return open(task.queueOptions);
-    });
+  else if (defined.length > 0) await open({ reset: defined });
 }

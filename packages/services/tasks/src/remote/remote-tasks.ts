@@ -1,11 +1,9 @@
-import { keepPolling, type Link, UnsupportedError } from "@coterie/client-protocol/internal";
+import { keepPolling, type Link } from "@coterie/client-protocol/internal";
 import { type Host, OptionError } from "@coterie/host";
 import { chooseOptions } from "@coterie/node-kit";
 import { GroupLimitError, QueueFullError, type Queues } from "@coterie/queue";
-import { RemoteReplies } from "../legacy/replies.ts";
 import { checkParts, type TasksOptions, tasksTable } from "../options.ts";
 import { QueuedTasks } from "../queued-tasks.ts";
-import type { Declaration } from "../schedules/declaration.ts";
 import type { ScheduleStore } from "../schedules/schedule-store.ts";
 import type { TasksHandle } from "../tasks-handle.ts";
 
@@ -32,14 +30,8 @@ export function remoteTasks(
       "The option assign works only on nodes, and this process is a client. Leave it out here: a client's workers take jobs whenever they are free, also if the nodes use assign.",
     );
   const storing = { store: remoteSchedules(link), isDefault: storesSchedules };
-  return new QueuedTasks(host, queues, { replies: new RemoteReplies(link), storing });
+  return new QueuedTasks(host, queues, { storing });
 }
-
-/** For nodes of the releases 0.4.0 and 0.3.0, which apply their own defaults. */
-const olderForms: readonly ((newer: Declaration) => Declaration)[] = [
-  ({ isRaw: _, ...rest }) => rest,
-  ({ addsLate: _late, needsCode: _code, ...rest }) => rest,
-];
 
 function remoteSchedules(link: Link): ScheduleStore {
   return {
@@ -54,19 +46,12 @@ function remoteSchedules(link: Link): ScheduleStore {
       });
       return () => end.abort();
     },
-    async change(action, declarations, wait) {
-      const options = { ...wait, errors, isChange: true, isBackground: true };
-      let known = declarations;
-      for (const toOlder of olderForms) {
-        try {
-          return await link.call("tasks.change", { action, declarations: known }, options);
-        } catch (error) {
-          if (!(error instanceof UnsupportedError)) throw error;
-          known = known.map(toOlder);
-        }
-      }
-      return link.call("tasks.change", { action, declarations: known }, options);
-    },
+    change: (action, declarations, wait) =>
+      link.call(
+        "tasks.change",
+        { action, declarations },
+        { ...wait, errors, isChange: true, isBackground: true },
+      ),
     list: (name, after, wait, all) => link.call("tasks.schedules", { name, after, all }, wait),
     remove: (name, id, wait) =>
       link.call("tasks.remove", { name, id }, { ...wait, isChange: true, isOnce: true }),

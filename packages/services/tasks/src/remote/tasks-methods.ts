@@ -9,22 +9,12 @@ import {
   oneOf,
   optional,
   text,
-  whole,
 } from "@coterie/client-protocol/internal/gateway";
 import { BusyError, OptionError } from "@coterie/host";
 import type { Queues } from "@coterie/queue";
-import {
-  acknowledgeReply,
-  type Content,
-  needsReply,
-  putReply,
-  ReplyIndex,
-  type ReplyTo,
-} from "../legacy/replies.ts";
 import { chooseScheduleOptions } from "../options.ts";
 import { CronTimes } from "../schedules/cron/cron-times.ts";
 import { type Declaration, zoneOf } from "../schedules/declaration.ts";
-import { fingerprintOf } from "../schedules/identity.ts";
 import {
   type Action,
   changesMax,
@@ -43,10 +33,6 @@ const identitiesPerCall = 20;
 
 const any: Check = (_, value) => value;
 const name = text(255);
-const fields =
-  (known: Readonly<Record<string, Check>>): Check =>
-  (what, value) =>
-    fieldsOf(what, value, known);
 
 const declarationFields = {
   name,
@@ -72,40 +58,16 @@ const declaration: Check<Declaration> = (what, value) => {
   return valid;
 };
 
-const done = { task: name, id: whole, attempts: whole, hasChildren: optional(flag) };
-const contents: Readonly<Record<string, Check>> = {
-  progress: any,
-  output: any,
-  cancelled: optional(fields(done)),
-  unsent: optional(fields({ ...done, reason: text(10_000) })),
-};
-
-const content: Check = (what, value: object) => {
-  const valid = fieldsOf<Readonly<Record<string, unknown>>>(what, value, contents);
-  const [kind, ...others] = Object.keys(valid);
-  if (kind && others.length === 0 && (contents[kind] === any || valid[kind])) return valid;
-  throw new OptionError(`${what} must be one of ${Object.keys(contents).join(", ")}.`);
-};
-
-const epoch: Check = (what, value) => (typeof value === "string" ? name(what, value) : whole(what, value));
-const replyFields = {
-  to: fields({ queue: name, epoch, call: whole }),
-  content,
-  task: name,
-  id: optional(whole),
-};
 const changeFields = {
-  action: oneOf("store", "replace", "release"),
+  action: oneOf("store", "release"),
   declarations: listOf(declaration, changesMax),
 };
 
 /** The queues of Coterie itself need a scope for all names. */
 const scopeOf = (queue: string): string => (/^(coterie|replies)\./.test(queue) ? "" : queue);
 
-/** What `remoteTasks` calls in addition to the queues: replies and stored schedules. The service's name is `tasks`. */
-export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Scheduler): Methods {
-  const { clock } = gateway.host;
-  const replies = new ReplyIndex(clock, queues);
+/** What `remoteTasks` calls in addition to the queues: the stored schedules. The service's name is `tasks`. */
+export function tasksMethods(_gateway: Gateway, queues: Queues, scheduler: Scheduler): Methods {
   const clients = new WeakMap<Caller, { readonly store: ScheduleStore; declared: number }>();
   const clientOf = (caller: Caller): { readonly store: ScheduleStore; declared: number } => {
     const { id, access } = caller;
@@ -119,25 +81,6 @@ export function tasksMethods(gateway: Gateway, queues: Queues, scheduler: Schedu
     access.demand("queues", "write", scopeOf(queues.existing(queue).name));
   };
   return {
-    replies: {
-      isPoll: true,
-      run: (after, { caller, signal }) => replies.next(caller.id, whole("after", after as number), signal),
-    },
-    acknowledge: { run: (last, { caller }) => replies.acknowledge(caller.id, whole("last", last as number)) },
-    reply: {
-      run(argument, { caller, timeoutMs }) {
-        type Sent = { to: ReplyTo; content: Content; task: string; id?: number };
-        const { to, content, task, id } = fieldsOf<Sent>("The reply", argument, replyFields);
-        demandWrite(caller, task);
-        if (!needsReply(to))
-          return id && "output" in content
-            ? acknowledgeReply(queues, caller.id, id, content.output, { timeoutMs })
-            : undefined;
-        // With the name in the id, a client cannot use up the id of the reply to a job with another name.
-        const once = id === undefined ? {} : { id: `output ${id} ${fingerprintOf(task)}` };
-        return putReply(clock, queues, to, content, { ...once, timeoutMs });
-      },
-    },
     declare: {
       isPoll: true,
       run(argument, { caller, signal }) {

@@ -1,5 +1,4 @@
 import type { Random } from "@coterie/host";
-import { deleteOldest } from "@coterie/node-kit";
 import type { HeldMessage } from "@coterie/queue/internal";
 import type { InvalidInputError } from "@coterie/service-blocks/internal";
 import type { TaskMessage } from "../stored-tasks.ts";
@@ -11,16 +10,13 @@ const rawMsMax = 600_000;
 const delayMsMin = 1_000;
 const delayMsMax = 300_000;
 const growth = 1.25;
-const countedMax = 100_000;
 
 /** The job's stored error carries the count, so that all workers share it, and a restart keeps it. */
 const storedCount = /^Refusal (\d+) of \d+, in attempt (\d+): /;
 
-/** A worker cannot know whether another release accepts an input. So it returns the job, until too many refusals follow each other. */
+/** A worker cannot know whether another release of the application accepts an input. So it returns the job, until too many refusals follow each other. */
 export class RefusedInputs {
   readonly #random: Random;
-  /** Counts by job, because a cluster that can still roll back to 0.3.0 does not store the error. */
-  readonly #counts: Map<number, number> = new Map();
 
   constructor(random: Random) {
     this.#random = random;
@@ -28,18 +24,15 @@ export class RefusedInputs {
 
   /** Returns the job to its queue without a failure. The `last` refusal fails it permanently instead. */
   add(message: HeldMessage<TaskMessage<unknown>>, error: InvalidInputError): "first" | "repeated" | "last" {
-    const { id, attempt, failures, cause, body, declined } = message;
+    const { attempt, failures, cause, body, declined } = message;
     const [, stored, storedAttempt] = storedCount.exec(cause?.message ?? "") ?? [];
     const inRow = Number(storedAttempt) === attempt - 1 ? Number(stored) : 0;
-    const count = 1 + (stored ? inRow : (this.#counts.get(id) ?? 0));
-    this.#counts.delete(id);
+    const count = 1 + inRow;
     const leftMs = body.raw ? rawMsMax - (declined?.forMs ?? 0) : Number.POSITIVE_INFINITY;
     if (count >= refusalsMax || (leftMs <= 0 && this.#holdsUpOthers(message))) {
       message.decline(error, Number.POSITIVE_INFINITY).catch(() => {});
       return "last";
     }
-    if (!stored) this.#counts.set(id, count);
-    if (this.#counts.size > countedMax) deleteOldest(this.#counts);
     const delayMs = Math.min(delayMsMax, delayMsMin * growth ** (attempt - failures - 1));
     const text = `Refusal ${count} of ${refusalsMax}, in attempt ${attempt}: ${error.message}`;
     const shown = Object.assign(new Error(text), { name: error.name, code: error.code, stack: undefined });

@@ -6,11 +6,11 @@ export interface Declaration extends Omit<ChosenSchedule, "stored"> {
   readonly name: string;
   readonly pattern: string;
   readonly input: unknown;
-  /** The program has not set `catchUp`, so a run that falls into a restart is added afterwards. Undefined up to release 0.3.0. */
+  /** The program has not set `catchUp`, so a run that falls into a restart is added afterwards. A stored record may lack it. */
   readonly addsLate?: boolean | undefined;
-  /** The program has not set `stored: true`, so a process should declare the schedule. Undefined up to release 0.3.0. */
+  /** The program has not set `stored: true`, so a process should declare the schedule. A stored record may lack it. */
   readonly needsCode?: boolean | undefined;
-  /** No schema has checked the input. Undefined up to release 0.4.0. */
+  /** No schema has checked the input. A stored record may lack it. */
   readonly isRaw?: boolean | undefined;
   /** Without `timeZone`: the time zone of the process that has declared it. */
   readonly localZone?: string | undefined;

@@ -2,8 +2,8 @@ import type { Cancel, Wait } from "@coterie/host";
 import type { Declaration } from "./declaration.ts";
 import type { Progress } from "./records/record-kinds.ts";
 
-/** `store`: stores the schedule. `release`: retires it. `replace`, from release 0.3.0: only retires what storing would replace. */
-export type Action = "store" | "replace" | "release";
+/** `store`: stores the schedule. `release`: retires it. */
+export type Action = "store" | "release";
 
 export interface ListQuery {
   readonly name?: string | undefined;

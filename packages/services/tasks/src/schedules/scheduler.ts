@@ -102,7 +102,7 @@ export class Scheduler implements Disposable {
       turns: new Turns(clock, runsPerTurn),
       timetable: new Timetable(clock),
       due: new DueRuns(),
-      warn: limitWarnings(clock, (text) => (heldOnly ?? host).warn?.(text)),
+      warn: limitWarnings(clock, (text) => (heldOnly ?? host).warn(text)),
       stored: this.#stored,
       states: this.#states,
       confirm: () => whenReady().then(() => this.#stored.records.catchUp()),
@@ -215,7 +215,7 @@ export class Scheduler implements Disposable {
   }
 
   /**
-   * Returns whether this node must start or stop firing. A leader of an earlier release has no scheduler, and writes no
+   * Returns whether this node must start or stop firing. A leader whose scheduler does not run writes no
    * checkpoint. The other nodes then fire the schedules.
    */
   #followLeader(): boolean {
@@ -291,7 +291,7 @@ export class Scheduler implements Disposable {
       }
       await this.#stored.renewRetired((stored) => this.#isDeclared(stored), time);
     } catch {
-      // There is no majority, or a member runs an earlier release. The next look tries again.
+      // There is no majority. The next look tries again.
     }
     this.#isTidying = false;
   }

@@ -2,7 +2,7 @@ import { type Cancel, type Host, OptionError, type Wait } from "@coterie/host";
 import { Deadline, endsWithin } from "@coterie/node-kit";
 import type { Queues } from "@coterie/queue";
 import { values } from "@coterie/state-machine";
-import { chooseScheduleOptions, looksLikeScheduleOptions, type ScheduleOptions } from "../options.ts";
+import { chooseScheduleOptions, type ScheduleOptions } from "../options.ts";
 import { Turns } from "../turns.ts";
 import { CronTimes } from "./cron/cron-times.ts";
 import {
@@ -87,7 +87,6 @@ export class Schedules {
   readonly #changes: ScheduleChanges | undefined;
   readonly #all: Set<Declared> = new Set();
   readonly #byIdentity: MultiMap<Declared> = new MultiMap();
-  readonly #warnedNames: Set<string> = new Set();
   /** How many schedules end with this process. A client keeps running while there are any, as a node does. */
   #heldCount = 0;
   #endKeepAlive: Cancel | undefined;
@@ -141,12 +140,6 @@ export class Schedules {
     const declared = { by, identity, version, declaration, since, bytes, times, isStored };
     if (times.after(clock.wall()) === undefined)
       warn(`The ${titleOf(declaration)} has no further run: its last year is over.`);
-    if (options === undefined && looksLikeScheduleOptions(input) && !this.#warnedNames.has(name)) {
-      this.#warnedNames.add(name);
-      warn(
-        `The input of the ${titleOf(declaration)} looks like options, but has no effect on the schedule. Options are the fourth argument: every(name, pattern, null, options). If the input is correct, pass {} as the options.`,
-      );
-    }
     const [earlier] = this.#byIdentity.get(identity);
     this.#all.add(declared);
     this.#byIdentity.add(identity, declared);

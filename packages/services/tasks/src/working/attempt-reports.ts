@@ -29,7 +29,7 @@ export class AttemptReports {
 
   progress(latest: unknown): void {
     const message = this.#message;
-    this.#progress ??= new ProgressReports(this.#clock, async (progress) => message.report?.({ progress }), {
+    this.#progress ??= new ProgressReports(this.#clock, (progress) => message.report({ progress }), {
       pauseMs: this.#pauseMs,
       onInvalid: (error) => this.#warn(`The progress of ${message.queue} is dropped: ${reasonOf(error)}`),
     });
@@ -50,14 +50,11 @@ export class AttemptReports {
   async #send(batch: unknown[]): Promise<void> {
     const { signal, queue } = this.#message;
     const isStored = await this.#message
-      .report?.({ chunks: batch }, { signal, timeoutMs: Number.POSITIVE_INFINITY })
+      .report({ chunks: batch }, { signal, timeoutMs: Number.POSITIVE_INFINITY })
       .catch((error) => (signal.aborted ? false : Promise.reject(error)));
     if (isStored) return;
     if (signal.aborted) this.isInterrupted = true;
-    else
-      this.#warn(
-        `Chunks of ${queue} are dropped: their attempt has lost its job, or a member runs an earlier release.`,
-      );
+    else this.#warn(`Chunks of ${queue} are dropped: their attempt has lost its job.`);
   }
 
   /** Sends what waits. Rejects if the stream is incomplete. */

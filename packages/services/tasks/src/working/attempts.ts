@@ -7,15 +7,14 @@ import { InvalidInputError, retryDelayOf, type Span, validateInput } from "@cote
 import { type ChildResult, childResultOf } from "../adding/flows.ts";
 import { type AnyTaskDefinition, isDefinition, nameOf } from "../definition.ts";
 import { TaskFailedError, TaskPostponedError } from "../errors.ts";
-import { awaitsProgress, needsReply, type Replies } from "../legacy/replies.ts";
 import { RefusedInputs } from "../retries/refused-inputs.ts";
-import type { TaskMessage } from "../stored-tasks.ts";
+import { awaitsProgress, type TaskMessage } from "../stored-tasks.ts";
 import { startProcess } from "../task-spans.ts";
 import { AttemptCall } from "./attempt-call.ts";
 import { AttemptReports } from "./attempt-reports.ts";
 
-/** @deprecated Use `TaskContext`, which has all that a handler gets. */
-export interface Task<Input = unknown> {
+/** A job, as the library passes it to a handler. A release may add members. */
+export interface TaskContext<Input = unknown> {
   readonly input: Input;
   /** The job's id, which is the same for every attempt. It is unique only within this cluster. */
   readonly id: number;
@@ -35,17 +34,13 @@ export interface Task<Input = unknown> {
   readonly children: readonly ChildResult[];
   /** For a made-up run of a schedule, and for all runs with `catchUp`: the time of the pattern that the job was added for. */
   readonly scheduledAt?: Date;
-}
-
-/** A job, as the library passes it to a handler. A release may add members. */
-export interface TaskContext<Input = unknown> extends Task<Input> {
   /** The option `id` with which the job was added. */
   readonly customId?: string;
   /** The job's name, for a handler that serves several names. */
   readonly name: string;
   /** How many earlier attempts have failed. `attemptsMax` limits this number. */
   readonly failures: number;
-  /** When the job was added. Undefined if an earlier release has added or delivered it. */
+  /** When the job was added. Undefined if the stored job has no such time. */
   readonly addedAt: Date | undefined;
   /**
    * Pass this to other systems, so that they can ignore a repeated request. It is the same in all attempts, also after `retry` or
@@ -62,8 +57,6 @@ export interface TaskContext<Input = unknown> extends Task<Input> {
   /** Ends this attempt without a failure, by throwing. The job runs again at the date, or after the delay in milliseconds. */
   readonly postpone: (due: number | Date) => never;
 }
-
-export type TaskHandler<Input, Output = unknown> = (task: Task<Input>) => Output | Promise<Output>;
 
 const signalSource: unique symbol = Symbol("signal");
 /** All jobs share one getter. V8 would keep a job's own getter, and so the whole job, until a full garbage collection. */
@@ -86,9 +79,9 @@ class AttemptSignal {
     this.#message = message;
   }
 
-  addTo<Fields extends object>(task: Fields): Fields & Pick<Task, "signal"> {
+  addTo<Fields extends object>(task: Fields): Fields & Pick<TaskContext, "signal"> {
     Object.defineProperty(task, signalSource, { value: this });
-    return Object.defineProperty(task, "signal", signalProperty) as Fields & Pick<Task, "signal">;
+    return Object.defineProperty(task, "signal", signalProperty) as Fields & Pick<TaskContext, "signal">;
   }
 
   read(): AbortSignal {
@@ -109,13 +102,12 @@ class AttemptSignal {
 
 type RetryAfter = ((error: unknown, message: never) => unknown) | null | undefined;
 
-/** Calls the handler of one worker, and sends its progress and outputs. */
+/** Calls the handler of one worker, and stores its progress. */
 export class Attempts {
   /** The name of the jobs. */
   readonly name: string;
   readonly #schemas: Pick<AnyTaskDefinition, "input" | "output">;
   readonly #host: Host;
-  readonly #replies: Replies;
   /** Coterie's own workers have no spans and no middleware. */
   readonly #isOwn: boolean;
   readonly #retryAfterMs: RetryAfter;
@@ -123,20 +115,13 @@ export class Attempts {
   #warned = "";
   readonly #running: Set<AttemptSignal> = new Set();
 
-  constructor(
-    host: Host,
-    task: string | AnyTaskDefinition,
-    replies: Replies,
-    isOwn: boolean,
-    retryAfterMs?: RetryAfter,
-  ) {
+  constructor(host: Host, task: string | AnyTaskDefinition, isOwn: boolean, retryAfterMs?: RetryAfter) {
     this.#retryAfterMs = retryAfterMs;
     this.#refused = new RefusedInputs(host.random);
     this.#isOwn = isOwn;
     this.#host = host;
     this.name = nameOf(task);
     this.#schemas = isDefinition(task) ? task : {};
-    this.#replies = replies;
   }
 
   get areRunning(): boolean {
@@ -206,7 +191,8 @@ export class Attempts {
     const parts = { host: this.#host, message, span, isOwn: this.#isOwn, isFinal, isCancelled: isCalledOff };
     const call = new AttemptCall(parts, body.input);
     const children = message.children.map(childResultOf);
-    const failed = onChildFailure === "continue" ? undefined : children.find(({ isDone }) => !isDone);
+    const failed =
+      onChildFailure === "continue" ? undefined : children.find(({ status }) => status !== "completed");
     if (failed !== undefined) {
       const reason = `its child ${failed.id} is not done: ${failed.error}`;
       call.report(new TaskFailedError(this.name, id, reason, attempt, "failed", failed.cause), true);
@@ -223,7 +209,6 @@ export class Attempts {
       this.#refuseInput(error, message, call);
       return void span?.end({ "coterie.outcome": "requeued" });
     }
-    const reports = needsReply(replyTo) ? this.#replies.reportsTo(replyTo, this.name) : undefined;
     const { clock } = this.#host;
     let stored: AttemptReports | undefined;
     let dueAt: number | undefined;
@@ -244,7 +229,6 @@ export class Attempts {
       children,
       progress(latest) {
         if (isOver) return;
-        reports?.add(latest);
         store().progress(latest);
       },
       write: (chunk) => {
@@ -288,7 +272,6 @@ export class Attempts {
       if (dueAt === undefined && !(own.signal?.reason instanceof StoppedError) && !wasCancelled) throw error;
     } finally {
       this.#running.delete(own);
-      reports?.close();
     }
     if (dueAt !== undefined) {
       span?.end({ "coterie.outcome": "postponed" });
@@ -298,11 +281,7 @@ export class Attempts {
       span?.end({ "coterie.outcome": "requeued" });
       return void message.requeue().catch(() => {});
     }
-    if (!needsReply(replyTo)) call.reportIfNotKept(output);
-    if (!needsReply(replyTo) || message.signal.reason instanceof StoppedError || isCancelled(message))
-      return output;
-    // The output is sent before the job is acknowledged. Otherwise, it would be lost if the process died in between.
-    await this.#replies.sendOutput(replyTo, output, { task: this.name, id, attempts: attempt });
+    call.reportIfNotKept(output);
     return output;
   }
 
@@ -312,9 +291,9 @@ export class Attempts {
   }
 }
 
-/** An earlier release, or a plain `put`, adds a job without a key. */
+/** A stored job may lack a key, and so does one from a plain `put`. */
 export const idempotencyKeyOf = (message: Delivery<TaskMessage<unknown>>): string =>
-  message.body.idempotencyKey ?? message.fingerprint!;
+  message.body.idempotencyKey ?? message.fingerprint;
 
 const isCancelled = ({ signal }: Delivery): boolean => signal.reason instanceof DeliveryCancelledError;
 

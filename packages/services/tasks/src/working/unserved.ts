@@ -20,7 +20,7 @@ export class UnservedTasks implements Disposable {
     this.#host = host;
     this.#queues = queues;
     this.#ends = [
-      queues.onUnserved?.((waiting) => void this.#update(waiting)),
+      queues.onUnserved((waiting) => void this.#update(waiting)),
       host.measure("tasks", () => ({ unserved: this.#count() })),
     ];
   }

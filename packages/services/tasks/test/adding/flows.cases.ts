@@ -53,22 +53,21 @@ test("a parent that continues learns which children were cancelled, and which ou
     return tasks.addFlow({ name: "parent", onChildFailure: "continue", children });
   });
   await world.runFor(500);
-  t.like(await ask(({ tasks }) => tasks.inspect(id)), {
-    state: "waiting",
+  t.like(await ask(({ tasks }) => tasks.get(id)), {
+    status: "waiting",
     childrenLeft: 1,
     parent: undefined,
   });
-  t.like(await ask(({ tasks }) => tasks.inspect(children[0].id)), { name: "idle", parent: id });
+  t.like(await ask(({ tasks }) => tasks.get(children[0].id)), { name: "idle", parent: id });
   await ask(({ tasks }) => tasks.cancel(children[0].id));
   await world.runFor(500);
   t.deepEqual(seen[0], {
     id: children[0].id,
     status: "cancelled",
-    isDone: false,
     output: undefined,
     error: "deleted",
   });
-  t.like(seen[1], { id: children[1].id, status: "completed", isDone: true, output: undefined });
+  t.like(seen[1], { id: children[1].id, status: "completed", output: undefined });
   t.regex(seen[1].error, /bytes/);
 });
 
@@ -77,10 +76,10 @@ test("addAll adds all tasks or none, each with its own options", async (t) => {
   const addAll = (list, options) => ask(({ tasks }) => tasks.addAll(list, options));
   const first = { name: "a", input: 1, id: "once", priority: 3 };
   const added = await addAll([first, { name: "b", input: 2, delayMs: 60_000 }]);
-  const found = await ask(({ tasks }) => Promise.all(added.map(({ id }) => tasks.inspect(id))));
+  const found = await ask(({ tasks }) => Promise.all(added.map(({ id }) => tasks.get(id))));
   t.like(found, [
-    { name: "a", input: 1, priority: 3, state: "waiting" },
-    { name: "b", input: 2, state: "delayed" },
+    { name: "a", input: 1, priority: 3, status: "waiting" },
+    { name: "b", input: 2, status: "delayed" },
   ]);
   t.deepEqual(await addAll([first]), [{ id: added[0].id, children: [] }]);
   t.deepEqual(await addAll([]), []);

@@ -3,12 +3,12 @@ import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
-import { createTasks, leastLoaded, type Policy, type Tasks } from "../../src/index.ts";
+import { createTasks, leastLoaded, type Policy, type TasksHandle } from "../../src/index.ts";
 
 const ids = ["n1", "n2", "n3"];
 
 interface Node {
-  readonly tasks: Tasks;
+  readonly tasks: TasksHandle;
   readonly leads: () => boolean;
 }
 

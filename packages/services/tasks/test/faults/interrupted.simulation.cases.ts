@@ -29,8 +29,6 @@ const left = async ({ queues }) => {
   const { pending_proposals, pending_reads, pending_bytes, sessions } = queues.log.metrics();
   const counts = {};
   for (const name of await queues.names()) {
-    // A client fetches replies only while a call waits. Later replies stay until its next call, or expire.
-    if (name === "coterie.replies") continue;
     const { ready, waiting, held, consumers } = await (await queues.open(name)).counts();
     counts[name] = { ready, waiting, held, consumers };
   }

@@ -57,7 +57,7 @@ for (const [kind, options] of [
     }
     const own = (sizes) =>
       Object.entries(sizes).filter(([name]) =>
-        /^(timers|QueuedTasks|Replies|Waiting|Assigner|Controller)/.test(name),
+        /^(timers|QueuedTasks|Waiting|Assigner|Controller)/.test(name),
       );
     t.deepEqual(own(left[3]), own(left[1]));
     t.is(getEventListeners(signal, "abort").length, 0);

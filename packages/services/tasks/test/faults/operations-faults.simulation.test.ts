@@ -42,8 +42,6 @@ async function open(nodes, program) {
 async function contents(queues) {
   const found = {};
   for (const name of await queues.names()) {
-    // A gateway that fails may leave a client's reply behind, until it expires.
-    if (name === "coterie.replies") continue;
     const { messages } = await queues.existing(name).list();
     if (messages.length > 0) found[name] = messages.toSorted((a, b) => a.id - b.id);
   }
@@ -245,7 +243,7 @@ test.serial("a flow is added once, and its parents get the outcome of each child
       if (input === "bad") throw new Error("no disk");
       return `${input} ${++outputs}`;
     },
-    whole: ({ children }) => children.map(({ id, isDone, output }) => [id, isDone, output]),
+    whole: ({ children }) => children.map(({ id, status, output }) => [id, status === "completed", output]),
   };
   const part = (input) => ({ name: "part", input });
   const doomed = { name: "whole", input: "doomed", children: [part("bad")] };

@@ -5,15 +5,12 @@ import { Deadline } from "@coterie/node-kit";
 import { idle, ManualClock } from "@coterie/test-support";
 import test from "ava";
 import { createBalancer, createTasks } from "../../src/index.ts";
-import { Replies, ReplyQueue } from "../../src/legacy/replies.ts";
 import { openQueue } from "../../src/queues/open-queue.ts";
 import { TaskRetries } from "../../src/retries/task-retries.ts";
 import { ScheduleRecords } from "../../src/schedules/records/records.ts";
 import { StoredTasks } from "../../src/stored-tasks.ts";
 import { Attempts } from "../../src/working/attempts.ts";
-import { expectReplies } from "../support/client-world.ts";
 import { run } from "../support/outside-world.ts";
-import { testOnNodes, throughClients } from "../support/through-clients.ts";
 
 const busy = () => Promise.reject(new BusyError("busy"));
 const never = () => new Promise(() => {});
@@ -57,14 +54,13 @@ test("each call keeps to its timeout over all its steps, and passes its signal t
     ["reschedule", 1, 5],
     ["retry", 1],
     ["retryAll", "job"],
-    ["list", "job"],
   ]) {
     const [clock, waits, { signal }] = [new ManualClock(), [], new AbortController()];
     const message = {
       id: 1,
       body: { input: 1 },
       state: "ready",
-      death: /retry|list/.test(method) ? { queue: "job" } : undefined,
+      death: /retry/.test(method) ? { queue: "job" } : undefined,
     };
     const results = {
       options: { deadLetters: "dead" },
@@ -82,11 +78,15 @@ test("each call keeps to its timeout over all its steps, and passes its signal t
         return name === "open" ? queues : results[name];
       };
     const steps = ["open", "put", "pause", "reschedule", ...Object.keys(results)];
-    const queues = { existing: () => queues, ...Object.fromEntries(steps.map((name) => [name, step(name)])) };
+    const queues = {
+      existing: () => queues,
+      knows: () => false,
+      onUnserved() {},
+      ...Object.fromEntries(steps.map((name) => [name, step(name)])),
+    };
     await createTasks({ clock, random: seededRandom(1) }, queues)[method](...args, {
       timeoutMs: 1_000,
       signal,
-      ...(method === "list" && { state: "failed" }),
     });
     t.true(waits.length > 1);
     for (const wait of waits)
@@ -95,7 +95,7 @@ test("each call keeps to its timeout over all its steps, and passes its signal t
   }
 });
 
-test("a failed reading is no empty list, and retryAll tells that its earlier pages have been retried", async (t) => {
+test("a failed reading is no empty count, and retryAll tells that its earlier pages have been retried", async (t) => {
   const page = { messages: [{ id: 1, death: { queue: "job" } }], next: "more" };
   const partsWith = (methods) => {
     const queue = {
@@ -110,18 +110,17 @@ test("a failed reading is no empty list, and retryAll tells that its earlier pag
     return { stored, retries: new TaskRetries({ clock }, queues, stored) };
   };
   const calls = [
-    partsWith({ list: busy }).stored.list("job", { state: "waiting" }),
     partsWith({ options: busy }).stored.counts("job", {}),
     partsWith({ counts: busy }).stored.counts("job", {}),
     partsWith({ resume: busy }).stored.resume("job", {}),
     partsWith({ move: busy }).retries.retryAll("job", {}),
     partsWith({ list: async ({ after }) => (after ? busy() : page) }).retries.retryAll("job", {}),
   ];
-  t.deepEqual(await Promise.all(calls.map(nameOf)), [...Array(5).fill("BusyError false"), "BusyError true"]);
+  t.deepEqual(await Promise.all(calls.map(nameOf)), [...Array(4).fill("BusyError false"), "BusyError true"]);
 });
 
 test("cancel and retry tell the truth if another call comes first, and leave other messages alone", (t) =>
-  run(async ({ tasks, queues, once, pause }) => {
+  run(async ({ tasks, queues, once }) => {
     await tasks.configure("job", { attemptsMax: 1 });
     const id = await tasks.add("job", 1);
     let held = null;
@@ -135,107 +134,17 @@ test("cancel and retry tell the truth if another call comes first, and leave oth
     t.deepEqual(await Promise.all([tasks.cancel(id), tasks.cancel(id)]), [true, false]);
     const plain = await queues.existing("job").put({ output: 1 });
     t.deepEqual(
-      [await tasks.cancel(plain), await tasks.reschedule(plain, 9), await tasks.inspect(plain)],
+      [await tasks.cancel(plain), await tasks.reschedule(plain, 9), await tasks.get(plain)],
       [false, false, null],
     );
-
-    // A client does not send its replies through its log, so the test cannot make one fail.
-    if (throughClients.isOn) return;
-    expectReplies({ queues });
-    const calls = ["lost", "tried"].map((name) => nameOf(tasks.run(name, 1)));
-    await pause(100);
-    const [lost, tried] = [await queues.existing("lost").peek(), await queues.existing("tried").poll()];
-    await tried.reject({ retryAfterMs: 60_000 });
-    once(/"put(-batch)?".*replies/, () =>
-      Promise.reject(Object.assign(new Error("failed"), { mayCommit: false })),
-    );
-    t.deepEqual([await tasks.cancel(lost[0].id), await tasks.cancel(tried.id)], [true, true]);
-    t.deepEqual(await Promise.all(calls), ["TaskFailedError true", "TaskCancelledError true"]);
   }));
 
-/** The replies of the node "a", on a queue that the test plays. */
-function replies() {
-  const [clock, puts] = [new ManualClock(), []];
-  const queue = {
-    notify: (handler) => Object.assign(queue, { handler, consumers: (queue.consumers ?? 0) + 1 }),
-    close: async () => queue.consumers--,
-    put: async (...given) => void puts.push(given),
-  };
-  const queues = { open: async () => queue, find: async () => ({}) };
-  const host = { id: "a", epoch: 2, clock, random: { fork: () => ({ between: () => 1, uint32: () => 1 }) } };
-  const route = new ReplyQueue(host, queues);
-  const own = new Replies(host, queues, route);
-  const close = () => {
-    own.stop(() => new RangeError());
-    return route.close(new Deadline(clock, {}));
-  };
-  const ask = (put = async () => 7, wait = {}) =>
-    nameOf(own.ask("job", put, undefined, new Deadline(clock, wait)));
-  const answered = (replyTo) => queue.handler({ body: { ...replyTo, output: "early" } });
-  return { clock, puts, queue, queues, own, ask, answered, close };
-}
-
-test("calls share one consumer of replies, which is opened again after a failure, and not after closing", async (t) => {
-  const { queues, queue, ask, answered, close, clock } = replies();
-  const outcomes = [true, false];
-  queues.open = async () => (outcomes.shift() === false ? busy() : queue);
-  t.is(await ask(), "BusyError false");
-  t.deepEqual([await Promise.all([ask(answered), ask(answered)]), queue.consumers], [["early", "early"], 1]);
-  t.is(await ask(busy, { timeoutMs: 9_000 }), "BusyError false");
-  await close();
-  t.deepEqual([queue.consumers, clock.alarms.size], [0, 0]);
-
-  for (const turns of [0, 1, 2, 3, 4, 5, 6]) {
-    const { ask, close, queue } = replies();
-    const call = ask();
-    for (let i = 0; i < turns; i++) await undefined;
-    await close();
-    t.regex(await call, /^(Range|Stopped)Error/);
-    t.falsy(queue.consumers);
-  }
-});
-
-test("a caller does not take a failed look for a missing task, and learns of a death whose cause cannot be read", async (t) => {
-  const { queues, ask, clock } = replies();
-  queues.find = busy;
-  const call = ask();
-  await clock.pass(30_000);
-  Object.assign(queues, { find: async () => ({ death: { reason: "no", attempts: 0 } }), inspect: busy });
-  await clock.pass(1_000);
-  t.is(await call, "TaskFailedError false");
-});
-
-test("all replies that end a job have one id, and a closing process stops repeating them", async (t) => {
-  const { own, puts, queue, clock } = replies();
-  const to = { queue: "replies.b", epoch: 1, call: 1 };
-  await own.sendOutput(to, "output", { id: 7 });
-  await own.sendCancelled(to, { id: 7 });
-  t.deepEqual(
-    puts.map(([, options]) => options),
-    Array(2).fill({ id: "output 7", whenFull: "refuse" }),
-  );
-
-  queue.put = busy;
-  let isOver = false;
-  void own.sendOutput(to, 1, { id: 8 }).then(() => (isOver = true));
-  for (const ms of [3_000, 2_000]) {
-    t.false(isOver);
-    own.limitRetries();
-    await clock.pass(ms);
-  }
-  t.true(isOver);
-});
-
-test("an attempt sends its output before it ends, and none if it was told to stop", async (t) => {
+test("an attempt that was told to stop is repeated only if its handler has read the signal", async (t) => {
   const attemptWith = async (handler, { stops, reason } = {}) => {
     const [log, lost] = [[], new AbortController()];
-    const sendOutput = () => idle().then(() => void log.push("output"));
-    const attempts = new Attempts({}, "job", {
-      sendOutput,
-      reportsTo: () => ({ close: () => log.push("closed") }),
-    });
+    const attempts = new Attempts({}, "job", false);
     const message = {
-      body: { replyTo: {} },
+      body: {},
       children: [],
       signal: lost.signal,
       requeue: async () => log.push("requeue"),
@@ -252,14 +161,14 @@ test("an attempt sends its output before it ends, and none if it was told to sto
     ({ signal }) => signal.throwIfAborted(),
   ];
   for (const [handler, how, wanted] of [
-    [deaf, { stops: true }, "closed,output,done"],
-    [deaf, { reason: new TimeoutError("") }, "closed,output,done"],
-    [deaf, { reason: new StoppedError("") }, "closed,done"],
-    [listening, { stops: true }, "closed,requeue,"],
-    [listening, { reason: new TimeoutError("") }, "closed,requeue,"],
-    [throwing, { stops: true }, "closed,requeue,"],
-    [throwing, { reason: new TimeoutError("") }, "closed,TimeoutError"],
-    [busy, { stops: true }, "closed,BusyError"],
+    [deaf, { stops: true }, "done"],
+    [deaf, { reason: new TimeoutError("") }, "done"],
+    [deaf, { reason: new StoppedError("") }, "done"],
+    [listening, { stops: true }, "requeue,"],
+    [listening, { reason: new TimeoutError("") }, "requeue,"],
+    [throwing, { stops: true }, "requeue,"],
+    [throwing, { reason: new TimeoutError("") }, "TimeoutError"],
+    [busy, { stops: true }, "BusyError"],
   ])
     t.is(await attemptWith(handler, how), `${wanted} false`);
 });
@@ -279,7 +188,7 @@ test("each way to add a task passes on its options, and a delayed task holds bac
         await pause(50);
         await tasks.add(name, 2, { key: "k" });
         t.is((await queues.existing(name).counts()).ready, keyOrder ? 0 : 1, name);
-        t.like((await tasks.list(name, { state: "delayed" })).tasks, [{ key: "k", priority: 3 }]);
+        t.like((await tasks.search({ name: name, status: "delayed" })).tasks, [{ key: "k", priority: 3 }]);
       }
     await tasks.configure("small", { bytesMax: 400 });
     await tasks.add("small", 1);
@@ -400,22 +309,3 @@ for (const catchUp of ["none", "all"])
         t.deepEqual([(await tasks.counts("job")).waiting, others], [3, []], `${step}`);
       });
   });
-
-testOnNodes("closing gives up an output that cannot be sent after five seconds", (t) =>
-  run(async ({ tasks, once, pause, host, queues }) => {
-    expectReplies({ queues });
-    let isBusy = true;
-    const refuse = () => once(/"put(-batch)?".*replies/, (real) => (isBusy ? refuse() && busy() : real()));
-    refuse();
-    await tasks.work("job", () => 1);
-    const call = nameOf(tasks.run("job", 1, { onProgress() {} }));
-    await pause(100);
-    const began = host.clock.now();
-    await tasks.drain();
-    t.true(host.clock.now() - began < 5_500);
-    isBusy = false;
-    await tasks.add("replies.other", 1);
-    await tasks.close();
-    t.is(await call, "StoppedError true");
-  }),
-);

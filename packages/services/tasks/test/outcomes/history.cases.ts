@@ -18,7 +18,7 @@ test("another process reads a task's progress, attempts and output, and waits fo
   t.like(await get(), {
     id,
     name: "render",
-    state: "waiting",
+    status: "waiting",
     input: "page",
     tags: ["user:7"],
     attempts: [],
@@ -37,17 +37,17 @@ test("another process reads a task's progress, attempts and output, and waits fo
     };
   await ask(({ tasks, host }) => tasks.work(render, handler(host), quiet), "n2");
   await world.runFor(4_000);
-  t.like(await get(), { state: "running", progress: 0.5 });
+  t.like(await get(), { status: "running", progress: 0.5 });
   await world.runFor(6_000);
   t.deepEqual(result.value, new Date(5));
   const done = await get();
-  t.like(done, { state: "done", progress: 1, output: new Date(5), error: undefined });
+  t.like(done, { status: "completed", progress: 1, output: new Date(5), error: undefined });
   t.deepEqual(
     done.attempts.map(({ outcome }) => outcome),
     ["failed", "done"],
   );
   t.regex(done.attempts[0].cause.stack, /No font\n.*history\.cases/);
-  t.is(await ask(({ tasks }) => tasks.inspect(id)), null);
+  t.is(await ask(({ queues }) => queues.inspect(id)), null);
   t.deepEqual(await ask(({ tasks }) => tasks.result(id)), new Date(5));
 });
 
@@ -90,8 +90,8 @@ test("search finds tasks of add, batches and schedules, newest first", async (t)
   const inputs = async (options) => (await search(options)).tasks.map(({ input }) => input);
   t.deepEqual(await inputs({ tags: ["a"] }), [3, 2, 1]);
   t.deepEqual(await inputs({ tags: ["a", "b"] }), [1]);
-  t.deepEqual(await inputs({ name: render, state: "done" }), [2, 1]);
-  t.deepEqual(await inputs({ state: "running" }), [null]);
+  t.deepEqual(await inputs({ name: render, status: "completed" }), [2, 1]);
+  t.deepEqual(await inputs({ status: "running" }), [null]);
   t.is((await inputs({ name: "tick" }))[0], 4);
   t.deepEqual(await inputs({ tags: ["a"], after: (await search({ tags: ["a"], limit: 2 })).next }), [1]);
   await t.throwsAsync(search({ status: "done" }), { message: /status must be one of/ });

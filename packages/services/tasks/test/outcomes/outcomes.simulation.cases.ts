@@ -182,17 +182,6 @@ test("the runs of a client share one poll, and make no calls while they wait [sl
   t.deepEqual(calls, ["queues.propose", "queues.outcomes"]);
 });
 
-test("a gateway acknowledges a large output for a worker of an earlier release, if that holds the job", async (t) => {
-  const { world, ask } = await start();
-  const run = begin(world, "n1", ({ tasks }) => tasks.run("job", 1));
-  const { id, body } = await ask("n3", async ({ queues }) => (await queues.open("job")).get());
-  for (const at of ["n2", "n3"]) {
-    const content = { output: at.repeat(200_000) };
-    await ask(at, ({ link }) => link.call("tasks.reply", { to: body.replyTo, task: "job", id, content }));
-  }
-  t.true(run.end === "n3".repeat(200_000));
-});
-
 test("a caller learns that its job has left for another cluster, or has failed into a queue there", async (t) => {
   const places = {
     n1: { cluster: "paris", clusters: { tokyo: { nodes: ["n2"] } } },

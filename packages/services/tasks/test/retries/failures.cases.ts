@@ -43,7 +43,7 @@ for (const [how, options] of Object.entries({
       await world.runFor(10_000);
       t.deepEqual([crashes, [...done].sort()], [crashesMax, [1, 2]]);
       t.regex(bad.error.message, /was lost: its process has crashed/);
-      t.like(await ask(({ tasks }) => tasks.list("job", { state: "failed" })), {
+      t.like(await ask(({ tasks }) => tasks.search({ name: "job", status: "failed" })), {
         tasks: [{ input: "bad" }, undefined],
       });
       t.true(warnings.some((text) => /of job has failed permanently.*was lost/.test(text)));
@@ -67,7 +67,7 @@ test("the error of a task keeps its name, code, stack and causes in other proces
     (await tasks.run("bad", 1).catch((error) => error)).cause,
     (await tasks.runFlow(flow).catch((error) => error)).cause,
     (await tasks.runFlow({ ...flow, onChildFailure: "continue" }))[0].cause,
-    (await tasks.list("bad", { state: "failed" })).tasks[0].cause,
+    (await tasks.search({ name: "bad", status: "failed" })).tasks[0].cause,
     (await queues.existing("bad.dead").get()).cause,
   ]);
   for (const { name, message, stack, cause } of causes) {
@@ -121,7 +121,7 @@ test("a cancelled flow says that its children may have run", async (t) => {
   const flow = begin(({ tasks }) => tasks.runFlow({ name: "parent", children: [{ name: "child" }] }));
   await world.runFor(500);
   await ask(async ({ tasks }) =>
-    tasks.cancel((await tasks.list("parent", { state: "waiting" })).tasks[0].id),
+    tasks.cancel((await tasks.search({ name: "parent", status: "waiting" })).tasks[0].id),
   );
   await world.runFor(500);
   t.like(flow.error, { name: "TaskCancelledError", mayCommit: true });

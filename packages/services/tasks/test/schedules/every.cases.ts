@@ -263,15 +263,16 @@ for (const [title, ids, expected] of [
     );
   });
 
-test("every warns once per name if its options are in the place of the input", async (t) => {
-  const { every, warnings } = await startIdle();
-  for (const input of [null, "id", {}, [], { ...utc, customer: "ann" }])
+test("every refuses options in the place of the input", async (t) => {
+  const { ask, every } = await startIdle();
+  await t.throwsAsync(every("n1", "0 3 * * *", { ...utc, catchUp: "all" }), {
+    name: "OptionError",
+    message: /of job looks like options.*fourth argument/,
+  });
+  t.deepEqual(await ask(({ tasks }) => tasks.schedules()), []);
+  for (const input of [null, "id", {}, [], { id: 7 }, { tags: ["a"] }, { ...utc, customer: "ann" }])
     await every("n1", "0 3 * * *", input);
   await every("n1", "0 3 * * *", utc, {});
-  t.deepEqual(warnings, []);
-  for (const pattern of ["0 3 * * *", "0 4 * * *"]) await every("n1", pattern, { ...utc, catchUp: "all" });
-  t.is(warnings.length, 1);
-  t.regex(warnings[0], /"0 3 \* \* \*" of job looks like options.*fourth argument/);
 });
 
 for (const [overlap, expected] of Object.entries({ allow: [3, 9], wait: [1, 9], skip: [1, 3] }))
@@ -313,11 +314,10 @@ test("every passes its options to the tasks, and refuses invalid ones at once", 
     every("n1", "* * * * *", () => {}),
     { name: "NotKeptError" },
   );
-  const warned = new Promise((resolve) =>
-    process.on("warning", ({ message }) => message.includes('"tz"') && resolve(message)),
-  );
-  await every("n1", "*/3 * * * * *", 1, { key: "k", priority: 7, ttlMs: 2_000, tz: "Asia/Tokyo" });
-  t.regex(await warned, /^every has no option "tz".*timeZone/);
+  await t.throwsAsync(every("n1", "* * * * *", 1, { tz: "Asia/Tokyo" }), {
+    message: /^every has no option "tz".*timeZone/,
+  });
+  await every("n1", "*/3 * * * * *", 1, { key: "k", priority: 7, ttlMs: 2_000 });
   await world.run(7_000);
   t.deepEqual(
     (await messages()).map(({ key, priority }) => [key, priority]),

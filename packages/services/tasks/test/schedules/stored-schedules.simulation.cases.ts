@@ -200,11 +200,11 @@ test("a node's schedule is not stored, shares its runs with the stored one, and 
   t.deepEqual(await firing(), ["kept"]);
 });
 
-test("the other nodes fire stored schedules while the leader runs an earlier release", async (t) => {
+test("the other nodes fire stored schedules while the leader has no scheduler", async (t) => {
   const { world, ask, every, messages, leader, secondsSince } = await start({
     voters: 3,
     clients: 1,
-    earlier: ["n1"],
+    plain: ["n1"],
   });
   const first = await leader();
   if (first !== "n1") await ask(first, ({ queues }) => queues.log.transferLeadership("n1"));

@@ -11,14 +11,14 @@ Error.stackTraceLimit = 4;
 
 /**
  * The first processes are nodes, and the others are clients. `prefixes` limits the tokens of some clients to one prefix. The
- * nodes in `earlier` have no gateway and no scheduler, like those of an earlier release.
+ * nodes in `plain` have no gateway and no scheduler.
  */
 export async function start({
   voters = 1,
   clients = 2,
   prefixes = {},
   scopes = {},
-  earlier = [],
+  plain = [],
   assign,
   cutEveryMs,
 } = {}) {
@@ -34,10 +34,10 @@ export async function start({
     nodes: voters + clients,
     start: async (host) => {
       Object.assign(host, { warn: (text) => text.includes("no worker takes") || warnings.push(text) });
-      const gateways = nodes.filter((id) => !earlier.includes(id));
+      const gateways = nodes.filter((id) => !plain.includes(id));
       if (!nodes.includes(host.id)) return { host, ...connect(host, gateways, { cutEveryMs }) };
       const queues = await createQueues(host, { log: createRaft, voters: nodes });
-      if (earlier.includes(host.id)) return { host, queues, tasks: createTasks(host, queues) };
+      if (plain.includes(host.id)) return { host, queues, tasks: createTasks(host, queues) };
       const scheduler = serve(host, queues, accessOf);
       return { host, queues, scheduler, tasks: nodeTasks(host, queues, { assign }, scheduler) };
     },
@@ -61,9 +61,4 @@ export async function start({
   const leader = () => world.until(leading, 20_000).then(leading);
   await leader();
   return { world, nodes, warnings, ask, atNode, restart, messages, leader };
-}
-
-/** Lets a process call as it does while a member runs an earlier release. */
-export function expectReplies({ queues }) {
-  queues.outcomes.upgrade = { isDone: false, request() {} };
 }

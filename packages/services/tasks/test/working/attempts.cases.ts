@@ -1,7 +1,5 @@
-import { BusyError, TimeoutError } from "@coterie/host";
 import test from "ava";
 import { leastLoaded } from "../../src/index.ts";
-import { expectReplies } from "../support/client-world.ts";
 import { start } from "../support/small-world.ts";
 import { testOnNodes } from "../support/through-clients.ts";
 
@@ -141,23 +139,20 @@ test("a handler that returns early because its task was lost gives the caller no
   t.is(output.value, "whole");
 });
 
-test("large progress is sent less often, expires, and ends with its task", async (t) => {
-  const { world, ask, sleep } = await start();
+test("large progress is stored less often, and ends with its task", async (t) => {
+  const { ask, sleep } = await start();
+  const heard = [];
   let report = () => {};
-  await ask(async ({ host, queues, tasks }) => {
+  await ask(async ({ host, tasks }) => {
     await tasks.work("job", async ({ progress }) => {
       report = progress;
-      for (let i = 0; i < 25; i++) await sleep(host, 100).then(() => progress("x".repeat(100_000)));
+      for (let i = 0; i < 25; i++) await sleep(host, 100).then(() => progress(`${i} `.padEnd(100_000)));
     });
-    await queues.existing("job").put({ input: 1, replyTo: { queue: "replies.gone", epoch: 1, call: 1 } });
-    await sleep(host, 3_000);
+    await tasks.run("job", 1, { onProgress: (text) => heard.push(text.trim()) });
     report("too late");
     await sleep(host, 100);
   });
-  const count = async () => (await ask(({ queues }) => queues.existing("replies.gone").counts())).ready;
-  t.is(await count(), 5, "three reports, the last one, and the output");
-  await world.runFor(11_000);
-  t.is(await count(), 1);
+  t.deepEqual([heard.length, heard.at(-1)], [4, "24"], "three reports, and the last one");
 });
 
 test("an output whose getter throws an unreadable value is done once", async (t) => {
@@ -170,37 +165,3 @@ test("an output whose getter throws an unreadable value is done once", async (t)
   await ask(({ tasks }) => tasks.work("job", () => output));
   t.like(await t.throwsAsync(ask(({ tasks }) => tasks.run("job", 1))), { isDone: true, attempts: 1 });
 });
-
-for (const [isForEver, expected] of [
-  [false, /^output$/],
-  [true, /has completed, but its output could not be sent: busy/],
-])
-  testOnNodes(
-    `while the log is busy ${isForEver ? "for good" : "for a while"}, an output is retried and its task done once`,
-    async (t) => {
-      const { world, ask, begin } = await start();
-      const errors = [
-        new BusyError("busy"),
-        new TimeoutError("slow"),
-        Object.assign(new Error("?"), { mayCommit: true }),
-      ];
-      let [tries, count] = [0, 0];
-      await ask(async ({ queues, tasks }) => {
-        const open = queues.open.bind(queues);
-        queues.open = async (...given) => {
-          const queue = await open(...given);
-          const put = queue.put.bind(queue);
-          const fails = (body) => "output" in body && (isForEver || tries < errors.length);
-          queue.put = (body, options) =>
-            fails(body) ? Promise.reject(errors[tries++] ?? errors[0]) : put(body, options);
-          return queue;
-        };
-        await tasks.work("job", () => ++count && "output");
-      });
-      await ask(expectReplies);
-      const ending = begin(({ tasks }) => tasks.run("job", 1));
-      await world.until(() => ending.isOver, 62_000);
-      t.regex(ending.value ?? ending.error.message, expected);
-      t.is(count, 1);
-    },
-  );

@@ -11,7 +11,10 @@ test("a running task is cancelled only on request, and its caller and its handle
   const { ask, begin, world, warnings } = await start({}, 2);
   const [started, failures] = [[], []];
   const handler = (task) => aborted(started[started.push(task) - 1].signal);
-  await ask(({ tasks }) => tasks.work("long", handler, { onFailure: (task) => failures.push(task) }), "n2");
+  await ask(
+    ({ tasks }) => tasks.work(defineTask("long", { onFailure: (task) => failures.push(task) }), handler),
+    "n2",
+  );
   const running = begin(({ tasks }) => tasks.run("long", null));
   await world.until(() => started.length > 0, 5_000);
   const [{ id, signal }] = started;
@@ -21,7 +24,7 @@ test("a running task is cancelled only on request, and its caller and its handle
   await world.runFor(5_000);
   t.is(signal.reason.code, "QUEUE_DELIVERY_CANCELLED");
   t.like(running.error, { code: "TASK_CANCELLED", mayCommit: true });
-  t.is((await ask(({ tasks }) => tasks.get(id))).state, "cancelled");
+  t.is((await ask(({ tasks }) => tasks.get(id))).status, "cancelled");
   t.deepEqual([started.length, failures, warnings], [1, [], []]);
 });
 
@@ -110,42 +113,38 @@ test("within a key, priority counts on request, and so does the time at which a 
   t.deepEqual(seen, ["urgent", "postponed", "high"]);
 });
 
-for (const version of [10, 11])
-  test(`at version ${version}, a postponed job keeps its turn unless it has a keyOrder`, async (t) => {
-    const { ask, world } = await start();
-    const member = world.ids.at(-1);
-    await ask(({ queues }) => queues.log.propose({ type: "upgrade", version }), member);
-    const adders = {
-      add: (tasks, name, options) => tasks.add(name, "a", options),
-      batched: (tasks, name, options) =>
-        Promise.all(["x", "x", name].map((one) => tasks.add(one, "a", options))),
-      addAll: (tasks, name, options) => tasks.addAll([{ name, input: "a", ...options }]),
-    };
-    const delayed = version === 11 ? "aab" : "aba";
-    const cases = [
-      [{}, "aab"],
-      [{ id: "x", replace: true }, "aab"],
-      [{ delayMs: 200 }, delayed],
-      [{ id: "x", replace: true, delayMs: 200 }, delayed],
-      [{ keyOrder: "due" }, "aba"],
-      [{ keyOrder: "priority", delayMs: 200 }, "aba"],
-    ];
-    for (const [way, add] of Object.entries(adders))
-      for (const [i, [options, wanted]] of cases.entries()) {
-        const [name, seen] = [way + i, []];
-        await ask(async ({ tasks }) => {
-          await tasks.add(name, "later", { key: "k", delayMs: 1e9 });
-          await add(tasks, name, { key: "k", ...options });
-        });
-        await world.runFor(400);
-        await ask(async ({ tasks }) => {
-          await tasks.add(name, "b", { key: "k" });
-          await tasks.work(name, ({ input, postpone }) => seen.push(input) === 1 && postpone(500));
-        });
-        await world.until(() => seen.length === 3, 5_000);
-        t.is(seen.join(""), wanted, name);
-      }
-  });
+test("a postponed job keeps its turn unless it has a keyOrder", async (t) => {
+  const { ask, world } = await start();
+  const adders = {
+    add: (tasks, name, options) => tasks.add(name, "a", options),
+    batched: (tasks, name, options) =>
+      Promise.all(["x", "x", name].map((one) => tasks.add(one, "a", options))),
+    addAll: (tasks, name, options) => tasks.addAll([{ name, input: "a", ...options }]),
+  };
+  const cases = [
+    [{}, "aab"],
+    [{ id: "x", replace: true }, "aab"],
+    [{ delayMs: 200 }, "aab"],
+    [{ id: "x", replace: true, delayMs: 200 }, "aab"],
+    [{ keyOrder: "due" }, "aba"],
+    [{ keyOrder: "priority", delayMs: 200 }, "aba"],
+  ];
+  for (const [way, add] of Object.entries(adders))
+    for (const [i, [options, wanted]] of cases.entries()) {
+      const [name, seen] = [way + i, []];
+      await ask(async ({ tasks }) => {
+        await tasks.add(name, "later", { key: "k", delayMs: 1e9 });
+        await add(tasks, name, { key: "k", ...options });
+      });
+      await world.runFor(400);
+      await ask(async ({ tasks }) => {
+        await tasks.add(name, "b", { key: "k" });
+        await tasks.work(name, ({ input, postpone }) => seen.push(input) === 1 && postpone(500));
+      });
+      await world.until(() => seen.length === 3, 5_000);
+      t.is(seen.join(""), wanted, name);
+    }
+});
 
 test("each key has its own limit, and a backlog of one key does not hold up another", async (t) => {
   const { ask, world, sleep } = await start();
@@ -171,7 +170,7 @@ test("onFailure gets each task that has used its attempts, and is called again i
   const calls = [];
   const onFailure = (task) => calls.push(task) < 7 && fail("The pager is down");
   const handler = ({ input, attempt }) => (input === "bad" || attempt === 1) && fail("No credit");
-  const worker = await ask(({ tasks }) => tasks.work("pay", handler, { ...quiet, onFailure }));
+  const worker = await ask(({ tasks }) => tasks.work(defineTask("pay", { onFailure }), handler, quiet));
   const id = await ask(({ tasks }) => tasks.add("pay", "bad", { attemptsMax: 2 }));
   await ask(({ tasks }) => tasks.add("pay", "good"));
   await world.runFor(90_000);
@@ -192,7 +191,7 @@ test("onFailure gets each task that has used its attempts, and is called again i
   await ask(({ tasks }) => tasks.work("pay", handler, quiet));
   await t.throwsAsync(ask(({ tasks }) => tasks.run("pay", "bad", { attemptsMax: 1 })));
   t.is(calls.length, 7);
-  await ask(({ tasks }) => tasks.work("pay", handler, { onFailure }));
+  await ask(({ tasks }) => tasks.work(defineTask("pay", { onFailure }), handler));
   await world.runFor(2_000);
   t.is(calls.length, 8);
 });

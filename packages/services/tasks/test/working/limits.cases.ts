@@ -82,14 +82,14 @@ test("a task behind a hung handler is delivered repeatedly, but uses up no attem
   // A client's release is urgent. If it overtakes the end of its consumer, the job is delivered once more.
   t.regex(started.join(" "), throughClients.isOn ? /^slow,1 slow,2 quick,[345]$/ : /^slow,1 slow,2 quick,3$/);
   t.like(await ask(({ tasks }) => tasks.counts("job")), { waiting: 0, delayed: 0, failed: 1 });
-  t.like(await ask(({ tasks }) => tasks.inspect(slow)), { state: "failed", error: "held for too long" });
+  t.like(await ask(({ tasks }) => tasks.get(slow)), { status: "failed", error: "held for too long" });
   t.regex(warnings[0], /exceeded holdMsMax.*Its signal has been aborted/);
 });
 
 test("an id that is a string is quoted in the error", async (t) => {
   const { ask } = await start();
   await t.throwsAsync(
-    ask(({ tasks }) => tasks.inspect("1")),
-    { name: "OptionError", message: /not "1"\.$/ },
+    ask(({ tasks }) => tasks.get("1")),
+    { name: "OptionError", message: /not "1"\./ },
   );
 });

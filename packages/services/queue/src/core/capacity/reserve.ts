@@ -7,7 +7,7 @@ import { bytesMaxOf, isForReplies } from "./quota.ts";
 /** The part of the group's reserve that is divided among the queues. */
 const dividedShare = 1 / 4;
 
-/** Whether running work has sent this put. All releases ignore the field before the `upgrade` to version 9. */
+/** Whether running work has sent this put. The field has no effect before the `upgrade` to version 9. */
 export function usesReserve(command: object): boolean {
   return "usesReserve" in command && command.usesReserve === true;
 }

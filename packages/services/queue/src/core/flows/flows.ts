@@ -98,6 +98,6 @@ export function tellParents(state: State): void {
 
 function withoutDetails(outcome: Outcome): Outcome {
   if (outcome.result === "" && outcome.reason === "") return outcome;
-  // This text is part of the replicated state, so all releases must write the same text.
+  // This text is part of the replicated state, so it must not change.
   return { ...outcome, result: "" as Body, reason: "the outcomes of the children are too large" };
 }

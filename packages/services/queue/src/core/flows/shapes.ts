@@ -5,7 +5,7 @@ type Flow = readonly { readonly queue: string; readonly parent?: number; readonl
 
 /**
  * A fingerprint of the queues and parents of a flow's messages; "" for a single message. Shapes are stored, so this function
- * must not change. Earlier releases do not record them, so no command may depend on them.
+ * must not change. A snapshot may lack them, so no command may depend on them.
  */
 export function shapeOf(flow: Flow): string {
   if (flow.length === 1) return "";
@@ -27,7 +27,7 @@ export function isSameFlow(state: State, flow: Flow, first: number): boolean {
     const isKnown = root !== undefined || ids?.get(flow[0]!.id!) === first;
     if (isKnown) return (root?.shape || ids?.shapeOf(first) || "") === shapeOf(flow);
   }
-  // The flow is from a snapshot of an earlier release. Only the messages that are left can tell.
+  // The flow is from a snapshot without shapes. Only the messages that are left can tell.
   if (first + flow.length - 1 > state.lastId) return false;
   return flow.every(({ queue, parent }, i) => {
     const message = state.messages.get(first + i);

@@ -30,8 +30,6 @@ export interface FoundPage {
   readonly messages: readonly FoundLife[];
   /** `below` for the next page. */
   readonly next: number | undefined;
-  /** Confirms `queuedIn`, which the gateways of earlier releases ignore. */
-  readonly isQueuedOnly?: true;
 }
 
 /** Returns the highest id that is at most `idMax`; 0: none. A source may have ids that do not match. */
@@ -86,7 +84,7 @@ export function search(
   if (query.until !== undefined) id = lastBefore(sources[0]!, id, until, putAtOf);
   const end = since > 0 ? lastBefore(sources[0]!, id, since, putAtOf) : 0;
   const messages: FoundLife[] = [];
-  const pageTo = (next?: number): FoundPage => ({ messages, next, ...(holders && { isQueuedOnly: true }) });
+  const pageTo = (next?: number): FoundPage => ({ messages, next });
   for (let [bytes, skipped] = [0, 0]; id > end; ) {
     if (skipped >= skippedMax) return pageTo(id + 1);
     const first = sources[0]!(id);

@@ -1,4 +1,4 @@
-// The rules for suspects before version 8, which log entries and members of releases 0.1.0 and 0.2.0 need.
+// The rules for suspects before version 8, by which the log entries before the `upgrade` to that version replay.
 // A judge is a session that is reserved for one suspect. It gets no other messages, and gets the suspect once it holds none.
 import type { Sorted } from "../collections.ts";
 import { limits } from "../limits.ts";

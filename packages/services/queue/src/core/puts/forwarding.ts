@@ -42,7 +42,7 @@ function complete(state: State, message: Message, { hops, death }: Pick<Passed, 
   const whole = { ...message, onward, death: death ?? null };
   state.change(message, whole);
   if (onward !== null && hops >= limits.hopsMax)
-    // This text is part of the replicated state, so all releases must write the same text.
+    // This text is part of the replicated state, so it must not change.
     state.bury(whole, `${hops} clusters have passed it on: their ways go in a circle`);
 }
 

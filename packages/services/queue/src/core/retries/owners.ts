@@ -16,7 +16,7 @@ interface FlowPut extends Put {
 
 /** A dead letter keeps the body of its root, which counts towards no quota. */
 const rootBytesMax = 4_096;
-/** As long as a worker waits before it reports a handler that has exceeded `holdMsMax`. All releases must use the same value. */
+/** As long as a worker waits before it reports a handler that has exceeded `holdMsMax`. Logs replay with this value, so it must not change. */
 const graceMs = 5_000;
 
 export function isOwning(state: State, flow: readonly FlowPut[]): boolean {

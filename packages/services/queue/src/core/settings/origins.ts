@@ -38,7 +38,7 @@ export function runningDefinitions({ sessions }: State, { name }: Queue): Declar
     .flatMap(({ definitions }) => definitions.toReversed());
 }
 
-/** Earlier releases, and workers without a definition, create the queue of `onFailure` like this, and do not declare it. */
+/** A stored queue may have the queue of `onFailure` from a worker that did not declare it. */
 function isHook({ queues }: State, { name }: Queue, value: unknown): boolean {
   const settings = value === `${name}.failures` ? queues.get(value)?.settings : undefined;
   return settings?.attemptsMax === Number.POSITIVE_INFINITY && settings.deadLetters !== null;
@@ -103,7 +103,7 @@ export function resolve(state: State, queue: Queue, change: Change): Resolved {
   const known = [declared, ...runningDefinitions(state, queue)];
   for (const name of reset) delete overrides[name];
   for (const [name, value] of Object.entries(given)) {
-    // A worker also sends its definition as plain settings, for groups with an earlier version.
+    // A worker also sends its definition as plain settings.
     if (definition && isSame(definition[name], value)) continue;
     if (name === "failureQueue" && isHook(state, queue, value)) {
       declared[name] = value;

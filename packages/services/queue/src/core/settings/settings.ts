@@ -67,7 +67,7 @@ export interface Override {
   readonly replaced: readonly unknown[];
 }
 
-/** The values to which the options of a job's queue return. All releases must use the same values. */
+/** The values to which the options of a job's queue return. Logs replay with these values, so they must not change. */
 export function defaultsOf(queue: string): Declared {
   return {
     ...unlimited,

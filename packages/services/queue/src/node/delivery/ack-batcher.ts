@@ -14,7 +14,6 @@ import { limits } from "../../core/limits.ts";
 import { DeliveryLostError, isDenial, isTooLarge, valuesOf } from "../../errors.ts";
 import type { QueuesLog, Sessions } from "../../options.ts";
 import type { ReportRoute } from "../history/reports.ts";
-import type { InboxView } from "../views.ts";
 
 /** A delivery that has ended on this node, but not yet in the group. */
 interface Ack extends BatchSize {
@@ -52,7 +51,6 @@ export class AckBatcher {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #sessions: Pick<Sessions, "session" | "end">;
-  readonly #view: Pick<InboxView, "upgradeTo7" | "isVersion11">;
   readonly #callers: Waiting<"cancelled" | undefined>;
   readonly #waiting: Ack[] = [];
   #inFlight: Promise<void> | undefined;
@@ -66,14 +64,7 @@ export class AckBatcher {
   /** The maximum number of deliveries in the next command. Halved after a command that was too large for the log. */
   #countMax: number = limits.stepMax;
 
-  constructor(
-    log: QueuesLog,
-    clock: Clock,
-    timeoutMs: number,
-    sessions: Pick<Sessions, "session" | "end">,
-    view: Pick<InboxView, "upgradeTo7" | "isVersion11"> = {},
-  ) {
-    this.#view = view;
+  constructor(log: QueuesLog, clock: Clock, timeoutMs: number, sessions: Pick<Sessions, "session" | "end">) {
     this.#log = log;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
@@ -123,7 +114,6 @@ export class AckBatcher {
       log: this.#log,
       clock: this.#clock,
       timeoutMs: this.#timeoutMs,
-      upgradeTo7: this.#view.upgradeTo7,
     };
   }
 
@@ -172,7 +162,7 @@ export class AckBatcher {
 
   /** For endings whose session has ended. One try is enough, because the group delivers their messages again. */
   async #sendLate(batch: readonly Ack[]): Promise<void> {
-    const late = this.#view.isVersion11 ? batch.filter(({ mayBeLate }) => mayBeLate) : [];
+    const late = batch.filter(({ mayBeLate }) => mayBeLate);
     if (late.length > 0) {
       const endings = late.map(({ ending, queue }) => ({ ...ending, queue }));
       const command: AcknowledgeLate = { type: "acknowledge-late", version: 11, endings };
@@ -190,8 +180,6 @@ export class AckBatcher {
   async #propose(session: number, batch: readonly Ack[]): Promise<void> {
     const endings = batch.map(({ ending }) => ending);
     const wait = { timeoutMs: this.#timeoutMs };
-    const upgrade = endings.some(({ isPostponed }) => isPostponed) && this.#view.upgradeTo7?.request();
-    if (upgrade) await upgrade;
     try {
       const at = Math.round(this.#clock.wall());
       const result = await this.#log.propose({ type: "settle", session, endings, tellsLate: true, at }, wait);

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { StoppedError, type Wait, withoutContext } from "@coterie/host";
-import type { ErrorInfo } from "@coterie/node-kit";
+import { type ErrorInfo, refuseUnknown } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import { bytesOf, pooledBytesOf } from "../../core/body.ts";
 import type { Ending } from "../../core/commands.ts";
@@ -55,11 +55,10 @@ export interface Delivery<Body = unknown> {
   /** For a dead letter: why the message failed, and in which queue. */
   readonly death: Death | undefined;
   /**
-   * A hash of the message's id, its body and the time of its put. A copy in a `failureQueue` has that of the failed message. Every
-   * delivery of this package has this property.
+   * A hash of the message's id, its body and the time of its put. A copy in a `failureQueue` has that of the failed message.
    */
-  readonly fingerprint?: string;
-  /** When the message was put. Undefined if an earlier release has put or delivered it. */
+  readonly fingerprint: string;
+  /** When the message was put. Undefined if the stored message has no such time. */
   readonly putAt?: Date | undefined;
   /** The error of the latest failure. */
   readonly cause?: ErrorInfo | undefined;
@@ -82,14 +81,10 @@ export interface Delivery<Body = unknown> {
   interrupt(wait?: Wait): Promise<void>;
   /**
    * Stores the progress, and adds chunks to the message's stream. Reports take effect in the order of the calls, and before the
-   * message is settled. Resolves with false if this attempt has ended, or a member runs an earlier release. Throws `OptionError`,
-   * and the log's errors. Every delivery of this package has this method.
+   * message is settled. Resolves with false if this attempt has ended. Throws `OptionError`,
+   * and the log's errors.
    */
-  report?(options: ReportOptions, wait?: Wait): Promise<boolean>;
-  /** @deprecated Use `reject`. */
-  refuse(options?: RejectOptions & Wait): Promise<void>;
-  /** @deprecated Use `requeue`. */
-  release(wait?: Wait): Promise<void>;
+  report(options: ReportOptions, wait?: Wait): Promise<boolean>;
 }
 
 /** The fields of a message that its consumer needs. */
@@ -124,8 +119,7 @@ export type Delivered = Omit<
   readonly losses?: { readonly count: number } | null;
   /** Only its presence matters, and that of its field. */
   readonly life?: { readonly awaitedBy?: string } | null;
-  /** The gateways of earlier releases do not send it. */
-  readonly putAt?: number;
+  readonly putAt: number;
   readonly putId?: string;
   readonly attemptsMax?: number;
 };
@@ -253,7 +247,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
     return this.#failures;
   }
 
-  /** Programs give this value to other systems, so all releases must compute the same one. */
+  /** Programs give this value to other systems, so it must never change. */
   get fingerprint(): string {
     const hash = createHash("sha256").update(`${this.death?.id ?? this.id} ${this.#putAt} `);
     return hash.update(bytesOf(this.#storedBody)).digest("hex").slice(0, 32);
@@ -302,6 +296,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly requeue = async (options: RequeueOptions = {}): Promise<void> => {
     const { delayMs = 0, ...wait } = options ?? {};
     checkDelay(delayMs);
+    refuseUnknown("requeue", options, ["delayMs", "signal", "timeoutMs"]);
     const postponed = {
       how: "refused",
       retryAfterMs: delayMs,
@@ -318,9 +313,6 @@ export class HeldMessage<Body> implements Delivery<Body> {
     this.#wantsResult = true;
     return this.#reports.add(options, wait, this.#awaitedBytesMax);
   };
-
-  readonly refuse: Delivery["reject"] = this.reject;
-  readonly release: Delivery["requeue"] = this.requeue;
 
   readonly interrupt = async (wait?: Wait): Promise<void> => {
     if (this.isSettled) return;

@@ -23,8 +23,6 @@ export interface Receiver extends Wanted {
   readonly none?: () => void;
   /** Called if the group has taken a message back from this receiver, because it was held for too long. */
   readonly overdue?: (message: HeldMessage<unknown>) => void;
-  /** Called if the receiver must wait until all nodes support its pool. */
-  readonly unsupported?: () => void;
   /** Called if there will be no more messages. */
   readonly fail: (error: Error) => void;
 }
@@ -137,10 +135,8 @@ export class Inbox {
       () => this.#appliedSession,
       (session, number, receiver) => this.#announce(session, number, receiver),
     );
-    this.acks = new AckBatcher(log, clock, timeoutMs, this.#sessions, view);
-    this.declarer = new Declarer(log, () =>
-      view.isVersion11 && !this.#failure ? this.#sessions.session : undefined,
-    );
+    this.acks = new AckBatcher(log, clock, timeoutMs, this.#sessions);
+    this.declarer = new Declarer(log, () => (this.#failure ? undefined : this.#sessions.session));
   }
 
   /** Returns the value of an `open` or a `renew`. */
@@ -250,8 +246,6 @@ export class Inbox {
       result = await this.#log.propose(command, { timeoutMs: this.#timeoutMs, endsAtSilence: true });
     } catch (error) {
       if (isDenial(error)) return this.#fail(consumer, error as Error);
-      if (["MembersBehindError", "UnsupportedError"].includes((error as Error).name))
-        receiver.unsupported?.();
       throw error;
     }
     if (result.refused === "session") this.#sessions.end(session);

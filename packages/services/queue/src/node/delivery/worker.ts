@@ -118,11 +118,6 @@ export class Worker<Body> implements Consumer {
       get pool() {
         return pool?.state;
       },
-      unsupported: () =>
-        this.#warn(
-          "unsupported",
-          `The worker of ${this.#queue} waits until all nodes support concurrencyLimit. Upgrade and start all nodes, or use concurrency.`,
-        ),
       receive: (message) => {
         if (isSingle) this.#number = undefined;
         this.#receive(message as HeldMessage<Body>);

@@ -4,7 +4,7 @@ import { byNumber } from "../../core/collections.ts";
 import { DiskSorted, type Shelf } from "./disk-sorted.ts";
 import { lastNumberOf } from "./sort-keys.ts";
 
-/** Files of earlier releases lack this table. */
+/** A stored file may lack this table. */
 export const blobRowsSchema: string =
   "CREATE TABLE IF NOT EXISTS blobs (id INTEGER PRIMARY KEY, record BLOB);";
 

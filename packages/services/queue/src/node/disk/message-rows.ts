@@ -27,7 +27,7 @@ export function writeMessage(file: SqliteFile, message: Message): number {
   if (furtherFields.some((field) => message[field] !== usual[field])) {
     bits |= 1 << lastBit;
     list.push(...furtherFields.map((field) => message[field]));
-    // Earlier releases do not know the last field.
+    // Most rows do not need the last field.
     if (message.declined === null) list.pop();
   }
   const encoded = encodePooled(list);

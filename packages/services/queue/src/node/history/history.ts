@@ -146,8 +146,6 @@ export class HistoryReader implements History {
     const all: FoundLife[] = [];
     for (let [{ below }, bytes] = [query, 0]; ; ) {
       const part = await this.#ask({ ...query, below, limit: query.limit - all.length }, read);
-      if (queuedIn && !part.isQueuedOnly)
-        throw new OptionError("queuedIn needs a later release. Update the members.");
       const { messages, next } = part;
       all.push(...messages.filter((found) => this.#isKept(found)));
       for (const found of messages) bytes += sizeOf(found);

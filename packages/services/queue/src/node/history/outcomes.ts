@@ -15,7 +15,6 @@ export interface NewsListener {
 
 /** Where the news comes from: this node's state, or a client's gateway. */
 export interface NewsSource {
-  readonly upgrade: { readonly isDone: boolean; request(): Promise<unknown> | undefined };
   /** `wasPut`: this process has just put the message with `Outcomes.putOptions`. */
   follow(id: number, listener: NewsListener, wasPut: boolean): Cancel;
 }
@@ -39,13 +38,10 @@ const codec = values<unknown>();
 export class Outcomes {
   /** With these options, the group keeps the outcome of a message for its caller, whatever the queue's `keepMs` is. */
   readonly putOptions: object = { [awaited]: true };
-  /** To version 10, which all other members of this class need. */
-  readonly upgrade: NewsSource["upgrade"];
   readonly #source: NewsSource;
 
   constructor(source: NewsSource) {
     this.#source = source;
-    this.upgrade = source.upgrade;
   }
 
   /** The caller must cancel, also after the outcome. */

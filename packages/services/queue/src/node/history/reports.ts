@@ -1,11 +1,10 @@
 import { type Clock, OptionError, sleep, type Wait } from "@coterie/host";
-import { Deadline, endsWithin, refuseUnknown } from "@coterie/node-kit";
+import { Deadline, refuseUnknown } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import type { Command } from "../../core/commands.ts";
 import { historyLimits } from "../../core/history/life.ts";
 import type { Report } from "../../core/history/recorder.ts";
 import type { QueuesLog } from "../../options.ts";
-import type { Upgrades } from "../upgrade.ts";
 import type { ReportOptions } from "./types.ts";
 
 /** How the reports of a process reach the group. */
@@ -13,7 +12,6 @@ export interface ReportRoute {
   readonly log: QueuesLog;
   readonly clock: Clock;
   readonly timeoutMs: number;
-  readonly upgradeTo7: Upgrades["upgradeTo7"];
 }
 
 const codec = values<unknown>();
@@ -83,10 +81,7 @@ export class Reports {
   }
 
   async #send(report: Report, deadline: Deadline): Promise<boolean> {
-    const { log, clock, upgradeTo7 } = this.#route;
-    const upgrade = upgradeTo7?.request();
-    if (upgrade) await endsWithin(clock, upgrade, deadline.left);
-    if (upgradeTo7?.isDone === false) return false;
+    const { log, clock } = this.#route;
     for (;;) {
       if (this.#isLost()) return false;
       try {

@@ -99,7 +99,7 @@ export interface History {
     options?: ReadOptions,
   ): Promise<MessageLife<Body, Result> | null>;
   /** Like `get`, by the option `id` of the put: the unfinished message with that id, or else the one that was put last. */
-  find?<Body = unknown, Result = unknown>(
+  find<Body = unknown, Result = unknown>(
     queue: string,
     customId: string,
     options?: ReadOptions,

@@ -12,15 +12,7 @@ import { isTooLarge, QueueFullError, valuesOf } from "../../errors.ts";
 import { checkPut, type Flow, type PutOptions, type QueuesLog } from "../../options.ts";
 import type { ProducerView } from "../views.ts";
 import { batchBytesMax, PutBatcher, type SinglePut } from "./put-batcher.ts";
-import {
-  afterWait,
-  beforeVersion11,
-  flowPutsOf,
-  type PutCommand,
-  putsOf,
-  upgradeFor,
-  versioned,
-} from "./put-commands.ts";
+import { afterWait, flowPutsOf, type PutCommand, putsOf } from "./put-commands.ts";
 import { needsOrder, PutOrder, type Ticket } from "./put-order.ts";
 import type { Lack } from "./wait-for-room.ts";
 
@@ -67,8 +59,6 @@ export class Producer {
   #batched = 0;
   #session: Session<Command, Result> | undefined;
   #isOpening = false;
-  /** How many calls wait for an upgrade. */
-  #upgrading = 0;
   /** Reports that an attempt to open the session has ended. */
   readonly #opened: ChangeWaiter;
   /** Called just before a put is proposed. Commands that the callback proposes travel with the put. */
@@ -129,14 +119,14 @@ export class Producer {
     }
     this.#batcher.flush();
     // Before the log plans its write or the link its frame, so that the puts that follow this one are part of it.
-    if (this.#view.takesBatches) this.#batcher.planFlush();
+    this.#batcher.planFlush();
     return this.#whenThereIsRoom(call, options, this.#clock.now(), ticket);
   }
 
   /** On a node, a lone put goes at once. */
   get #mayBatch(): boolean {
     const collects = this.#view.collectsFirst === true || this.#open + this.#batched > 0;
-    return collects && this.#batched < batchedMax && this.#view.takesBatches;
+    return collects && this.#batched < batchedMax;
   }
 
   /** Sends the puts that are being collected, so that the next command does not overtake them. */
@@ -198,7 +188,7 @@ export class Producer {
   publish(subject: string, body: unknown, options: PutOptions): Promise<readonly number[]> {
     const at = this.#wall();
     const message = { ...putsOf([body], options, this.#trusted(at))[0]!, subject };
-    const command = { type: "publish", message, at } as const;
+    const command = { type: "publish", version: 10, message, at } as const;
     return this.#send(
       { name: subject, command, messages: [message], usesReserve: reserveShare() > 0 },
       options,
@@ -257,14 +247,13 @@ export class Producer {
       const lack = this.#view.lackFor?.(command);
       if (lack) return Promise.resolve(lack);
       const current = afterWait(command, this.#clock.now() - since);
-      return this.#propose(versioned(current, messages, this.#view.upgrade.isDone), messages, left);
+      return this.#propose(current as Command, messages, left);
     };
     const onError = (error: Error): Lack => {
       // The next put may use the room that this one has waited for.
       this.#view.room.onChange?.();
       return this.#view.lackIn?.(error) ?? advise(error, timeoutMs);
     };
-    this.#prepare(messages);
     this.#open++;
     try {
       for (let wait: Wait = options, known = refusal; ; wait = left(), known = undefined) {
@@ -295,27 +284,18 @@ export class Producer {
       this.onCancelledId(put.queue ?? name, put.id, number);
   }
 
-  #prepare(messages: readonly Put[]): void {
-    const attempt = upgradeFor(this.#view, messages);
-    if (attempt === undefined) return;
-    this.#upgrading++;
-    this.#admission.pause();
-    void attempt.then(() => --this.#upgrading === 0 && this.#admission.resume());
-  }
-
   async #propose(command: Command, messages: readonly Put[], left: () => LeftWait): Promise<Result> {
     const log = this.#log;
-    const supported = (): Command => (this.#view.keepsTurns ? command : beforeVersion11(command));
     this.onPropose();
     // A node without a vote has no log sessions. If a response is lost, the put may have taken effect, and the error says so.
     // A client's log uses a session by itself.
     // Later puts would overtake one that waits for a silent member.
     if (!hasSessions(log))
-      return log.propose(supported(), { ...left(), endsAtSilence: messages.some(needsOrder) });
+      return log.propose(command, { ...left(), endsAtSilence: messages.some(needsOrder) });
     for (;;) {
       const session = this.#session ?? (await this.#openSession(log, left));
       try {
-        return await session.propose(supported(), left());
+        return await session.propose(command, left());
       } catch (error) {
         // The session had expired before it got this command, because it was idle for too long.
         if (!(error instanceof SessionExpiredError)) throw error;
@@ -353,7 +333,7 @@ export class Producer {
 }
 
 function putCall(queue: string, messages: readonly Put[], at: number, usesReserve: boolean): Call {
-  return { name: queue, command: { type: "put", queue, messages, at }, messages, usesReserve };
+  return { name: queue, command: { type: "put", version: 10, queue, messages, at }, messages, usesReserve };
 }
 
 function bytesOf(messages: readonly Put[]): number {

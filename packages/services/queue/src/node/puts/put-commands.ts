@@ -1,13 +1,12 @@
 import { OptionError } from "@coterie/host";
 import { ownerOption } from "@coterie/service-blocks/internal";
 import { encodePooled } from "@coterie/state-machine";
-import type { Command, CommandOf, Put } from "../../core/commands.ts";
+import type { CommandOf, Put } from "../../core/commands.ts";
 import type { FlowPut } from "../../core/flows/flows.ts";
 import { limits } from "../../core/limits.ts";
 import type { Addition } from "../../core/operations.ts";
 import type { PutBatch } from "../../core/puts/put-batch.ts";
 import { checkName, checkPut, type Flow, type PutOptions } from "../../options.ts";
-import type { Upgrades } from "../upgrade.ts";
 
 /** The commands that add messages. */
 export type PutCommand = CommandOf<"put" | "publish"> | Extract<Addition, { readonly type: "put-flows" }>;
@@ -90,50 +89,6 @@ export function flowPutsOf(flows: readonly Flow[], wall: number | undefined): Fl
   });
 }
 
-/** Ids, delays and `keyOrder` work better with version 3. */
-function wantsVersion3(messages: readonly Put[]): boolean {
-  return messages.some(({ id, delayMs }) => id !== undefined || delayMs);
-}
-
-/** Only version 7 keeps a history, and lets a flow continue after a retry. */
-function wantsVersion7(messages: readonly Put[]): boolean {
-  return messages.some((put) => "parent" in put || put.keep || put.keepMs);
-}
-
-/** Tries the upgrades that the messages want. Returns a promise if all puts should wait for that, so that they stay in order. */
-export function upgradeFor(
-  { upgrade, upgradeTo7, upgradeTo10 }: Upgrades,
-  messages: readonly Put[],
-): Promise<unknown> | undefined {
-  const to3 = !upgrade.isDone && wantsVersion3(messages) ? upgrade.request() : undefined;
-  const to7 = wantsVersion7(messages) ? upgradeTo7?.request() : undefined;
-  const to10 =
-    !upgradeTo10?.isDone && messages.some((put) => "owns" in put) ? upgradeTo10?.request() : undefined;
-  return (to3 ?? to7 ?? to10) && Promise.all([to3, to7, to10]);
-}
-
-/** Whether the messages have options that do not work without version 7. */
-function needsVersion7(messages: readonly Put[]): boolean {
-  return messages.some(({ replace, attemptsMax, tags }) => replace || attemptsMax || tags);
-}
-
-/** The fields of a put that do not work without version 10. */
-const version10Fields: readonly (keyof Put)[] = ["delayMsMax", "keyPriority"];
-
-function needsVersion10(messages: readonly Put[]): boolean {
-  return messages.some(
-    (put) => put.rememberMs === 0 || version10Fields.some((field) => put[field] !== undefined),
-  );
-}
-
-/** Uses version 3 only if the messages need it, and all members support it. */
-export function versioned(command: PutCommand, messages: readonly Put[], isUpgraded: boolean): Command {
-  if (needsVersion10(messages)) return { ...command, version: 10 } as unknown as Command;
-  if (needsVersion7(messages)) return { ...command, version: 7 } as unknown as Command;
-  const isNew = isUpgraded && messages.some(({ id, isAside }) => id !== undefined || isAside);
-  return (isNew ? { ...command, version: 3 } : command) as Command;
-}
-
 /** Delays count from the call, so the time for which the call has waited is subtracted. */
 export function afterWait<Sent extends PutCommand | PutBatch>(command: Sent, ms: number): Sent {
   if (ms < 1) return command;
@@ -144,16 +99,7 @@ export function afterWait<Sent extends PutCommand | PutBatch>(command: Sent, ms:
   return { ...mapPuts(command, shortened), at };
 }
 
-/** For a group without version 11. There, only a message without a delay can keep its turn. */
-export function beforeVersion11(command: Command): Command {
-  return mapPuts(command, <One extends DatedPut>(put: One): One => {
-    if (!put.keepsTurn) return put;
-    const { keepsTurn: _, isAside, ...older } = put;
-    return (put.delayMs || put.dueAt ? { ...older, isAside } : older) as One;
-  });
-}
-
-function mapPuts<Sent extends Command | Addition>(
+function mapPuts<Sent extends PutCommand | PutBatch>(
   command: Sent,
   change: <One extends Put>(put: One) => One,
 ): Sent {
@@ -161,7 +107,5 @@ function mapPuts<Sent extends Command | Addition>(
   if (command.type === "put-batch")
     return { ...command, puts: command.puts.map((put) => put && change(put)) };
   if (command.type === "publish") return { ...command, message: change(command.message) };
-  if (command.type === "put-flows")
-    return { ...command, flows: command.flows.map((flow) => flow.map(change)) };
-  return command;
+  return { ...command, flows: command.flows.map((flow) => flow.map(change)) };
 }

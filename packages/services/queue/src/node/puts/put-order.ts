@@ -18,7 +18,7 @@ export interface OrderedCall {
 
 /** Takes what a put learns while it runs. */
 export interface Ticket {
-  /** A gateway tells the spare room with each result. An earlier release does not. */
+  /** A gateway tells the spare room with each result. */
   onResult(result: object): void;
   onLack(lack: Lack): void;
 }

@@ -20,7 +20,6 @@ export class Declarer {
   readonly #unsent: Set<string> = new Set();
   #session: number | undefined;
 
-  /** `currentSession` returns undefined while the group takes no declarations. */
   constructor(log: QueuesLog, currentSession: () => number | undefined) {
     this.#log = log;
     this.#currentSession = currentSession;

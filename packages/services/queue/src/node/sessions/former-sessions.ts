@@ -11,7 +11,8 @@ export async function endFormerSessions(
   queues: Queues,
   clients: readonly string[],
 ): Promise<void> {
-  const { log, machine } = queues as QueuesNode;
+  const { parts, machine } = queues as QueuesNode;
+  const { log } = parts;
   for (const client of clients) {
     const former = machine.state.sessionsOf(client).find((one) => one.epoch < epoch);
     if (former === undefined) continue;

@@ -5,7 +5,6 @@ import type { Command } from "../../core/commands.ts";
 import { limits } from "../../core/limits.ts";
 import type { QueueSettings } from "../../core/settings/settings.ts";
 import { valuesOf } from "../../errors.ts";
-import { settingsFor } from "../../legacy/older-gateways.ts";
 import { nameIn } from "../../node/forwarding/cluster-names.ts";
 import type { Catalog } from "../../node/views.ts";
 import type { QueueOptions } from "../../options.ts";
@@ -22,10 +21,6 @@ interface Known {
 
 /** The queues that a client has heard of. */
 export class RemoteCatalog implements Catalog {
-  /** Whether a gateway has told that the group has the command `put-batch`. */
-  takesBatches = false;
-  /** Whether a gateway has told that the group has version 11. */
-  keepsTurns = false;
   readonly #log: GatewayLog;
   readonly #cluster: string | null;
   readonly #timeoutMs: number;
@@ -54,22 +49,16 @@ export class RemoteCatalog implements Catalog {
     return isRecent && Object.keys(settings).length === 0;
   }
 
-  async change(queue: string, given: QueueOptions, wait: Wait): Promise<void> {
+  async change(queue: string, settings: QueueOptions, wait: Wait): Promise<void> {
     if (this.#closed) throw this.#closed();
     const log = this.#log;
     const deadline = new Deadline(log.link.clock, wait, this.#timeoutMs);
     // A caller that only reads uses `existing`.
     log.prepare();
-    const asked = settingsFor(log.link, given);
-    const found = await log.call<LookedUp>("lookUp", { queue, settings: asked, seen: log.seen }, wait);
-    this.takesBatches ||= found.takesBatches === true;
-    this.keepsTurns ||= found.keepsTurns === true;
-    // A client knows the features of its gateway only once it is connected.
-    const settings = settingsFor(log.link, given);
+    const found = await log.call<LookedUp>("lookUp", { queue, settings, seen: log.seen }, wait);
     // The gateway adds the defaults.
     const command = { type: "open-queue", queue, settings } as Command;
-    if (!found.isOpen || ("declared" in settings && !("declared" in asked)))
-      valuesOf(await log.propose(command, deadline.left), queue);
+    if (!found.isOpen) valuesOf(await log.propose(command, deadline.left), queue);
     this.learn(queue, { ...found.settings, ...settings } as QueueSettings, found.mayConsume);
   }
 

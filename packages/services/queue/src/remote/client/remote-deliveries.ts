@@ -1,4 +1,4 @@
-import { keepPolling, Link } from "@coterie/client-protocol/internal";
+import { keepPolling } from "@coterie/client-protocol/internal";
 import type { Cancel } from "@coterie/host";
 import type { Ending } from "../../core/commands.ts";
 import type { QueueSettings } from "../../core/settings/settings.ts";
@@ -37,10 +37,6 @@ export class RemoteDeliveries implements InboxView {
     return this.#catalog.settingsOf(queue);
   }
 
-  get isVersion11(): boolean {
-    return this.#catalog.keepsTurns && Link.supports(this.#log.link, "running-definitions");
-  }
-
   hasSession(): boolean {
     return true;
   }
@@ -75,11 +71,8 @@ export class RemoteDeliveries implements InboxView {
     void keepPolling(this.#log.link, {
       signal: this.#following.signal,
       retryMs,
-      poll: (options) => {
-        const takesRows = Link.supports(this.#log.link, "delivery-rows");
-        const cursor: Cursor = { session, after, ...(takesRows && { takesRows }) };
-        return this.#log.call<News | null>("deliveries", cursor, options);
-      },
+      poll: (options) =>
+        this.#log.call<News | null>("deliveries", { session, after } satisfies Cursor, options),
       take: (news, stop) => {
         if (news === null) {
           stop();
@@ -91,7 +84,7 @@ export class RemoteDeliveries implements InboxView {
     });
   }
 
-  #take({ delivered, rows, settings, overdue, held, cancelled = [], superseded = [] }: News): void {
+  #take({ delivered, settings, overdue, held, cancelled = [], superseded = [] }: News): void {
     for (const [queue, its] of settings) this.#catalog.learn(queue, its);
     if (held) {
       const kept = new Set(held);
@@ -100,7 +93,7 @@ export class RemoteDeliveries implements InboxView {
     }
     this.onEnded(overdue);
     for (const message of overdue) this.inbox.onOverdue(message);
-    for (const message of rows?.map(fromRow) ?? delivered) {
+    for (const message of delivered.map(fromRow)) {
       this.#held.set(message.id, message.attempt);
       this.inbox.onDelivered(message);
     }

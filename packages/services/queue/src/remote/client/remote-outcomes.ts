@@ -1,4 +1,4 @@
-import { AccessDeniedError, keepPolling, Link } from "@coterie/client-protocol/internal";
+import { AccessDeniedError, keepPolling } from "@coterie/client-protocol/internal";
 import { type Cancel, sleep } from "@coterie/host";
 import { Batcher } from "@coterie/service-blocks/internal";
 import { limits } from "../../core/limits.ts";
@@ -7,15 +7,9 @@ import { type NewsListener, NewsListeners, type NewsSource } from "../../node/hi
 import type { GatewayLog, OutcomesPage } from "../protocol.ts";
 
 const retryMs = 500;
-/** The time between two questions whether the group has version 10. */
-const askAgainMs = 10_000;
 
 /** The news of all messages that a client awaits. They share one poll, which stays open between calls. */
 export class RemoteOutcomes implements NewsSource {
-  readonly upgrade: { isDone: boolean; request(): Promise<void> | undefined } = {
-    isDone: false,
-    request: () => this.#askForUpgrade(),
-  };
   readonly #log: GatewayLog;
   readonly #closed: AbortSignal;
   readonly #listeners: NewsListeners = new NewsListeners();
@@ -24,8 +18,6 @@ export class RemoteOutcomes implements NewsSource {
     take: (ids) => ids.splice(0, limits.stepMax),
     send: (ids) => this.#tell(ids),
   });
-  #asking: Promise<void> | undefined;
-  #asksAt: number = Number.NEGATIVE_INFINITY;
   #isPolling = false;
   #hasPollFailed = false;
   /** The highest id in any news. The news of such a message may have overtaken the answer to its put. */
@@ -35,24 +27,6 @@ export class RemoteOutcomes implements NewsSource {
     this.#log = log;
     this.#closed = closed;
     closed.addEventListener("abort", () => this.#listeners.fail(() => closed.reason));
-  }
-
-  #askForUpgrade(): Promise<void> | undefined {
-    const { link } = this.#log;
-    if (this.upgrade.isDone || !Link.supports(link, "outcomes") || link.clock.now() < this.#asksAt)
-      return undefined;
-    this.#asking ??= this.#call([], false)
-      .catch(() => false)
-      .then((isDone) => {
-        this.upgrade.isDone = isDone;
-        this.#asksAt = link.clock.now() + askAgainMs;
-        this.#asking = undefined;
-      });
-    return this.#asking;
-  }
-
-  #call(ids: readonly number[], isBackground: boolean): Promise<boolean> {
-    return this.#log.call("follow", { ids, seen: this.#log.seen }, { signal: this.#closed, isBackground });
   }
 
   follow(id: number, listener: NewsListener, wasPut: boolean): Cancel {
@@ -71,7 +45,9 @@ export class RemoteOutcomes implements NewsSource {
     for (;;) {
       const ids = all.filter((id) => this.#listeners.byId.has(id));
       try {
-        return void (ids.length > 0 && (await this.#call(ids, true)));
+        const options = { signal: this.#closed, isBackground: true };
+        if (ids.length > 0) await this.#log.call("follow", { ids, seen: this.#log.seen }, options);
+        return;
       } catch {
         await sleep(this.#log.link.clock, retryMs, this.#closed).catch(() => {});
       }

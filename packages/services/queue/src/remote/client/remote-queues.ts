@@ -1,13 +1,11 @@
-import { Link, RemoteLog } from "@coterie/client-protocol/internal";
-import { type Cancel, type Host, StoppedError, type Wait, Waiting } from "@coterie/host";
+import { type Link, RemoteLog } from "@coterie/client-protocol/internal";
+import { type Cancel, type Host, OptionError, StoppedError, type Wait, Waiting } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { chooseOptions } from "@coterie/node-kit";
 import type { Answer, Command, Query, Result } from "../../core/commands.ts";
-import type { Addition } from "../../core/operations.ts";
 import { urgencyOf } from "../../core/overload.ts";
 import type { BatchResult } from "../../core/puts/put-batch.ts";
 import { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError } from "../../errors.ts";
-import { commandFor } from "../../legacy/older-gateways.ts";
 import { BaseQueues, type Queues } from "../../node/base-queues.ts";
 import { Inbox } from "../../node/delivery/inbox.ts";
 import { HistoryReader } from "../../node/history/history.ts";
@@ -33,18 +31,8 @@ export function remoteQueues(host: Host, link: Link, options: RemoteQueuesOption
   return new QueuesClient(host, link, options);
 }
 
-/** The gateway decides which version a command needs. */
-const upgrade = { isDone: true, request: (): undefined => undefined };
 const puts: ReadonlySet<string> = new Set(["put", "put-batch", "publish", "put-flows"]);
 const isRepeatable = ({ type }: Command): boolean => ["renew", "close", "declare"].includes(type);
-
-/** For a gateway of an earlier release. A retry of a run then adds a new job with the same idempotency key. */
-function withoutOwners(command: Command): Command {
-  const any = command as Command | Addition;
-  if (any.type !== "put-flows") return command;
-  const flows = any.flows.map((flow) => flow.map(({ owns: _, ...put }) => put));
-  return { ...any, flows } as unknown as Command;
-}
 
 class QueuesClient extends BaseQueues {
   readonly log: QueuesLog;
@@ -55,7 +43,7 @@ class QueuesClient extends BaseQueues {
   readonly #remote: GatewayLog;
   readonly #deliveries: RemoteDeliveries;
   readonly #listeners: RemoteListeners;
-  readonly #measured: Cancel | undefined;
+  readonly #measured: Cancel;
   readonly #onStopped = (): void => void this[Symbol.asyncDispose]();
   readonly #closing = new AbortController();
   #isClosed = false;
@@ -77,8 +65,7 @@ class QueuesClient extends BaseQueues {
       errors: { FlowConflictError, GroupLimitError, QueueElsewhereError, QueueFullError },
     });
     const log: QueuesLog = {
-      propose: (command, wait) =>
-        this.#propose(Link.supports(link, "owned-jobs") ? command : withoutOwners(command), wait),
+      propose: (command, wait) => this.#propose(command, wait),
       read: (query, read) => this.#read(query, read),
       barrier: async (wait) => this.#open.barrier(wait),
       status: () => remote.status(),
@@ -92,18 +79,10 @@ class QueuesClient extends BaseQueues {
     this.#deliveries = new RemoteDeliveries(remote, this.catalog);
     const inbox = new Inbox(host, this.#deliveries, log, chosen);
     this.#deliveries.inbox = inbox;
-    const { catalog } = this;
     const view: ProducerView = {
       hasWallClock: false,
-      upgrade,
       room: new RemoteRoom(remote),
       lackIn,
-      get takesBatches() {
-        return catalog.takesBatches && Link.supports(link, "put-batches");
-      },
-      get keepsTurns() {
-        return catalog.keepsTurns && Link.supports(link, "kept-turns");
-      },
       collectsFirst: true,
       afterCollecting: (flush) => clock.wake(clock.now(), flush),
     };
@@ -118,7 +97,6 @@ class QueuesClient extends BaseQueues {
       inbox,
       producer,
       inspector,
-      upgrade,
       timeoutMs,
       demandConsumer,
     };
@@ -139,11 +117,9 @@ class QueuesClient extends BaseQueues {
     if (command.type === "close") this.#deliveries.onClosing(command.session);
     if (command.type === "remove-queue") this.catalog.forget(command.queue);
     const result = await this.#open.propose(
-      commandFor(this.#remote.link, command),
+      command,
       isRepeatable(command) ? { ...wait, isBackground: true } : wait,
     );
-    this.catalog.takesBatches ||= "takesBatches" in result;
-    this.catalog.keepsTurns ||= "keepsTurns" in result;
     for (const one of (result as BatchResult).refusals?.values() ?? [result])
       if (one.refused === "no-queue") this.catalog.forget(one.queue);
     if (command.type === "settle") this.#deliveries.onEnded(command.endings);
@@ -181,6 +157,12 @@ class QueuesClient extends BaseQueues {
     return this.#listeners.onUnserved(listener);
   }
 
+  async setLimit(): Promise<void> {
+    throw new OptionError(
+      "A client cannot set the limit of the queues. Call setLimit on a node, or set quotaBytes there.",
+    );
+  }
+
   metrics(): Readonly<Record<string, number>> {
     return { ...this.log.metrics(), ...this.parts.inbox.metrics() };
   }
@@ -206,7 +188,7 @@ class QueuesClient extends BaseQueues {
     gets.refuseAll(error);
     this.catalog.close(error);
     this.#deliveries.close();
-    this.#measured?.();
+    this.#measured();
     release();
   }
 }

@@ -8,13 +8,12 @@ import type { Session } from "../../core/session.ts";
 import type { Declare } from "../../core/sessions/declarations.ts";
 import type { State } from "../../core/state.ts";
 import { GroupLimitError, isDenial, QueueFullError } from "../../errors.ts";
-import { checkMove } from "../../node/early-moves.ts";
 import { checkChunks } from "../../node/history/reports.ts";
-import { type DatedPut, type PutCommand, upgradeFor, versioned } from "../../node/puts/put-commands.ts";
+import type { DatedPut, PutCommand } from "../../node/puts/put-commands.ts";
 import type { QueuesNode } from "../../node/queues.ts";
 import { chooseQueueOptions, type DeclaredOptions, type QueueOptions } from "../../options.ts";
 import { ClientQuotas } from "./client-quotas.ts";
-import { mayAddAny, type Permissions } from "./permissions.ts";
+import type { Permissions } from "./permissions.ts";
 import { commandFields, gatewayFields } from "./request-fields.ts";
 
 type AnyCommand = Command | Operation | Addition;
@@ -43,8 +42,6 @@ export class ClientCommands {
   readonly #permissions: Permissions;
   readonly #clock: Clock;
   readonly #quotas: ClientQuotas;
-  /** The attempt to upgrade. All puts wait for it, so that they stay in order. */
-  #upgrading: Promise<unknown> | undefined;
 
   constructor(node: QueuesNode, permissions: Permissions, clock: Clock) {
     this.#node = node;
@@ -85,7 +82,7 @@ export class ClientCommands {
         this.#permissions.demandAny(caller, "write");
         caller.charge(command.endings.length / messagesPerCall);
         for (const { queue } of command.endings) this.#permissions.demand(caller, queue, "consume");
-        return this.#node.view.isVersion11 ? { ...command, version: 11 } : { type: "tick" };
+        return { ...command, version: 11 };
       case "open-queue":
         return this.#openQueue(command, call);
       case "open":
@@ -107,10 +104,7 @@ export class ClientCommands {
   }
 
   /** The session of another client counts as one that has ended. After a restore, its number may have been this client's. */
-  #inSession(
-    sent: Extract<Command, { readonly session: number }>,
-    caller: Caller,
-  ): Command | Promise<Command> {
+  #inSession(sent: Extract<Command, { readonly session: number }>, caller: Caller): Command {
     this.#permissions.demandAny(caller, "write");
     const isOwn = sessionOf(this.#node.machine.state, sent.session, caller) !== undefined;
     const command = isOwn ? sent : { ...sent, session: noSession };
@@ -119,42 +113,35 @@ export class ClientCommands {
     if (command.type === "renew") return { ...command, supports: this.#node.view.supports };
     if (command.type !== "settle") return command;
     caller.charge(command.endings.length / messagesPerCall);
-    const complete = (): Command => ({ ...command, tellsLate: true, at: this.#wall });
-    const postpones = command.endings.some(({ isPostponed }) => isPostponed);
-    return (postpones ? this.#node.view.upgradeTo7.request()?.then(complete) : undefined) ?? complete();
+    return { ...command, tellsLate: true, at: this.#wall };
   }
 
   /** A report that cannot take effect becomes a command that does nothing. */
-  async #report(report: Report, caller: Caller): Promise<AnyCommand> {
-    const { machine, view } = this.#node;
+  #report(report: Report, caller: Caller): AnyCommand {
+    const { machine } = this.#node;
     this.#permissions.demandAny(caller, "write");
     checkChunks(report.chunks);
     caller.charge(report.chunks.length / chunksPerCall);
     if (sessionOf(machine.state, report.session, caller) === undefined) return { type: "tick" };
-    await view.upgradeTo7.request();
-    return view.upgradeTo7.isDone ? { ...report, version: 7 } : { type: "tick" };
+    return { ...report, version: 7 };
   }
 
-  #put(sent: PutCommand, caller: Caller): Command | Promise<Command> {
-    const { view } = this.#node;
+  #put(sent: PutCommand, caller: Caller): PutCommand {
     const at = this.#wall;
-    const command: PutCommand = sent.type === "put-flows" ? { ...sent, at, version: 3 } : { ...sent, at };
+    const command: PutCommand =
+      sent.type === "put-flows" ? { ...sent, at, version: 3 } : { ...sent, at, version: 10 };
     const messages = messagesOf(command);
     this.#completePuts(messages, at, caller);
     // A token that may only add gets a new message instead of the earlier one.
     for (const [root, child] of command.type === "put-flows" ? command.flows : [])
       if (root!.owns && child && !this.#permissions.allows(caller, child.queue, "change"))
         Object.assign(root!, { owns: {} });
-    const complete = (): Command => {
-      this.#demand(command, messages, caller);
-      return versioned(command, messages, view.upgrade.isDone);
-    };
-    if (!view.upgradeTo10.isDone) this.#upgrade(caller, () => upgradeFor(view, messages));
-    return this.#upgrading ? this.#upgrading.then(complete) : complete();
+    this.#demand(command, messages, caller);
+    return command;
   }
 
   /** Leaves out the puts that would fail alone. The client repeats those alone, and so gets their errors. */
-  #putBatch({ type, puts }: PutBatch, caller: Caller): PutBatch | Promise<PutBatch> {
+  #putBatch({ type, puts }: PutBatch, caller: Caller): PutBatch {
     const at = this.#wall;
     const messages = puts as readonly BatchedPut[];
     this.#permissions.demandAny(caller, "add");
@@ -175,8 +162,7 @@ export class ClientCommands {
         throw error;
       }
     };
-    const complete = (): PutBatch => ({ type, version: 10, puts: messages.map(ifAllowed), at });
-    return this.#upgrading ? this.#upgrading.then(complete) : complete();
+    return { type, version: 10, puts: messages.map(ifAllowed), at };
   }
 
   #completePuts(messages: readonly Put[], at: number, caller: Caller): void {
@@ -203,17 +189,6 @@ export class ClientCommands {
     this.#quotas.demandIds(command);
   }
 
-  #upgrade(caller: Caller, request: () => Promise<unknown> | undefined): void {
-    // The command is refused afterwards, unless the guard allows it.
-    if (!mayAddAny(caller)) return;
-    const attempt = request();
-    if (attempt === undefined) return;
-    const upgrading: Promise<unknown> = Promise.all([this.#upgrading, attempt]).then(() => {
-      if (this.#upgrading === upgrading) this.#upgrading = undefined;
-    });
-    this.#upgrading = upgrading;
-  }
-
   async #openQueue(
     { queue, settings: given }: CommandOf<"open-queue">,
     { caller, timeoutMs }: Call,
@@ -226,7 +201,6 @@ export class ClientCommands {
     this.#demandTargets(caller, { ...settings, deadLetters: deadLetters ?? null });
     const { declared } = settings as DeclaredOptions;
     if (declared) this.#demandTargets(caller, declared);
-    if (catalog.resolvesHere(settings)) await this.#node.log.barrier({ timeoutMs });
     const command = catalog.commandOf(queue, settings);
     const subjects = settings.subjects ?? declared?.subjects;
     if (subjects) this.#quotas.reserveSubjects(queue, subjects);
@@ -247,8 +221,7 @@ export class ClientCommands {
     const definitions = sent.definitions.map((one) => ({ ...chooseQueueOptions(sent.queue, one).settings }));
     for (const one of definitions) this.#demandTargets(caller, one);
     // The group refuses this command, so the client tries again.
-    if (!state.isVersion11 || !sessionOf(state, sent.session, caller))
-      return { type: "renew", session: noSession };
+    if (!sessionOf(state, sent.session, caller)) return { type: "renew", session: noSession };
     for (const { subjects } of definitions) if (subjects) this.#quotas.reserveSubjects(sent.queue, subjects);
     return { ...sent, version: 11, definitions };
   }
@@ -256,11 +229,9 @@ export class ClientCommands {
   #change(
     command: Operation | SetAside | Cancellation | CommandOf<"purge" | "move" | "remove-queue">,
     caller: Caller,
-  ): AnyCommand | Promise<AnyCommand> {
+  ): AnyCommand {
     this.#permissions.demand(caller, command.queue, "change");
     if ("to" in command) this.#permissions.demand(caller, command.to, "put");
-    if ("to" in command && !("afterId" in command && command.afterId))
-      checkMove(this.#node.machine.state, command);
     if ("ids" in command) caller.charge(command.ids.length / messagesPerCall);
     switch (command.type) {
       case "remove-queue":
@@ -273,21 +244,12 @@ export class ClientCommands {
       case "cancel-id":
         return { ...command, version: 10 };
       case "set-aside":
-        return this.#setAside(command, caller);
+        return { ...command, version: 3, at: this.#wall };
       case "reschedule":
         return { ...command, version: 2, at: this.#wall };
       default:
         return { ...command, version: 2 };
     }
-  }
-
-  async #setAside({ queue, id, delayMs }: SetAside, caller: Caller): Promise<AnyCommand> {
-    this.#upgrade(caller, () => this.#node.view.upgrade.request());
-    await this.#upgrading;
-    const about = { queue, delayMs, at: this.#wall };
-    return this.#node.view.upgrade.isDone
-      ? { type: "set-aside", version: 3, id, ...about }
-      : { type: "reschedule", version: 2, ids: [id], ...about };
   }
 }
 

@@ -90,7 +90,7 @@ export class Feeds implements Observer {
   }
 
   /** Returns null if the session has ended. */
-  async poll(cursor: Cursor, call: Call): Promise<News | null> {
+  async poll(cursor: Cursor, call: Call): Promise<News<Delivered> | null> {
     const { session, after } = cursor;
     const { caller, signal } = call;
     let feed = this.#feeds.get(session);
@@ -160,7 +160,7 @@ export class Feeds implements Observer {
     return sessions;
   }
 
-  #take(feed: Feed): News {
+  #take(feed: Feed): News<Delivered> {
     const { view, machine, watchers } = this.#node;
     const delivered: Delivered[] = [];
     const settings = new Map<string, QueueSettings>();

@@ -24,7 +24,7 @@ import { ClientCommands } from "./client-commands.ts";
 import { ClientQueries, type ClientQuery } from "./client-queries.ts";
 import { Feeds, sentSettings } from "./feeds.ts";
 import { awaitedIn, OutcomeFeed } from "./outcome-feed.ts";
-import { coversSubjects, mayAddAny, Permissions, type QueuesGuard } from "./permissions.ts";
+import { coversSubjects, Permissions, type QueuesGuard } from "./permissions.ts";
 import { proposeFor, withPutHints } from "./proposing.ts";
 import { cursorFields, followFields, lackFields, lookUpFields, newsFields } from "./request-fields.ts";
 
@@ -43,8 +43,8 @@ export function queuesMethods(
   { guard }: QueuesMethodsOptions = {},
 ): Methods {
   const node = queues as QueuesNode;
-  const { log } = node;
-  if (!("observe" in node && hasSessions(log)))
+  const log = "observe" in node ? node.parts.log : undefined;
+  if (!(log && hasSessions(log)))
     throw new OptionError(
       "Only a member of the group can serve clients: pass queues that were created without votes: false.",
     );
@@ -93,12 +93,7 @@ export function queuesMethods(
       query: (sent, { caller }) => queries.queryOf(sent, caller),
       result(result, { caller }, sent) {
         for (const id of awaitedIn(sent as Command, result as Result)) feedOf(caller).follow(id);
-        const offersBatches = (sent as Command).type === "put" && node.view.takesBatches;
-        const told = {
-          ...withPutHints(node, sent as Command, result as Result),
-          ...(node.view.keepsTurns && { keepsTurns: true }),
-        };
-        return offersBatches ? { ...told, takesBatches: true } : told;
+        return withPutHints(node, sent as Command, result as Result);
       },
       isRenewal: ({ type }) => type === "renew",
     }),
@@ -109,8 +104,7 @@ export function queuesMethods(
         permissions.demandAny(call.caller, "write");
         const cursor = fieldsOf<Cursor>("The call", sent, cursorFields);
         const news = await feeds.poll(cursor, call);
-        if (news === null || !cursor.takesRows) return logReply(log, news);
-        return logReply(log, { ...news, delivered: [], rows: news.delivered.map(rowOf) });
+        return logReply(log, news && { ...news, delivered: news.delivered.map(rowOf) });
       },
     },
     outcomes: {
@@ -127,9 +121,8 @@ export function queuesMethods(
         permissions.demandAny(caller, "read");
         caller.charge(ids.length / idsPerCall);
         await catchUp(log, seen, call);
-        if (mayAddAny(caller)) await node.view.upgradeTo10.request();
         for (const id of ids) feedOf(caller).follow(id);
-        return logReply(log, node.view.upgradeTo10.isDone);
+        return logReply(log, null);
       },
     },
     room: {
@@ -201,8 +194,6 @@ async function lookUp(
   const current = node.view.settingsOf(queue);
   return {
     isOpen: node.catalog.has(queue, settings),
-    takesBatches: node.view.takesBatches,
-    ...(node.view.keepsTurns && { keepsTurns: true }),
     settings: current && sentSettings(current),
     ...(!permissions.allows(caller, queue, "consume") && { mayConsume: false }),
   };

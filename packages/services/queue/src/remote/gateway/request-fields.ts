@@ -225,7 +225,7 @@ export const queryFields: Readonly<Record<string, Fields>> = {
 export const lookUpFields: Fields = { queue, settings, seen: whole };
 export const newsFields: Fields = { id: whole, length: between(0, never), seen: whole };
 export const followFields: Fields = { ids, seen: whole };
-export const cursorFields: Fields = { session: whole, after: whole, takesRows: optional(oneOf(true)) };
+export const cursorFields: Fields = { session: whole, after: whole };
 export const lackFields: Fields = {
   lacks: oneOf("queue", "group", "dead-letters"),
   /** The queue, or the subject if the group is full. */

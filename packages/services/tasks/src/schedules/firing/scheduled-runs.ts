@@ -244,7 +244,7 @@ export class ScheduledRuns implements Timed, Due {
           );
           return until;
         }
-        if (await queues.history?.find?.(name, id)) return at;
+        if (await queues.history.find(name, id)) return at;
       }
     }
     await this.#add(queue, id, at);
@@ -340,8 +340,8 @@ export class ScheduledRuns implements Timed, Due {
   }
 
   /**
-   * Earlier releases build the id from the pattern and the time alone. One schedule for each name and pattern keeps this id, so
-   * that its jobs are added once while processes of both releases run.
+   * Stored runs have ids made of the pattern and the time alone. One schedule for each name and pattern keeps this form,
+   * because a run with another id would be added twice.
    */
   async #idOf(at: number): Promise<string> {
     const old = this.#previous;

@@ -1,4 +1,4 @@
-// The messages in `coterie.stored-schedules`. Release 0.3.0 ignores all kinds but `schedule`, `retired` and `checkpoint`.
+// The messages in `coterie.stored-schedules`.
 import { compact, type Declaration } from "../declaration.ts";
 import type { Entry } from "./record-queue.ts";
 
@@ -23,7 +23,7 @@ export interface ScheduleRecord {
   /** If the record continues the times of earlier records: the number and the time of the first. */
   readonly first?: { readonly id: number; readonly at: number } | undefined;
   readonly previous?: Previous | undefined;
-  /** Without an `id`: the siblings that a process has declared together with it. Undefined up to release 0.4.0. */
+  /** Without an `id`: the siblings that a process has declared together with it. A stored record may lack it. */
   readonly beside?: readonly string[] | undefined;
   /** Orders siblings by age. Default: the number of the message. */
   readonly rank?: number | undefined;
@@ -80,7 +80,7 @@ export function keyOf(body: Body): string | undefined {
   if (isSchedule(body)) return body.identity;
   if (isRetirement(body)) return `retired ${body.record}`;
   if (body.kind === "question" || body.kind === "answer") return `question ${body.identity}`;
-  // Release 0.4.0 also writes the kind `origin`, which is deleted with its schedule.
+  // Stored records may also have the kind `origin`, which is deleted with its schedule.
   if (body.kind === "checkpoint") return body.kind;
   return body.identity && `${body.kind} ${body.identity}${"node" in body ? ` ${body.node}` : ""}`;
 }

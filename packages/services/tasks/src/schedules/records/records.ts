@@ -118,7 +118,7 @@ export class ScheduleRecords {
         for (const id of ids) this.#outdated.delete(id);
       }
     } catch {
-      // There is no majority, or a member runs an earlier release. The next run tries again.
+      // There is no majority. The next run tries again.
     }
     this.#isDeleting = false;
   }

@@ -233,8 +233,7 @@ export class StoredSchedules {
         if (kind === "held" && current?.body.kind === "schedule") retired.set(current, {});
         if (edited && declaration.id !== undefined) retired.set(edited, { successor: identity });
         const record = { kind, identity, version, declaration, at, ...place } as const;
-        if (action !== "replace")
-          added.push(skips && !edited ? record : { ...record, ...this.#pastOf(record, edited, changer) });
+        added.push(skips && !edited ? record : { ...record, ...this.#pastOf(record, edited, changer) });
         if (current || action === "resume" || this.storedCount === 0) continue;
         for (const other of this.#predecessorsOf(declaration, searches, searched)) {
           if (other.body.kind === "schedule" && !retired.has(other) && !isNeeded(other.body.identity))
