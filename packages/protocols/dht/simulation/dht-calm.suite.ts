@@ -31,7 +31,7 @@ const dimensions: Dimensions = {
     outage: ["returns", "is removed"],
     clock: ["ahead", "ahead", "behind", undefined, undefined],
     limit: ["bytesMax", "valueBytesMax"],
-    setting: ["copies", "valueBytesMax", "keepDeletedMs", ...Array.from({ length: 7 })],
+    setting: ["copies", "valueBytesMax", ...Array.from({ length: 8 })],
   },
 };
 

@@ -2,42 +2,30 @@
 import { type Codec, type NodeId, OptionError } from "@coterie/host";
 import { refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
 
-/** Only warns of a promise from `decode`, because the application gets it unchanged and may await it. */
+/** Throws `OptionError`. */
 export function checkedCodec<Value>(codec: Codec<Value>): Codec<Value> {
   refuseAsync("codec.encode", codec.encode);
+  refuseAsync("codec.decode", codec.decode);
   return {
     encode(value) {
       const writer = syncResult("codec.encode", codec.encode(value));
       if (typeof writer?.finish === "function") return writer;
       throw new OptionError("codec.encode must return a writer with finish(), as jsonCodec() does.");
     },
-    decode(bytes) {
-      const value = codec.decode(bytes);
-      if (value instanceof Promise)
-        warnOfSetting(
-          "codec.decode returns a promise, which your code gets instead of the value. Remove async.",
-        );
-      return value;
-    },
+    decode: (bytes) => syncResult("codec.decode", codec.decode(bytes)),
   };
 }
 
-/** Only warns, because messages also arrive over distant nodes. */
+/** An error would stop many nodes at once, as when a new member has not been measured yet. So it only causes a warning. */
 export function checkedDelay(delay: (id: NodeId) => number): (id: NodeId) => number {
   return (id) => {
-    // An error would stop many nodes at once, as when a new member has not been measured yet.
-    let result: unknown = Number.POSITIVE_INFINITY;
     try {
-      result = delay(id);
+      return syncResult("delay", delay(id));
     } catch {
       warnOfSetting(
-        "delay has thrown an error, so that node counts as the most distant. Return a number for each member.",
+        "delay has thrown an error or returned a promise, so that node counts as the most distant. Return a number for each member.",
       );
+      return Number.POSITIVE_INFINITY;
     }
-    if (result instanceof Promise) {
-      result.catch(() => {});
-      warnOfSetting("delay returns a promise, so all nodes count as equally close. Remove async.");
-    }
-    return result as number;
   };
 }

@@ -188,10 +188,8 @@ export function tableSettings<
   const chosen = chooseOptions(call, given, table);
   if (chosen.siblings && chosen.merge !== laterWins)
     throw new OptionError("merge and siblings exclude each other. Omit one of the two.");
-  const codec = chosen.codec as Codec<unknown>;
   refuseAsync("merge", chosen.merge);
-  if (chosen.merge !== laterWins) refuseAsync("codec.decode", codec.decode);
-  return { ...chosen, codec: checkedCodec(codec) };
+  return { ...chosen, codec: checkedCodec(chosen.codec as Codec<unknown>) };
 }
 
 const name = (usual: string): OptionRule<string> => {
@@ -285,5 +283,6 @@ export function multicastSettingsOf<Message>(
     given,
     multicastTable as OptionTable<MulticastOptions<Message>>,
   );
+  refuseAsync("delay", chosen.delay);
   return { ...chosen, codec: checkedCodec(chosen.codec) };
 }

@@ -48,11 +48,15 @@ test("mistakes: ready names seeds that lead only to the node itself", async (t) 
 const view = { self: "a", reachable: ["a", "b"], unreachable: ["c", "d"] };
 
 test("mistakes: a callback's wrong result gets an error with its name", async (t) => {
-  const lists = [promised, () => [{ id: "n2" }], () => ["tcp://127.0.0.1:1"]];
+  const lists = [promised, () => [{ id: "n2" }], () => ["tcp://127.0.0.1:1"], () => {}, [{ id: "n2" }]];
   const encoders = [promised, JSON.stringify];
   for (const [name, use, wrong] of [
     ["holdsLease", (_, holds) => leaseMajority(holds)(view), [promised]],
-    ["ages", (_, ages) => keepOldest(ages)(view), [promised, (id) => ({ a: 1 })[id], () => Number.NaN]],
+    [
+      "ages",
+      (_, ages) => keepOldest(ages)(view),
+      [promised, (id) => ({ a: 1 })[id], () => Number.NaN, () => {}],
+    ],
     ["nodeOf", (host, nodeOf) => createMembership(host).follow(new HashRing(), { nodeOf }), []],
     ["peers", (host, peers) => createReplicatedMap(host, { peers, codec }), []],
     ["A key", async (host, key) => (await createReplicatedMap(host, { peers: [], codec })).set(key, 1), [1]],
@@ -69,6 +73,15 @@ test("mistakes: a callback's wrong result gets an error with its name", async (t
       async (host, encode) => (await createReplicatedMap(host, { peers: [], codec: { encode } })).set("k", 1),
       encoders,
     ],
+    [
+      "codec.decode",
+      async (host, decode) => {
+        const map = await createReplicatedMap(host, { peers: [], codec: { ...codec, decode } });
+        await map.set("k", 1);
+        throw t.throws(() => map.get("k")).cause;
+      },
+      [promised],
+    ],
   ])
     for (const callback of [async () => t.fail(), ...wrong])
       await t.throwsAsync(
@@ -77,26 +90,34 @@ test("mistakes: a callback's wrong result gets an error with its name", async (t
       );
 });
 
-test.serial("mistakes: programs that work go on, and ignored input gets a warning", async (t) => {
-  const warnings = warningsOf(t);
+test("mistakes: results of another type that work are accepted", async (t) => {
   t.is(leaseMajority(() => "token")(view), "survive");
   t.is(keepOldest((id) => `2020-${id}`)(view), "survive");
-  await onHost(async (host) => {
-    createBroadcast(host, { neighbours: () => new Set(["n1"]), codec }).tell(1);
-    t.deepEqual(warnings, []);
-    t.is(keepOldest(() => {})(view), "survive");
-    t.regex(warnings.join(), /lowest id/);
+  await onHost((host) => createBroadcast(host, { neighbours: () => new Set(["n1"]), codec }).tell(1));
+});
+
+test("mistakes: an unknown option is refused", async (t) => {
+  for (const use of [
+    (host) => createMembership(host).ready({ timeout: 1 }),
+    (host) => createMembership(host).leave({ timeout: 1 }),
+    (host) => createMembership(host).query("q", undefined, { timeout: 1 }),
+    async (host) => (await createReplicatedMap(host, { peers: [], codec })).set("k", 1, { timeout: 1 }),
+    () => keepOldest(() => 1, { timeout: 1 }),
+  ])
+    await t.throwsAsync(onHost(use), { instanceOf: OptionError, message: /no option "timeout"/ });
+});
+
+test.serial("mistakes: a member is not placed if nodeOf returns no node", async (t) => {
+  const warnings = warningsOf(t);
+  await onHost((host) => {
     const members = createMembership(host);
-    members.on("join", () => {});
-    await members.ready({ timeout: 1 });
-    members.follow(new HashRing(), { nodeOf: () => 2 });
-    members.follow(new HashRing(), { nodeOf: promised });
-    const decode = async (bytes) => codec.decode(bytes);
-    const map = await createReplicatedMap(host, { peers: [], codec: { ...codec, decode } });
-    await map.set("k", 1);
-    t.is(await map.get("k"), 1);
+    for (const nodeOf of [() => 2, promised]) {
+      const ring = new HashRing();
+      members.follow(ring, { nodeOf });
+      t.is(ring.size, 0);
+      t.regex(warnings.splice(0).join(), /nodeOf must return/);
+    }
   });
-  t.regex(warnings.join(), /no event "join".*timeoutMs.*nodeOf returns.*nodeOf must.*codec.decode/s);
 });
 
 test("mistakes: a simulated channel refuses an encode that would lose the message", async (t) => {

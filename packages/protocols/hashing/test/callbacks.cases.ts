@@ -1,4 +1,3 @@
-import { divertWarnings } from "@coterie/options";
 import test from "ava";
 import { HashRing, InvalidOptionError, murmur3 } from "../src/index.ts";
 
@@ -24,21 +23,14 @@ test("a hash that converts to 32 bits keeps its value", (t) => {
     );
 });
 
-test("a hash that fails only for some keys still places them, with a warning", (t) => {
+test("a hash that fails only for some keys refuses those", (t) => {
   const polynomial = (text) => [...text].reduce((sum, one) => sum * 31 + one.charCodeAt(0), 0) % 4294967291;
-  const results = [polynomial("x".repeat(300)), undefined, null, 0.5];
-  const warnings = [];
-  const restore = divertWarnings((text) => warnings.push(/returned (.*), so/.exec(text)[1]));
-  try {
-    for (const result of results) {
-      const string = (text) => (text === "odd" ? result : polynomial(text));
-      const ring = new HashRing(["a"], { hash: { ...murmur3, string } });
-      t.deepEqual([ring.hash("abc"), ring.hash("odd")], [96354, 0]);
-    }
-  } finally {
-    restore();
+  for (const result of [polynomial("x".repeat(300)), undefined, null, 0.5, 2 ** 90]) {
+    const string = (text) => (text === "odd" ? result : polynomial(text));
+    const ring = new HashRing(["a"], { hash: { ...murmur3, string } });
+    t.is(ring.hash("abc"), 96354);
+    t.throws(() => ring.owner("odd"), { name: "InvalidOptionError", message: /^hash.string has returned/ });
   }
-  t.deepEqual(warnings, ["NaN", "undefined", "null", "a fraction"]);
 });
 
 test("a node in place of its id gets advice", (t) => {

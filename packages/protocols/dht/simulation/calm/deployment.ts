@@ -50,7 +50,6 @@ export class Deployment {
       repairIntervalMs: age ? age / 48 : 30_000,
       ...(traits?.limit === "bytesMax" && { bytesMax: 400_000 }),
       ...(traits?.limit === "valueBytesMax" && { valueBytesMax: 100_000 }),
-      ...(traits?.setting === "keepDeletedMs" && { keepDeletedMs: 10_000, repairIntervalMs: 30_000 }),
       ...((merge ? { merge: union } : siblings ? { siblings } : {}) as Options),
       ...others,
       ...this.changed,

@@ -4,7 +4,7 @@ import { refuseUnknown } from "@coterie/node-kit";
 const names = ["timeoutMs", "signal"] as const;
 const further: Readonly<Record<string, readonly string[]>> = { put: ["seen", "ttlMs"], delete: ["seen"] };
 
-/** Validates the last argument of a call and warns of unknown properties. Throws `OptionError`. */
+/** Validates the last argument of a call. Throws `OptionError`. */
 export function checkWait(call: string, wait: Wait): void {
   if (typeof wait !== "object" || wait === null)
     throw new OptionError(`The last argument of ${call} must be { timeoutMs, signal }, not ${String(wait)}.`);

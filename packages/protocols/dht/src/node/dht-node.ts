@@ -29,6 +29,10 @@ export async function createDht<Value = unknown>(
   const ring = isRing(members) ? members : undefined;
   if (ring) checkRing(ring, options, settings.copies);
   refuseAsync("zoneOf", settings.zoneOf);
+  if (settings.keepDeletedMs < 2 * settings.repairIntervalMs)
+    throw new OptionError(
+      `keepDeletedMs must be at least twice repairIntervalMs (${settings.repairIntervalMs}), because a node answers no calls once its last repair is older than keepDeletedMs. Raise keepDeletedMs or lower repairIntervalMs.`,
+    );
   let failed: ((error: unknown) => void) | undefined;
   const zoneOf = (id: NodeId, last: string): string => {
     try {
@@ -55,7 +59,6 @@ export async function createDht<Value = unknown>(
   ring?.departures.set(channel.name, (id) => core.hasLeft(id));
   failed = (error) => warnings.zoneFailed(error);
   warnings.checkStored(core.replica, settings.copies);
-  warnings.checkKeepDeleted(settings.keepDeletedMs, settings.repairIntervalMs);
   const node: TableNode<Value, DhtMessage> = new TableNode(host, {
     settings,
     journal,

@@ -3,7 +3,7 @@ import type { Replica } from "../core/storage/replica.ts";
 import type { Entry } from "../gen/dht.ts";
 import type { WireLimits } from "./codecs.ts";
 
-/** Warns of settings with which a table cannot work. Earlier releases accept them, so they are not refused. */
+/** Warns of settings that do not fit the data or the members. These come from other nodes too, so they must not stop this one. */
 export class SettingWarnings {
   readonly #host: Host;
   readonly #name: string;
@@ -37,14 +37,6 @@ export class SettingWarnings {
       this.#warn(
         "copies",
         `is ${copies}, but this folder had ${state.members}. Calls still need a majority of ${state.members}, so keys can become unreadable. Restore the option. For fewer copies, write the values to a table with another name.`,
-      );
-  }
-
-  checkKeepDeleted(keepDeletedMs: number, repairIntervalMs: number): void {
-    if (keepDeletedMs < 2 * repairIntervalMs)
-      this.#warn(
-        "keepDeletedMs",
-        `is less than twice repairIntervalMs (${repairIntervalMs}). A node answers no calls once its last repair is older than keepDeletedMs. Raise keepDeletedMs or lower repairIntervalMs.`,
       );
   }
 

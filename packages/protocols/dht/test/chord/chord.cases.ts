@@ -133,7 +133,7 @@ test("a node takes the addresses that its predecessor and its successor report f
   const before = { ...contactAt(8), address: "new 8", behind: [] };
   core.receive("8", { number: 0, kind: { $case: "before", value: before } }, 0);
   t.is(core.pointers?.predecessor.address, "new 8");
-  // A successor of an earlier release reports no address.
+  // An answer without an address leaves the known one.
   for (const [i, address] of ["new 24", undefined].entries()) {
     core.advance(i * stabilizeIntervalMs);
     const [number] = core

@@ -58,8 +58,8 @@ test("an expiry is converted to the receiver's clock in every message that has e
     const converted = (expiresAtMs) =>
       entryIn(carried(sender, around(entryOf("k", 1, { expiresAtMs })), receiver)).expiresAtMs;
     t.deepEqual([50_100, 10, 2 * century, undefined].map(converted), [2_100, 0, 2_000 + century, undefined]);
-    const ofEarlierRelease = carried(codec, around(entryOf("k", 1, { expiresAtMs: 7 })), receiver);
-    t.is(entryIn(ofEarlierRelease).expiresAtMs, 7);
+    const withoutClock = carried(codec, around(entryOf("k", 1, { expiresAtMs: 7 })), receiver);
+    t.is(entryIn(withoutClock).expiresAtMs, 7);
   }
 });
 

@@ -29,7 +29,16 @@ test("mistakes: a callback's wrong result gets an error with its name", async (t
     ["zoneOf", (host, zoneOf) => put(host, { zoneOf }), [promised]],
     ["merge", (host, merge) => put(host, { merge }), []],
     ["merge", (host, merge) => createKademlia(host, { seeds: [], merge }), []],
-    ["codec.decode", (host, decode) => put(host, { merge: Math.max, codec: { ...codec, decode } }), []],
+    ["delay", (host, delay) => createMulticast(host, { members, delay }), []],
+    [
+      "codec.decode",
+      async (host, decode) => {
+        const table = await createDht(host, { members, codec: { ...codec, decode } });
+        await table.put("k", 1);
+        await table.get("k").catch(({ cause }) => Promise.reject(cause));
+      },
+      [promised],
+    ],
     [
       "codec.encode",
       (host, encode) => put(host, { codec: { ...codec, encode } }),
@@ -60,17 +69,24 @@ test.serial("mistakes: a merge without a result fails the write, and keeps the v
     });
 });
 
-test.serial("mistakes: a promise from decode or delay only warns", async (t) => {
+test("mistakes: a node that would be stale between two repairs does not start", async (t) => {
+  await onHost(async (host) => {
+    const options = { members, repairIntervalMs: 5_000 };
+    await t.throwsAsync(createDht(host, { ...options, keepDeletedMs: 9_999 }), {
+      instanceOf: OptionError,
+      message: /^keepDeletedMs must be at least twice repairIntervalMs/,
+    });
+    await createDht(host, { ...options, keepDeletedMs: 10_000 });
+  });
+});
+
+test.serial("mistakes: a promise from delay only warns", async (t) => {
   const warnings = warningsOf(t);
   await onHost(async (host) => {
-    const decode = async (bytes) => codec.decode(bytes);
-    const table = await createDht(host, { members, codec: { ...codec, decode } });
-    await table.put("k", 1);
-    t.is(await (await table.get("k")).value, 1);
     const many = Array.from({ length: 40 }, (_, i) => `n${i + 1}`);
     createMulticast(host, { members: many, delay: promised }).join("g", () => {});
   });
-  t.regex(warnings.join(), /codec.decode.*delay returns/);
+  t.regex(warnings.join(), /delay has .* returned a promise/);
 });
 
 test("mistakes: a timeout names the members without an address", async (t) => {

@@ -75,11 +75,6 @@ test("a new node warns if its limit is below what other nodes hold", async (t) =
   t.deepEqual(await warned(tables.createDht, { valueBytesMax: 100 }, { isEmptied: true }), ["valueBytesMax"]);
 });
 
-test("a node warns if it would be stale between two repairs", async (t) => {
-  t.deepEqual(await warned(tables.createDht, { keepDeletedMs: 10_000 }), ["keepDeletedMs"]);
-  t.deepEqual(await warned(tables.createDht, { keepDeletedMs: 10_000, repairIntervalMs: 2_000 }), []);
-});
-
 test("a table starts with 2,500 members", async (t) => {
   const members = Array.from({ length: 2_500 }, (_, i) => `m${i}`);
   const world = new World({ seed: 1, nodes: 1, start: (host) => createDht(host, { members }) });

@@ -175,18 +175,17 @@ test("an error names the seeds if no node was found through them", async (t) => 
   t.regex(error.message, /through the seeds \S*n1\. Check that one of them is up/);
 });
 
-test("a misspelled option of a call causes a warning, and an invalid one is rejected", async (t) => {
+test("a misspelled or invalid option of a call is rejected", async (t) => {
   const table = new Table({ seed: 1, nodes: 1, first: 1 });
   await table.world.run(10);
-  const warnings: string[] = [];
-  const hear = ({ message }: Error) => void warnings.push(message);
-  process.on("warning", hear);
-  await table.ask("n1", (node) => node.get("a", { timeout: 1_000 } as never));
-  // Warnings are emitted on the next tick.
-  await new Promise((resolve) => setImmediate(resolve));
-  process.off("warning", hear);
-  t.true(warnings.some((text) => /get has no option "timeout".* Did you mean timeoutMs/.test(text)));
-  for (const wait of [{ timeoutMs: "1s" }, { timeoutMs: Number.NaN }, { signal: {} }, 1_000, null])
+  for (const wait of [
+    { timeout: 1_000 },
+    { timeoutMs: "1s" },
+    { timeoutMs: Number.NaN },
+    { signal: {} },
+    1_000,
+    null,
+  ])
     for (const call of ["get", "delete", "lookup"] as const) {
       const refused = table.ask<unknown>("n1", (node) => node[call]("a", wait as never));
       await t.throwsAsync(refused, { code: "COTERIE_OPTION" }, `${call} ${JSON.stringify(wait)}`);

@@ -72,7 +72,7 @@ test("a later put replaces the time to live, also from a node whose clock is beh
   for (const key of ["kept", "again"]) t.deepEqual(await valuesOf(table, key, ["n3"]), [2]);
 });
 
-test("a value expires although an earlier release has dropped its expiry field", (t) => {
+test("a stored value expires although only its writer id has the expiry", (t) => {
   const stamp = { wallMs: 9_000, logical: 0, writer: "n1#1@10001" };
   const entry: Entry = EntryCodec.decode(
     EntryCodec.encode({

@@ -115,7 +115,7 @@ test("siblings: after all writes only values remain that no writer had seen, in 
   );
 });
 
-test("siblings: a seen of an earlier release is valid for any key", (t) => {
+test("siblings: a seen without an id is valid for any key", (t) => {
   const { seen } = seenFromText("a", "CgoKBWEjMS4wEOgH");
   t.deepEqual(seen, [{ writer: "a#1.0", number: 1_000 }]);
 });

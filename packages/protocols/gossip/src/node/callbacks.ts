@@ -1,6 +1,6 @@
 // Checks the results of the application's functions.
 import type { Codec, NodeId } from "@coterie/host";
-import { refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
+import { refuseAsync, syncResult } from "@coterie/node-kit";
 import type { Peers } from "../core/peers.ts";
 import { OptionError } from "../errors.ts";
 
@@ -10,7 +10,7 @@ const isObjectOrAddress = (peer: unknown): boolean =>
 /** A valid list costs one look at its first item. */
 const hasNoIds = (list: readonly unknown[]): boolean => list.length > 0 && list.every(isObjectOrAddress);
 
-/** With `acceptsSets`, a function may also return another iterable, or nothing. Throws `OptionError`. */
+/** With `acceptsSets`, a function may also return another iterable. Throws `OptionError`. */
 export function checkedPeers(
   name: string,
   peers: Peers,
@@ -18,35 +18,27 @@ export function checkedPeers(
 ): Peers {
   const advice = `${name} must give a list of node ids, as in () => members.alive().map(({ id }) => id).`;
   if (typeof peers !== "function") {
-    if (hasNoIds(peers)) warnOfSetting(advice);
+    if (hasNoIds(peers)) throw new OptionError(advice);
     return peers;
   }
   refuseAsync(name, peers, OptionError);
   return (): readonly NodeId[] => {
     const list = syncResult(name, peers(), OptionError);
     if (Array.isArray(list) ? !hasNoIds(list) : acceptsSets && list?.[Symbol.iterator]) return list;
-    if (!acceptsSets || list) throw new OptionError(advice);
-    warnOfSetting(advice);
-    return [];
+    throw new OptionError(advice);
   };
 }
 
-/** Only warns of a promise from `decode`, because the application gets it unchanged and may await it. */
+/** Throws `OptionError`. */
 export function checkedCodec<Value>(codec: Codec<Value>): Codec<Value> {
   refuseAsync("codec.encode", codec.encode, OptionError);
+  refuseAsync("codec.decode", codec.decode, OptionError);
   return {
     encode(value) {
       const writer = syncResult("codec.encode", codec.encode(value), OptionError);
       if (typeof writer?.finish === "function") return writer;
       throw new OptionError("codec.encode must return a writer with finish(), as jsonCodec() does.");
     },
-    decode(bytes) {
-      const value = codec.decode(bytes);
-      if (value instanceof Promise)
-        warnOfSetting(
-          "codec.decode returns a promise, which your code gets instead of the value. Remove async.",
-        );
-      return value;
-    },
+    decode: (bytes) => syncResult("codec.decode", codec.decode(bytes), OptionError),
   };
 }

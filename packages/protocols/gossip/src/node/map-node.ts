@@ -242,7 +242,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     const { keyLengthMax } = this.#settings;
     if (typeof key !== "string" || key === "" || key.length > keyLengthMax)
       throw new OptionError(`A key must be a string of 1 to ${keyLengthMax} characters.`);
-    refuseUnknown(value === null ? "delete" : "set", wait, ["timeoutMs", "signal"]);
+    refuseUnknown(value === null ? "delete" : "set", wait, ["timeoutMs", "signal"], OptionError);
     wait.signal?.throwIfAborted();
     if (this.#closed) throw new StoppedError({ cause: this.#host.failed.reason });
     const { replica } = this.#core;
@@ -301,7 +301,7 @@ class MapNode<Value> implements ReplicatedMap<Value> {
     const host = this.#host;
     const warning = `Map "${this.#settings.name}" on ${host.id}: ${text}`;
     // The simulator makes clocks jump on purpose, so there the warning goes to the report.
-    if (host.warn && "simulated" in host.warn) host.warn(warning);
+    if ("simulated" in host.warn) host.warn(warning);
     else emitWarning(warning, "CoterieClockWarning");
   }
 

@@ -193,7 +193,7 @@ test("the tree repairs itself when nodes fail, before and after the overlay chan
 });
 
 test("announcements wait no longer than the first of them, and are sent in batches of limited size", (t) => {
-  const node = core({ neighbours: ["b"] });
+  const node = core({ neighbours: ["b"], senderOf: () => "a" });
   node.receive("b", prune, 0);
   for (let i = 0; i < 300; i++) node.tell(`${i}`, i / 100);
   t.is(node.deadline, 12.56);

@@ -343,4 +343,3 @@ test("a tombstone that is due to retire still deletes the value of a node that w
   exchange(y, x, 1_500);
   t.deepEqual(shown(y), {});
 });
-

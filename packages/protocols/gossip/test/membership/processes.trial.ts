@@ -12,8 +12,7 @@ async function startCluster(t, size, sockets) {
   t.timeout(900_000);
   const machines = new Machines(temporaryFolder(t), sockets);
   t.teardown(() => machines[Symbol.asyncDispose]());
-  const spawn = (i) =>
-    machines.spawn(`n${i}`, machines.network.machines[i % 2], 7_000 + i);
+  const spawn = (i) => machines.spawn(`n${i}`, machines.network.machines[i % 2], 7_000 + i);
   const members = [];
   for (let i = 0; i < size; i += 4) members.push(...(await Promise.all([i, i + 1, i + 2, i + 3].map(spawn))));
   for (const member of members) await machines.start(member, members.slice(0, member === members[0] ? 0 : 1));
@@ -54,9 +53,8 @@ async function survivesFaults(t, { machines, members }) {
   await after("healing", [members]);
 }
 
-trial(
-  "40 members converge after kills, pauses and a partition",
-  async (t) => survivesFaults(t, await startCluster(t, 40, "net")),
+trial("40 members converge after kills, pauses and a partition", async (t) =>
+  survivesFaults(t, await startCluster(t, 40, "net")),
 );
 
 trial("20 members on libzmq converge after kills, pauses and a partition", async (t) =>

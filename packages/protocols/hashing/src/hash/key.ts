@@ -1,4 +1,4 @@
-import { refuseAsync, syncResult, warnOfSetting } from "@coterie/options";
+import { refuseAsync, syncResult } from "@coterie/options";
 import { InvalidKeyError, InvalidOptionError } from "../errors.ts";
 import { murmur3Bytes, murmur3Integer, murmur3String } from "./murmur3.ts";
 
@@ -96,7 +96,7 @@ export class KeyHash {
 /** From here on, the low 32 bits of a number are all 0. */
 const hashMax = 2 ** 84;
 
-/** Returns a hash function's result. Throws for a type that would be read as 0, which gives all keys to one node. */
+/** Returns a hash function's result. Throws for a value that would be read as 0, which gives all keys to one node. */
 function checked(name: string, hash: number): number {
   if (Number.isSafeInteger(hash)) return hash;
   const value = syncResult(name, hash, InvalidOptionError) ?? Number.NaN;
@@ -107,10 +107,9 @@ function checked(name: string, hash: number): number {
     throw new InvalidOptionError(
       `${name} must return an integer from 0 to 2^32 - 1, not a value of the type ${type}. Convert a digest with readUInt32LE(0).`,
     );
-  // A function that fails only for empty or long keys still spreads the others.
   if (size !== 0 && !(size >= 1 && size < hashMax))
-    warnOfSetting(
-      `${name} has returned ${size >= hashMax ? "far more than 32 bits" : size < 1 ? "a fraction" : hash}, so all such keys have one owner. Return an integer from 0 to 2^32 - 1.`,
+    throw new InvalidOptionError(
+      `${name} has returned ${size >= hashMax ? "far more than 32 bits" : size < 1 ? "a fraction" : hash}, which would give all such keys one owner. Return an integer from 0 to 2^32 - 1.`,
     );
   return hash;
 }

@@ -1,5 +1,5 @@
 import { refuseUnknown } from "@coterie/options";
-import { NoNodesError } from "../errors.ts";
+import { InvalidOptionError, NoNodesError } from "../errors.ts";
 import { type HashOptions, type Key, KeyHash } from "../hash/key.ts";
 import { digest } from "../hash/murmur3.ts";
 import type { Node, PlacedNode } from "../node.ts";
@@ -26,7 +26,7 @@ export abstract class Strategy implements Placement {
 
   /** @param known the names of the strategy's own options */
   constructor(options: HashOptions, known: readonly string[] = []) {
-    refuseUnknown(`new ${new.target.name}`, options, ["hash", "seed", ...known]);
+    refuseUnknown(`new ${new.target.name}`, options, ["hash", "seed", ...known], InvalidOptionError);
     this.keys = new KeyHash(options);
     this.hashing = this.keys.name;
     this.roster = new Roster(this.keys);

@@ -4,7 +4,6 @@ import { deleteOldest, Fifo } from "@coterie/node-kit";
 import type { Entry, Stamp } from "../../gen/dht.ts";
 import { identifierOf } from "../identifiers.ts";
 import { type Content, compareStamps, isNewer, laterOf, type Merge, stampOf } from "../storage/entry.ts";
-import { writerWithExpiry } from "../storage/expiry.ts";
 import type { TableCoreOptions, TableEffect } from "../table-core.ts";
 import { QuorumCall } from "./quorum-call.ts";
 import { type LinkRate, WriteBacklog } from "./write-backlog.ts";
@@ -190,6 +189,5 @@ export class ClientCalls {
 }
 
 function entryOf(key: string, { value, deleted, after, expiresAtMs }: Content, stamp: Stamp): Entry {
-  const writer = writerWithExpiry(stamp.writer, expiresAtMs);
-  return { key, value, deleted, stamp: { ...stamp, writer }, after, expiresAtMs };
+  return { key, value, deleted, stamp, after, expiresAtMs };
 }

@@ -3,18 +3,11 @@ import type { Entry } from "../../gen/dht.ts";
 /** About 100 years. It keeps all times far below the limit of timestamps. */
 export const ttlMsMax: number = 100 * 365 * 86_400_000;
 
-/**
- * The writer id in the timestamp of a write. It repeats the expiry, because earlier releases drop the field `expiresAtMs` when
- * they store an entry, but keep its timestamp.
- */
-export function writerWithExpiry(writer: string, expiresAtMs: number | undefined): string {
-  return expiresAtMs === undefined ? writer : `${writer}@${expiresAtMs}`;
-}
-
 /** When the entry's value expires, by this node's wall clock. Undefined if it stays. */
 export function expiryOf({ deleted, expiresAtMs, stamp }: Entry): number | undefined {
   if (deleted) return undefined;
   if (expiresAtMs !== undefined) return expiresAtMs;
+  // A stored entry may have its expiry only in the writer id, as in `n1#1@10001`.
   const digits = /#\d+@(\d+)$/.exec(stamp!.writer)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }

@@ -44,8 +44,7 @@ export class TreeChoice {
       this.#readyAt = now + this.#settleMs;
       return { onOwnTree: true };
     }
-    const tree =
-      now >= (this.#readyAt ?? Number.POSITIVE_INFINITY) ? ({ onOwnTree: true } as const) : {};
+    const tree = now >= (this.#readyAt ?? Number.POSITIVE_INFINITY) ? ({ onOwnTree: true } as const) : {};
     if (now < this.#prunesAgainAt) return { ...tree, keepsLinks: true };
     this.#prunesAgainAt = now + Math.min(crossingMs(), this.#settleMs);
     return tree;

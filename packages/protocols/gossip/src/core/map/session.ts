@@ -132,7 +132,13 @@ export class Session {
     const keys = this.#retired.splice(-wantsMax);
     // The peer first retires what it can. It then sends the tombstones that are still too young.
     if (this.#pull) for (const key of keys) this.#wants.push(key);
-    const request = { ...this.#emptyRequest(), compare, give, want, ...(keys.length > 0 && { retired: { keys } }) };
+    const request = {
+      ...this.#emptyRequest(),
+      compare,
+      give,
+      want,
+      ...(keys.length > 0 && { retired: { keys } }),
+    };
     this.#asked.set(this.#step++, { nodes, wants: want, gave: give.length + keys.length, at: now });
     return request;
   }

@@ -1,5 +1,5 @@
 import type { NodeId } from "@coterie/host";
-import { refuseAsync, syncResult, warnOfSetting } from "@coterie/node-kit";
+import { refuseAsync, refuseUnknown, syncResult } from "@coterie/node-kit";
 import { OptionError } from "../../errors.ts";
 
 /** One node's view of a cluster in which some members are unreachable. */
@@ -47,18 +47,14 @@ export function keepOldest(
   ages: (id: NodeId) => number,
   options: { readonly downIfAlone?: boolean | undefined } = {},
 ): SplitBrainResolver {
+  refuseUnknown("keepOldest", options, ["downIfAlone"], OptionError);
   const { downIfAlone = true } = options;
   refuseAsync("ages", ages, OptionError);
   return ({ reachable, unreachable }) => {
-    const hasAges =
-      unreachable.length > 0 &&
-      [...reachable, ...unreachable].some((id) => syncResult("ages", ages(id), OptionError) !== undefined);
-    if (!hasAges && unreachable.length > 0)
-      warnOfSetting("ages returns undefined for all members, so the lowest id counts as the oldest.");
     const ageOf = (id: NodeId): number => {
       const age = syncResult("ages", ages(id), OptionError);
       // Without an order, each side would find another oldest member.
-      if (hasAges && (age === undefined || Number.isNaN(age)))
+      if (unreachable.length > 0 && (age === undefined || Number.isNaN(age)))
         throw new OptionError(`ages must return when a member joined, but returns ${age} for "${id}".`);
       return age;
     };

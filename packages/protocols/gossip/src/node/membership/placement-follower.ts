@@ -1,13 +1,6 @@
 import type { Placement } from "@coterie/hashing";
 import type { NodeId } from "@coterie/host";
-import {
-  chooseOptions,
-  guarded,
-  type OptionTable,
-  refuseAsync,
-  syncResult,
-  warnOfSetting,
-} from "@coterie/node-kit";
+import { chooseOptions, guarded, type OptionTable, refuseAsync, syncResult } from "@coterie/node-kit";
 import { OptionError } from "../../errors.ts";
 import type { FollowOptions, Member } from "./membership.ts";
 
@@ -49,7 +42,7 @@ export class PlacementFollower {
         if (member === undefined || !counts(member, includeFailed)) return;
         const node = syncResult("nodeOf", nodeOf(member), OptionError);
         if (typeof node === "number" || typeof node === "string")
-          warnOfSetting(`nodeOf returns a ${typeof node}, which is ignored. Return { weight, zone }.`);
+          throw new OptionError(`nodeOf must return { weight, zone }, not a ${typeof node}.`);
         const { weight, zone } = node;
         const now = `${weight}/${zone}`;
         if (now !== before) this.#remove(id);
