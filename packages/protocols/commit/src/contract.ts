@@ -1,5 +1,6 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import type { Host } from "@coterie/host";
+import { emitWarning } from "@coterie/node-kit";
 import { type Site, type TransactionId, transactionId } from "./core/transaction-id.ts";
 import type { Participant } from "./participants/participant.ts";
 
@@ -7,8 +8,8 @@ import type { Participant } from "./participants/participant.ts";
 export interface ParticipantUnderTest<Session> {
   /** Reopens the participant with its data, as after a crash. The previous instance was not closed and is not used again. */
   open(): Promise<Participant<Session>>;
-  /** The node id and clock to pass to the participant. */
-  readonly host: Pick<Host, "id" | "clock">;
+  /** What to pass to the participant. Without `warn`, its warnings become process warnings. */
+  readonly host: Pick<Host, "id" | "clock"> & Partial<Pick<Host, "warn">>;
   /** Writes the single value that all cases use. */
   write(session: Session, value: string): Promise<unknown>;
   read(session: Session): Promise<string | undefined>;
@@ -33,7 +34,11 @@ function next(): TransactionId {
 
 async function openAndRecover<Session>(trial: ParticipantUnderTest<Session>) {
   const participant = await trial.open();
-  const prepared = (await participant.recover(trial.host)).map(({ transaction }) => transaction);
+  const { host } = trial;
+  const warn: Host["warn"] = (text, fields) => (host.warn ? host.warn(text, fields) : emitWarning(text));
+  const prepared = (await participant.recover({ id: host.id, clock: host.clock, warn })).map(
+    ({ transaction }) => transaction,
+  );
   const at = (id: TransactionId): Session =>
     participant.session((operation) => participant.perform(id, operation));
   return {

@@ -5,7 +5,7 @@ import { arbiterOf, originOf, type TransactionId } from "./transaction-id.ts";
 export interface LogAge {
   readonly node: NodeId;
   readonly log: string;
-  /** When the log was created, by the wall clock. 0 if a version up to 0.4.1 created it. */
+  /** When the log was created, by the wall clock. 0 if its journal has no record of that. */
   readonly createdAt: number;
 }
 

@@ -35,7 +35,6 @@ export class AcceptorLists {
 
   #compare(id: TransactionId, members: readonly NodeId[], from?: NodeId): void {
     const own = this.#own;
-    // The votes of releases up to 1.1.0 have no list.
     if (members.length === 0 || arbiterOf(id) !== "acceptors") return;
     if (members.length === own.length && members.every((member) => own.includes(member))) return;
     const now = this.#host.clock.now();

@@ -1,12 +1,11 @@
 import { type Host, OptionError } from "@coterie/host";
 import type { Participant, Target } from "../participants/participant.ts";
 import { reporterOf } from "../participants/waits.ts";
-import { warnOnce } from "../participants/warn-once.ts";
 
 /** The open coordinator that lists each participant. Several nodes can run in one process. */
 const owners: WeakMap<object, Namesakes> = new WeakMap();
 
-/** An operation finds its participant by name. This notices when `tx.on` has got another participant of that name. */
+/** An operation finds its participant by name. So `tx.on` must not accept another participant of that name. */
 export class Namesakes implements Disposable {
   readonly #host: Host;
   readonly #listed: ReadonlyMap<string, Participant>;
@@ -17,7 +16,7 @@ export class Namesakes implements Disposable {
     for (const participant of listed.values()) owners.set(participant, this);
   }
 
-  /** Throws for a participant of another node. Any other may be a wrapper, or made again for the same data. */
+  /** Throws `OptionError`, unless the operation would reach the data of `target`. */
   check(target: Target<unknown>): void {
     const { name, node } = target;
     const listed = this.#listed.get(name);
@@ -29,9 +28,8 @@ export class Namesakes implements Disposable {
       throw new OptionError(
         `This participant ${name} belongs to node ${owner.#host.id}, but the transaction runs on node ${id}. Call tx.on({ node: "${owner.#host.id}", name: "${name}", session: participant.session }).`,
       );
-    warnOnce(
-      this.#host,
-      `tx.on got a participant ${name} that is not the one in the participants of node ${id}. Its operations go to the listed one. Pass that one, or { node, name, session }.`,
+    throw new OptionError(
+      `tx.on got a participant ${name} that is not the one in the participants of node ${id}. Pass the listed one, or give each database its own name and list them all.`,
     );
   }
 

@@ -16,12 +16,15 @@ export interface Request {
   readonly leaseMs: number;
   /** The transaction also uses another participant. */
   readonly spans?: boolean;
-  /** The only incarnation that may carry out the operation. Versions up to 0.4.1 neither send nor read this or `number`. */
-  readonly life?: number;
+}
+
+interface SentRequest extends Request {
+  /** The only incarnation that may carry out the operation. 0 until the sender has had a response from that node. */
+  readonly life: number;
   /** Counts the transaction's operations at this participant, from 1. */
-  readonly number?: number;
-  /** The latest `endings` that the sender has got from that incarnation. Versions up to 1.0.0 neither send nor read it. */
-  readonly endings?: number | undefined;
+  readonly number: number;
+  /** The latest `endings` that the sender has got from that incarnation. */
+  readonly endings: number;
 }
 
 export interface Response {
@@ -29,7 +32,7 @@ export interface Response {
   /** The incarnation of the node that responds. */
   readonly life: number;
   /** How many transactions have ended at that incarnation. */
-  readonly endings?: number | undefined;
+  readonly endings: number;
   /** The operation was meant for another incarnation, or may be a very late copy. It has not run. */
   readonly isFenced?: boolean;
   /** The participant has `validateReads`. */
@@ -39,9 +42,9 @@ export interface Response {
   readonly reportsWaits?: boolean;
 }
 
-const workMethod: Method<Request, Response> = {
+const workMethod: Method<SentRequest, Response> = {
   name: "commit/work",
-  request: jsonCodec<Request>(),
+  request: jsonCodec<SentRequest>(),
   response: jsonCodec<Response>(),
 };
 
@@ -86,7 +89,7 @@ export class RemoteWork {
     return response;
   }
 
-  async #send(site: Site, first: Request): Promise<Response> {
+  async #send(site: Site, first: Request & Pick<SentRequest, "number">): Promise<Response> {
     const { host, core, resendIntervalMs: retryMs } = this.#parts;
     const deadline = host.clock.now() + first.leaseMs;
     // The caller may change its values before the operation is sent again.
@@ -94,8 +97,8 @@ export class RemoteWork {
     for (let { leaseMs } = request; ; ) {
       // A later incarnation would wait in vain for the operations that an earlier one has run.
       const earlier = core.coordinator.branchAtWork(request.transaction, site)?.incarnation;
-      const { life = 0, endings } = this.#known.get(site.node) ?? {};
-      const addressed: Request = { ...request, leaseMs, life: earlier ?? life, endings };
+      const { life = 0, endings = 0 } = this.#known.get(site.node) ?? {};
+      const addressed: SentRequest = { ...request, leaseMs, life: earlier ?? life, endings };
       const response = await this.#rpc.call(site.node, workMethod, addressed, {
         timeoutMs: leaseMs,
         retryMs,
@@ -109,15 +112,14 @@ export class RemoteWork {
     }
   }
 
-  async #serve(request: Request): Promise<Response> {
+  async #serve(request: SentRequest): Promise<Response> {
     const { host, core, incarnation } = this.#parts;
-    const { transaction, participant, leaseMs, life = incarnation, number = 0, endings } = request;
+    const { transaction, participant, leaseMs, life, number, endings } = request;
     if (!(typeof transaction === "string" && typeof participant === "string" && leaseMs > 0))
       throw new OptionError(
         "The request is not an operation of a transaction. Check that all nodes run compatible versions.",
       );
     const mayBeLate =
-      endings !== undefined &&
       !core.participants.isWorking(participant, transaction) &&
       core.participants.mayHaveForgotten(transaction, endings);
     if (life !== incarnation || mayBeLate)

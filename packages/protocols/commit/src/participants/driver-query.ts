@@ -12,11 +12,10 @@ export type Callback = (error: unknown, ...results: unknown[]) => void;
 export interface DriverQuery extends PostgresOperation {
   /** The driver's options for this query. */
   readonly options?: DriverOptions;
-  /** Identifies the library's own transaction that the query belongs to. Earlier releases ignore it. */
+  /** Identifies the library's own transaction that the query belongs to. */
   readonly inner?: number | undefined;
 }
 
-/** Has no `text`, so that an earlier release rejects it instead of ignoring the options. */
 interface DriverOperation {
   /** A string if the query comes from another node. */
   readonly driverQuery: DriverQuery | string | { readonly refusal: string };

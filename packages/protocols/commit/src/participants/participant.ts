@@ -22,7 +22,7 @@ export interface PreparedTransaction {
 }
 
 /** The parts of its node's host that a participant can use. */
-export type ParticipantHost = Pick<Host, "id" | "clock"> & Partial<Pick<Host, "warn">>;
+export type ParticipantHost = Pick<Host, "id" | "clock" | "warn">;
 
 /**
  * A resource that takes part in transactions: a database, a queue or a store of your own. It stores its data and its prepared
@@ -44,7 +44,7 @@ export interface Participant<Session = unknown> extends Target<Session> {
   readonly recoversAgain?: boolean | undefined;
   /**
    * Called before the other methods, and repeated until it succeeds. Resolves with the undecided transactions that were
-   * prepared before a restart. Their locks must be held again before it resolves. `host` has the node's id and clock.
+   * prepared before a restart. Their locks must be held again before it resolves. `host` has the node's id, clock and `warn`.
    */
   recover(host: ParticipantHost): Promise<readonly PreparedTransaction[]>;
   /** Carries out one operation. The first operation begins the transaction. Other transactions must not see its changes. */

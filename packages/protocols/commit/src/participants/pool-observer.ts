@@ -140,7 +140,7 @@ export class PoolObserver {
   #fail(error: unknown): void {
     const { host, name } = this.#user!;
     if (this.#retryAt === undefined)
-      host.warn?.(
+      host.warn(
         `${name} cannot ask its server for lock waits (${error}). It may miss a deadlock, or take a slow statement for one. Allow two connections more than the pool's size, and let the pool return the driver's own connections.`,
       );
     this.#retryAt = host.clock.now() + (isLimit(error) ? limitedMs : idleMs);

@@ -57,7 +57,7 @@ export class RecoverySchedule {
     const left = this.#others.names.filter((name) => names.includes(name));
     if (left.length === 0 || this.#clock.now() < this.#others.since + 2 * intervalMsMin) return;
     this.#others.names = [];
-    host.warn?.(
+    host.warn(
       `The server of ${participant} has prepared transactions of node ${host.id} under another participant's name, such as ${left[0]}. They hold their locks. If you have renamed or removed a participant, start the node once with the former name too.`,
     );
   }

@@ -10,5 +10,5 @@ export function warnOnce(
 ): void {
   if (host === undefined || warned.get(host)?.has(subject)) return;
   warned.set(host, (warned.get(host) ?? new Set<string>()).add(subject));
-  host.warn?.(message);
+  host.warn(message);
 }

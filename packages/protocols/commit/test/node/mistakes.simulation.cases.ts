@@ -1,9 +1,9 @@
-import { divertWarnings } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import {
   createCoordinator,
   keyValueSession,
+  keyValues,
   OptionError,
   openKeyValues,
   openReplicatedKeyValues,
@@ -34,9 +34,7 @@ test("first mistakes get advice, an async session works, and close stops the coo
     ])
       t.regex((await coordinator.transaction((tx) => tx.on(target))).error.message, advice);
 
-    const restore = divertWarnings((text) => t.regex(text, /no event "committed"/));
-    for (const name of ["ended", "committed"]) coordinator.on(name, () => {});
-    restore();
+    t.throws(() => coordinator.on("committed", () => {}), { message: /no event "committed"/ });
 
     const session = async (perform) => keyValueSession(perform);
     await coordinator.transaction(async (tx) => (await tx.on({ name: "x", session })).put("k", 1));
@@ -50,4 +48,28 @@ test("first mistakes get advice, an async session works, and close stops the coo
     return {};
   }
   await new World({ seed: 1, nodes: 1, start }).run(5_000);
+});
+
+test("a namesake of a listed participant aborts the transaction, and frees its locks", async (t) => {
+  const world = new World({ seed: 1, nodes: 1, start: (host) => ({ host }) });
+  await world.runFor(1);
+  await world.call("n1", async ({ host }) => {
+    const [listed, namesake, other] = ["shop", "shop", "other"].map((name) => keyValues({ name }));
+    await using coordinator = await createCoordinator(host, { participants: [listed, other] });
+    const outcome = await coordinator.transaction(async (tx) => {
+      await tx.on(other).put("k", 1);
+      await tx
+        .on(namesake)
+        .put("k", 1)
+        .catch(() => {});
+    });
+    t.is(outcome.status, "aborted");
+    t.true(outcome.error instanceof OptionError);
+    t.regex(outcome.error.message, /not the one in the participants/);
+    t.deepEqual(
+      [listed, namesake, other].map((store) => store.peek("k")),
+      [undefined, undefined, undefined],
+    );
+    t.is((await coordinator.transaction((tx) => tx.on(other).put("k", 2))).status, "committed");
+  });
 });

@@ -117,16 +117,13 @@ test("an operation that is too late for a commit causes a warning, and one after
   }
 });
 
-test("tx.on refuses another node's participant, and accepts other handles of its own", async (t) => {
+test("tx.on refuses another node's participant, and accepts a name with a session", async (t) => {
   const { world, run, performed, warnings } = await shop();
   const put = (target) => run((tx) => tx.on(target).put("ada", 1));
   t.like(await put(world.node("n2").store), { status: "aborted", error: { name: "OptionError" } });
   t.deepEqual(performed, []);
   t.like(await put({ name: "carts", session }), { status: "committed" });
   t.deepEqual(warnings, []);
-  for (const handle of [keyValues({ name: "carts" }), new Proxy(world.node("n1").store, {})])
-    t.like(await put(handle), { status: "committed" });
-  t.is(warnings.length, 1);
 });
 
 test("a late copy of an operation does not run once its outcome is discarded, but an old transaction's own does", async (t) => {

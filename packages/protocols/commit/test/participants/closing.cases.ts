@@ -43,7 +43,7 @@ test("PostgreSQL: after its coordinator has closed, a participant stops asking f
   const server = new FakePostgres();
   const { clock } = server;
   const participant = postgres({ name: "db", pool: server.pool });
-  await participant.recover({ id: "a", clock });
+  await participant.recover({ id: "a", clock, warn() {} });
   await participant.perform(id(1), { text: "UPDATE" });
   // The mark is read, and then the server stays down.
   for (let i = 1; i < 1_000; i++) server.faults.set(server.statements.length + i, "reset");

@@ -12,7 +12,8 @@ import { id } from "../support/virtual-time.ts";
 
 const open = (server, name = "db") =>
   (server instanceof FakeMysql ? mysql : postgres)({ name, pool: server.pool });
-const recover = (server, participant, warn) => participant.recover({ id: "a", clock: server.clock, warn });
+const recover = (server, participant, warn = () => {}) =>
+  participant.recover({ id: "a", clock: server.clock, warn });
 
 /** Runs one transaction as a node does. Returns the number of changes that the caller is told of. */
 async function run(server, participant, text, end) {

@@ -265,28 +265,31 @@ for (const [row, end, money] of [
   [91, "commit", 101],
   [92, "abort", 100],
 ] as const)
-  onServer(`a transaction of an earlier release is found in its own database, and can ${end}`, async (t) => {
-    await rows("CREATE DATABASE IF NOT EXISTS staging");
-    const id = next();
-    const { xid, lock } = namesOf(prefixOf("a", "earlier"), id);
-    const session = await server.pool().getConnection();
-    for (const sql of [
-      `DO GET_LOCK(${lock}, 0)`,
-      `XA START ${xid}`,
-      add(row),
-      `XA END ${xid}`,
-      `XA PREPARE ${xid}`,
-    ])
-      await session.query(sql);
-    t.deepEqual((await open(server.pool({ database: "staging" }), "earlier")).found, []);
-    t.deepEqual((await open(pool, "earlier")).found, [id]);
-    session.destroy();
-    const { participant, found, warnings } = await open(pool, "earlier");
-    t.deepEqual(found, [id]);
-    t.regex(warnings.join(), /an earlier release has prepared/);
-    await participant[end](id);
-    t.deepEqual([await moneyOf(row), (await open(pool, "earlier")).found], [money, []]);
-  });
+  onServer(
+    `a transaction whose id names no database is found in its own database, and can ${end}`,
+    async (t) => {
+      await rows("CREATE DATABASE IF NOT EXISTS staging");
+      const id = next();
+      const { xid, lock } = namesOf(prefixOf("a", "earlier"), id);
+      const session = await server.pool().getConnection();
+      for (const sql of [
+        `DO GET_LOCK(${lock}, 0)`,
+        `XA START ${xid}`,
+        add(row),
+        `XA END ${xid}`,
+        `XA PREPARE ${xid}`,
+      ])
+        await session.query(sql);
+      t.deepEqual((await open(server.pool({ database: "staging" }), "earlier")).found, []);
+      t.deepEqual((await open(pool, "earlier")).found, [id]);
+      session.destroy();
+      const { participant, found, warnings } = await open(pool, "earlier");
+      t.deepEqual(found, [id]);
+      t.regex(warnings.join(), /ids name no database/);
+      await participant[end](id);
+      t.deepEqual([await moneyOf(row), (await open(pool, "earlier")).found], [money, []]);
+    },
+  );
 
 onServer("MySQL's answer to a user who may not list transactions names the privilege", async (t) => {
   const refusal = Object.assign(new Error("XAER_RMERR: Fatal error occurred"), {

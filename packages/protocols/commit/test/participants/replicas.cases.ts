@@ -22,7 +22,7 @@ async function open(Server) {
   };
   const { clock } = server;
   const create = () => (Server === FakeMysql ? mysql : postgres)({ name: "db", pool: server.pool });
-  const recover = (participant) => clock.until(participant.recover({ id: "a", clock }));
+  const recover = (participant) => clock.until(participant.recover({ id: "a", clock, warn() {} }));
   const owner = create();
   await recover(owner);
   await owner.perform(id(1), { text: "UPDATE" });

@@ -1,8 +1,7 @@
 // Three copies of a program use the same PostgreSQL and MySQL databases, beside the only node `s` of a second deployment.
-// Copy `b` is behind PgBouncer. If LAST_RELEASE names a checkout (see tools/upgrades/README.md), copy `c` runs that release.
+// Copy `b` is behind PgBouncer.
 import { randomInt } from "node:crypto";
-import { realpathSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, freePorts, needs, temporaryFolder, until } from "@coterie/test-support";
 import { PostgresServer, postgresPrograms } from "@coterie/test-support/postgres-server";
@@ -13,9 +12,6 @@ import { pgbouncer, startPgbouncer } from "../support/pgbouncer.ts";
 import { Route } from "../support/route.ts";
 import { createAccounts } from "../support/transfers.ts";
 
-const root = resolve(import.meta.dirname, "../../../../..");
-const lastRelease = process.env.LAST_RELEASE && realpathSync(resolve(root, process.env.LAST_RELEASE));
-const isOld = (id) => id === "c" && Boolean(lastRelease);
 const patienceMs = 60_000;
 const [vote, commit] = [/PREPARE TRANSACTION '|XA PREPARE/, /COMMIT PREPARED|XA COMMIT/];
 const anyOf = (...choices) => choices[randomInt(choices.length)];
@@ -57,7 +53,6 @@ async function openShop(t, flavor) {
     }
     copies[id] = new Copy({
       id,
-      checkout: isOld(id) ? lastRelease : root,
       directory: join(folder, id),
       pg: { ...west.address, host: "127.0.0.1", port: routes[id].west.port, application_name: id },
       my: { host: "127.0.0.1", port: routes[id].east.port, user: "root", database: "test" },
@@ -196,13 +191,11 @@ const faults = {
       id,
       `${isNext} OR state = 'active' AND query LIKE '%PREPARE TRANSACTION%'`,
     );
-    const votes = hits.filter(({ statement }) =>
-      (isOld(id) ? vote : /;\s*PREPARE TRANSACTION '/).test(statement),
-    );
+    const votes = hits.filter(({ statement }) => /;\s*PREPARE TRANSACTION '/.test(statement));
     const early = votes.filter(({ isLeftOpen }) => isLeftOpen).length;
     const before = shop.count(`votes of ${id} cancelled before PREPARE`, early);
     const within = shop.count(`votes of ${id} cancelled within PREPARE`, votes.length - early);
-    return votes.length > 0 && (isOld(id) || (before > 0 && within > 0));
+    return votes.length > 0 && before > 0 && within > 0;
   },
 };
 
@@ -226,12 +219,7 @@ async function checkAtRest(t, shop) {
     ...(await my("SELECT trx_mysql_thread_id, trx_state, trx_query FROM information_schema.innodb_trx")),
   ];
   await becomesEmpty(t, open, "No transaction stays open or prepared.");
-  await orderAll(
-    t,
-    shop,
-    [..."abcs"].filter((id) => !isOld(id)),
-    "count",
-  );
+  await orderAll(t, shop, [..."abcs"], "count");
   for (const rows of ["id < 100", "id >= 100"]) {
     const sum = `SELECT sum(money) AS sum FROM transfer WHERE ${rows}`;
     t.is(Number((await pg(sum))[0].sum) + Number((await my(sum))[0].sum), 0);
@@ -262,10 +250,9 @@ for (const [flavor, plan] of Object.entries(plans))
     postgresPrograms && pgbouncer && isInstalled[flavor],
     test.serial,
   )(
-    `${flavor}: three copies of ${lastRelease ? "two releases" : "one release"} halve no transfer in ${plan.length} faults, and keep no connection`,
+    `${flavor}: three copies halve no transfer in ${plan.length} faults, and keep no connection`,
     async (t) => {
       t.timeout(600_000);
-      t.not(lastRelease, root);
       const shop = await openShop(t, flavor);
       const { copies, pg, my, preparedBy, counts, count } = shop;
       const secondsOf = Object.fromEntries(Object.keys(faults).map((kind) => [kind, []]));
@@ -309,7 +296,6 @@ for (const [flavor, plan] of Object.entries(plans))
         },
         { halved: [], committedButMissing: [], abortedButStored: [], damage: [] },
       );
-      t.true(copies.c.said("loaded").every((file) => file.startsWith(join(lastRelease || root, "packages"))));
       t.true(copies.b.warnings.some((line) => line.includes("through a pooler")));
       for (const status of ["committed", "aborted", "in-doubt"]) count(status, said(status).length);
       t.log(counts);

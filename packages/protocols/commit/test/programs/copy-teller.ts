@@ -1,26 +1,18 @@
 // One copy of a program that moves money from PostgreSQL to MySQL, and enters each transfer in the table `ledger` of both. It
 // prints each outcome, and obeys the lines of its input. When the input ends, it closes, even during its transfers.
 import { randomInt, randomUUID } from "node:crypto";
-import { createRequire, flushCompileCache } from "node:module";
-import { join } from "node:path";
+import { flushCompileCache } from "node:module";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
+import { createHost } from "@coterie/host";
+import { createRaft } from "@coterie/raft";
 import { createPool } from "mysql2/promise";
 import { Pool } from "pg";
+import { createCoordinator, mysql, postgres } from "../../src/index.ts";
 
-const { id, peers, directory, deployment, pg, my, firstRow, checkout } = JSON.parse(process.argv[2]!);
+const { id, peers, directory, deployment, pg, my, firstRow } = JSON.parse(process.argv[2]!);
 // There are as many callers as connections, so a dead copy's locks can block a whole pool.
 const callers = 3;
-
-// A package can import itself by its name.
-const { resolve } = createRequire(join(checkout, "packages/protocols/commit/package.json"));
-const load = (name: string) => import(pathToFileURL(resolve(name)).href);
-const { createHost }: typeof import("@coterie/host") = await load("@coterie/host");
-const { createRaft }: typeof import("@coterie/raft") = await load("@coterie/raft");
-const { createCoordinator, mysql, postgres }: typeof import("../../src/index.ts") =
-  await load("@coterie/commit");
-console.log("loaded", resolve("@coterie/commit"));
 
 const [west, east] = [new Pool({ ...pg, max: callers }), createPool({ ...my, connectionLimit: callers })];
 west.on("error", () => {});

@@ -245,6 +245,5 @@ test("the option needs one name, and warns without a replicated log", async (t) 
     );
   await t.throwsAsync(open("a:b"), { message: /deployment/ });
   await t.throwsAsync(open("shop", "other"), { message: /the deployments shop and other/ });
-  await open("shop");
-  t.regex(world.warnings[0].text, /has no effect/);
+  await t.throwsAsync(open("shop"), { name: "OptionError", message: /needs termination: "replicated"/ });
 });

@@ -247,7 +247,7 @@ export class CommitNode extends SearchedNode {
     this.intention = vote;
   }
 
-  /** Carries out an operation. After a restart, this is a late duplicate from a release up to 0.5.0, which names no incarnation. */
+  /** Carries out an operation. After a restart, this is a late duplicate, which the core must survive too. */
   work() {
     if (this.core.participants.work("store", this.transaction, leaseMs, this.now)) this.done++;
   }

@@ -15,6 +15,13 @@ export function diskHost(): Host {
   const fail = (error: Error): never => {
     throw error;
   };
-  const host: Partial<Host> = { id: "a", clock, disk: memoryDisk(), random: seededRandom(1), fail };
+  const host: Partial<Host> = {
+    id: "a",
+    clock,
+    disk: memoryDisk(),
+    random: seededRandom(1),
+    fail,
+    warn() {},
+  };
   return host as Host;
 }

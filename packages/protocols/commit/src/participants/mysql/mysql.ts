@@ -66,7 +66,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
   /** Both are empty until the server has named the database. */
   #database = "";
   #prefix = "";
-  /** Whether the operator was told about transactions of an earlier release. */
+  /** Whether the operator was told about transactions whose ids name no database. */
   #hasWarned = false;
   #server: XaServer | undefined;
   #schedule: RecoverySchedule | undefined;
@@ -95,10 +95,8 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     return this.#schedule.search(async (isFirst) => {
       const prefix = await this.#ownPrefix();
       const names = await server.prepared(() => this.#schedule!.sawReplica());
-      if (isFirst) for (const warning of await server.inspect()) host.warn?.(warning);
-      const others = names.filter(
-        (name) => !name.startsWith(prefix) && !name.startsWith(this.#earlierPrefix),
-      );
+      if (isFirst) for (const warning of await server.inspect()) host.warn(warning);
+      const others = names.filter((name) => !name.startsWith(prefix) && !name.startsWith(this.#serverPrefix));
       this.#schedule!.sawOthers(
         host,
         this.name,
@@ -106,7 +104,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       );
       const place = { node: host.id, participant: this.name, database: this.#database };
       this.#schedule!.sawPeers(host, this.name, peersAmong(others, place));
-      return [...idsOf(names, prefix), ...(await this.#ofEarlierRelease(names, host))];
+      return [...idsOf(names, prefix), ...(await this.#withoutDatabase(names, host))];
     });
   }
 
@@ -122,23 +120,23 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
     return this.#prefix;
   }
 
-  get #earlierPrefix(): string {
+  get #serverPrefix(): string {
     return prefixOf(this.#host!.id, this.name);
   }
 
-  /** The ids of earlier releases do not name their database. Only a session that is still connected shows it. */
-  async #ofEarlierRelease(names: readonly string[], host: ParticipantHost): Promise<TransactionId[]> {
+  /** Prepared transactions may have stored ids that name no database. Only a session that is still connected shows it. */
+  async #withoutDatabase(names: readonly string[], host: ParticipantHost): Promise<TransactionId[]> {
     const server = this.#server!;
     const candidates = new Set<TransactionId>();
-    for (const id of idsOf(names, this.#earlierPrefix))
-      if (!(await server.isOfOtherDatabase(namesOf(this.#earlierPrefix, id)))) candidates.add(id);
+    for (const id of idsOf(names, this.#serverPrefix))
+      if (!(await server.isOfOtherDatabase(namesOf(this.#serverPrefix, id)))) candidates.add(id);
     if (candidates.size === 0) return [];
     // A transaction that has ended in the meantime has no session either.
-    const found = idsOf(await server.prepared(), this.#earlierPrefix).filter((id) => candidates.has(id));
+    const found = idsOf(await server.prepared(), this.#serverPrefix).filter((id) => candidates.has(id));
     if (found.length > 0 && !this.#hasWarned) {
       this.#hasWarned = true;
-      host.warn?.(
-        `${this.name} has found transactions that an earlier release has prepared, such as ${found[0]}. If they stay in doubt, they may belong to another database on the same server. Check this before you call decide.`,
+      host.warn(
+        `${this.name} has found prepared transactions whose ids name no database, such as ${found[0]}. If they stay in doubt, they may belong to another database on the same server. Check this before you call decide.`,
       );
     }
     return found;
@@ -213,7 +211,7 @@ class Mysql implements Participant<MysqlSession>, ReportsWaits, SharesDatabase {
       this.#schedule!.searchSoon();
       if (branch !== undefined && branch.preparedAt === undefined) await this.#server!.end(branch.names);
       else await this.#server!.finish(namesOf(await this.#ownPrefix(), id), verb);
-      if (branch === undefined) await this.#server!.finish(namesOf(this.#earlierPrefix, id), verb);
+      if (branch === undefined) await this.#server!.finish(namesOf(this.#serverPrefix, id), verb);
     }
     this.#forget(id);
   }

@@ -23,7 +23,7 @@ export function databasePrefixOf(node: string, participant: string, database: st
   return `${hash(`${node}:${participant}:${database}`)}:`;
 }
 
-/** Returns the prefix that earlier releases use. It is the same for all databases of a server. */
+/** Returns the prefix of stored ids that name no database. It is the same for all databases of a server. */
 export function prefixOf(node: string, participant: string): string {
   return `${hash(`${node}:${participant}`)}:`;
 }

@@ -79,7 +79,7 @@ export class LocalSettingWarnings {
     const shown = names.map((name) =>
       /^[\w.]{1,128}$/.test(name) ? `the local setting "${name}"` : "a local setting",
     );
-    host?.warn?.(
+    host?.warn(
       `A statement at ${this.#participant} has run with ${shown.join(" and ")} of an earlier $transaction of Prisma. Inside coordinator.transaction, a local setting or role lasts until the whole transaction ends. Reset it at the end of its $transaction, or set it again at the start of each. If it should last, set it outside $transaction.`,
     );
   }

@@ -82,7 +82,7 @@ function affinityOf(type: string): string {
 
 /**
  * Returns how a table no longer fits its changes, or undefined if it fits. SQLite applies values by position, and silently skips
- * a table with too few columns or another key. Release 1.1.0 stored no `earlier` columns, so only `keys` describes its changes.
+ * a table with too few columns or another key. If a stored vote has no `earlier` columns, only `keys` describes its changes.
  */
 export function misfitOf(
   { columns: now, sql }: Table,

@@ -24,7 +24,7 @@ export class PeerWarning {
     const stuck = known.find(({ transaction }) => now - this.#firstSeen.get(transaction)! >= longMs);
     if (stuck === undefined) return known.length > 0;
     this.#warnedAt = now;
-    host.warn?.(
+    host.warn(
       `Transaction ${stuck.transaction} of node ${stuck.owner} has stayed prepared in ${participant} for over ${longMs / 1_000} s, and holds its locks. If that node is down, start it with its folder. If it runs, check that it reaches ${participant}, and read its warnings. Other nodes finish a transaction only if it has no key, with termination: "replicated" and the option deployment, and while a majority of the voters runs.`,
       { peer: stuck.owner },
     );

@@ -50,12 +50,10 @@ export function takeoversOf(
     throw new OptionError(
       `The participants name the deployments ${deployment} and ${other}. Give all the same name.`,
     );
-  if (deployment !== undefined && termination !== "replicated") {
-    host.warn(
-      `The option deployment of ${sharing[0]!.name} has no effect: no node finishes another's transactions. It needs termination: "replicated".`,
+  if (deployment !== undefined && termination !== "replicated")
+    throw new OptionError(
+      `The option deployment of ${sharing[0]!.name} needs termination: "replicated". Set that, or remove deployment.`,
     );
-    return { takeovers: [] };
-  }
   return {
     deployment,
     takeovers: sharing.map((one) => takeover(one.name, one.peerBranches(host, voters), host)),

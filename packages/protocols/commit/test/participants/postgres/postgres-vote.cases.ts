@@ -34,7 +34,7 @@ async function open(t, { index = 0, size = 2, before = () => {}, after = () => {
   return { server, admin, real, sent, create, scalar, onVote };
 }
 
-async function recovered({ create }, warn) {
+async function recovered({ create }, warn = () => {}) {
   const participant = create();
   await participant.recover({ ...diskHost(), warn });
   return participant;
