@@ -1,4 +1,5 @@
-import { type Answers, tellAnswers } from "@coterie/simulation";
+import type { Answers } from "@coterie/simulation";
+import { tellAnswers } from "@coterie/simulation/internal";
 import type { Answer } from "./pool.ts";
 
 /** What a number of worlds have tolerated. */

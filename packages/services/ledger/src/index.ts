@@ -1,14 +1,13 @@
 export type { Closable } from "@coterie/node-kit";
 export { type Audit, type AuditOptions, auditLedger } from "./audit/audit.ts";
 export type { Finding } from "./audit/finding.ts";
-export { drawReceipt } from "./core/draw-receipt.ts";
 export type { Entry } from "./core/entries/entry.ts";
 export { verifyDisclosed } from "./core/entries/salted-hash.ts";
 export { type Hash, leafHash } from "./core/merkle/hashes.ts";
 export { MerkleTree } from "./core/merkle/merkle-tree.ts";
 export * from "./core/merkle/proofs.ts";
 export { type Trust, type VerifiedReceipt, verifyReceipt } from "./core/receipt.ts";
-export { type Checkpoint, checkpointText, readCheckpoint } from "./core/signatures/checkpoint.ts";
+export type { Checkpoint } from "./core/signatures/checkpoint.ts";
 export { type KeyPeriod, verifyKeys } from "./core/signatures/key-history.ts";
 export type { KeyKind, SecretKey, VerifierKey } from "./core/signatures/keys.ts";
 export { createKey, verifierOf } from "./core/signatures/keys.ts";

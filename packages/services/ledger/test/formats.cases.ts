@@ -7,12 +7,12 @@ import { emptyRoot } from "../src/core/merkle/hashes.ts";
 import { log2 } from "../src/core/merkle/subtrees.ts";
 import { partialPaths, Tile, tilePath } from "../src/core/merkle/tiles.ts";
 import { receiptText } from "../src/core/receipt.ts";
+import { checkpointText } from "../src/core/signatures/checkpoint.ts";
 import { readSigner, readVerifier } from "../src/core/signatures/keys.ts";
 import { readNote, signatureLine, signNote } from "../src/core/signatures/note.ts";
 import { cosign, cosignedBy } from "../src/core/witnesses/cosignature.ts";
 import { readSignedRequest, rejectionOf, witnessRequestText } from "../src/core/witnesses/witness-request.ts";
 import {
-  checkpointText,
   createKey,
   leafHash,
   MerkleTree,

@@ -80,7 +80,7 @@ export interface OutboxCounts {
 
 const columns =
   "id, uid, kind, queue, key, priority, delay_ms, ttl_ms, body, created_at, attempts, tried_at, held_until, failed_at, error";
-/** The tables of earlier releases lack these columns, and work without them. */
+/** An existing table may lack these columns, and works without them. */
 export const traceColumn = "trace_context";
 export const tagsColumn = "tags";
 

@@ -293,7 +293,7 @@ test("SQLite: a relay's statement that fails is rolled back and reported, and th
   await t.throwsAsync(openSqliteOutbox(sqlite, { table: "a.b" }), { name: "OptionError" });
   const outbox = await openSqliteOutbox(sqlite);
   void outbox.put(sqlite, "mail", 1);
-  const host = { clock, failed: new AbortController().signal };
+  const host = { clock, failed: new AbortController().signal, measure: () => () => {} };
   for (const action of ["FAIL", "ROLLBACK"]) {
     sqlite.exec(
       `CREATE TRIGGER ${action}ing AFTER UPDATE ON coterie_outbox BEGIN SELECT RAISE(${action}, '${action}'); END`,

@@ -72,7 +72,10 @@ test.serial("SQLite: an idle relay looks less and less often, until a row is wri
       return () => {};
     },
   };
-  const idle = outbox.relay({ clock, failed: new AbortController().signal }, services);
+  const idle = outbox.relay(
+    { clock, failed: new AbortController().signal, measure: () => () => {} },
+    services,
+  );
   for (let count = 2; count <= 10; count++) {
     wakeUp();
     await until(() => waits.length === count);
@@ -176,7 +179,11 @@ async function checkOpenTransaction(t, connectionOf) {
     return () => clearImmediate(turn);
   };
   file.run("BEGIN");
-  const host = { clock: { now: () => now, wake }, failed: new AbortController().signal };
+  const host = {
+    clock: { now: () => now, wake },
+    failed: new AbortController().signal,
+    measure: () => () => {},
+  };
   const relay = outbox.relay(host, services, { onError: (error) => errors.push(error) });
   await until(() => errors.length > 0);
   await relay.close();

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { type Bench, opsPerSecond } from "@coterie/bench";
+import { merkleRoot } from "../src/core/merkle.ts";
 import { NonceSearch } from "../src/core/nonce-search.ts";
-import { type Header, HeaderChain, merkleRoot, parseHeader, regtest, serializeHeader } from "../src/index.ts";
+import { type Header, HeaderChain, parseHeader, regtest, serializeHeader } from "../src/index.ts";
 
 export const peers: Readonly<Record<string, string>> = { "bitcoinjs-lib": "7.0.5", merkletreejs: "0.6.0" };
 

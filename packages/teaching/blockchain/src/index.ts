@@ -1,10 +1,8 @@
 export type { Closable } from "@coterie/node-kit";
 export { type DrawOptions, drawChain } from "./core/draw-chain.ts";
-export {
-  ancestorOf,
-  type ChainHeader,
-  type Change,
-  changeBetween,
+export type {
+  ChainHeader,
+  Change,
 } from "./core/headers/chain-header.ts";
 export {
   type AsertOptions,
@@ -17,10 +15,10 @@ export {
 export type { Hash } from "./core/headers/hash.ts";
 export { type Header, hashHeader, parseHeader, serializeHeader } from "./core/headers/header.ts";
 export { HeaderChain } from "./core/headers/header-chain.ts";
-export { bitcoin, type HeaderRules, medianTime, regtest, testnet4 } from "./core/headers/rules.ts";
-export { bitsOf, isMined, targetOf, workOf } from "./core/headers/target.ts";
+export { bitcoin, type HeaderRules, regtest, testnet4 } from "./core/headers/rules.ts";
+export { isMined } from "./core/headers/target.ts";
 export type { Input, Output, Owner } from "./core/ledger/transaction.ts";
-export { type MerkleProof, merkleProof, merkleRoot } from "./core/merkle.ts";
+export type { MerkleProof } from "./core/merkle.ts";
 export { confirmations, type PaymentProof, reversalProbability } from "./core/payment.ts";
 export { ProofError, type Reason, RefusedError } from "./errors.ts";
 export type * from "./node/blockchain.ts";

@@ -1,5 +1,6 @@
 import test from "ava";
-import { bitcoin, hashHeader, merkleProof, merkleRoot } from "../src/index.ts";
+import { merkleProof, merkleRoot } from "../src/core/merkle.ts";
+import { bitcoin, hashHeader } from "../src/index.ts";
 
 test("a header is refused if its bytes would be those of another header", (t) => {
   const { genesis } = bitcoin;

@@ -1,4 +1,3 @@
-import { divertWarnings } from "@coterie/node-kit";
 import { simulate, World } from "@coterie/simulation";
 import test from "ava";
 import { suite } from "../simulation/election.suite.ts";
@@ -148,12 +147,13 @@ for (const algorithm of algorithms)
     t.deepEqual(ends, ["StoppedError", "StoppedError", "StoppedError"]);
   });
 
-test.serial("elected warns of an argument that it ignores", async (t) => {
-  const warnings: string[] = [];
-  t.teardown(divertWarnings((text) => warnings.push(text)));
+test("elected refuses an argument that it would ignore", async (t) => {
   const w = world("bully", 1);
   await w.runFor(5_000);
-  for (const wait of [{ timeoutMs: 1 }, 1, { timeout: 1 }])
-    t.is(await w.node("n1")!.elected(wait as never), "n1");
-  t.regex(warnings.join("\n"), /^elected ignores its argument.*\n.*no option "timeout".*$/);
+  t.is(await w.node("n1")!.elected({ timeoutMs: 1 }), "n1");
+  for (const [wait, message] of [
+    [1, /must be { timeoutMs, signal }/],
+    [{ timeout: 1 }, /no option "timeout"/],
+  ])
+    await t.throwsAsync(w.node("n1")!.elected(wait), { name: "OptionError", message });
 });

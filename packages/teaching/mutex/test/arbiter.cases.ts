@@ -136,8 +136,8 @@ test("Maekawa: an answer to the recall of an earlier process does not end the re
   restarted.receive("b", { epoch: 1, kind: { $case: "ask", value: request("b", 1) } }, 0);
   restarted.receive("b", late, 0);
   t.is(grantsOf(restarted), 0);
-  restarted.receive("b", { epoch: 1, kind: late.kind }, 0);
-  t.is(grantsOf(restarted), 1, "an earlier release does not send the epoch");
+  restarted.receive("b", { ...late, arbiterEpoch: 2 }, 0);
+  t.is(grantsOf(restarted), 1);
 });
 
 test("Maekawa: the return of an earlier process's grant does not end the grant with the same number", (t) => {

@@ -1,5 +1,4 @@
 // Several callers on one node, and the end of a node.
-import { divertWarnings } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { createMutex } from "../src/index.ts";
@@ -110,17 +109,19 @@ test("ricart-agrawala: a lock that is opened again does not let in a second hold
   await world.call("n2", use);
 });
 
-test.serial("acquire warns once of an argument that it ignores, and close releases the lock", async (t) => {
-  const warnings: string[] = [];
-  t.teardown(divertWarnings((text) => warnings.push(text)));
+test("acquire refuses an argument that it would ignore, and takes no lock", async (t) => {
+  t.plan(4);
   const { act } = await scene("ricart-agrawala");
   const work = (): void => t.fail("acquire calls no function");
-  const counts: number[] = [];
-  for (const args of [[{ timeoutMs: 5_000 }], [{}, work], [work], [5_000], [{ timeout: 5_000 }]])
+  for (const [args, message] of [
+    [[{}, work], /never calls a function/],
+    [[work], /never calls a function/],
+    [[5_000], /{ timeoutMs, signal }/],
+    [[{ timeout: 5_000 }], /no option "timeout"/],
+  ])
     await act("n1", async (mutex) => {
-      await (await mutex.acquire(...args)).close();
-      counts.push(warnings.length);
+      const error = await mutex.acquire(...args).catch((error) => error);
+      await (await mutex.acquire({ timeoutMs: 5_000 })).close();
+      t.regex(`${error.message}`, message);
     });
-  t.deepEqual(counts, [0, 1, 1, 2, 3]);
-  t.regex(warnings.join("\n"), /never calls a function.*\n.*{ timeoutMs }.*\n.*no option "timeout"/);
 });

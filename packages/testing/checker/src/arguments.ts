@@ -1,14 +1,14 @@
 import { CheckerOptionError, type WarningCode } from "./errors.ts";
 
-/** Throws `CheckerOptionError` unless the options are an object. Warns about each option that is not in `names`. */
+/** Throws `CheckerOptionError` unless the options are an object with only these names. `undefined` counts as omitted. */
 export function checkOptionNames(owner: string, options: unknown, names: readonly string[]): void {
   if (typeof options !== "object" || options === null)
     throw new CheckerOptionError(
       `${owner} takes an object with ${names.join(", ")}, not ${describeValue(options)}`,
     );
-  for (const name of Object.keys(options))
-    if (!names.includes(name))
-      warn("CHECKER_UNKNOWN_OPTION", `${owner} ignores the option ${name}: use ${names.join(", ")}`);
+  for (const [name, value] of Object.entries(options))
+    if (value !== undefined && !names.includes(name))
+      throw new CheckerOptionError(`${owner} has no option ${name}: use ${names.join(", ")}`);
 }
 
 /** Returns `settledAt`, or undefined if it is not set. Throws `CheckerOptionError` if it is not a time. */

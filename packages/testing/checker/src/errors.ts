@@ -69,10 +69,4 @@ export type WarningCode =
    * - May have happened: not applicable
    * - What to do: Change the test or its options as the message describes. The report lists the gaps in `judged.gaps`.
    */
-  | "CHECKER_INCOMPLETE"
-  /**
-   * A function of the checker ignored an option that it does not know.
-   * - May have happened: not applicable
-   * - What to do: Correct the option's name. The message lists the valid names.
-   */
-  | "CHECKER_UNKNOWN_OPTION";
+  | "CHECKER_INCOMPLETE";

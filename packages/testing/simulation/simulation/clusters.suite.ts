@@ -3,7 +3,7 @@
 // the first cluster, or node a has moved to n4. No node may ever hear a node of the other cluster, and in the
 // end all nodes of one cluster must hear each other.
 import type { Host, NodeId } from "@coterie/host";
-import { type Claim, ClusterGuard, claim } from "@coterie/host/clusters";
+import { type Claim, ClusterGuard, claim } from "@coterie/host/internal";
 import type { Channel } from "@coterie/transport";
 import { type Invariant, jsonCodec, type Suite } from "../src/index.ts";
 import { NamedLinks } from "./named-links.ts";

@@ -9,11 +9,10 @@ export type { HintModel } from "./network/hints.ts";
 export { calmNetwork, type Disturbance, type NetworkModel, type Pair } from "./network/network.ts";
 export { simulatedAddress } from "./network/transport.ts";
 export { wideAreaNetwork, wideAreaSettings } from "./network/wide-area.ts";
-export { type Answers, tellAnswers } from "./plan/answers.ts";
+export type { Answers } from "./plan/answers.ts";
 export { drawPlan } from "./plan/draw.ts";
 export type { CountedException } from "./plan/exceptions.ts";
 export {
-  describeStep,
   type FaultKind,
   faultKinds,
   type Plan,
@@ -24,7 +23,7 @@ export {
 export type { Outcome, Violation } from "./plan/run.ts";
 export type { ShrinkOptions } from "./plan/shrink.ts";
 export type { Planted, PlantedBug } from "./plant.ts";
-export { shivizLog, shivizParser } from "./report/shiviz.ts";
+export { shivizParser } from "./report/shiviz.ts";
 export { type Report, type SimulateOptions, simulate } from "./simulate.ts";
 export { faultAtEveryStep, type StepCounts } from "./steps/every-step.ts";
 export { outsideStep, outsideSteps } from "./steps/outside.ts";

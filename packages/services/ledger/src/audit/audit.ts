@@ -44,7 +44,7 @@ export async function auditLedger(folder: string, options: AuditOptions = {}): P
   checkNode();
   if (typeof folder !== "string" || !existsSync(folder))
     throw new LedgerOptionError(`The folder ${folder} does not exist.`);
-  refuseUnknown("auditLedger", options, ["log", "receipts"]);
+  refuseUnknown("auditLedger", options, ["log", "receipts"], LedgerOptionError);
   const verifier = readVerifier(options.log ?? (await verifierIn(folder)));
   const isCopy = !existsSync(join(folder, publicFolder)) && existsSync(join(folder, "checkpoint"));
   const disk = isCopy ? asPublicFolder(readOnlyDisk(folder)) : readOnlyDisk(folder);

@@ -67,7 +67,7 @@ export function verifyReceipt(receipt: string, entry: Entry, trust: Trust): Veri
     throw new LedgerOptionError(
       "verifyReceipt expects the trusted keys as its third argument: `{ log: ledger.verifier }`.",
     );
-  refuseUnknown("verifyReceipt", trust, ["log", "previousKeys", "witnesses", "quorum"]);
+  refuseUnknown("verifyReceipt", trust, ["log", "previousKeys", "witnesses", "quorum"], LedgerOptionError);
   const log = readVerifier(trust.log);
   const { previousKeys = [] } = trust;
   if (!Array.isArray(previousKeys))

@@ -1,8 +1,7 @@
 #!/usr/bin/env node
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
-import { warnOfRepeatedFlags } from "@coterie/node-kit";
-import { printable } from "@coterie/node-kit/internal";
+import { printable, refuseRepeatedFlags } from "@coterie/node-kit/internal";
 import { auditLedger } from "../audit/audit.ts";
 import { drawReceipt } from "../core/draw-receipt.ts";
 import { verifyReceipt } from "../core/receipt.ts";
@@ -48,7 +47,7 @@ async function verify(receipt: string, entry: string, log: string, witnesses: st
 
 async function main(): Promise<void> {
   const { values, positionals, tokens } = parseArgs({ options, allowPositionals: true, tokens: true });
-  warnOfRepeatedFlags(tokens, values);
+  refuseRepeatedFlags(tokens, values, LedgerOptionError);
   const [command, first, second, ...others] = positionals;
   if (values.help) console.log(usage);
   else if (command === "audit" && first !== undefined && second === undefined)

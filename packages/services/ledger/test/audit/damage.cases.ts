@@ -8,16 +8,10 @@ import { describeFindings } from "../../src/audit/finding.ts";
 import { PublicAudit } from "../../src/audit/public-audit.ts";
 import { readJournal } from "../../src/audit/read-journal.ts";
 import { Tile } from "../../src/core/merkle/tiles.ts";
+import { readCheckpoint } from "../../src/core/signatures/checkpoint.ts";
 import { readSigner, readVerifier } from "../../src/core/signatures/keys.ts";
 import { readNote, signNote } from "../../src/core/signatures/note.ts";
-import {
-  auditLedger,
-  createKey,
-  leafHash,
-  readCheckpoint,
-  verifyKeys,
-  verifyReceipt,
-} from "../../src/index.ts";
+import { auditLedger, createKey, leafHash, verifyKeys, verifyReceipt } from "../../src/index.ts";
 import { PublicFiles } from "../../src/node/public-files.ts";
 import { diskOf, filesOf, log, name, open, signer, texts } from "../support/memory-ledger.ts";
 

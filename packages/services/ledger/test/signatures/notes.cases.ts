@@ -1,18 +1,16 @@
-import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import test from "ava";
+import { drawReceipt } from "../../src/core/draw-receipt.ts";
 import { receiptText } from "../../src/core/receipt.ts";
+import { checkpointText, readCheckpoint } from "../../src/core/signatures/checkpoint.ts";
 import { readSigner, readVerifier } from "../../src/core/signatures/keys.ts";
 import { openNote, readNote, signatureLine, signNote } from "../../src/core/signatures/note.ts";
 import { cosign, cosignedBy } from "../../src/core/witnesses/cosignature.ts";
 import {
-  checkpointText,
   createKey,
-  drawReceipt,
   MerkleTree,
   NoteFormatError,
   NotProvenError,
-  readCheckpoint,
   verifierOf,
   verifyReceipt,
 } from "../../src/index.ts";
@@ -83,15 +81,13 @@ test("a receipt proves only its own entry", (t) => {
   t.throws(() => verifyReceipt(text, "entry 70", undefined as never), { code: "LEDGER_OPTION" });
 });
 
-// Serial, because other tests may cause warnings, too.
-test.serial("a misspelled option of verifyReceipt causes a warning", async (t) => {
+test("a misspelled option of verifyReceipt is refused", (t) => {
   const { key, text } = receiptOf();
-  const warned = once(process, "warning");
-  verifyReceipt(text, "entry 70", {
-    log: verifierOf(key),
-    witness: [createKey("w", "cosignature")],
-  } as never);
-  t.regex((await warned)[0].message, /Did you mean witnesses/);
+  const trust = { log: verifierOf(key), witness: [createKey("w", "cosignature")] };
+  t.throws(() => verifyReceipt(text, "entry 70", trust), {
+    code: "LEDGER_OPTION",
+    message: /Did you mean witnesses/,
+  });
 });
 
 test("each witness counts once, and only with a valid signature", (t) => {

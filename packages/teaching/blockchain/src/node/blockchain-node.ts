@@ -16,7 +16,6 @@ import {
   TimeoutError,
   type Wait,
   Waiting,
-  warnOfSetting,
 } from "@coterie/node-kit";
 import { openRecordJournal, type RecordJournal } from "@coterie/storage";
 import { ChainCore, type OwnEffect } from "../core/chain-core.ts";
@@ -199,10 +198,7 @@ class BlockchainNode implements Blockchain {
 
   balance(owner: Owner): number {
     refuseSecret(owner);
-    if (!isHash(owner))
-      warnOfSetting(
-        "balance returns 0, because its argument is not the owner of a key. Write balance(key.owner).",
-      );
+    if (!isHash(owner)) throw new OptionError("balance takes the owner of a key. Write balance(key.owner).");
     const { coins } = this.#core.chain;
     let sum = 0;
     for (const input of coins.ownedBy(owner)) sum += coins.find(input)!.amount;

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import test from "ava";
 import { hashOf } from "../../src/core/headers/hash.ts";
-import { rootOf } from "../../src/core/merkle.ts";
-import { bitcoin, confirmations, HeaderChain, merkleProof, merkleRoot } from "../../src/index.ts";
+import { merkleProof, merkleRoot, rootOf } from "../../src/core/merkle.ts";
+import { bitcoin, confirmations, HeaderChain } from "../../src/index.ts";
 import { mainnetHeaders, withMainnet } from "../support/mainnet.ts";
 
 const hashes = Array.from({ length: 33 }, (_, i) => createHash("sha256").update(`${i}`).digest("hex"));

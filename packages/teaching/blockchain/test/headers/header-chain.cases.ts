@@ -1,10 +1,10 @@
 import test from "ava";
 import fc from "fast-check";
+import { ancestorOf, changeBetween } from "../../src/core/headers/chain-header.ts";
+import { targetOf } from "../../src/core/headers/target.ts";
 import {
-  ancestorOf,
   bitcoin,
   type ChainHeader,
-  changeBetween,
   type Header,
   HeaderChain,
   type HeaderRules,
@@ -13,7 +13,6 @@ import {
   regtest,
   retarget,
   serializeHeader,
-  targetOf,
   testnet4,
 } from "../../src/index.ts";
 import { headerAfter } from "../support/mined.ts";

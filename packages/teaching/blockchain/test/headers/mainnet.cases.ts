@@ -1,13 +1,7 @@
 import { nextBits } from "../../src/core/headers/difficulty.ts";
-import {
-  bitcoin,
-  type ChainHeader,
-  HeaderChain,
-  hashHeader,
-  isMined,
-  medianTime,
-  workOf,
-} from "../../src/index.ts";
+import { medianTime } from "../../src/core/headers/rules.ts";
+import { workOf } from "../../src/core/headers/target.ts";
+import { bitcoin, type ChainHeader, HeaderChain, hashHeader, isMined } from "../../src/index.ts";
 import { mainnetHeaders, withMainnet } from "../support/mainnet.ts";
 
 const now = Date.UTC(2025, 0);

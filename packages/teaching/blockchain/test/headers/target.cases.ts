@@ -1,6 +1,7 @@
 import test from "ava";
 import fc from "fast-check";
-import { bitsOf, isMined, targetOf, workOf } from "../../src/index.ts";
+import { bitsOf, targetOf, workOf } from "../../src/core/headers/target.ts";
+import { isMined } from "../../src/index.ts";
 
 const beyond = 2n ** 256n;
 

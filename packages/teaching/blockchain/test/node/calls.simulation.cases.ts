@@ -1,5 +1,4 @@
 // What the calls of a node promise. The test decides when the miner finds a block.
-import { divertWarnings } from "@coterie/node-kit";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { NonceSearch } from "../../src/core/nonce-search.ts";
@@ -121,22 +120,16 @@ test("a closed node ends its waiting calls, refuses new ones, and stops its mine
   t.deepEqual([miner.find, world.node("n1").metrics().pending, world.failures], [undefined, 1, []]);
 });
 
-test.serial(
-  "an argument without effect causes one warning, and a key that signs asynchronously is named",
-  async (t) => {
-    const warnings: string[] = [];
-    t.teardown(divertWarnings((text) => warnings.push(text)));
-    const { world, call, ends } = await open(2);
-    const chain = world.node("n1");
-    t.deepEqual([chain.balance(ann.owner), chain.balance(ben.owner), warnings], [100, 0, []]);
-    t.deepEqual([chain.balance(ann), chain.balance(ann), chain.confirmations(Promise.resolve())], [0, 0, 0]);
-    await call({ pay: (node) => node.pay(ann, ben.owner, 20, 1), reached: (node) => node.reached(1, 500) });
-    t.deepEqual(ends, ["reached", "pay"]);
-    t.regex(
-      warnings.join("\n"),
-      /^.*balance\(key.owner\).*\n.*await chain.pay.*\n.*{ fee }.*\n.*{ timeoutMs }.*$/,
-    );
-    const key = { ...ann, sign: async (bytes: Uint8Array) => ann.sign(bytes) };
-    await t.throwsAsync(chain.pay(key, ben.owner, 1), { message: /^sign must return its result at once/ });
-  },
-);
+test("an argument without effect is refused, and a key that signs asynchronously is named", async (t) => {
+  const { world } = await open(2);
+  const chain = world.node("n1");
+  const refused = (message: RegExp) => ({ name: "OptionError", message });
+  t.deepEqual([chain.balance(ann.owner), chain.balance(ben.owner)], [100, 0]);
+  t.throws(() => chain.balance(ann), refused(/balance\(key.owner\)/));
+  t.throws(() => chain.confirmations(Promise.resolve()), refused(/await chain.pay/));
+  await t.throwsAsync(chain.pay(ann, ben.owner, 20, 1), refused(/{ fee }/));
+  await t.throwsAsync(chain.reached(1, 500), refused(/{ timeoutMs }/));
+  t.is(chain.metrics().pending, 0);
+  const key = { ...ann, sign: async (bytes: Uint8Array) => ann.sign(bytes) };
+  await t.throwsAsync(chain.pay(key, ben.owner, 1), { message: /^sign must return its result at once/ });
+});

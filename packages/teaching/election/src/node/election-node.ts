@@ -1,22 +1,16 @@
-import type { MetricsDescription } from "@coterie/host";
 import {
   type Closable,
   type Driver,
   drive,
   Events,
   type Host,
+  type MetricsDescription,
   type NodeId,
+  OptionError,
   type Wait,
   Waiting,
 } from "@coterie/host";
-import {
-  type Chosen,
-  closable,
-  refuseUnknown,
-  requireHost,
-  syncResult,
-  warnOfSetting,
-} from "@coterie/node-kit";
+import { type Chosen, closable, refuseUnknown, requireHost, syncResult } from "@coterie/node-kit";
 import { BullyCore } from "../core/bully-core.ts";
 import type { ElectionCore } from "../core/election-core.ts";
 import type { Elected } from "../core/leader-state.ts";
@@ -143,8 +137,8 @@ class ElectionNode implements Election {
   async elected(wait: Wait = {}): Promise<NodeId> {
     if (typeof wait === "object") refuseUnknown("elected", wait, ["timeoutMs", "signal"]);
     else
-      warnOfSetting(
-        "elected ignores its argument. Await its result, and pass { timeoutMs } to limit the wait.",
+      throw new OptionError(
+        "The argument of elected must be { timeoutMs, signal }. Await its result to get the leader.",
       );
     this.#driver.demandRunning();
     wait.signal?.throwIfAborted();

@@ -1,5 +1,5 @@
 import { type Closable, type DrivingHost, type Host, OptionError, type Wait } from "@coterie/host";
-import { type Chosen, closable, LateAnswers, requireHost, warnOfSetting } from "@coterie/node-kit";
+import { type Chosen, closable, LateAnswers, requireHost } from "@coterie/node-kit";
 import * as collectives from "../collectives.ts";
 import type {
   Combine,
@@ -15,7 +15,7 @@ import { BufferFullError } from "../errors.ts";
 import { Frame } from "../gen/mpi.ts";
 import type { Members } from "../lists.ts";
 import { type CommunicatorOptions, settingsOf } from "../options.ts";
-import { checkedCombine, checkMatch, checkReceive, checkWait } from "./arguments.ts";
+import { checkedCombine, checkMatch, checkWait } from "./arguments.ts";
 import { pack } from "./format.ts";
 import { Process, type ProcessTransport } from "./process.ts";
 import { Operation, PendingReceive } from "./requests.ts";
@@ -127,10 +127,12 @@ class CommunicatorNode implements Communicator {
   }
 
   async send(data: Data, to: number, tag = 0, wait?: Wait): Promise<void> {
+    checkWait(wait);
     await this.isend(data, to, tag).wait(wait);
   }
 
   async ssend(data: Data, to: number, tag = 0, wait?: Wait): Promise<void> {
+    checkWait(wait);
     await this.issend(data, to, tag).wait(wait);
   }
 
@@ -156,9 +158,10 @@ class CommunicatorNode implements Communicator {
     return this.#post<T>(options, this.#parts.context);
   }
 
-  recv<T = Data>(options: ReceiveOptions = {}, wait?: Wait): Promise<Message<T>> {
-    const limit = checkReceive("recv", options, wait);
-    return this.#post<T>(options, this.#parts.context).waitOrCancel(limit);
+  async recv<T = Data>(options: ReceiveOptions = {}, wait?: Wait): Promise<Message<T>> {
+    checkMatch("recv", options);
+    checkWait(wait);
+    return await this.#post<T>(options, this.#parts.context).waitOrCancel(wait);
   }
 
   async sendrecv<T = Data>(
@@ -167,12 +170,13 @@ class CommunicatorNode implements Communicator {
     options: ReceiveOptions & { readonly sendTag?: number } = {},
     wait?: Wait,
   ): Promise<Message<T>> {
-    const limit = checkReceive("sendrecv", options, wait);
     // Checks all arguments first, so that a rejected call leaves neither a message nor a receive behind.
+    checkMatch("sendrecv", options);
+    checkWait(wait);
     this.#wanted(options as Match, this.#parts.context);
     const sent = this.isend(data, to, options.sendTag);
-    const received = this.#post<T>(options, this.#parts.context).waitOrCancel(limit);
-    const [message] = await Promise.all([received, sent.wait(limit)]);
+    const received = this.#post<T>(options, this.#parts.context).waitOrCancel(wait);
+    const [message] = await Promise.all([received, sent.wait(wait)]);
     return message;
   }
 
@@ -192,7 +196,8 @@ class CommunicatorNode implements Communicator {
   }
 
   async probe(match: Match = {}, wait?: Wait): Promise<Omit<Message, "data">> {
-    checkWait(checkReceive("probe", match, wait));
+    checkMatch("probe", match);
+    checkWait(wait);
     const { process, context } = this.#parts;
     const awaited = { ranks: this.#from(match.source), what: () => `for ${nameOf(match.tag, context)}` };
     for (;;) {
@@ -244,22 +249,23 @@ class CommunicatorNode implements Communicator {
 
   async reduce<T>(value: T, combine: Combine<T>, root = 0): Promise<T | undefined> {
     this.#checkRank("root", root);
-    return collectives.reduce(this.#members("reduce"), value, checkedCombine("reduce", combine), root);
+    const checked = checkedCombine(combine);
+    return collectives.reduce(this.#members("reduce"), value, checked, root);
   }
 
-  allreduce<T>(value: T, combine: Combine<T>): Promise<T> {
-    return collectives.allreduce(this.#members("allreduce"), value, checkedCombine("allreduce", combine));
+  async allreduce<T>(value: T, combine: Combine<T>): Promise<T> {
+    const checked = checkedCombine(combine);
+    return collectives.allreduce(this.#members("allreduce"), value, checked);
   }
 
-  scan<T>(value: T, combine: Combine<T>): Promise<T> {
-    return collectives.scan(this.#members("scan"), value, checkedCombine("scan", combine));
+  async scan<T>(value: T, combine: Combine<T>): Promise<T> {
+    const checked = checkedCombine(combine);
+    return collectives.scan(this.#members("scan"), value, checked);
   }
 
   async split(colour: number | string, key = 0): Promise<Communicator> {
     if (typeof colour === "object" && colour !== null)
-      warnOfSetting(
-        "split takes positional arguments, and an object matches no other color. Write split(color, key).",
-      );
+      throw new OptionError("split takes positional arguments, not an object. Write split(color, key).");
     const { context, ranks } = this.#parts;
     const number = this.#collectives;
     const all = await this.allgather({ colour, key, rank: this.rank });

@@ -1,13 +1,15 @@
-import type { MetricsDescription } from "@coterie/host";
-import { type Closable, type Driver, drive, type Host, nextOpening, type Wait, Waiting } from "@coterie/host";
 import {
-  type Chosen,
-  closable,
-  refuseUnknown,
-  requireHost,
-  type WaitFailures,
-  warnOfSetting,
-} from "@coterie/node-kit";
+  type Closable,
+  type Driver,
+  drive,
+  type Host,
+  type MetricsDescription,
+  nextOpening,
+  OptionError,
+  type Wait,
+  Waiting,
+} from "@coterie/host";
+import { type Chosen, closable, refuseUnknown, requireHost, type WaitFailures } from "@coterie/node-kit";
 import { type AtomicFile, openAtomicFile } from "@coterie/storage";
 import { epochOf } from "../core/epochs.ts";
 import { MaekawaCore } from "../core/maekawa-core.ts";
@@ -63,14 +65,14 @@ async function* verify({ health }: Host, file: AtomicFile): AsyncIterable<number
   yield file.value?.length ?? 0;
 }
 
-/** Only warns, because the caller still gets the lock and can release it. */
 function checkArguments(wait: Wait, work: unknown): void {
   if (typeof wait === "function" || typeof work === "function")
-    warnOfSetting(
+    throw new OptionError(
       "acquire takes the lock, but never calls a function. Write const held = await mutex.acquire(), do the work, and call held.close() in a finally block.",
     );
-  else if (typeof wait === "object") refuseUnknown("acquire", wait, ["timeoutMs", "signal"]);
-  else warnOfSetting("acquire ignores its argument. To limit the wait, pass { timeoutMs }.");
+  if (typeof wait !== "object")
+    throw new OptionError("The argument of acquire must be { timeoutMs, signal }.");
+  refuseUnknown("acquire", wait, ["timeoutMs", "signal"]);
 }
 
 const description: MetricsDescription = {

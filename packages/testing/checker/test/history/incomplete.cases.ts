@@ -199,7 +199,7 @@ test("an invalid action of a session is rejected", (t) => {
     t.throws(() => checkLogSessions(lostAmount, () => action as never), error);
 });
 
-test("an unknown option causes a warning, and an invalid option an error", (t) => {
+test("an unknown or invalid option causes an error", (t) => {
   for (const check of [
     () => checkSet(lostMember, { settleAt: 5 } as never),
     () => checkCounter(lostAmount, { settled: 5 } as never),
@@ -208,7 +208,7 @@ test("an unknown option causes a warning, and an invalid option an error", (t) =
     () => checkLinearizable([], kv, { budget: { step: 5 } } as never),
     () => checkTransactions([], { model: "register", linearizable: true } as never),
   ])
-    t.true(warningsOf(check).includes("CHECKER_UNKNOWN_OPTION"), String(check));
+    t.throws(check, { instanceOf: CheckerOptionError, message: /has no option/ }, String(check));
   const error = { instanceOf: CheckerOptionError };
   for (const options of [5, { settledAt: "5" }, { settledAt: Number.NaN }, { settledAt: new Date(5) }]) {
     t.throws(() => checkSet(lostMember, options as never), error);

@@ -107,7 +107,7 @@ function checkOptions<Node, Prepared, Value>(operation: SteppedOperation<Node, P
   const refuse = (why: string): never => {
     throw new WorldOptionsError(`faultAtEveryStep: ${why}.`);
   };
-  refuseUnknown("faultAtEveryStep", operation, optionNames);
+  refuseUnknown("faultAtEveryStep", operation, optionNames, WorldOptionsError);
   const { faults = [], meanwhile } = operation;
   for (const name of required)
     if (typeof operation[name] !== "function") refuse(`${name} must be a function`);
