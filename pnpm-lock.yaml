@@ -1846,7 +1846,7 @@ importers:
         specifier: workspace:^
         version: link:../../services/console
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/log-engine':
         specifier: workspace:*
@@ -1904,7 +1904,7 @@ importers:
         specifier: workspace:^
         version: link:../../services/console
       '@coterie/host':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/host
       '@coterie/node-kit':
         specifier: workspace:^

@@ -1,8 +1,8 @@
 import { OptionError } from "@coterie/host";
 import { shareClass } from "@coterie/node-kit";
 
-/** `conflict`: the request does not fit the present state, or a limit. `upgrading`: not all nodes know this kind of request. */
-export type RefusalReason = "invalid" | "not-found" | "access-refused" | "conflict" | "upgrading";
+/** `conflict`: the request does not fit the present state, or a limit. */
+export type RefusalReason = "invalid" | "not-found" | "access-refused" | "conflict";
 
 interface RefusalOptions extends ErrorOptions {
   readonly reason?: RefusalReason;
@@ -12,8 +12,7 @@ interface RefusalOptions extends ErrorOptions {
 /**
  * The broker rejected the request. The message gives the reason in RabbitMQ's wording.
  * - May have happened: no
- * - What to do: Check `reason`. If it is `upgrading`, finish upgrading all nodes; otherwise, correct the request or the
- *   user's permissions.
+ * - What to do: Check `reason`, and correct the request or the user's permissions.
  */
 export class BrokerRefusedError extends Error {
   readonly code = "BROKER_REFUSED";

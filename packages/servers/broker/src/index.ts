@@ -21,7 +21,6 @@ export type {
 export type {
   Broker,
   BrokerHandle,
-  BrokerNode,
   MessageReport,
   QueuePlace,
   QueueReport,

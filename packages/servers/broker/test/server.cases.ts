@@ -5,9 +5,8 @@ import { memoryDisk } from "@coterie/storage";
 import { until } from "@coterie/test-support";
 import { connect as connectByAmqp, credentials } from "amqplib";
 import test from "ava";
-import { type BrokerOptions, createBroker } from "../src/index.ts";
-import { Brokers, Client, smallRaft } from "./support/brokers.ts";
-import type { Harness } from "./support/harness.ts";
+import { createBroker } from "../src/index.ts";
+import { Brokers, Client } from "./support/brokers.ts";
 import { MqttClient } from "./support/mqtt-client.ts";
 
 test.serial(
@@ -76,27 +75,6 @@ test.serial("every node serves every queue, and one may stop without losing mess
   await done;
   t.is(seen.size, 40);
   await Promise.all([a!, b!].map((client) => client[Symbol.asyncDispose]()));
-});
-
-test.serial("the latest rules take effect once every node knows them [slow]", async (t) => {
-  let isUpgraded = false;
-  const log: BrokerOptions["log"] = (host, options) => {
-    // The version that the first release reports.
-    if (host.id === "c" && !isUpgraded) Object.assign(options.stateMachine, { version: 0 });
-    return smallRaft(host, options);
-  };
-  await using brokers = await Brokers.start(3, { log });
-  const rules = (): readonly number[] =>
-    brokers.nodes.map((node) => (node as unknown as Pick<Harness, "machine">).machine.state.rules);
-  await using client = await Client.connect(brokers.nodes[0]!.address);
-  await client.channel.assertQueue("q");
-  await client.put("q", "x", { headers: { id: { "!": "int64", value: 42 } } });
-  t.deepEqual(rules(), [0, 0, 0]);
-  isUpgraded = true;
-  await brokers.restart();
-  await until(() => !rules().includes(0));
-  await using again = await Client.connect(brokers.nodes[0]!.address);
-  t.is(await again.take("q"), "x");
 });
 
 test.serial("publishers are blocked while there is no room, and notified [slow]", async (t) => {
@@ -198,7 +176,7 @@ test.serial(
       return { propose, status: () => ({ leader: "a" }), [Symbol.asyncDispose]: async () => closed++ };
     };
     const { clock, random, failed } = brokers.hostOf(0);
-    const host = { id: "a", epoch: 1, clock, random, failed, disk: memoryDisk() };
+    const host = { id: "a", epoch: 1, clock, random, failed, disk: memoryDisk(), measure: () => () => {} };
     const options = { log, voters: ["a"], port: Number(address.split(":")[1]) };
     await t.throwsAsync(createBroker(host, options), { code: "EADDRINUSE" });
     t.is(closed, 1);

@@ -34,18 +34,6 @@ export function shortened(value: bigint): number | bigint {
   return Number.isSafeInteger(number) ? number : value;
 }
 
-/** Copies a table, with each integer in the shortest type that can hold it. */
-export function shortenedTable(table: Table): Table {
-  return new Map([...table].map(([name, value]) => [name, shortenedValue(value)]));
-}
-
-function shortenedValue(value: Value): Value {
-  if (typeof value === "bigint") return shortened(value);
-  if (value instanceof FloatValue) return new FloatValue(value.value);
-  if (value instanceof Map) return shortenedTable(value);
-  return Array.isArray(value) ? value.map(shortenedValue) : value;
-}
-
 const depthMax = 64;
 
 export function readTable(reader: Reader, depth = 0): Table {

@@ -1,9 +1,8 @@
 import { AmqpError, MalformedError } from "../amqp/codes.ts";
 import { DecodeCache } from "../amqp/decode-cache.ts";
 import { idOf, inTransaction, methodBytes, methodId } from "../amqp/methods.ts";
-import { readProperties, writeProperties } from "../amqp/properties.ts";
+import { readProperties } from "../amqp/properties.ts";
 import { Reader } from "../amqp/reader.ts";
-import { shortenedTable } from "../amqp/table.ts";
 import type { Operation } from "../core/entries.ts";
 import type { Server } from "../node/server.ts";
 import { type Frame, frameType } from "./frames.ts";
@@ -23,16 +22,7 @@ interface PartialMessage {
   readonly parts: Uint8Array[];
 }
 
-/** Decoding validates the properties. Encoding them again stores small integers in a type that all clients can read. */
-const checked = new DecodeCache((properties) => writeProperties(readProperties(properties)));
-
-/** The same as `checked` for version 0 of the rules, in which integers in headers have the shortest possible type. */
-const checkedByFirstRules = new DecodeCache((properties) => {
-  const { headers, ...others } = readProperties(properties);
-  return writeProperties(headers === undefined ? others : { ...others, headers: shortenedTable(headers) });
-});
-
-/** Since version 3 of the rules, the broker only validates the properties. Consumers get the publisher's bytes. */
+/** The broker only validates the properties. Consumers get the publisher's bytes. */
 const validated = new DecodeCache((properties) => {
   readProperties(properties);
   return properties;
@@ -82,13 +72,10 @@ export class ChannelInput {
     reader.u32();
     partial.size = reader.u64();
     partial.left = partial.size;
-    const { settings, machine } = this.#server;
-    const most = settings.messageBytesMax;
+    const most = this.#server.settings.messageBytesMax;
     if (partial.size > most)
       throw new AmqpError(406, `message size ${partial.size} is larger than configured max size ${most}`);
-    const { rules } = machine.state;
-    const cache = rules >= 3 ? validated : rules === 0 ? checkedByFirstRules : checked;
-    partial.properties = cache.get(payload.subarray(reader.at));
+    partial.properties = validated.get(payload.subarray(reader.at));
     this.#endIfWhole(partial);
   }
 

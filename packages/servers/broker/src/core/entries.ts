@@ -37,7 +37,7 @@ export interface Entry {
   readonly rules?: number | undefined;
 }
 
-/** Has no number: the log may hold the entry back until all members know the rules, and later entries must not wait. */
+/** Has no number: the log may hold the entry back until all members know the rules, and the node's other entries must not wait. */
 export function rulesEntry(rules: number): Entry {
   return { node: "", life: 0, number: 0, wall: 0, operations: [], rules };
 }

@@ -85,7 +85,7 @@ function perform(state: State, node: Node, operation: Operation): void {
   }
 }
 
-/** Releases before version 3 of the rules do not know the later internal methods, and refuse them. */
+/** Before version 3 of the rules, the later internal methods are refused. */
 function checkKnown({ rules }: State, payload: Uint8Array): void {
   if (rules >= 3) return;
   const id = idOf(payload);

@@ -14,24 +14,8 @@ import type { Value } from "../amqp/table.ts";
  */
 export const latestRules = 5;
 
-/** The version that an upgrade activates by itself. A later one would prevent the rollback to versions 0.3.0 and 0.3.1. */
-export const automaticRules = 3;
-
-/** The feature flags with which an operator activates the later versions. Each includes the earlier ones. */
-export const ruleFlags = [
-  {
-    name: "keep_transient",
-    rules: 4,
-    needs: "0.3.2 or later",
-    desc: "Transient queues and exchanges outlast the node that declared them",
-  },
-  {
-    name: "strict_delivery",
-    rules: 5,
-    needs: "newer than 1.0.1",
-    desc: "Corrections to expiry, transactions, per-channel prefetch and cycles of dead letters",
-  },
-] as const;
+/** The rules that every node knows. A node activates them before it writes any other entry, even if other nodes are down. */
+export const rulesFloor = 5;
 
 /** A count in a header. RabbitMQ uses 64 bits. */
 export function countValue(rules: number, count: number): Value {

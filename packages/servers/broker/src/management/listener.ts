@@ -157,11 +157,9 @@ function httpErrorOf(error: Error): HttpError {
     const text = error.message.replace(/^[A-Z_]+ - /, "");
     if (error.reason === "not-found") return new HttpError(404, "not_found", text);
     if (error.reason === "access-refused") return new HttpError(401, "not_authorised", text);
-    if (error.reason !== "upgrading") return new HttpError(400, "bad_request", text);
+    return new HttpError(400, "bad_request", text);
   }
-  const isPassing = [BrokerRefusedError, TimeoutError, StoppedError, BusyError].some(
-    (kind) => error instanceof kind,
-  );
+  const isPassing = [TimeoutError, StoppedError, BusyError].some((kind) => error instanceof kind);
   return new HttpError(
     isPassing ? 503 : 500,
     isPassing ? "service_unavailable" : "internal_error",

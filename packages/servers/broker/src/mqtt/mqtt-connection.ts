@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { type Cancel, sleep } from "@coterie/host";
+import type { Cancel } from "@coterie/host";
 import { generate, type IConnectPacket, type IDisconnectPacket, type Packet } from "mqtt-packet";
 import type { AmqpError } from "../amqp/codes.ts";
 import { type Arguments, type MethodName, methodBytes, methodId } from "../amqp/methods.ts";
@@ -17,7 +17,6 @@ import { Subscriber } from "./subscriber.ts";
 const channel = 1;
 /** How long a client may take to connect, and to close its side of a closed connection. */
 const handshakeMs = 10_000;
-const retryMs = 50;
 /** The limit for CONNECT. Of the following packets, the broker reads only one chunk before the login. */
 const connectBytesMax = 262_144;
 /** MQTT can encode packets of up to 256 MiB. This leaves room for the properties of a message from AMQP. */
@@ -136,8 +135,6 @@ export class MqttConnection implements ClientConnection, ClientLink {
     this.#clientBytesMax = Math.min(packet.properties?.maximumPacketSize || packetBytesMax, packetBytesMax);
     const { args, will } = sessionRequest(server, packet, this.#sessionSecondsMax);
     const { login, vhost } = await logIn(server, this.#socket, packet);
-    // A new or upgraded cluster takes a moment to activate the rules that know MQTT.
-    while (server.machine.state.rules < 3 && this.#phase === "connecting") await sleep(server.clock, retryMs);
     if (this.#phase !== "connecting") return;
     const { clientId, expirySeconds } = args;
     const name = `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;

@@ -38,7 +38,7 @@ export interface QueuePlace {
   readonly vhost?: string;
 }
 
-/** A broker node in this process. Applications may implement this type, so new members go into `BrokerHandle`. */
+/** The queues of a broker node in this process. */
 export interface Broker extends AsyncDisposable {
   /** The address that clients connect to, such as `127.0.0.1:5672`. */
   readonly address: string;
@@ -66,9 +66,6 @@ export interface BrokerHandle extends Broker {
   /** The address that MQTT clients connect to. Undefined without the option `mqtt`. */
   readonly mqttAddress: string | undefined;
 }
-
-/** @deprecated Use `BrokerHandle`. */
-export interface BrokerNode extends Broker, Pick<BrokerHandle, "admin" | "mqttAddress"> {}
 
 /** A server that accepts the clients of one protocol. */
 export interface Listener extends AsyncDisposable {

@@ -49,8 +49,6 @@ export class InternalClient {
   readonly #node: ClientNode;
   readonly #waiting: Waiting<void>;
   readonly #replies: Map<number, Reply[]> = new Map();
-  /** Changes that wait for version 3 of the rules. */
-  readonly #early: Map<number, Operation> = new Map();
   #isClosed = false;
 
   constructor(node: ClientNode) {
@@ -145,20 +143,9 @@ export class InternalClient {
     this.#checkOpen(wait);
     const connection = node.newNumber();
     const request = Buffer.from(JSON.stringify({ change, configured: node.logins.configured }));
-    const applied = this.#waiting.wait(connection, wait, wait.timeoutMs ?? timeoutMs, {
-      timedOut: () => (this.#early.delete(connection) ? upgrading() : timedOut()),
-      aborted: () => this.#early.delete(connection),
-    });
-    this.#early.set(connection, { connection, channel: 0, method: methodBytes("admin.change", { request }) });
-    this.submitChanges();
+    const applied = this.#waiting.wait(connection, wait, wait.timeoutMs ?? timeoutMs, { timedOut });
+    node.submit([{ connection, channel: 0, method: methodBytes("admin.change", { request }) }]);
     await applied;
-  }
-
-  /** Submits the waiting changes, if all members know how to apply them. */
-  submitChanges(): void {
-    if (this.#node.machine.state.rules < 3) return;
-    for (const operation of this.#early.values()) this.#node.submit([operation]);
-    this.#early.clear();
   }
 
   onMethod(connection: number, reply: Reply): void {
@@ -171,27 +158,17 @@ export class InternalClient {
 
   /** Rejects submitted requests, because their outcome is unknown. */
   lost(): void {
-    // No change is submitted while changes wait for the rules, but other requests may be.
-    if (this.#early.size === 0) this.#waiting.refuseAll(() => timedOut());
-    else for (const connection of this.#replies.keys()) this.#waiting.refuse(connection, timedOut());
+    this.#waiting.refuseAll(timedOut);
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#early.clear();
     this.#waiting.refuseAll(stopped);
   }
 }
 
 function refused(replyCode: number, text: string): Error {
   return new BrokerRefusedError(text, { reason: reasons[replyCode] ?? "invalid", replyCode });
-}
-
-function upgrading(): Error {
-  return new BrokerRefusedError(
-    "The cluster cannot store this change yet. All nodes must be running, with a release that has users and policies.",
-    { reason: "upgrading" },
-  );
 }
 
 function stopped(): Error {

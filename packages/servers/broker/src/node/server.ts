@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Cancel, Clock, Host, NodeId, Random, Wait } from "@coterie/host";
-import type { ConsensusStatus } from "@coterie/log-engine";
+import { type ConsensusStatus, presumeVersion } from "@coterie/log-engine";
 import type { Chosen } from "@coterie/node-kit";
 import {
   addServerMetrics,
@@ -11,9 +11,10 @@ import {
 import { LogClock } from "@coterie/service-blocks/internal";
 import { AmqpError } from "../amqp/codes.ts";
 import type { Arguments, MethodName } from "../amqp/methods.ts";
-import { entryBytes, type Operation } from "../core/entries.ts";
+import { entryBytes, type Operation, rulesEntry } from "../core/entries.ts";
 import { leaseMs, MemoryMachine } from "../core/machine.ts";
 import type { Channel, ClientOutput, Connection as ConnectionState, Content, Node } from "../core/model.ts";
+import { rulesFloor } from "../core/rules.ts";
 import { BrokerCorruptError } from "../errors.ts";
 import type { BrokerLog, BrokerOptions } from "../options.ts";
 import { Admin } from "./access/admin.ts";
@@ -29,7 +30,6 @@ import {
 } from "./broker.ts";
 import { Membership } from "./cluster/membership.ts";
 import { entriesMax, Proposer } from "./cluster/proposer.ts";
-import { RulesKeeper } from "./cluster/rules-keeper.ts";
 import type { ClientConnection } from "./connections/client-connection.ts";
 import { listen } from "./connections/listen.ts";
 import { OpenConnections } from "./connections/open-connections.ts";
@@ -42,8 +42,6 @@ import type { TemporaryOverflow } from "./storage/temporary-overflow.ts";
 /** Space for everything in an entry except the largest message. */
 const overheadBytes = 1_114_112;
 const tickMs = 250;
-/** How long the first requests to a new cluster wait for the latest rules, which need an answer from every member. */
-const rulesMs = 2_000;
 /** How often the server retries writing to a full disk, and gives unused space back. */
 const tidyDiskMs = 1_000;
 /** A checkpoint is saved after this many bytes of log. A restart can replay them within a second. */
@@ -67,7 +65,6 @@ export class Server implements BrokerHandle, ClientOutput {
   #log: BrokerLog | undefined;
   /** Undefined if the log has no elected leader. */
   membership: Membership | undefined;
-  rules: RulesKeeper | undefined;
   #proposer: Proposer | undefined;
   #logClock: LogClock<undefined> | undefined;
   /** By protocol. */
@@ -82,8 +79,6 @@ export class Server implements BrokerHandle, ClientOutput {
   #bytes = 0;
   #tidiedAt = 0;
   #isRaising = false;
-  /** When this node's first entry was applied. */
-  #joinedAt: number = Number.POSITIVE_INFINITY;
 
   constructor(host: Host, settings: Chosen<BrokerOptions>, overflow: DiskOverflow | TemporaryOverflow) {
     this.#host = host;
@@ -111,7 +106,7 @@ export class Server implements BrokerHandle, ClientOutput {
           this.#renewLease(),
         );
       // A single node replays its whole log before it accepts clients.
-      if (this.#isAlone) await this.#raiseRules();
+      if (this.#isAlone) await this.started();
       this.#listeners.set("amqp", await listen(this.settings, this.certificates, admit));
     } catch (error) {
       await this[Symbol.asyncDispose]();
@@ -122,6 +117,7 @@ export class Server implements BrokerHandle, ClientOutput {
   /** Joins the log. After that, the server can accept clients. */
   async join(): Promise<void> {
     const { log, voters, join, messageBytesMax } = this.settings;
+    presumeVersion(this.machine, rulesFloor);
     const joined = await log(this.#host, {
       group: "broker",
       voters: join ? [] : voters,
@@ -134,7 +130,6 @@ export class Server implements BrokerHandle, ClientOutput {
     const proposer = new Proposer(this.#host, joined, this.machine, () => this.#resumePaused());
     const clockLog = { status: () => joined.status(), propose: () => this.#renewLease() };
     this.#log = joined;
-    this.rules = new RulesKeeper(joined, this.machine);
     this.#proposer = proposer;
     const logClock = new LogClock(this.#host, clockLog, undefined, () => this.machine.state);
     this.machine.onChange = () => {
@@ -144,7 +139,7 @@ export class Server implements BrokerHandle, ClientOutput {
     this.#logClock = logClock;
     proposer.keepAlive();
     this.#tick();
-    this.#removeMetrics = this.#host.measure("broker", () => this.metrics()) ?? (() => {});
+    this.#removeMetrics = this.#host.measure("broker", () => this.metrics());
     this.#host.failed.addEventListener("abort", this.#onFailed, { once: true });
   }
 
@@ -153,20 +148,13 @@ export class Server implements BrokerHandle, ClientOutput {
     return this.#proposer!.settled();
   }
 
-  /** Activates new rules. If some members do not know them yet during an upgrade, the next tick tries again. */
+  /** Activates rules above the floor. The log refuses them until every member knows them, so the next tick tries again. */
   async #raiseRules(): Promise<void> {
+    const { state, version } = this.machine;
+    if (this.#isRaising || state.rules < rulesFloor || state.rules >= version) return;
     this.#isRaising = true;
-    await this.#proposer!.settled();
-    this.#joinedAt = Math.min(this.#joinedAt, this.clock.now());
-    this.#releaseRequests();
-    await this.rules!.step().catch(() => {});
+    await this.#log!.propose(rulesEntry(version)).catch(() => {});
     this.#isRaising = false;
-    this.#releaseRequests();
-  }
-
-  #releaseRequests(): void {
-    if (!this.rules!.isFounding || this.clock.now() - this.#joinedAt >= rulesMs) this.#proposer!.release();
-    this.#internalClient.submitChanges();
   }
 
   /** Starts the server of a protocol. If that fails, the node stops. */
@@ -305,8 +293,7 @@ export class Server implements BrokerHandle, ClientOutput {
     const { clock } = this;
     this.#cancelTick = clock.wake(clock.now() + tickMs, () => this.#tick());
     this.#measure();
-    if (this.rules!.hasWork && !this.#isRaising) void this.#raiseRules();
-    this.#releaseRequests();
+    void this.#raiseRules();
     const { refusal } = this.membership ?? {};
     if (refusal !== undefined) return this.#connections.disconnectAll(refusal);
     // The lease of a removed node ends only with a later entry.
@@ -316,7 +303,6 @@ export class Server implements BrokerHandle, ClientOutput {
     if ((this.#isAlone && !hasOthers) || clock.now() - this.#keptAliveAt < leaseMs / 4) return;
     this.#keptAliveAt = clock.now();
     this.#proposer!.keepAlive();
-    void this.rules!.warnOfFlag(this.#host);
   }
 
   /** Null while this node knows no leader. */

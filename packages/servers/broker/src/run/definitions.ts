@@ -1,5 +1,4 @@
 import { TimeoutError } from "@coterie/host";
-import { BrokerRefusedError } from "../errors.ts";
 import { importDefinitions } from "../management/definitions/import.ts";
 import type { Server } from "../node/server.ts";
 import { readText } from "./text-file.ts";
@@ -25,8 +24,7 @@ export async function loadDefinitions(server: Server, definitions: unknown): Pro
       await server.started();
       return await importDefinitions({ server, wait: {} }, definitions);
     } catch (error) {
-      const isEarly = error instanceof BrokerRefusedError && error.reason === "upgrading";
-      if (!isEarly && !(error instanceof TimeoutError)) throw error;
+      if (!(error instanceof TimeoutError)) throw error;
       console.error("coterie-broker: the import of --definitions is waiting for the other nodes.");
     }
   }

@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
-import { unexpandedVariable, unquote, warnOfRepeatedFlags } from "@coterie/node-kit";
+import { refuseRepeatedFlags } from "@coterie/host/internal";
+import { unexpandedVariable, unquote } from "@coterie/node-kit";
 
 export const usage: string = `coterie-broker [--port 5672] [--address 127.0.0.1] [--data FOLDER] [--user NAME:PASSWORD]... [--vhost NAME]...
                [--management 15672|off] [--management-address 127.0.0.1] [--definitions FILE] [--mqtt PORT]
@@ -89,26 +90,26 @@ export interface Flags extends Membership {
   readonly cert: string | undefined;
   readonly key: string | undefined;
   readonly clientCa: string | undefined;
-  /** Warnings about values that are probably not meant as they are read. */
-  readonly notices: readonly string[];
 }
 
 /** Parses the command line. Throws an error that names the invalid flag. */
 export function parseFlags(args: readonly string[]): Flags {
   const { values, tokens } = parseArgs({ args: [...args], options, tokens: true });
-  warnOfRepeatedFlags(tokens, values);
+  refuseRepeatedFlags(tokens, values);
   const { id, data, address, insecure, definitions, cert, key, help = false, vhost: vhosts = ["/"] } = values;
   const { "user-file": userFile, "secret-file": secretFile, join } = values;
   if (insecure && secretFile !== undefined) throw new Error("Give --secret-file or --insecure, not both.");
   if (join && peersOf(values.peers ?? "").size < 2)
     throw new Error("--join needs --peers with this node and the nodes of the cluster.");
+  if (values.peers !== undefined) checkPeers(values.peers);
+  for (const name of vhosts) checkVhost(name);
   const size = values["message-bytes-max"];
   return {
     ...{ help, id, data, address, insecure, join, vhosts, definitions, cert, key },
     ...membershipOf(id, values.peers ?? "", values["listen-peers"], values.advertise),
     clientCa: values["client-ca"],
     port: portOf("--port", values.port),
-    users: usersOf("--user", values.user ?? []),
+    users: usersOf((values.user ?? []).map((text) => ["--user", text])),
     hasUsers: values.user !== undefined || userFile !== undefined,
     userFile,
     secretFile,
@@ -117,49 +118,42 @@ export function parseFlags(args: readonly string[]): Flags {
     httpPort: values.http === undefined ? undefined : portOf("--http", values.http),
     consolePort: values.console === undefined ? undefined : portOf("--console", values.console),
     messageBytesMax: size === undefined ? undefined : messageBytesOf(size),
-    notices: [
-      ...Object.entries(usersOf("--user", values.user ?? [])).flatMap(([name, password]) =>
-        flawsOfUser(name, password).map((flaw) => `--user ${flaw}`),
-      ),
-      ...vhosts
-        .filter((name) => name !== unquote(name) || name.includes(","))
-        .map((name) => `--vhost <${name}> is one name, with all of these characters.`),
-      ...flawsOfPeers(values.peers),
-    ],
   };
 }
 
-/** What is probably not meant as a part of the name or the password. The texts contain neither. */
-export function flawsOfUser(name: string, password: string): string[] {
+/** Throws if the name or the password has a part that is hardly meant. The message contains neither. */
+function checkUser(what: string, name: string, password: string): void {
   const flaws: readonly (readonly [boolean, string])[] = [
-    [name !== name.trim(), "has white space around the name. It is part of the name."],
-    [password !== password.trim(), "has white space around the password. It is part of the password."],
-    [/\s#/.test(password), "seems to end with a comment. It is part of the password."],
+    [/^\s*#/.test(name), "has a name that begins with #. To disable a user, delete the entry."],
+    [name !== name.trim(), "has white space around the name. Remove it."],
+    [password !== password.trim(), "has white space around the password. Remove it."],
+    [/\s#/.test(password), "ends with a comment, which would be part of the password. Remove it."],
     [
-      /^["']/.test(name) || unquote(password) !== password.trim(),
-      "has quotes. They are part of the name or the password.",
+      /^["']/.test(name) || unquote(password) !== password,
+      "has quotes, which would be part of the name or the password. Remove them.",
     ],
-    [
-      unexpandedVariable(password) === password,
-      "has a variable as its password, instead of the variable's value.",
-    ],
+    [unexpandedVariable(password) === password, "has a variable as its password. Give the variable's value."],
     [
       /^(change|replace)[\W_]?(me|this)|^<.+>$|^password$/i.test(password),
-      "has a placeholder as its password.",
+      "has a placeholder as its password. Choose a password.",
     ],
-    [(name + password).includes("\uFFFD"), "is not valid UTF-8."],
+    [(name + password).includes("\uFFFD"), "is not valid UTF-8. Convert it."],
   ];
-  return flaws.flatMap(([isSo, flaw]) => (isSo ? [flaw] : []));
+  for (const [isSo, flaw] of flaws) if (isSo) throw new Error(`${what} ${flaw}`);
 }
 
-function flawsOfPeers(list: string | undefined): string[] {
-  if (list === undefined) return [];
-  const peers = peersOf(list);
-  if (peers.size === 0) return ["--peers is empty, so this node runs alone."];
+function checkVhost(name: string): void {
+  if (name !== unquote(name) || name.includes(","))
+    throw new Error(
+      `--vhost <${name}> has a comma, quotes or white space around it. Repeat the flag for each name, or add this name through the HTTP API.`,
+    );
+}
+
+function checkPeers(list: string): void {
   const count = list.split(",").filter((entry) => entry.trim() !== "").length;
-  return new Set(peers.values()).size < count
-    ? ["--peers repeats a name or an address. Each node needs its own."]
-    : [];
+  if (count === 0) throw new Error("--peers is empty. To run a single node, leave it out.");
+  if (new Set(peersOf(list).values()).size < count)
+    throw new Error("--peers repeats a name or an address. Each node needs its own.");
 }
 
 const allInterfaces = /^tcp:\/\/(0\.0\.0\.0|\*|\[::\]):/;
@@ -234,12 +228,16 @@ function messageBytesOf(text: string): number {
   return bytes;
 }
 
-export function usersOf(what: string, texts: readonly string[]): Record<string, string> {
-  return Object.fromEntries(
-    texts.map((text) => {
-      const at = text.indexOf(":");
-      if (at < 1 || at === text.length - 1) throw new Error(`${what} must be NAME:PASSWORD.`);
-      return [text.slice(0, at), text.slice(at + 1)];
-    }),
-  );
+/** Reads entries of the form NAME:PASSWORD. Errors name an entry by its `place`. */
+export function usersOf(entries: readonly (readonly [place: string, text: string])[]): Flags["users"] {
+  const users = new Map<string, string>();
+  for (const [place, text] of entries) {
+    const at = text.indexOf(":");
+    if (at < 1 || at === text.length - 1) throw new Error(`${place} must be NAME:PASSWORD.`);
+    const [name, password] = [text.slice(0, at), text.slice(at + 1)];
+    checkUser(place, name, password);
+    if (users.has(name)) throw new Error(`${place} repeats a user. Give each user once.`);
+    users.set(name, password);
+  }
+  return Object.fromEntries(users);
 }

@@ -10,9 +10,9 @@ import type { Server } from "../node/server.ts";
 import type { TlsOptions } from "../options.ts";
 import { loadDefinitions, readDefinitions } from "./definitions.ts";
 import { type Flags, parseFlags, usage } from "./flags.ts";
-import { ignoredVariables } from "./ignored-variables.ts";
 import { consoleOf, queuePages } from "./page.ts";
 import { configuredUsers, warnOfGuest } from "./users.ts";
+import { checkVariables } from "./variables.ts";
 
 /** A single node may have got others since, and then lost its disk. They reconnect within this time, and it joins them. */
 const contactMs = 3_000;
@@ -40,7 +40,7 @@ async function startManagement(
 async function main(args: readonly string[], { warn, start }: ServerProcess): Promise<void> {
   const given = parseFlags(args);
   if (given.help) return console.log(usage);
-  for (const text of [...given.notices, ...ignoredVariables(process.env)]) warn(text);
+  for (const text of checkVariables(process.env, args)) warn(text);
   const folder = dataFolderOf(given.data, warn);
   const flags = { ...given, data: folder.path };
   const { id, listen, peers, voters, join, port, address, vhosts } = flags;
@@ -50,7 +50,7 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   const transport = await linkOptions(flags);
   const settings = {
     ...{ voters, join, port, address, tls, vhosts },
-    users: await configuredUsers(flags, definitions, warn),
+    users: await configuredUsers(flags, definitions),
     ...(messageBytesMax !== undefined && { messageBytesMax }),
     mqtt: mqttPort === undefined ? null : { port: mqttPort },
   };

@@ -1,28 +1,21 @@
 import { folderOwner } from "@coterie/host";
+import { takeFolder } from "@coterie/host/internal";
 import { fileDisk, openAtomicFile } from "@coterie/storage";
 import type { BrokerAdmin } from "../node/access/admin-types.ts";
-import { type Flags, flawsOfUser, usersOf } from "./flags.ts";
+import { type Flags, usersOf } from "./flags.ts";
 import { readText } from "./text-file.ts";
-
-type Warn = (text: string) => void;
 
 /** If this file exists, the node has no default user, even if it later starts without `--definitions`. */
 const noGuestPath = "broker/no-guest";
 
-/** The users of a `--user-file`. Each line is taken as it is, because any character can be part of a password. */
-export function usersOfFile(file: string, text: string, warn: Warn): Flags["users"] {
-  const users = new Map<string, string>();
-  for (const [index, line] of text.split(/\r*\n|\r/).entries()) {
-    if (line.trim() === "" || /^\s*#[^:]*$/.test(line)) continue;
-    const place = `Line ${index + 1} of --user-file ${file}`;
-    const [name, password] = Object.entries(usersOf(place, [line]))[0]!;
-    if (/^\s*#/.test(name)) warn(`${place} is not a comment: it defines a user whose name begins with #.`);
-    for (const flaw of flawsOfUser(name, password)) warn(`${place} ${flaw}`);
-    if (users.has(name)) warn(`${place} repeats a user. The last password counts.`);
-    users.set(name, password);
-  }
-  if (users.size === 0) warn(`--user-file ${file} has no users.`);
-  return Object.fromEntries(users);
+/** The users of a `--user-file`. Throws an error that names the invalid line. */
+export function usersOfFile(file: string, text: string): Flags["users"] {
+  const entries = text
+    .split(/\r*\n|\r/)
+    .map((line, index) => [`Line ${index + 1} of --user-file ${file}`, line] as const)
+    .filter(([, line]) => !/^\s*(#[^:]*)?$/.test(line));
+  if (entries.length === 0) throw new Error(`--user-file ${file} has no users. Add a line NAME:PASSWORD.`);
+  return usersOf(entries);
 }
 
 function definesUsers(definitions: unknown): boolean {
@@ -34,17 +27,14 @@ function definesUsers(definitions: unknown): boolean {
  * The option `users` of the node. As in RabbitMQ, a new broker that gets its users from definitions has no `guest`. A broker that
  * already has `guest` keeps it, because clients may use it. Call this before the host claims the folder.
  */
-export async function configuredUsers(
-  flags: Flags,
-  definitions: unknown,
-  warn: Warn,
-): Promise<Flags["users"]> {
+export async function configuredUsers(flags: Flags, definitions: unknown): Promise<Flags["users"]> {
   const { data, users, userFile, hasUsers } = flags;
-  const listed =
-    userFile === undefined ? {} : usersOfFile(userFile, await readText("--user-file", userFile), warn);
+  const listed = userFile === undefined ? {} : usersOfFile(userFile, await readText("--user-file", userFile));
   const disk = fileDisk(data);
   let hasNoGuest = (await disk.list("broker")).includes("no-guest");
   if (!hasNoGuest && definesUsers(definitions) && (hasUsers || (await folderOwner(data)) === undefined)) {
+    await disk.createFolder("host");
+    await using _lock = await takeFolder(data);
     await (await openAtomicFile(disk, noGuestPath)).replace(new Uint8Array());
     hasNoGuest = true;
   }
@@ -52,7 +42,7 @@ export async function configuredUsers(
 }
 
 /** Warns if the default user is still there after `--definitions` were imported. */
-export function warnOfGuest(admin: BrokerAdmin, warn: Warn): void {
+export function warnOfGuest(admin: BrokerAdmin, warn: (text: string) => void): void {
   if (admin.users().some(({ name, isConfigured }) => name === "guest" && isConfigured))
     warn(
       "the default user guest, with the password guest, is an administrator. Clients on this machine can log in as guest, and so can clients of a local proxy. Define your own users, then send DELETE /api/users/guest. To keep guest without this warning, set --user guest:guest.",

@@ -82,7 +82,7 @@ test("a member that is restored from a snapshot has the same users, vhosts, poli
   t.regex(second.apply(requests, "b").at(-1), /configure access to queue 'q'/);
 });
 
-test("before version 3 of the rules, members treat the new methods as earlier releases do", (t) => {
+test("before version 3 of the rules, the later internal methods are refused", (t) => {
   const harness = new Harness(undefined, 2);
   t.deepEqual(
     harness.apply([change({ putVhost: { name: "v" } }), login(1, { user: "guest", proof: "" })]),
@@ -202,45 +202,4 @@ test("without a majority a channel opens, and a change times out", async (t) => 
   const failure = putVhost(world, "v", { timeoutMs: 100 });
   await world.runFor(200);
   t.like(await failure, { name: "TimeoutError", mayCommit: true });
-});
-
-test("a change that waits for an upgrade is refused in the end, and is never applied", async (t) => {
-  const world = await startBrokers(3, {}, 0);
-  world.crash("n3");
-  await world.runFor(5_000);
-  const failure = putVhost(world, "v", { timeoutMs: 100 });
-  await world.runFor(200);
-  t.like(await failure, { reason: "upgrading", mayCommit: false });
-  const later = putVhost(world, "w");
-  world.start("n3");
-  await world.runFor(5_000);
-  await later;
-  t.deepEqual(
-    world
-      .node("n1")
-      .admin.vhosts()
-      .map(({ name }) => name),
-    ["/", "w"],
-  );
-});
-
-test("the first clients of a new cluster get the latest rules, unless a member stays away [slow]", async (t) => {
-  for (const isComplete of [true, false]) {
-    const world = await startBrokers(3, {}, 0);
-    world.crash("n3");
-    const stream = { ...declare, queue: "s", arguments: new Map([["x-queue-type", "stream"]]) };
-    const answer = new Promise((resolve) =>
-      world.on("n1", (server) =>
-        server.request([["queue.declare", stream]]).then(
-          ([{ name }]) => resolve(name),
-          ({ reason }) => resolve(reason),
-        ),
-      ),
-    );
-    await world.until(() => world.node("n1").leader !== null, 10_000);
-    await world.runFor(500);
-    if (isComplete) world.start("n3");
-    await world.runFor(5_000);
-    t.is(await answer, isComplete ? "queue.declare-ok" : "conflict");
-  }
 });

@@ -1,7 +1,7 @@
 import test from "ava";
 import { readProperties, writeProperties } from "../../src/amqp/properties.ts";
 import { Reader } from "../../src/amqp/reader.ts";
-import { readTable, shortenedTable, type Table, writeTable } from "../../src/amqp/table.ts";
+import { readTable, type Table, writeTable } from "../../src/amqp/table.ts";
 import { Writer } from "../../src/amqp/writer.ts";
 import { Brokers, Client } from "../support/brokers.ts";
 import { declare, Harness, operation } from "../support/harness.ts";
@@ -64,11 +64,6 @@ test.serial("numbers keep their types at any depth of a table", (t) => {
   // The table must not refer to the input, which may be reused.
   sent.fill(0);
   t.is(written(table), tableOf(1).toString("hex"));
-});
-
-test.serial("while some members run the first release, numbers get its types", (t) => {
-  const table = readTable(new Reader(behindLength([named("a", bytesOf("l 000000000000002a"))])));
-  t.is(written(shortenedTable(table)), behindLength([named("a", bytesOf("I 0000002a"))]).toString("hex"));
 });
 
 test.serial("queue arguments may be integers of any size", (t) => {

@@ -161,27 +161,6 @@ test("a client may use the highest channel and a payload of the agreed size, and
   t.like(client.heard, [{ properties: short, parts: [{ length: 4_088 }, { length: 8 }] }]);
 });
 
-test("during an upgrade, clients are served after two seconds, and headers get the types of the first release", async (t) => {
-  const node = await HeldNode.start({}, { isUpgraded: false });
-  const client = node.greeted();
-  await client.ask(...handshake());
-  await node.wait(1_750);
-  t.deepEqual(users(node), []);
-  await node.wait(250);
-  await client.ask(open, [1, "queue.declare", { ...declare, queue: "q" }]);
-  const headers = (n) => writeProperties({ headers: table({ n, list: [n], inner: table({ n }) }) });
-  for (const [isUpgraded, expected] of [
-    [false, 42],
-    [true, 42n],
-  ]) {
-    node.isUpgraded = isUpgraded;
-    await node.wait(250);
-    client.send(...publish("x", headers(42n)));
-    await node.run(client.send(1, "basic.get", { queue: "q", noAck: true }));
-    t.deepEqual(client.heard.pop().properties, headers(expected));
-  }
-});
-
 test("each opening and closing of a channel gets one answer, in order, also if both sides close at once", async (t) => {
   const node = await HeldNode.start({ messageBytesMax: 1_024 });
   const client = await node.amqp();

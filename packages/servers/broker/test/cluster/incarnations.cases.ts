@@ -1,4 +1,4 @@
-// What becomes of a node's requests when the node is declared lost, gets a snapshot, waits for an upgrade, or stops.
+// What becomes of a node's requests when the node is declared lost, gets a snapshot, waits for the rules, or stops.
 import test from "ava";
 import { leaseMs } from "../../src/core/machine.ts";
 import { declare, operation } from "../support/harness.ts";
@@ -93,40 +93,11 @@ test("an idle node of a cluster renews its lease, and a single node writes nothi
   }
 });
 
-test("changes wait for an upgrade in order, unless they are aborted, and also outlast a snapshot", async (t) => {
-  const node = await HeldNode.start({}, { isUpgraded: false });
-  const { admin } = node.server;
-  await node.wait(2_000);
-  const aborting = new AbortController();
-  const calls = [
-    admin.putVhost({ name: "first" }),
-    admin.putVhost({ name: "aborted" }, aborting),
-    admin.putVhost({ name: "late" }, { timeoutMs: 100 }),
-    admin.putVhost({ name: "second" }),
-    node.server.request(declaring("q")),
-  ].map(outcomeOf);
-  aborting.abort();
-  await node.pass(100);
-  await node.restore();
-  node.isUpgraded = true;
-  await node.wait(250);
-  await node.run(admin.putVhost({ name: "third" }));
-  t.deepEqual(await Promise.all(calls), [
-    "done",
-    "AbortError",
-    "upgrading",
-    "done",
-    "TimeoutError, may commit",
-  ]);
-  await node.run(admin.deleteVhost("first"));
-  await node.wait(250);
-  t.deepEqual(vhosts(node), ["/", "second", "third"]);
-});
-
 test("requests that wait for the first rules are dropped with their incarnation", async (t) => {
-  const node = await HeldNode.start({}, { isUpgraded: false });
+  const node = await HeldNode.start({}, { acceptsRules: false });
   const call = outcomeOf(node.server.request(declaring("q")));
   await node.restore();
+  node.acceptsRules = true;
   await node.wait(2_000);
   t.deepEqual([await call, node.server.queues()], ["TimeoutError, may commit", []]);
 });

@@ -102,7 +102,7 @@ for (const [way, returnOnce] of Object.entries(ways))
       }
     });
 
-test("log entries of an earlier release are applied by its rules", (t) => {
+test("log entries are applied by the rules of their time", (t) => {
   const harness = begin(0);
   for (let life = 1; life <= 4; life++) {
     take(harness, life, true);
@@ -114,7 +114,7 @@ test("log entries of an earlier release are applied by its rules", (t) => {
   t.is(sizes(harness), "0,1");
 });
 
-test("by the rules of an earlier release, basic.recover does not count towards the limit", (t) => {
+test("by version 0 of the rules, basic.recover does not count towards the limit", (t) => {
   const harness = begin(0);
   for (const [life, way] of ["recover", "recover", "nack", "nack"].entries()) {
     take(harness, life + 1, true);

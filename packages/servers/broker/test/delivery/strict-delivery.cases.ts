@@ -1,4 +1,4 @@
-// Version 5 of the rules. Version 4 must keep its results, because earlier releases apply the same entries.
+// Version 5 of the rules. Version 4 must keep its results, because stored logs replay through it.
 import test from "ava";
 import { packMessages, unpackMessages } from "../../src/core/message.ts";
 import { delayedBytesMax } from "../../src/core/routing/delaying.ts";

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createHost, TimeoutError } from "@coterie/host";
 import { temporaryFolder } from "@coterie/test-support";
@@ -101,7 +102,7 @@ async function starter(t: ExecutionContext) {
   const parent = temporaryFolder(t);
   const directory = join(parent, "new/data");
   return async (definitions?: object, ...args: string[]): Promise<string[]> => {
-    const users = await configuredUsers(parseFlags(["--data", directory, ...args]), definitions, t.fail);
+    const users = await configuredUsers(parseFlags(["--data", directory, ...args]), definitions);
     await using _ = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
     return Object.keys(users);
   };
@@ -126,14 +127,10 @@ test.serial(
   },
 );
 
-test("a file of users names each line that is probably not meant as it is read", (t) => {
-  const read = (text: string) => {
-    const warnings: string[] = [];
-    return { users: usersOfFile("f", text, (one) => warnings.push(one)), warnings: warnings.join("\n") };
-  };
-  t.deepEqual(read("# users\r\n\r\nada:a:b\rbob:x y\n"), { users: { ada: "a:b", bob: "x y" }, warnings: "" });
-  t.deepEqual(read("ada:secret \n").users, { ada: "secret " });
+test("a file of users is refused for a line that is hardly meant as it would be read", (t) => {
+  t.deepEqual(usersOfFile("f", "# users\r\n\r\nada:a:b\rbob:x y\n"), { ada: "a:b", bob: "x y" });
   for (const line of [
+    "ada",
     "ada:secret ",
     "ada: secret",
     " ada:secret",
@@ -141,31 +138,40 @@ test("a file of users names each line that is probably not meant as it is read",
     "#ada:secret",
     "bob:secret",
   ]) {
-    const { warnings } = read(`bob:x\n${line}\n`);
-    t.regex(warnings, /^Line 2 of --user-file f /);
-    t.notRegex(warnings, /secret/);
+    const { message } = t.throws(() => usersOfFile("f", `bob:x\n${line}\n`));
+    t.regex(message, /^Line 2 of --user-file f /);
+    t.notRegex(message, /secret/);
   }
-  t.throws(() => read("bob:x\nada\n"), { message: /^Line 2 .* must be NAME:PASSWORD/ });
+  t.throws(() => usersOfFile("f", "# users\n"), { message: /has no users/ });
+});
+
+test.serial("definitions change nothing in a folder that another process holds", async (t) => {
+  const directory = temporaryFolder(t);
+  await using _ = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
+  const flags = parseFlags(["--data", directory, "--user", "ada:secret"]);
+  await t.throwsAsync(configuredUsers(flags, { users: [{ name: "admin" }] }), { name: "FolderInUseError" });
+  t.false(existsSync(join(directory, "broker")));
 });
 
 test.serial(
-  "the import at the start waits for a majority and for an upgrade, but not for a valid file",
+  "the import at the start waits for a majority and for the rules, but not for a valid file",
   async (t) => {
     const { error } = console;
     const notices: string[] = [];
     console.error = (text) => notices.push(text);
     t.teardown(() => Object.assign(console, { error }));
     const barrier = async () => notices.length > 0 || Promise.reject(new TimeoutError("no majority"));
-    const node = await HeldNode.start({}, { isUpgraded: false, barrier });
+    const node = await HeldNode.start({}, { acceptsRules: false, barrier });
     const loading = loadDefinitions(node.server, {
       vhosts: [{ name: "v" }],
       queues: [{ vhost: "v", name: "q" }],
     });
     await node.settle();
     await node.wait(10_000);
-    node.isUpgraded = true;
+    t.is(node.queue(), undefined);
+    node.acceptsRules = true;
     await node.wait(250);
-    t.deepEqual([await loading, notices.length, node.queue().vhost], [[], 2, "v"]);
+    t.deepEqual([await loading, notices.length, node.queue().vhost], [[], 1, "v"]);
     await t.throwsAsync(node.run(loadDefinitions(node.server, { queues: [{ vhost: "none", name: "q" }] })));
     const { message } = await t.throwsAsync(readDefinitions(import.meta.filename));
     t.regex(message, /is not JSON/);

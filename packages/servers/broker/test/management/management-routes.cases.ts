@@ -418,11 +418,11 @@ test("a change with an unknown outcome gets the status 503, also in an import, a
   t.is(node.timers.size, 1);
 });
 
-test("during an upgrade, an import is to be tried again, and is not called invalid", async (t) => {
-  const node = await HeldNode.start({}, { isUpgraded: false });
+test("without a majority, an import is to be tried again, and is not called invalid", async (t) => {
+  const node = await HeldNode.start({}, { acceptsRules: false });
   const importing = t.throwsAsync(
     importDefinitions({ server: node.server, wait: {} }, { vhosts: [{ name: "v" }] }),
   );
   await node.pass(10_000);
-  t.like(await importing, { reason: "upgrading" });
+  t.like(await importing, { name: "TimeoutError" });
 });

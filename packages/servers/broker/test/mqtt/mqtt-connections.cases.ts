@@ -147,22 +147,20 @@ test("packets count in order, however they are cut, and whenever the client leav
   t.deepEqual([await node.seen(), node.server.metrics().connections], ["3,will", 1]);
 });
 
-test("a client waits for the node to catch up and for an upgrade, and may leave or time out meanwhile", async (t) => {
-  for (const cause of ["barrier", "upgrade"])
-    for (const ending of ["stays", "leaves", "times out"]) {
-      const node = await HeldNode.start({}, { isUpgraded: cause === "barrier" });
-      const catchUp = cause === "barrier" ? node.holdBarrier() : () => {};
-      const client = await node.mqtt("c", lasting());
-      await node.wait(ending === "times out" ? 10_000 : 2_500);
-      if (ending === "leaves") await node.run(client.socket.destroy());
-      node.isUpgraded = true;
-      await catchUp();
-      for (const ms of [250, 50]) await node.wait(ms);
-      const expected = { stays: "connack 0", leaves: "", "times out": "connack 136" }[ending];
-      t.deepEqual([client.connack, brief(client.heard)], [undefined, expected], `${cause}: ${ending}`);
-      const count = ending === "stays" ? 1 : 0;
-      t.deepEqual([node.server.admin.connections().length, sessionOf(node, "c") ? 1 : 0], [count, count]);
-    }
+test("a client waits for the node to catch up, and may leave or time out meanwhile", async (t) => {
+  for (const ending of ["stays", "leaves", "times out"]) {
+    const node = await HeldNode.start();
+    const catchUp = node.holdBarrier();
+    const client = await node.mqtt("c", lasting());
+    await node.wait(ending === "times out" ? 10_000 : 2_500);
+    if (ending === "leaves") await node.run(client.socket.destroy());
+    await catchUp();
+    for (const ms of [250, 50]) await node.wait(ms);
+    const expected = { stays: "connack 0", leaves: "", "times out": "connack 136" }[ending];
+    t.deepEqual([client.connack, brief(client.heard)], [undefined, expected], ending);
+    const count = ending === "stays" ? 1 : 0;
+    t.deepEqual([node.server.admin.connections().length, sessionOf(node, "c") ? 1 : 0], [count, count]);
+  }
 });
 
 test("a client may be silent for one and a half times its Keep Alive, counted from CONNACK", async (t) => {

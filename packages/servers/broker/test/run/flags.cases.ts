@@ -3,7 +3,7 @@ import { createHost, dataFolderOf } from "@coterie/host";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { parseFlags } from "../../src/run/flags.ts";
-import { ignoredVariables } from "../../src/run/ignored-variables.ts";
+import { checkVariables } from "../../src/run/variables.ts";
 
 const parse = (line: string) => parseFlags(line.split(" ").filter((word) => word !== ""));
 
@@ -36,19 +36,26 @@ test("the message size is a flag", (t) => {
   t.throws(() => parse("--message-bytes-max 128MB"), { message: /--message-bytes-max must be/ });
 });
 
-test("flags and variables that are probably not meant as they are read cause a warning", (t) => {
-  t.deepEqual(parse("--user ada:s3$cret --vhost shop --id a --peers a=a:1,b=b:1").notices, []);
-  for (const args of [
-    ["--user", '"ada:s3cret"'],
-    ["--user", "ada:s3cret\n"],
-    ["--user", "ada:$(PASSWORD)"],
-    ["--user", "ada:changeme"],
-    ["--vhost", "a,b"],
-    ["--peers", ""],
-    ["--id", "a", "--peers", "a=a:1,b=b:1,b=c:1"],
+test("flags that are hardly meant as they would be read are refused", (t) => {
+  t.notThrows(() => parse("--user ada:s3$cret --user guest:guest --vhost shop --id a --peers a=a:1,b=b:1"));
+  for (const [message, ...args] of [
+    [/has quotes/, "--user", '"ada:s3cret"'],
+    [/white space/, "--user", "ada:s3cret\n"],
+    [/a variable/, "--user", "ada:$(PASSWORD)"],
+    [/a placeholder/, "--user", "ada:changeme"],
+    [/repeats a user/, "--user", "ada:a", "--user", "ada:b"],
+    [/a comma/, "--vhost", "a,b"],
+    [/is empty/, "--peers", ""],
+    [/repeats a name/, "--id", "a", "--peers", "a=a:1,b=b:1,b=c:1"],
+    [/more than once/, "--port", "1", "--port", "2"],
   ])
-    t.is(parseFlags(args).notices.length, 1, args.join(" "));
-  t.deepEqual(ignoredVariables({ RABBITMQ_DEFAULT_PASS: "s3cret", RABBITMQ_PORT: "tcp://10.0.0.1:5672" }), [
+    t.throws(() => parseFlags(args), { message });
+});
+
+test("a variable of openCluster is refused without its flag, and those of RabbitMQ only cause a warning", (t) => {
+  t.throws(() => checkVariables({ COTERIE_DATA: "/data" }, []), { message: /COTERIE_DATA. Use --data/ });
+  t.is(checkVariables({ COTERIE_DATA: "/data" }, ["--data=/broker"]).length, 1);
+  t.deepEqual(checkVariables({ RABBITMQ_DEFAULT_PASS: "s3cret", RABBITMQ_PORT: "tcp://10.0.0.1:5672" }, []), [
     "The variable RABBITMQ_DEFAULT_PASS is ignored. Use --user-file instead.",
   ]);
 });

@@ -18,8 +18,8 @@ export class HeldNode {
   /** The proposals that the log has not answered. Each has `entry`, `bytes`, `apply`, `resolve` and `reject`. */
   proposals = [];
   leader = "a";
-  /** Whether the other members know the latest rules. */
-  isUpgraded = true;
+  /** Whether the log accepts the entry that activates the rules. */
+  acceptsRules = true;
   /** Whether the log applies each entry without a call of `settle`. */
   isQuick = false;
   /** Called when the node catches up with the log. */
@@ -37,7 +37,15 @@ export class HeldNode {
       return () => node.timers.delete(timer);
     };
     const clock = { now: () => node.now, wall: () => node.now, wake };
-    node.host = { id: "a", epoch: 1, clock, random: node.random, failed: new AbortController().signal };
+    node.host = {
+      id: "a",
+      epoch: 1,
+      clock,
+      random: node.random,
+      failed: new AbortController().signal,
+      warn() {},
+      measure: () => () => {},
+    };
     const settings = settingsOf({ log: async (_, given) => node.#log(given), voters: ["a"], ...options });
     const overflow = { ...memoryOverflow, async [Symbol.asyncDispose]() {} };
     node.server = new Server(
@@ -53,7 +61,7 @@ export class HeldNode {
   #log({ stateMachine: machine, commandBytesMax }) {
     this.commandBytesMax = commandBytesMax;
     const propose = async (entry) => {
-      if (entry.rules !== undefined && !this.isUpgraded) throw new Error("a member does not know the rules");
+      if (entry.rules !== undefined && !this.acceptsRules) throw new Error("no majority");
       const bytes = machine.commands.encode(entry);
       const apply = () =>
         machine.apply(machine.commands.decode(bytes), { index: ++this.#index, time: this.now });

@@ -254,7 +254,6 @@ function newQueue(
 function checkEquivalentQueue({ rules }: State, queue: Queue, args: Arguments<"queue.declare">): void {
   const { flags, vhost, name, owner } = queue;
   const what = named("queue", name, vhost);
-  // Earlier releases answer 406. Both codes close the channel and leave the same state, so the rules need no new version.
   if (args.exclusive !== (owner !== undefined)) refuseLocked(queue);
   checkEquivalent(what, [
     // An exclusive queue ends with its connection, whether or not it is durable.

@@ -86,8 +86,7 @@ class Import {
     try {
       await step(item);
     } catch (error) {
-      const isRefusal = error instanceof BrokerRefusedError && error.reason !== "upgrading";
-      if (!isRefusal && !(error instanceof HttpError)) throw error;
+      if (!(error instanceof BrokerRefusedError || error instanceof HttpError)) throw error;
       this.errors.push(`${labelOf(kind, item)}: ${error.message}`);
     }
   }

@@ -1,6 +1,5 @@
 import { availableParallelism, totalmem } from "node:os";
 import { delayedType, exchangeTypes, hashType } from "../../core/routing/exchange.ts";
-import { ruleFlags } from "../../core/rules.ts";
 import { clusterName, rabbitVersion } from "../../node/access/handshake.ts";
 import type { Server } from "../../node/server.ts";
 import { badRequest, notFound } from "../http-error.ts";
@@ -38,13 +37,15 @@ const churnRates = Object.fromEntries(
   ].map((name) => [name, 0]),
 );
 
-/** RabbitMQ's flags for the features that this broker has. */
+/** Flags for the features that this broker has: RabbitMQ's, and two of its own. All are always enabled. */
 const featureFlags: Readonly<Record<string, string>> = {
   detailed_queues_endpoint: "The path /api/queues/detailed",
   implicit_default_bindings: "The default exchange is bound to every queue",
+  keep_transient: "Transient queues and exchanges outlast the node that declared them",
   quorum_queue: "Queues of the type quorum",
   stream_filtering: "Consumers of a stream can filter messages",
   stream_queue: "Queues of the type stream",
+  strict_delivery: "Corrections to expiry, transactions, per-channel prefetch and cycles of dead letters",
   virtual_host_metadata: "Descriptions and tags of vhosts",
 };
 
@@ -142,22 +143,14 @@ async function removeNode({ server, params, wait }: Request): Promise<Reply> {
 
 function listFeatureFlags(request: Request): Reply {
   const about = { doc_url: "", state: "enabled", stability: "required", provided_by: "rabbit" };
-  return listed(request, [
-    ...Object.entries(featureFlags).map(([name, desc]) => ({ name, desc, ...about })),
-    ...ruleFlags.map(({ name, desc, rules }) => {
-      const state = request.server.machine.state.rules < rules ? "disabled" : "enabled";
-      return { name, desc, ...about, state, stability: "stable" };
-    }),
-  ]);
+  return listed(
+    request,
+    Object.entries(featureFlags).map(([name, desc]) => ({ name, desc, ...about })),
+  );
 }
 
-async function enableFeatureFlag({ server, params: { name }, wait }: Request): Promise<Reply> {
-  const flag = ruleFlags.find((flag) => flag.name === name);
-  if (flag === undefined) return Object.hasOwn(featureFlags, name) ? noContent : notFound();
-  if (await server.rules!.activate(flag.rules, wait)) return noContent;
-  return badRequest(
-    `${name} needs @coterie/broker ${flag.needs} on every node. Upgrade and start all nodes, and try again.`,
-  );
+function enableFeatureFlag({ params: { name } }: Request): Reply {
+  return Object.hasOwn(featureFlags, name) ? noContent : notFound();
 }
 
 export const clusterRoutes: readonly Route[] = [

@@ -56,7 +56,7 @@ function isDeeper(value: unknown, depth: number): boolean {
   return depth === 0 || Object.values(value).some((item) => isDeeper(item, depth - 1));
 }
 
-/** Copies a value. Earlier releases stored values of any depth, so parts that are too deep become null. */
+/** Copies a value. A stored value may have any depth, so parts that are too deep become null. */
 function copyOf<Value>(value: Value, depth: number = 4 * depthMax): Value {
   if (typeof value !== "object" || value === null) return value;
   if (depth === 0) return null as Value;

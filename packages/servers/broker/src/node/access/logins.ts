@@ -130,10 +130,9 @@ export class Logins {
     return this.refusal(login, vhost) === undefined && access.may(login.user, vhost, right, name);
   }
 
-  /** The method that registers a connection in the log. Call `refusal` first: before version 3, the log checks nothing. */
+  /** The method that registers a connection in the log. */
   enter(login: Login, { protocol, properties = {}, clientId, ...client }: Entering): Uint8Array {
-    const { clock, machine } = this.#node;
-    if (machine.state.rules < 3) return methodBytes("client.enter", { ...client, user: login.user });
+    const { clock } = this.#node;
     const details: ClientDetails = {
       protocol,
       connectedAt: Math.floor(clock.wall()),

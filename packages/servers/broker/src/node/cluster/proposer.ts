@@ -2,8 +2,9 @@ import { type Host, nextOpening, type Opening, type Random, StoppedError, sleep 
 import { costOfCall } from "@coterie/log-engine";
 import { SendWindow } from "@coterie/log-engine/internal";
 import { Batcher, takeFitting } from "@coterie/service-blocks/internal";
-import { type Entry, type Operation, operationBytes } from "../../core/entries.ts";
+import { type Entry, type Operation, operationBytes, rulesEntry } from "../../core/entries.ts";
 import type { BrokerMachine } from "../../core/machine.ts";
+import { rulesFloor } from "../../core/rules.ts";
 import type { BrokerLog } from "../../options.ts";
 
 /** The largest number of entries in flight. While it is reached, new operations wait and then share the next entry. */
@@ -50,8 +51,6 @@ export class Proposer {
   /** The number of this incarnation. */
   incarnation: number;
   #number = 0;
-  /** Clients' operations that wait for `release`. */
-  #held: Group[] | undefined = [];
   /** Bytes of operations that are not proposed yet. */
   bytes = 0;
   /** Aborted when an incarnation ends, because the incarnation's entries are then obsolete. */
@@ -93,16 +92,7 @@ export class Proposer {
     let bytes = 0;
     for (const operation of operations) bytes += operationBytes(operation);
     this.bytes += bytes;
-    const group = { operations, count: operations.length, bytes };
-    if (this.#held !== undefined && operations.length > 0) this.#held.push(group);
-    else this.#batcher.add(group);
-  }
-
-  /** Begins to propose clients' operations. */
-  release(): void {
-    const held = this.#held ?? [];
-    this.#held = undefined;
-    for (const group of held) this.#batcher.add(group);
+    this.#batcher.add({ operations, count: operations.length, bytes });
   }
 
   /** Proposes an entry even without operations, to renew the node's lease and to advance log time. */
@@ -122,7 +112,6 @@ export class Proposer {
     this.incarnation = this.isSuperseded ? this.#appliedIncarnation + this.#gap() : this.incarnation + 1;
     this.#number = 0;
     this.#batcher.clear();
-    this.#held &&= [];
     this.bytes = 0;
     this.keepAlive();
   }
@@ -144,6 +133,9 @@ export class Proposer {
     // Checks whether the entry was applied, because a very slow log may apply it after the call has timed out.
     while (!signal.aborted && !this.#machine.hasApplied(entry))
       try {
+        // Even an empty entry needs these rules: by older ones, it would delete the transient queues of the node's last process.
+        if (this.#machine.state.rules < rulesFloor)
+          await this.#log.propose(rulesEntry(rulesFloor), { signal });
         await this.#log.propose(entry, { signal });
         if (!this.#machine.hasApplied(entry)) await earlier;
       } catch (error) {
