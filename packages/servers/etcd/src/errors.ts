@@ -10,8 +10,6 @@ export class EtcdError extends Error {
     super(from === "" ? text : `${from}: ${text}`);
     this.code = code;
   }
-
-  static readonly shared?: unknown = /* @__PURE__ */ shareClass(EtcdError, "etcd.EtcdError");
 }
 
 /**

@@ -14,7 +14,7 @@ interface Peer {
   failures: number;
   /** The number of probes since the last response. */
   missed: number;
-  /** Earlier releases do not respond to probes. So the silence of a member that has never responded means nothing. */
+  /** A member may run the store without this server. So the silence of a member that has never responded means nothing. */
   hasResponded: boolean;
 }
 

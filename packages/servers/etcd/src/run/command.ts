@@ -5,6 +5,7 @@ import { runServer, type ServerProcess } from "@coterie/server-shell/internal";
 import { version } from "../version.ts";
 import { configurationOf } from "./flags.ts";
 import { layout, startMember } from "./member.ts";
+import { checkRootPassword } from "./setting-notices.ts";
 import { usage } from "./usage.ts";
 import { limitYoungHeap } from "./young-heap.ts";
 
@@ -15,7 +16,8 @@ async function main(args: readonly string[], { warn, start }: ServerProcess): Pr
   const configuration = configurationOf(args, process.env);
   if (configuration === null) return console.log(usage);
   for (const notice of configuration.notices) warn(notice);
-  const data = dataFolderOf(configuration.data, warn).path;
+  const { path: data, isNew } = dataFolderOf(configuration.data, warn);
+  checkRootPassword(configuration.rootPassword ?? "", isNew, warn);
   limitYoungHeap();
   const { address, consoleUrl } = await startMember({ ...configuration, data }, start);
   console.log(`etcd clients can connect to ${address}.`);

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
-import { warnOfRepeatedFlags } from "@coterie/node-kit";
+import { refuseRepeatedFlags } from "@coterie/host/internal";
 import { EtcdError, EtcdOptionError } from "../errors.ts";
 import * as wire from "../gen/etcd.ts";
 import { ImportRequest, type KeyRecord, type LeaseRecord } from "../gen/transfer.ts";
@@ -170,7 +170,7 @@ export async function copy(args: readonly string[]): Promise<void> {
     },
     tokens: true,
   });
-  warnOfRepeatedFlags(tokens, values);
+  refuseRepeatedFlags(tokens, values, EtcdOptionError);
   if (values.help) return console.log(copyUsage);
   const { from, to, user, cacert } = values;
   for (const [name, url] of Object.entries({ from, to }))

@@ -11,8 +11,13 @@ export const switches: ReadonlySet<string> = words(`
   peer-skip-client-san-verification txn-mode-write-with-shared-buffer stop-grpc-service-on-defrag
   discovery-insecure-transport discovery-insecure-skip-tls-verify`);
 
+/** Flags that etcd does not have. */
+export const own: ReadonlySet<string> = words(
+  "port address data id members insecure secret-file initial-snapshot bump-revision root-password console",
+);
+
 export const followed: ReadonlySet<string> = words(`
-  help port address data id members insecure secret-file initial-snapshot bump-revision root-password config-file console
+  ${[...own].join(" ")} help config-file
   name data-dir listen-client-urls listen-client-http-urls advertise-client-urls listen-metrics-urls listen-peer-urls
   initial-advertise-peer-urls initial-cluster initial-cluster-state initial-cluster-token cert-file key-file
   trusted-ca-file client-cert-auth cipher-suites tls-min-version tls-max-version quota-backend-bytes max-request-bytes

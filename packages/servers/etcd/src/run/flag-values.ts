@@ -1,7 +1,8 @@
 import { createRequire } from "node:module";
-import { unquote, warnOfRepeatedFlags } from "@coterie/node-kit";
+import { refuseRepeatedFlags } from "@coterie/host/internal";
+import { unquote } from "@coterie/node-kit";
 import { EtcdOptionError } from "../errors.ts";
-import { isKnown, switches } from "./flag-table.ts";
+import { isKnown, own, switches } from "./flag-table.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 type Entry = readonly [name: string, value: string];
@@ -34,8 +35,11 @@ export class FlagValues {
 
   constructor(args: readonly string[], variables: Variables, readText: (file: string) => string) {
     const [inherited, given] = [tidy(ofVariables(variables)), tidy(ofArguments(args))];
-    const tokens = given.map(([name, value]) => ({ kind: "option", name, value }));
-    warnOfRepeatedFlags(tokens, Object.fromEntries(given));
+    // Of etcd's flags, the last value counts, as in etcd. Operators override the flags of kubeadm in that way.
+    const tokens = given
+      .filter(([name]) => own.has(name))
+      .map(([name, value]) => ({ kind: "option", name, value }));
+    refuseRepeatedFlags(tokens, Object.fromEntries(given), EtcdOptionError);
     const file = new Map([...inherited, ...given]).get("config-file");
     this.#values = new Map([...inherited, ...(file ? ofFile(file, readText) : []), ...given]);
   }

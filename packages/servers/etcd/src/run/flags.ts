@@ -8,7 +8,7 @@ import type { Restore } from "./first-start.ts";
 import { refused, withoutEffect } from "./flag-table.ts";
 import { FlagValues, type Variables } from "./flag-values.ts";
 import { type PeerConfiguration, peersOf } from "./peer-flags.ts";
-import { settingNotices } from "./setting-notices.ts";
+import { refuseClusterVariables, settingNotices } from "./setting-notices.ts";
 
 /** The configuration of a server. It comes from this command's own flags or from etcd's flags. */
 export interface Configuration extends PeerConfiguration {
@@ -60,6 +60,7 @@ export function configurationOf(
     if (refusal && !refusal.except?.test(flags.text(name)!))
       throw new EtcdOptionError(`--${name} is not supported. ${refusal.advice}`);
   }
+  refuseClusterVariables(flags, variables);
   const tls = tlsOf(flags);
   const ports = portsOf(flags, tls !== undefined);
   const peers = peersOf(flags);

@@ -1,5 +1,6 @@
 import { nearest, unquote } from "@coterie/node-kit";
 import { whyGuessable } from "@coterie/transport";
+import { EtcdOptionError } from "../errors.ts";
 import { followed, isKnown } from "./flag-table.ts";
 import { type FlagValues, flagOfVariable, type Variables } from "./flag-values.ts";
 
@@ -35,15 +36,36 @@ export function settingNotices(flags: FlagValues, variables: Variables): string[
     const advice = value ? adviceFor(name, value) : undefined;
     return advice === undefined ? [] : [`The variable ${JSON.stringify(name)} is ignored. ${advice}`];
   });
-  for (const name of ["root-password", "initial-cluster-token"]) {
-    const text = flags.text(name) ?? "";
-    if (text !== unquote(text))
-      notices.push(`--${name} has white space or quotes around it. They are part of it.`);
-  }
-  const reason = whyGuessable(flags.text("root-password") ?? "");
-  if (reason !== undefined)
-    notices.push(
-      `--root-password ${reason}, so others can guess it. Change it with "etcdctl user passwd root".`,
-    );
+  // A member that joins needs the same token as its cluster, with any quotes.
+  const token = flags.text("initial-cluster-token") ?? "";
+  if (token !== unquote(token))
+    notices.push("--initial-cluster-token has white space or quotes around it. They are part of it.");
   return notices;
+}
+
+/** Throws for a variable of `openCluster` without its flag. With the flag, the variable may be meant for another program. */
+export function refuseClusterVariables(flags: FlagValues, variables: Variables): void {
+  for (const [name, replacements] of Object.entries({
+    COTERIE_DATA: ["data-dir", "data"],
+    COTERIE_SECRET: ["secret-file", "insecure"],
+    COTERIE_SEEDS: ["initial-cluster", "members"],
+  }))
+    if (variables[name] && !replacements.some((flag) => flags.names.includes(flag)))
+      throw new EtcdOptionError(
+        `This server does not read ${name}. Use ${ofOpenCluster[name]}, or unset the variable.`,
+      );
+}
+
+/** Refuses a mistaken root password at a first start. Later it only warns, because the cluster may already have this password. */
+export function checkRootPassword(
+  password: string,
+  isFirstStart: boolean,
+  warn: (text: string) => void,
+): void {
+  const flaw =
+    whyGuessable(password) ??
+    (password === unquote(password) ? undefined : "has white space or quotes around it");
+  if (flaw === undefined) return;
+  if (isFirstStart) throw new EtcdOptionError(`--root-password ${flaw}. Give another password.`);
+  warn(`--root-password ${flaw}. If root has this password, change it with "etcdctl user passwd root".`);
 }

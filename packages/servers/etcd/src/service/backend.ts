@@ -47,7 +47,7 @@ export class Backend {
   progressMs = 600_000;
   /** The largest number of operations in a transaction. */
   txnOpsMax = 128;
-  #clusterId: string;
+  readonly #clusterId: string;
   #term = { value: 1, readAt: -1 };
   readonly #tokens: Tokens;
   readonly #memberId: string;
@@ -66,9 +66,7 @@ export class Backend {
   }
 
   get clusterId(): string {
-    // Members of earlier releases drop the id when they change the shared state, so it is remembered here.
-    this.#clusterId = this.shared.clusterId ?? this.#clusterId;
-    return this.#clusterId;
+    return this.shared.clusterId ?? this.#clusterId;
   }
 
   /** The log's term, which is read at most once in a millisecond, because every response needs it. */
@@ -140,15 +138,14 @@ export class Backend {
   async propose(command: Command | ServerCommand, caller: Caller, check: PermissionCheck): Promise<Result> {
     // The caller needs permissions for all keys of the lease, and another member may have attached a key a moment ago.
     if (this.shared.accounts.isEnabled && usesLease(command)) await this.catchUp();
+    // Version 2 lifts the store's limits on changes and leases. A plain put meets neither, and has a faster encoding without it.
+    const stated = isPlainPut(command) ? command : { ...command, version: 2 };
     for (;;) {
       const guard = await this.authorize(caller, check);
       if (this.shared.alarms.length > 0) await checkAlarms(this, command);
-      const write = (wait?: Wait): Promise<Result> => this.api.propose({ ...command, guard }, wait);
+      const write = (wait?: Wait): Promise<Result> => this.api.propose({ ...stated, guard }, wait);
       const result = await this.#translate(caller.insists ? insist(write) : write(caller.wait));
       if (result.refused === "full") await raiseNoSpace(this);
-      // Only version 2 of the store lifts these limits. Other commands must also work while members have an earlier version.
-      if ((result.refused === "changes" || result.refused === "leases") && command.version === undefined)
-        return this.propose({ ...command, version: 2 }, caller, check);
       if (result.refused !== "guard") return result;
       await this.catchUp();
     }
@@ -199,6 +196,12 @@ export class Backend {
       throw (errorsByName[(error as Error).name] ?? errors.timedOut)();
     }
   }
+}
+
+function isPlainPut(command: Command | ServerCommand): boolean {
+  if (command.type !== "transaction" || command.do.length !== 1 || command.else.length > 0) return false;
+  const [step] = command.do as readonly [Step];
+  return step.type === "put" && step.lease === 0;
 }
 
 function usesLease(command: Command | ServerCommand): boolean {

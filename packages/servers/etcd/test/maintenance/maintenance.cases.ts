@@ -157,7 +157,7 @@ test("a hash of several pages covers every key as of its start", async (t) => {
   t.not(await hashOf("1999\0"), usual);
 });
 
-test("a read is stale only if all its ranges allow it, and a range of the past needs the second version of the store", async (t) => {
+test("a read is stale only if all its ranges allow it, and only a plain put states no version of the store", async (t) => {
   const { cluster, server, call } = await start();
   const other = await start(cluster, "b");
   const range = (more) => ({
@@ -176,7 +176,7 @@ test("a read is stale only if all its ranges allow it, and a range of the past n
   const { api } = server.backend;
   const [propose, versions] = [api.propose.bind(api), []];
   api.propose = (command) => versions.push(command.version) && propose(command);
-  await txn(putOp("b", "1"), range());
+  await txn(putOp("b", "1"));
   for (const more of [{}, { ignoreValue: true }]) await txn(putOp("b", "", more), range({ revision: 2 }));
   t.deepEqual(versions, [undefined, 2, 2]);
   for (const more of [{ sortTarget: 5 }, { sortOrder: 3 }, { sortOrder: -1 }])

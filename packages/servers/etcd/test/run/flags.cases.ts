@@ -1,5 +1,6 @@
 import test from "ava";
 import { configurationOf } from "../../src/run/flags.ts";
+import { checkRootPassword } from "../../src/run/setting-notices.ts";
 
 test("a server is configured by its own flags, etcd's flags, or etcd's environment variables", (t) => {
   const ours = configurationOf(["--port", "1", "--id", "b", "--members", "a=h:1,b=h:2", "--insecure"])!;
@@ -157,17 +158,33 @@ test("quotes around a value are dropped, unless a running cluster may depend on 
   const given = configurationOf(['--port="23"'], variables)!;
   t.like(given, { id: "a", ports: [{ port: 23 }], advertise: ["http://h:1", "http://h:2"] });
   t.like(given, { rootPassword: "s3cret\n", cluster: '"one"' });
-  t.regex(given.notices.join(), /^--root-password has white space.*--initial-cluster-token has/);
+  t.regex(given.notices.join(), /^--initial-cluster-token has/);
   t.is(configurationOf(["--config-file", "f"], {}, () => "root-password: 0123")!.rootPassword, "0123");
 });
 
-test("a misspelled variable and a placeholder as the password cause a warning", (t) => {
+test("a repeated flag that etcd lacks is refused, and so is a variable of openCluster without its flag", (t) => {
+  const name = "EtcdOptionError";
+  t.throws(() => configurationOf(words("--port 1 --port 2")), { name, message: /more than once/ });
+  t.throws(() => configurationOf([], { COTERIE_SECRET: "s3cret" }), { name, message: /Use --secret-file/ });
+});
+
+test("a mistaken root password is refused at the first start, and only causes a warning later", (t) => {
+  const warnings: string[] = [];
+  const warn = (text: string): void => void warnings.push(text);
+  for (const password of ["", "s3cret"]) checkRootPassword(password, true, warn);
+  for (const password of ["change-me", "s3cret\n"]) {
+    t.throws(() => checkRootPassword(password, true, warn), { name: "EtcdOptionError" });
+    checkRootPassword(password, false, warn);
+  }
+  t.is(warnings.length, 2);
+});
+
+test("a misspelled variable of etcd causes a warning", (t) => {
   const noticesOf = (variables: Record<string, string>): string =>
     configurationOf([], variables)!.notices.join();
   t.regex(noticesOf({ ETCD_DATADIR: "/data" }), /"ETCD_DATADIR" is ignored. Did you mean ETCD_DATA_DIR\?/);
   t.regex(noticesOf({ "\uFEFFETCD_NAME": "a" }), /Did you mean ETCD_NAME\?/);
-  t.regex(noticesOf({ COTERIE_SECRET: "s3cret" }), /Use --secret-file/);
-  t.regex(noticesOf({ ETCD_ROOT_PASSWORD: "change-me" }), /is a placeholder/);
+  t.regex(noticesOf({ COTERIE_DATA: "/app", ETCD_DATA_DIR: "/data" }), /"COTERIE_DATA" is ignored/);
   t.is(
     noticesOf({ ETCD_SERVICE_HOST: "h", ETCD_PEERS_PORT: "tcp://h:1", ETCDCTL_API: "3", ETCD_NAME: "a" }),
     "",

@@ -31,6 +31,9 @@ const epoch = 2 ** 32;
 /** This node exists while an import is running. */
 const importMarker = "/zookeeper/import";
 
+/** The version that every server has. Commands up to it wait for no server that is down. */
+export const versionFloor = 4;
+
 /** The state machine: ZooKeeper's tree and sessions. */
 export class ZooKeeperMachine implements StateMachine<Command, Result, null, null> {
   readonly commands: ByteCodec<Command> = cachingLast(commands);
@@ -38,7 +41,6 @@ export class ZooKeeperMachine implements StateMachine<Command, Result, null, nul
   readonly #listener: Listener;
   readonly #hasTtls: boolean;
   readonly #hasEpochs: boolean;
-  /** Members that run the first release propose most commands only if every member reports at least this version. */
   readonly version = 4;
   /** Called after each entry, and when a snapshot has replaced the state. */
   onChange: () => void = () => {};
@@ -83,7 +85,7 @@ export class ZooKeeperMachine implements StateMachine<Command, Result, null, nul
         return { replies: [[code.ok, this.state.zxid, emptyRecord]] };
       case "touch":
         for (const session of command.sessions) this.state.sessions.touch(session, time);
-        // Sweeps for entries that were written by earlier releases, which had no `sweep` entries.
+        // A stored log without `sweep` entries relies on this sweep.
         if (time - this.state.sweptAt >= sweepEveryMs) this.#sweep(time, time);
         return { replies: [] };
       case "sweep":

@@ -1,11 +1,17 @@
 import { type Cancel, type Clock, type Host, type NodeId, nextOpening, processIdOf } from "@coterie/host";
-import { type Consensus, type ConsensusStatus, type LogStatus, readmitVoters } from "@coterie/log-engine";
+import {
+  type Consensus,
+  type ConsensusStatus,
+  type LogStatus,
+  presumeVersion,
+  readmitVoters,
+} from "@coterie/log-engine";
 import type { Chosen } from "@coterie/node-kit";
 import { addServerMetrics, type MetricsText, whyNotReady } from "@coterie/server-shell/internal";
 import { LogClock, VoteKeeper } from "@coterie/service-blocks/internal";
 import type { ClientWrite, Command, Reply, Result } from "../core/commands.ts";
 import { readEnsemble, votersOf } from "../core/ensemble.ts";
-import { type Listener, ZooKeeperMachine } from "../core/machine.ts";
+import { type Listener, versionFloor, ZooKeeperMachine } from "../core/machine.ts";
 import { ensembleOf, pendingEnsemble } from "../core/reconfiguration.ts";
 import type { Session } from "../core/sessions.ts";
 import type { Change, Tree } from "../core/tree.ts";
@@ -109,6 +115,7 @@ export class Server implements ZooKeeper, Listener {
 
   async join(): Promise<void> {
     const { log, voters, weights, requestBytesMax, tickMs } = this.settings;
+    presumeVersion(this.#machine, versionFloor);
     const joined = await log(this.#host, {
       group: "zookeeper",
       voters,

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { warnOfRepeatedFlags } from "@coterie/node-kit";
+import { refuseRepeatedFlags } from "@coterie/host/internal";
 import { ZooKeeperOptionError } from "../errors.ts";
 
 export const usage = `coterie-zookeeper [zoo.cfg] [--port PORT] [--address ADDRESS] [--data FOLDER] [-Dzookeeper.KEY=VALUE]...
@@ -70,8 +70,6 @@ export interface Flags {
   readonly jaas: string | undefined;
   readonly importFrom: string | undefined;
   readonly auths: readonly string[];
-  /** Warnings about arguments that are ignored. */
-  readonly notices: readonly string[];
 }
 
 /** Returns null for `--help`. Throws `ZooKeeperOptionError`, and errors of `parseArgs`. */
@@ -84,13 +82,21 @@ export function parseFlags(args: readonly string[]): Flags | null {
     allowPositionals: true,
     tokens: true,
   });
-  warnOfRepeatedFlags(tokens, values);
+  refuseRepeatedFlags(tokens, values, ZooKeeperOptionError);
   if (values.help) return null;
   const { protocol = "raft" } = values;
   if (protocol !== "raft" && protocol !== "zab")
     throw new ZooKeeperOptionError(`--protocol must be raft or zab, not ${JSON.stringify(protocol)}.`);
   const servers = values.servers ? serversOf(values.servers) : undefined;
-  const isRepeated = servers && new Set(servers.values()).size < values.servers!.split(",").length;
+  if (servers && new Set(servers.values()).size < values.servers!.split(",").length)
+    throw new ZooKeeperOptionError("--servers repeats an id or an address. Each server needs its own.");
+  if (positionals.length > 1)
+    throw new ZooKeeperOptionError(
+      `Only the configuration file is given without a flag. Remove ${positionals[1]}, or put its flag before it.`,
+    );
+  for (const name of ["data", "servers"] as const)
+    if (values[name] === "")
+      throw new ZooKeeperOptionError(`--${name} is empty. Give it a value, or leave it out.`);
   return {
     file: positionals[0],
     jvmFlags: args.filter(isJvmFlag),
@@ -99,7 +105,7 @@ export function parseFlags(args: readonly string[]): Flags | null {
     metricsPort: portOf("--metrics-port", values["metrics-port"]),
     consolePort: portOf("--console", values.console),
     address: values.address || undefined,
-    data: values.data || undefined,
+    data: values.data,
     id: values.id,
     servers,
     listenPeers: endpointOf("--listen-peers", values["listen-peers"]),
@@ -111,15 +117,6 @@ export function parseFlags(args: readonly string[]): Flags | null {
     jaas: values.jaas,
     importFrom: values.import,
     auths: values.auth ?? [],
-    notices: [
-      ...(positionals.length > 1
-        ? [`Only the first argument without a flag counts: ${positionals[0]}.`]
-        : []),
-      ...(["data", "servers"] as const).flatMap((name) =>
-        values[name] === "" ? [`--${name} is empty, and is ignored.`] : [],
-      ),
-      ...(isRepeated ? ["--servers repeats an id or an address. Each server needs its own."] : []),
-    ],
   };
 }
 

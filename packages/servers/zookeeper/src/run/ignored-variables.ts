@@ -1,4 +1,5 @@
 import { nearest } from "@coterie/node-kit";
+import { ZooKeeperOptionError } from "../errors.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -14,6 +15,18 @@ const replacements: Readonly<Record<string, string>> = {
   ZOOKEEPER_CLIENT_PORT: "--port",
   ZOOKEEPER_DATA_DIR: "--data",
 };
+
+/** Throws for a variable of `openCluster` without its setting. With the setting, the variable may be meant for another program. */
+export function refuseClusterVariables(
+  variables: Variables,
+  isReplaced: Readonly<Record<string, boolean>>,
+): void {
+  for (const [name, isSet] of Object.entries(isReplaced))
+    if (variables[name] && !isSet)
+      throw new ZooKeeperOptionError(
+        `This server does not read ${name}. Use ${replacements[name]}, or unset the variable.`,
+      );
+}
 
 /** Variables that need no warning: those of the image that only tune ZooKeeper, and those that Kubernetes sets. */
 const harmless =

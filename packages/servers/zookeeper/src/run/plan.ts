@@ -5,6 +5,7 @@ import { ZooKeeperOptionError } from "../errors.ts";
 import type { ZooKeeperOptions } from "../options.ts";
 import { configurationOf } from "./configuration.ts";
 import type { Flags } from "./flags.ts";
+import { refuseClusterVariables } from "./ignored-variables.ts";
 import { portsOf } from "./ports.ts";
 import { authenticationOf, refuseUnsupported } from "./security.ts";
 import { type Machine, readSources } from "./sources.ts";
@@ -31,8 +32,13 @@ const wildcard = /^(0\.0\.0\.0|\[::\]):/;
 export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
   const { properties, isZooCfg } = await readSources(flags.file, flags.jvmFlags, machine);
   const written = configurationOf(properties);
-  const { path: data } = dataFolderOf(flags.data ?? written.data, (text) => properties.notices.add(text));
   const servers = flags.servers ?? written.servers;
+  refuseClusterVariables(machine.variables, {
+    COTERIE_DATA: flags.data !== undefined || properties.text("dataDir") !== undefined,
+    COTERIE_SECRET: flags.secretFile !== undefined || flags.insecure,
+    COTERIE_SEEDS: servers.size > 0,
+  });
+  const { path: data } = dataFolderOf(flags.data ?? written.data, (text) => properties.notices.add(text));
   const id = servers.size === 0 ? "1" : (flags.id ?? (await idOf(data, machine)));
   const own = servers.get(id);
   if (servers.size > 0 && own === undefined)
@@ -65,7 +71,7 @@ export async function planOf(flags: Flags, machine: Machine): Promise<Plan> {
       ...(flags.join ? { voters: [], weights: [] } : { voters }),
     },
     ignored: refuseUnsupported(properties, ports.tls !== null),
-    notices: [...flags.notices, ...properties.notices],
+    notices: [...properties.notices],
   };
 }
 

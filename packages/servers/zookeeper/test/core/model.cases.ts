@@ -413,7 +413,7 @@ test("a reconfiguration is stored when it has succeeded, and only one can be pen
   t.false(server.state.tree.nodes.has("/zookeeper/reconfig"));
 });
 
-test("in logs of earlier versions, empty containers are deleted once a minute, when sessions are renewed", (t) => {
+test("in logs without sweep entries, empty containers are deleted once a minute, when sessions are renewed", (t) => {
   const server = serverWith([
     creating("/c", op.createContainer),
     creating("/c/child"),

@@ -207,10 +207,21 @@ test("settings that are ignored, or probably not meant as they are read, cause a
     [/Did you mean ZOO_SERVERS/, null, [], { ZOO_SERVER: "server.1=a:1:2" }],
     [/ZOO_DATA_DIR is ignored/, null, [], { ZOO_DATA_DIR: "/data" }],
     [/JVMFLAGS is in quotes/, null, [], { JVMFLAGS: '"-Xmx1g -Dzookeeper.enforceQuota=true"' }],
-    [/--servers is empty/, null, ["--servers", ""]],
-    [/--servers repeats/, null, ["--id", "1", "--servers", "1=a:1,1=b:1"]],
+    [/COTERIE_DATA" is ignored/, ["dataDir=/d"], [], { COTERIE_DATA: "/app" }],
   ])
     t.regex((await plan(...given)).notices.join(), pattern);
+});
+
+test("mistakes in the server's own flags and variables are refused", async (t) => {
+  for (const [message, args, variables] of [
+    [/--servers is empty/, ["--servers", ""]],
+    [/--data is empty/, ["--data", ""]],
+    [/--servers repeats/, ["--id", "1", "--servers", "1=a:1,1=b:1"]],
+    [/--port is given more than once/, ["--port=1", "--port=2"]],
+    [/Remove 2181/, ["zoo.cfg", "2181"]],
+    [/COTERIE_DATA. Use --data/, [], { COTERIE_DATA: "/data" }],
+  ])
+    await t.throwsAsync(async () => plan(null, args, variables), { message, code: "ZOOKEEPER_OPTION" });
 });
 
 test("each flag and key sets its own part of the plan, and the more specific source counts", async (t) => {

@@ -1,4 +1,4 @@
-import { simulate } from "@coterie/simulation";
+import { simulate, World } from "@coterie/simulation";
 import { depth } from "@coterie/test-support";
 import test from "ava";
 import { suite } from "../../simulation/zookeeper.suite.ts";
@@ -14,3 +14,13 @@ test.serial(
     }
   },
 );
+
+test.serial("the first sweep does not wait for a server that has never started", async (t) => {
+  const world = new World({ seed: 1, nodes: 3, start: suite.node });
+  world.crash("n3");
+  await world.runFor(2_000);
+  const sweeping = new Promise((resolve) =>
+    world.on("n1", (server) => resolve(server.propose({ type: "sweep", now: 0 }, 500))),
+  );
+  await Promise.all([t.notThrowsAsync(sweeping), world.runFor(1_000)]);
+});

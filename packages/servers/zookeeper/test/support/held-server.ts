@@ -31,7 +31,7 @@ export class HeldServer {
     };
     const clock = { now: () => held.now, wall: () => held.now + held.wallOffset, wake };
     const host = { id: "1", epoch: 1, random: seededRandom(1), clock, failed: new AbortController().signal };
-    held.host = Object.assign(host, hostParts);
+    held.host = Object.assign(host, { warn() {} }, hostParts);
     const log = async (_, given) => ({ ...held.#log(given), ...parts });
     held.server = new Server(host, settingsOf({ log, voters: ["1"], tickMs: 200, ...options }));
     await held.server.join();

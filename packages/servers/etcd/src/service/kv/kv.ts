@@ -19,7 +19,6 @@ import {
   leavesOf,
   requirePrevious,
   requireSteps,
-  versionFor,
 } from "./transactions.ts";
 
 /** etcd's error for each reason why the store can reject a command. */
@@ -136,7 +135,7 @@ async function commit(
   const { succeeded, revision, answers } = done(
     isRead
       ? await backend.read({ revision: 0, ...transaction }, isSerializable, caller, check)
-      : await backend.propose({ type: "transaction", ...transaction, ...versionFor(request) }, caller, check),
+      : await backend.propose({ type: "transaction", ...transaction }, caller, check),
   );
   return { succeeded, revision, responses: toResponse(succeeded, answers) };
 }
@@ -162,7 +161,6 @@ async function commitPartialPuts(
       if: conditions,
       do: steps,
       else: [],
-      ...versionFor(request),
     } as const;
     const result = done(await backend.propose(command, caller, check));
     const [inner] = result.answers as readonly Answers[];

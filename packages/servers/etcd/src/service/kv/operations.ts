@@ -75,7 +75,7 @@ function getOf(request: RangeRequest, isQuery: boolean): Operation {
   const keys = rangeOf(request.key, request.rangeEnd);
   if (!(request.sortTarget in sortings) || request.sortOrder < 0 || request.sortOrder > 2)
     throw errors.invalidSort();
-  // Members of earlier releases cannot count, so a command reads the whole range.
+  // Only queries can count, so a command reads the whole range.
   const get: Operation = isQuery
     ? { type: "get", keys, limit: keysNeeded(request), counts: true }
     : { type: "get", keys, limit: all };

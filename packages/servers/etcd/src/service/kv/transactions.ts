@@ -58,14 +58,6 @@ export function leavesOf({ success, failure }: TxnRequest): RequestOp["request"]
   );
 }
 
-/** The version of the store that a transaction needs. Members of earlier releases ignore the revision of a range in a command. */
-export function versionFor(request: TxnRequest): { readonly version?: number } {
-  const readsHistory = leavesOf(request).some(
-    (leaf) => leaf?.$case === "requestRange" && leaf.value.revision > 0,
-  );
-  return readsHistory ? { version: 2 } : {};
-}
-
 /** Returns the keys of a lease. */
 export type LeaseKeys = (lease: LeaseId) => Iterable<string>;
 
