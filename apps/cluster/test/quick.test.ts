@@ -15,7 +15,7 @@ import "./launch.cases.ts";
 import "./client/lines.cases.ts";
 import "./http/many-keys.cases.ts";
 import "./store/migration.cases.ts";
-import "./compatibility.cases.ts";
+import "./http/routes.cases.ts";
 import "./node/settings.cases.ts";
 import "./command-line/variables.cases.ts";
 import "./http/exact-query.cases.ts";

@@ -1,23 +1,23 @@
-// Upgrades a cluster from an earlier version to this one, node by node, while clients write and read. At the end, the clients'
-// history must be linearizable.
+// Upgrades a cluster from 1.2.0 to this version while clients write and read: all nodes stop, and then start again. At the end, the
+// clients' history must be linearizable.
 //
-//   git worktree add ../old REVISION && (cd ../old && npm run nx -- run-many -t generate)
+//   git worktree add ../old b574dab63 && (cd ../old && npm run nx -- run-many -t generate)
 //   npm run nx -- upgrade @coterie/demo --from ../old [--secure] [--kill] [--seconds 5] [--clients 10]
 //
-// `--from` is a checkout of the earlier version, which the first command creates.
+// `--from` is a checkout of 1.2.0, which the first command creates.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { table } from "@coterie/server/internal";
 import { Command } from "commander";
 import { judge, say } from "../chaos/run.ts";
-import { rollOver } from "./roll-over.ts";
+import { upgrade } from "./upgrade.ts";
 
 const options = new Command("upgrade")
-  .requiredOption("--from <folder>", "a checkout of the earlier version")
+  .requiredOption("--from <folder>", "a checkout of 1.2.0")
   .option("--nodes <count>", "how many nodes", Number, 5)
   .option("--clients <count>", "how many clients", Number, 10)
-  .option("--seconds <count>", "between one node and the next", Number, 5)
+  .option("--seconds <count>", "how long the clients work in each phase", Number, 5)
   .option("--secure", "with encrypted links", false)
   .option("--kill", "end the old nodes by SIGKILL", false)
   .parse()
@@ -25,7 +25,7 @@ const options = new Command("upgrade")
 
 const directory = await mkdtemp(join(tmpdir(), "coterie-upgrade-"));
 
-const { history, counts, longestGapMs, failures } = await rollOver({
+const { history, counts, longestGapMs, failures } = await upgrade({
   ...options,
   from: resolve(options.from),
   directory,

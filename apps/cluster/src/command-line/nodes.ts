@@ -42,11 +42,9 @@ export function nodeCommands(program: Command, extension: ExtensionOptions): voi
   extension.addTo(nodeCommand);
   nodeCommand.action(async (options) => {
     const { node } = await import("../commands/node.ts");
-    const { warnOfVariables } = await import("./variables.ts");
-    const running = node(options, interrupted(), await extension.load(options));
-    // The node now writes warnings to its log.
-    warnOfVariables(nodeCommand, process.env);
-    return running;
+    const { checkVariables } = await import("./variables.ts");
+    const check = (): void => checkVariables(nodeCommand, process.env);
+    return node(options, interrupted(), await extension.load(options), check);
   });
 
   program

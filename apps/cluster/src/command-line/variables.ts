@@ -1,26 +1,31 @@
-import { warnOfSetting, warnOfUnknownVariables } from "@coterie/node-kit";
+import { refuseMisspelledVariables } from "@coterie/host/internal";
+import { warnOfSetting } from "@coterie/options";
+import { SettingsError } from "@coterie/server/internal";
 import type { Command } from "commander";
 
 /** `openCluster` has other names for these settings. */
 const ofOpenCluster = {
-  COTERIE_DATA: "COTERIE_DIRECTORY",
-  COTERIE_FOUNDERS: "COTERIE_PEERS",
-  COTERIE_SECRET: "COTERIE_KEYS",
-  COTERIE_PEER_CERT: "COTERIE_KEYS",
-  COTERIE_RESTORE: "coterie restore",
+  COTERIE_FOUNDERS: "peers",
+  COTERIE_SECRET: "keys",
+  COTERIE_PEER_CERT: "keys",
 };
 
 const variablesOf = ({ options }: Command): string[] => options.flatMap(({ envVar }) => envVar ?? []);
 
-/** Warns about the variables that look like settings of `coterie node`, but that it does not read. */
-export function warnOfVariables(command: Command, variables: NodeJS.ProcessEnv): void {
+/** Throws `SettingsError` for a variable that looks like a setting of `coterie node`, but that it does not read. */
+export function checkVariables(command: Command, variables: NodeJS.ProcessEnv): void {
   const known = variablesOf(command).map((name) => name.slice("COTERIE_".length));
-  warnOfUnknownVariables("coterie node", variables, known);
+  refuseMisspelledVariables("coterie node", variables, known, SettingsError);
   if (variables.COTERIE_JOIN === "")
     warnOfSetting(
       "COTERIE_JOIN is empty, so this node joins a running cluster. To begin a cluster, remove the variable.",
     );
+  if (variables.COTERIE_RESTORE)
+    throw new SettingsError("coterie node does not read COTERIE_RESTORE. Unset it, and run coterie restore.");
+  // If the setting is there too, the variable may be meant for another program.
   for (const [name, meant] of Object.entries(ofOpenCluster))
-    if (variables[name])
-      warnOfSetting(`coterie node ignores the environment variable ${name}. Use ${meant}.`);
+    if (variables[name] && command.getOptionValue(meant) === undefined)
+      throw new SettingsError(
+        `coterie node does not read ${name}. Use COTERIE_${meant.toUpperCase()}, or unset the variable.`,
+      );
 }

@@ -24,11 +24,18 @@ function logWarnings(logger: Logger): void {
  * Runs one node until `signal` is aborted. The log goes to standard output, one JSON object per line. Throws `NodeStartError`,
  * or the failure that stopped the node later.
  */
-export async function node(flags: NodeFlags, signal: AbortSignal, extension: NodeExtension): Promise<void> {
+export async function node(
+  flags: NodeFlags,
+  signal: AbortSignal,
+  extension: NodeExtension,
+  checkVariables: () => void,
+): Promise<void> {
   const logger = pino({ base: { node: flags.id } });
   logWarnings(logger);
   const running = await Promise.resolve(flags)
     .then((given) => {
+      // Only now, so that its warnings go to the log.
+      checkVariables();
       const settings = parseSettings(given);
       const { path: directory, isNew } = dataFolderOf(settings.directory, (text) => logger.warn(text));
       if (isNew) logger.info({ directory: resolve(directory) }, "starting with a new data folder");

@@ -14,7 +14,7 @@ import {
 } from "@coterie/store/internal/face";
 import type { Logger } from "pino";
 import { keyBytesMax, valueBytesMax } from "../store/limits.ts";
-import { StoreMigration, storeLimits } from "../store/migration.ts";
+import { move, StoreMigration, storeLimits } from "../store/migration.ts";
 import {
   groupName,
   heartbeatIntervalMs,
@@ -135,12 +135,12 @@ export async function openKeys(
   };
 }
 
-/** Migrates the first release's keys to the store, as soon as all members support the migration. */
+/** Migrates the keys to the store after a start or a restore, without waiting for a write. */
 async function migrate(log: StoreLog, migration: StoreMigration, logger: Logger): Promise<void> {
   if (migration.isDone) return;
   const waits = (error: Error): void =>
     logger.info({ reason: error.message }, "keys are not migrated to the store yet");
-  await log.propose({ kind: { $case: "move", value: {} } }, { timeoutMs: checkMs }).catch(waits);
+  await log.propose(move, { timeoutMs: checkMs }).catch(waits);
 }
 
 function logEvents(group: string, log: Group, logger: Logger): void {

@@ -96,7 +96,7 @@ export class Members implements Disposable {
       .catch((error: Error) => {
         if (!(error instanceof CallTimeoutError || error instanceof UnreachableError)) throw error;
         throw new StoreUnavailableError(
-          `The leader, ${leader}, did not answer in time. If it runs an older version, update it first.`,
+          `The leader, ${leader}, did not answer in time.`,
           error instanceof CallTimeoutError,
           { cause: error },
         );
@@ -144,9 +144,8 @@ export class Members implements Disposable {
     if (leaving === undefined && voters.includes(joining)) return;
     const { cluster, consensus } = this.#settings;
     const known = this.#gossip?.member(joining);
-    // Earlier versions do not announce their protocol, and only support Raft.
-    const theirs = known?.metadata.consensus ?? "raft";
-    if (known !== undefined && theirs !== consensus)
+    const theirs = known?.metadata.consensus;
+    if (theirs !== undefined && theirs !== consensus)
       throw new MembersError(
         "OTHER_CONSENSUS",
         `${joining} runs on ${theirs}, and this cluster on ${consensus}: start ${joining} with --consensus ${consensus}, on an empty folder`,

@@ -21,6 +21,7 @@ import type { ConsensusName } from "../consensus.ts";
 import { restoringMessage, StoreLimitError, StoreUnavailableError } from "../errors.ts";
 import type { BackupHeader, Command, Entry, Outcome } from "../gen/store.ts";
 import { writeBackup } from "../store/backup.ts";
+import { move } from "../store/migration.ts";
 import { writeSnapshot } from "../store/snapshot.ts";
 import { entriesOf, entryOut, keyIn, keyOut, outcomeOf, transactionOf } from "../store/store-codec.ts";
 import { groupName, type StoreLog } from "./consensus.ts";
@@ -106,11 +107,9 @@ export class ReplicatedStore {
   async execute(command: Command, wait: Wait): Promise<Outcome> {
     const { log, migration, store } = this.#keys;
     try {
-      if (!migration.isDone || command.kind?.$case === "fill") {
-        const outcome = await log.propose(command, wait);
-        if (outcome.kind?.$case === "restoring") throw new StoreUnavailableError(restoringMessage, false);
-        if (outcome.kind?.$case !== "moved") return outcome;
-      }
+      if (command.kind?.$case === "fill") return await log.propose(command, wait);
+      if (!migration.isDone && (await log.propose(move, wait)).kind?.$case === "restoring")
+        throw new StoreUnavailableError(restoringMessage, false);
       return outcomeOf(command, done(await store.propose(transactionOf(command), wait)));
     } catch (error) {
       throw unavailable(error);
@@ -219,7 +218,7 @@ export class ReplicatedStore {
         if (name.startsWith(prefix)) return plain + name.slice(prefix.length);
       return name;
     };
-    const all = Object.entries(host.metrics() ?? {}).map(([name, value]) => [named(name), value]);
+    const all = Object.entries(host.metrics()).map(([name, value]) => [named(name), value]);
     const own = Object.entries(this.#keys.store.metrics()).filter(([name]) => name.startsWith("store_"));
     return Object.fromEntries([...all, ...own]);
   }

@@ -26,9 +26,8 @@ export const storeLimits: StateLimits = {
 };
 
 /**
- * The version of this state machine that introduced a command. Nodes of older versions ignore unknown commands, so the log
- * accepts a command only once all members have its version. The store's own command versions are added to the version of
- * `move`.
+ * The version of this state machine that introduced a command. The log accepts a command only once all members have its version.
+ * The store's own command versions are added to the version of `move`.
  */
 const versions = { fill: 1, together: 2, move: 3 } as const;
 
@@ -38,6 +37,9 @@ const versions = { fill: 1, together: 2, move: 3 } as const;
  */
 export const revisionsSkipped = 1_000_000_000;
 
+/** Migrates the keys to the store. Has no effect if they are already there, or during a restore. */
+export const move: Command = { kind: { $case: "move", value: {} } };
+
 /** What the store returns for keys that another group owns. */
 const elsewhere: Result = { refused: "elsewhere" };
 const moved: Outcome = { kind: { $case: "moved", value: {} } };
@@ -45,9 +47,8 @@ const refused: Outcome = { kind: { $case: "refused", value: { revision: 0 } } };
 const noRestore = { restore: "", part: 0, restored: false };
 
 /**
- * The state machine of the first group. The first release had its own commands for the keys (`put`, `remove`). Its members
- * cannot apply the commands of `@coterie/store`, so a cluster uses the old commands until all members are upgraded. Then one
- * command (`move`) migrates the keys to the store. During a restore, this state machine stores the keys again.
+ * The state machine of the first group. A log or a restore begins with the keys in this state machine. Then one command (`move`)
+ * migrates them to `@coterie/store`. Stored logs may also have `put`, `remove` and `together` commands before that.
  */
 export class StoreMigration implements StateMachine<Command | StoreCommand, Outcome | Result, Query, Result> {
   readonly version: number;
@@ -55,7 +56,7 @@ export class StoreMigration implements StateMachine<Command | StoreCommand, Outc
   readonly results: ByteCodec<Outcome | Result>;
   readonly #machine: Machine;
   readonly #store: StateMachine<StoreCommand, Result, Query, Result>;
-  /** The keys before the migration. No size limit: the first release has none, and all members must get the same results. */
+  /** The keys before the migration. No size limit: stored `put` commands had none, and must replay with the same results. */
   readonly #before = new Machine({ ...storeLimits, bytesMax: Number.POSITIVE_INFINITY });
   /** The latest restore's id, the number of its next part, and whether the restore is complete. */
   #restore: Pick<SnapshotState, "restore" | "part" | "restored"> = noRestore;
@@ -150,7 +151,7 @@ export class StoreMigration implements StateMachine<Command | StoreCommand, Outc
     return moved;
   }
 
-  /** Applies a command of the first release. An unknown command from a newer version changes nothing. */
+  /** Replays a stored `put`, `remove` or `together`. An unknown command changes nothing. */
   #change(command: Command, at: LogPosition): Outcome {
     const { kind } = command;
     if (kind === undefined) return { kind };

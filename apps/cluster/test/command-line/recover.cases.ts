@@ -1,4 +1,7 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { FolderInUseError } from "@coterie/host";
+import { awaitsUpgrade, formatFloor } from "@coterie/host/internal";
 import { StoreClient } from "@coterie/server/internal";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
@@ -35,14 +38,18 @@ test.serial(
       t.deepEqual(said, []);
     }
 
+    // The folder now looks like one of 1.x.
+    await rm(join(survivor.directory, `host/format-${formatFloor.format}-needs-${formatFloor.release}`));
     const mistyped = { ...options, id: "n33", acceptLoss: true };
     await t.throwsAsync(recover(mistyped, say), { message: /n33 is no/ });
     said.length = 0;
     await recover(options, say);
     t.regex(said.join("\n"), /n1, n2, n3/, "nothing has changed");
     t.regex(said.join("\n"), /DANGER[\s\S]*n1, n2, n3[\s\S]*Nothing was changed/);
+    t.true(await awaitsUpgrade(survivor.directory));
     said.length = 0;
     await recover({ ...options, acceptLoss: true }, say);
+    t.false(await awaitsUpgrade(survivor.directory));
     t.regex(said.join("\n"), /DANGER[\s\S]*Done\. Start n3/);
 
     await using _node = await startNode(survivor, quiet);

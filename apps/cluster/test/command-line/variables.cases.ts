@@ -1,7 +1,7 @@
 import test from "ava";
 import { Command, Option } from "commander";
 import { tidyVariables } from "../../../../packages/servers/server/src/command-line/variables.ts";
-import { warnOfVariables } from "../../src/command-line/variables.ts";
+import { checkVariables } from "../../src/command-line/variables.ts";
 
 const command = new Command();
 for (const name of ["id", "seeds", "directory"])
@@ -13,17 +13,14 @@ test("variables lose their quotes and comments, except the folder, which has its
   t.deepEqual(variables, { COTERIE_ID: "n1", COTERIE_DIRECTORY: '"/data"', OTHER: '"x"' });
 });
 
-test.serial("variables that a node does not read cause a warning", async (t) => {
-  const warnings: string[] = [];
-  const listener = ({ message }: Error): number => warnings.push(message);
-  process.on("warning", listener);
-  t.teardown(() => void process.off("warning", listener));
-  warnOfVariables(command, { COTERIE_ID: "n1", COTERIE_SEED: "tcp://a:1", COTERIE_DATA: "/data" });
-  await new Promise(setImmediate);
-  t.regex(
-    warnings.join(),
-    /COTERIE_SEED\. Did you mean COTERIE_SEEDS\?.*COTERIE_DATA\. Use COTERIE_DIRECTORY/,
-  );
+test("a variable that a node does not read is refused, unless the setting that was meant is there", (t) => {
+  for (const [name, message] of [
+    ["COTERIE_SEED", /Did you mean COTERIE_SEEDS\?/],
+    ["COTERIE_SECRET", /Use COTERIE_KEYS/],
+    ["COTERIE_RESTORE", /run coterie restore/],
+  ] as const)
+    t.throws(() => checkVariables(command, { COTERIE_ID: "n1", [name]: "x" }), { message });
+  t.notThrows(() => checkVariables(new Command().setOptionValue("keys", "/keys"), { COTERIE_SECRET: "x" }));
 });
 
 test("an empty variable counts as unset, also in a subcommand, and false turns no switch on", (t) => {

@@ -19,13 +19,13 @@ test("a transaction changes several keys atomically", async (t) => {
   const { ask, get } = serve();
   await ask("PUT", "/kv/ann", "100");
   const transfer = { if: { ann: 1, bob: 0 }, put: { ann: "70", bob: "30" } };
-  t.deepEqual(await ask("POST", "/txn", transfer), { status: 200, body: { revisions: { ann: 2, bob: 3 } } });
+  t.deepEqual(await ask("POST", "/txn", transfer), { status: 200, body: { revisions: { ann: 2, bob: 2 } } });
   const again = await ask("POST", "/txn", transfer);
   t.is(again.status, 412);
   t.like(again.body.error, { code: "REVISION_MISMATCH", key: "ann", revision: 2 });
   t.deepEqual([await get("ann"), await get("bob")], ["70", "30"]);
   const removal = { if: { ann: 2 }, put: { __proto__x: "a" }, delete: ["bob", "none"] };
-  t.deepEqual((await ask("POST", "/txn", removal)).body, { revisions: { __proto__x: 4, bob: 0, none: 0 } });
+  t.deepEqual((await ask("POST", "/txn", removal)).body, { revisions: { __proto__x: 3, bob: 0, none: 0 } });
   t.deepEqual(
     (await ask("GET", "/keys")).body.keys.map(({ key }: { key: string }) => key),
     ["__proto__x", "ann"],

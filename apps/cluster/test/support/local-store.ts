@@ -19,10 +19,18 @@ function localParts(): ReplicatedStoreParts {
       propose: async (command: Command) => migration.apply(command, { index: ++index, time: index }),
     },
     store: {
+      propose: async (command: Command) => migration.apply(command, { index: ++index, time: index }),
       read: async (query: Parameters<StoreMigration["query"]>[0]) => migration.query(query),
       metrics: () => ({}),
     },
-    groups: [{ name: "kv", machine: migration.machine }],
+    groups: [
+      {
+        name: "kv",
+        get machine() {
+          return migration.machine;
+        },
+      },
+    ],
   };
   const metrics = () => ({ raft_elections_total: 2, transport_dropped_outbox_full: 3 });
   return { host: { metrics }, consensus: "raft", keys, mismatch: {} } as unknown as ReplicatedStoreParts;

@@ -38,10 +38,9 @@ function nodeArguments(settings: LabNodeSettings): string[] {
     ...(advertise !== undefined && { advertise }),
     ...(seeds.length > 0 && { [isFirst ? "seeds" : "join"]: seeds.join(",") }),
     ...(keys !== undefined && { keys }),
-    // Omits default values, because earlier versions do not know these flags.
     ...(sockets !== undefined && { sockets }),
-    ...(consensus !== "raft" && { consensus }),
-    ...(groups > 1 && { groups: String(groups) }),
+    consensus,
+    groups: String(groups),
   };
   return [
     ...Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]),
@@ -60,7 +59,7 @@ function nodeArguments(settings: LabNodeSettings): string[] {
  */
 export class Member {
   readonly settings: LabNodeSettings;
-  /** Node.js's arguments to run the command line. The upgrade test starts with an earlier version's command line. */
+  /** Node.js's arguments to run the command line. The upgrade test starts with that of another checkout. */
   program: readonly string[] = programArguments;
   readonly url: string;
   readonly logFile: string;

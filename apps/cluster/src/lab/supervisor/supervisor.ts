@@ -102,10 +102,15 @@ export class Supervisor implements AsyncDisposable {
     await member.kill();
   }
 
-  /** Stops a node cleanly, if it is running, and starts it again. Throws `NodeStartError`. */
-  async restart(member: Member): Promise<void> {
+  /** Stops a node cleanly. The node stays down until it is started again. */
+  async stopMember(member: Member): Promise<void> {
     this.#expected.add(member);
     await member.stop();
+  }
+
+  /** Stops a node cleanly, if it is running, and starts it again. Throws `NodeStartError`. */
+  async restart(member: Member): Promise<void> {
+    await this.stopMember(member);
     await this.startMember(member);
   }
 

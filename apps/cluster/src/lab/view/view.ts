@@ -24,7 +24,7 @@ export interface NodeView {
 /** The state of one member, and how this member sees the other members. */
 export interface Report extends MemberStatus {
   readonly consensus: ConsensusName;
-  /** The sockets that the node's transport uses. A node of an earlier version does not report them. */
+  /** The sockets that the node's transport uses. */
   readonly sockets: "net" | "libzmq" | undefined;
   /** Each member's health according to gossip: `alive`, `suspect`, `failed` or `left`. Empty without gossip. */
   readonly health: Readonly<Record<string, string>>;

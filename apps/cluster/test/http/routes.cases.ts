@@ -1,37 +1,9 @@
 import test from "ava";
-import { StoreUnavailableError } from "../src/errors.ts";
-import { createServer } from "../src/http/server.ts";
-import { program } from "../src/main.ts";
-import { LocalStore } from "./support/local-store.ts";
+import { StoreUnavailableError } from "../../src/errors.ts";
+import { createServer } from "../../src/http/server.ts";
+import { LocalStore } from "../support/local-store.ts";
 
-// The flags, routes and responses that the documentation of earlier releases describes must not change.
-
-const flags: Readonly<Record<string, string>> = {
-  start: "--nodes --cluster --directory --port --secure --once --input --concurrency",
-  node: "--id --cluster --directory --http --peers --seeds --keys",
-  keygen: "--keys",
-  recover: "--directory --id --voters --yes-i-may-lose-writes",
-  put: "--nodes --if-match",
-  get: "--nodes --stale",
-  delete: "--nodes --if-match",
-  status: "--nodes",
-  load: "--nodes --concurrency",
-};
-
-for (const [name, named] of Object.entries(flags))
-  test(`coterie ${name} has ${named}`, (t) => {
-    const command = program.commands.find((one) => one.name() === name);
-    const has = command!.options.map(({ long }) => long);
-    t.deepEqual(
-      named.split(" ").filter((flag) => !has.includes(flag)),
-      [],
-    );
-    // A new option must not be mandatory, or existing scripts would fail.
-    const mandatory = command!.options.filter((option) => option.mandatory).map(({ long }) => long);
-    t.true(mandatory.every((flag) => named.includes(flag!)));
-  });
-
-test("routes, statuses, headers and bodies have not changed", async (t) => {
+test("routes, statuses, headers and bodies are as documented", async (t) => {
   const store = new LocalStore();
   const server = createServer(store, { cluster: "test" });
   const ask = async (method: "GET" | "PUT" | "DELETE" | "POST", url: string, headers = {}, body?: string) => {

@@ -7,12 +7,12 @@ import type { Member } from "../src/lab/supervisor/member.ts";
 import { Supervisor } from "../src/lab/supervisor/supervisor.ts";
 import { programArguments } from "../src/paths.ts";
 
-export interface RollOverOptions {
-  /** The checkout of the earlier version. */
+export interface UpgradeOptions {
+  /** A checkout of 1.2.0. */
   readonly from: string;
   readonly nodes: number;
   readonly clients: number;
-  /** The pause after the upgrade of each node. */
+  /** How long the clients work in each phase. */
   readonly seconds: number;
   readonly secure: boolean;
   /** Whether to kill the old nodes instead of stopping them cleanly. */
@@ -21,7 +21,7 @@ export interface RollOverOptions {
   readonly say: (text: string) => void;
 }
 
-export interface RollOverReport {
+export interface UpgradeReport {
   readonly history: History<KvInput, KvOutput>;
   readonly counts: Clients["counts"];
   /** The longest time without a response to any client. */
@@ -33,8 +33,8 @@ export interface RollOverReport {
 /** The time limit for a node to catch up after its start. */
 const readyMs = 60_000;
 
-/** Starts a cluster of the earlier version, and restarts its nodes one by one with this version. */
-export async function rollOver(options: RollOverOptions): Promise<RollOverReport> {
+/** Starts a cluster of 1.2.0, stops all nodes, and starts them with this version. The last node starts later. */
+export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport> {
   const { from, nodes, clients: count, seconds, secure, kill, directory, say } = options;
   const failures: string[] = [];
   const layout = { nodes, cluster: "upgrade", directory, port: 0, secure };
@@ -46,22 +46,29 @@ export async function rollOver(options: RollOverOptions): Promise<RollOverReport
     member.program = ["--conditions=@coterie/source", `${from}/apps/cluster/src/main.ts`];
   await supervisor.start();
   await Promise.all(members.map(caughtUp));
-  say(`${nodes} nodes of the old version have a leader`);
+  say(`${nodes} nodes of 1.2.0 have a leader`);
   const clients = startClients(
     members.map(({ url }) => url),
     count,
     seededRandom(1),
   );
   const watch = watchGaps(clients);
-  for (const member of members) {
-    await sleep(seconds * 1_000);
-    if (kill) await supervisor.kill(member);
-    member.program = programArguments;
-    await supervisor.restart(member);
-    await caughtUp(member);
-    say(`${member.id} runs the new version`);
-  }
   await sleep(seconds * 1_000);
+  await Promise.all(
+    members.map((member) => (kill ? supervisor.kill(member) : supervisor.stopMember(member))),
+  );
+  say("all nodes have stopped");
+  for (const member of members) member.program = programArguments;
+  const first = nodes < 3 ? members : members.slice(0, -1);
+  for (const running of new Set([first, members])) {
+    await Promise.all(running.map((member) => supervisor.startMember(member)));
+    await Promise.all(running.map(caughtUp));
+    const before = clients.counts.ok;
+    await sleep(seconds * 1_000);
+    if (clients.counts.ok === before)
+      failures.push(`${running.length} nodes of this version have answered no client`);
+    say(`${running.length} nodes run this version`);
+  }
   const longestGapMs = watch();
   return { history: await clients.stop(), counts: clients.counts, longestGapMs, failures };
 }
