@@ -70,10 +70,10 @@ jobs:
           persist-credentials: false
           fetch-depth: 0
       - uses: ./.github/actions/prepare-checks
-      # Each release creates tags such as @coterie/raft@0.3.0. The commit is the last version before the first tag.
+      # Each release creates tags such as @coterie/raft@2.0.0. The commit is the last version before the first tag.
       - name: Check out the last release
         run: |
-          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo b9d066f39dfdff558b438f24a976c3c12fb9183c)
+          release=$(git describe --tags --abbrev=0 --match '*coterie*@*' HEAD^ || echo b574dab63a7881c7d4af263bba0a77da919af0c2)
           git worktree add --detach "$RUNNER_TEMP/release" "$release"
       - run: npm run nx -- run-many -t generate
         working-directory: ${{ runner.temp }}/release

@@ -18,6 +18,8 @@ export interface Process<Program extends Calls> extends AsyncDisposable {
     name: Name,
     ...args: Parameters<Program[Name]>
   ): Promise<Awaited<ReturnType<Program[Name]>>>;
+  /** What the processes with this label and release have printed. */
+  output(): string;
 }
 
 const { values } = parseArgs({ options: { from: { type: "string" }, only: { type: "string" } } });
@@ -30,7 +32,7 @@ if (!from || !packageFolders(resolve(root, from)).has("cluster")) {
   process.exit(2);
 }
 export const checkouts: Record<Release, string> = { last: resolve(root, from), today: root };
-const callMsMax = 120_000;
+const callMsMax = 180_000;
 const env: NodeJS.ProcessEnv = {
   // A variable such as COTERIE_URL would send the load to a real cluster.
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("COTERIE_"))),
@@ -54,7 +56,8 @@ export async function start<Program extends Calls>(
   label: string,
 ): Promise<Process<Program>> {
   const title = `${label}-${release}`;
-  const log = openSync(join(folder, `${title}.log`), "a");
+  const logFile = join(folder, `${title}.log`);
+  const log = openSync(logFile, "a");
   const child = fork(new URL("child.ts", import.meta.url), [checkouts[release], program.href], {
     cwd: folder,
     env,
@@ -75,6 +78,7 @@ export async function start<Program extends Calls>(
       if (error) throw Object.assign(new Error(`${title}, ${name}: ${error.text}`), { code: error.code });
       return value as never;
     },
+    output: () => readFileSync(logFile, "utf8"),
     async [Symbol.asyncDispose]() {
       if (child.kill("SIGKILL")) await once(child, "exit");
     },

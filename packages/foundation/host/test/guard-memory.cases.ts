@@ -91,7 +91,7 @@ test("a node is no longer undecided once it founds a cluster, or a group has dec
   }
 });
 
-test("founders need not wait for a peer of an earlier version, or without the option", (t) => {
+test("founders need not wait for a peer without a greeting, or without the option", (t) => {
   const a = guardOf("a", newIdentity("a", "1"), { undecided: true });
   t.false(a.found(["a", "b"]));
   a.judge("b", undefined, "comes");

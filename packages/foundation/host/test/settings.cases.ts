@@ -24,10 +24,9 @@ test("a new data folder is read without quotes and comments, and is refused in a
     [`"${root}" # the data`, root, "read as"],
     [`~/${absent}`, `${homedir()}/${absent}`, "read as"],
     [`~${absent}`, `~${absent}`, ""],
-    [`${root}/$NODE`, `${root}/$NODE`, "not replaced"],
   ])
     t.deepEqual(read(given), [path, true, warning]);
-  for (const given of ["", '""', `"${root}`, "$DATA/a", "%DATA%"])
+  for (const given of ["", '""', `"${root}`, "$DATA/a", "%DATA%", `${root}/$NODE`])
     t.throws(() => read(given), { name: "OptionError" }, given);
 });
 

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 
 const pages = ["README.md", "docs/**/*.md", "packages/*/*/README.md", "packages/*/*/docs/**/*.md"];
 
-/** Reads the pages for users. The pages on upgrades and releases are left out, because they describe other releases. */
+/** Reads the pages for users. The pages on upgrades, and the release pages of 1.x, describe other releases. */
 export function readManual(checkout: string): string[] {
   return globSync(pages, { cwd: checkout })
     .filter(

@@ -14,11 +14,12 @@ export const ledgerFile: string = join(folder, "ledger.jsonl");
 export const backup = { url: join(folder, "backup"), key: randomBytes(32).toString("hex") };
 export const running = {} as Record<Name, App>;
 
-const secret = randomBytes(32).toString("hex");
-const seeds = (await freePorts(3)).map((port) => `tcp://127.0.0.1:${port}`);
+export const secret = randomBytes(32).toString("hex");
+export const seeds = (await freePorts(3)).map((port) => `tcp://127.0.0.1:${port}`);
 const ports = await freePorts(2);
 const url = ports.map((port) => `http://127.0.0.1:${port}`).join();
-let token: string | undefined;
+/** How a client connects. The first start adds the token. */
+export const client: { readonly url: string; token?: string } = { url };
 
 const places: Record<Name, { node?: string; port?: number; duties: Program.Duty[] }> = {
   a: { node: "a", port: ports[0]!, duties: ["work", "produce", "edit"] },
@@ -46,7 +47,7 @@ export function optionsOf(id: string): ClusterOptions {
 
 async function open(name: Name, app: App, release: Release): Promise<void> {
   const { node, port, duties } = places[name];
-  await app.call("open", node ? optionsOf(node) : { url, token }, port);
+  await app.call("open", node ? optionsOf(node) : client, port);
   await app.call("load", duties, ledgerFile, release);
   running[name] = app;
 }
@@ -56,13 +57,18 @@ async function stop(app: App): Promise<void> {
   await app[Symbol.asyncDispose]();
 }
 
-export async function startAll(release: Release): Promise<void> {
-  const together = (...names: Name[]): Promise<unknown> =>
-    Promise.all(names.map(async (name) => open(name, await startApp(release, name), release)));
-  await together("a", "b", "c1");
-  token ??= await running.a.call("createToken");
-  await together("c2", "producer", "worker");
-  await running.a.call("ready");
+/** Starts the nodes among these processes together, and then the others. */
+export async function startSome(release: Release, names: readonly Name[]): Promise<void> {
+  const together = (some: Name[]): Promise<unknown> =>
+    Promise.all(some.map(async (name) => open(name, await startApp(release, name), release)));
+  const isNode = (name: Name): boolean => ["a", "b", "c1"].includes(name);
+  await together(names.filter(isNode));
+  client.token ??= await running.a.call("createToken");
+  await together(names.filter((name) => !isNode(name)));
+}
+
+export async function killAll(): Promise<void> {
+  await Promise.all(Object.values(running).map((app) => app[Symbol.asyncDispose]()));
 }
 
 export async function stopLoad(): Promise<void> {
@@ -73,18 +79,4 @@ export async function stopAll(): Promise<void> {
   await stopLoad();
   // Node b is last, because it has no work that needs a majority.
   for (const name of ["producer", "worker", "a", "c2", "c1", "b"] as const) await stop(running[name]);
-}
-
-/** Replaces the processes one at a time. */
-export async function deploy(release: Release, names: readonly Name[]): Promise<void> {
-  const starting = names.map((name) => startApp(release, name));
-  for (const [i, name] of names.entries()) {
-    const [old, app] = [running[name], await starting[i]!];
-    // As with `pm2 reload`, the new process is first a client of the old one.
-    const isReload = places[name].node === "c";
-    if (!isReload) await stop(old);
-    await open(name, app, release);
-    if (isReload) await stop(old);
-    await app.call("ready");
-  }
 }

@@ -17,7 +17,12 @@ export interface Entry {
   /** The token of a lock, the second of a scheduled job, or else the id that the producer has chosen. */
   readonly id: string;
   readonly idempotencyKey?: string;
+  /** The wall clock's time. */
+  readonly at: number;
 }
+
+/** A handler that has ended this shortly before the kill may not have been acknowledged. */
+const interruptedMs = 2_000;
 
 export const append = (file: string, entry: Entry): void =>
   appendFileSync(file, `${JSON.stringify(entry)}\n`);
@@ -68,19 +73,34 @@ function faultsOfKeys(entries: readonly Entry[]): string[] {
     .map(([first]) => `${first!.id} has changed its idempotency key`);
   if (new Set(jobs.map(([first]) => first!.idempotencyKey)).size < jobs.length)
     faults.push("different jobs share an idempotency key");
-  for (const begun of ["last", "today"])
-    if (
-      !jobs.some(
-        (attempts) => attempts[0]!.release === begun && attempts.some(({ release }) => release !== begun),
-      )
-    )
-      faults.push(`no job that began on "${begun}" was retried on the other release`);
+  if (!jobs.some((attempts) => attempts[0]!.release === "last" && attempts.at(-1)!.release === "today"))
+    faults.push("no job that began on the last release was retried today");
   return faults;
 }
 
-/** Once the cluster has finished its work, each handler must have run once. */
+/** Once the cluster has finished its work, each handler must have run once. Only one that the kill has interrupted may run again. */
 export function faultsOfWork(entries: readonly Entry[]): string[] {
-  const done = (kind: Kind): string[] => idsOf(entries, kind, "done");
+  const [before, after] = [
+    entries.filter(({ release }) => release === "last"),
+    entries.filter(({ release }) => release === "today"),
+  ];
+  const done = (kind: Kind): string[] => {
+    const again = idsOf(after, kind, "done");
+    const mayRepeat = ({ id, at, kind: its, event }: Entry): boolean =>
+      its === kind &&
+      event === "done" &&
+      at > before.at(-1)!.at - interruptedMs &&
+      kind !== "lock" &&
+      again.includes(id);
+    return [
+      ...idsOf(
+        before.filter((entry) => !mayRepeat(entry)),
+        kind,
+        "done",
+      ),
+      ...again,
+    ];
+  };
   const steps = idsOf(entries, "workflow", "acknowledged").flatMap((id) => [`${id} first`, `${id} task`]);
   const seconds = done("schedule").map(Number);
   const first = Math.min(...seconds);

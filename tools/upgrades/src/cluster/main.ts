@@ -1,38 +1,30 @@
-// Upgrades a cluster under load, rolls it back, restores its backups, and finally raises its version.
+// Kills a busy cluster of the last release, and continues it with today's. Each release must refuse the other.
 import assert from "node:assert/strict";
+import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RestoreOptions } from "@coterie/cluster";
-import { assertRefused, folder, say } from "../trial.ts";
+import type { ClusterOptions, RestoreOptions } from "@coterie/cluster";
+import { assertRefused, folder, type Release, say } from "../trial.ts";
 import {
-  type App,
   backup,
-  deploy,
+  client,
+  killAll,
   ledgerFile,
-  type Name,
   nodes,
   optionsOf,
   running,
-  startAll,
+  secret,
+  seeds,
   startApp,
+  startSome,
   stopAll,
   stopLoad,
 } from "./deployment.ts";
-import {
-  type Contents,
-  type Entry,
-  faultsOfContents,
-  faultsOfWork,
-  idleKinds,
-  idsOf,
-  read,
-  storedKinds,
-} from "./ledger.ts";
+import { type Entry, faultsOfContents, faultsOfWork, idleKinds, read } from "./ledger.ts";
 
 const ledger = (): Entry[] => read(ledgerFile);
-/** Release 0.3.0 does not report its cluster version. */
-const versionsOf = async (app: App): Promise<{ current: number; latest: number }> =>
-  (await app.call("status")).clusterVersion ?? { current: 5, latest: 5 };
+const namesUpgrade = /From 1\.x/;
+const refusalMs = 15_000;
 
 /** Repeats an assertion until it holds, for up to a minute. */
 async function soon(check: () => unknown): Promise<unknown> {
@@ -44,13 +36,13 @@ async function soon(check: () => unknown): Promise<unknown> {
     }
 }
 
-/** After the change, all nodes must have this cluster version, and work of each kind must go on. */
-async function phase(title: string, version: number): Promise<void> {
+/** After a change, work of each kind must go on. Resolves with the cluster version. */
+async function phase(title: string): Promise<number> {
   const { length } = ledger();
   await soon(() => assert.deepEqual(idleKinds(ledger().slice(length)), []));
-  for (const app of [running.a, running.b, running.c1])
-    await soon(async () => assert.equal((await versionsOf(app)).current, version));
+  const { current: version } = (await running.a.call("status")).clusterVersion;
   say(`${title}: version ${version}, ${ledger().length} entries in the ledger`);
+  return version;
 }
 
 /** Waits until the continuous backup has everything that is acknowledged now, and resolves with those entries. */
@@ -68,82 +60,100 @@ async function uploaded(): Promise<Entry[]> {
   return entries;
 }
 
-async function restoreWithLast(
+async function restore(
+  release: Release,
   label: string,
-  restore: string | RestoreOptions,
+  from: RestoreOptions,
   entries: Entry[],
-): Promise<Contents> {
-  await using app = await startApp("last", label);
-  await app.call("open", { id: "restored", directory: join(folder, label), restore });
-  const contents = await app.call("contents");
-  assert.deepEqual(faultsOfContents(entries, contents), []);
-  say(`the last release has restored "${label}"`);
-  return contents;
+): Promise<void> {
+  await using app = await startApp(release, label);
+  await app.call("open", { id: "restored", directory: join(folder, label), restore: from });
+  assert.deepEqual(faultsOfContents(entries, await app.call("contents")), []);
+  say(`restored: ${label}`);
 }
 
-async function restoreMoment(label: string): Promise<void> {
-  const contents = await restoreWithLast(label, { ...backup, at: moment }, beforeUpgrade);
-  const later = ledger().filter(({ release }) => release === "today");
-  for (const kind of storedKinds)
-    assert.deepEqual(
-      idsOf(later, kind, "acknowledged").filter((id) => contents[kind].includes(id)),
-      [],
-    );
+/** The process must fail to write, and its error or its log must give this reason. */
+async function refused(
+  release: Release,
+  label: string,
+  options: ClusterOptions,
+  reason: RegExp,
+  timeoutMs: number = refusalMs,
+): Promise<void> {
+  await using app = await startApp(release, label);
+  const error = await app.call("refusalOf", options, timeoutMs);
+  assert(error !== undefined, `${label} was not refused`);
+  assert.match(`${error}\n${app.output()}`, reason, label);
+  say(`refused: ${label}`);
 }
 
-// In these orders, clients of each release meet nodes of the other.
-const all: Name[] = ["producer", "a", "c1", "c2", "b", "worker"];
-const half: Name[] = ["worker", "b", "c1"];
-const file = join(folder, "today.backup");
+const filesOfHost = (id: string): string[] => readdirSync(join(folder, id, "host")).sort();
 
-await import("./forwarding.ts");
-await startAll("last");
-const { current } = await versionsOf(running.a);
-await phase("the last release", current);
+await startSome("last", ["a", "b", "c1", "c2", "producer", "worker"]);
+await running.a.call("ready", true);
+const lastVersion = await phase("the last release");
+
+const filesBefore = filesOfHost("a");
+const empty = (id: string): ClusterOptions => ({ id, directory: join(folder, id), secret });
+await Promise.all([
+  refused("today", "new-client", client, namesUpgrade),
+  refused("today", "new-process-on-a-held-folder", optionsOf("a"), namesUpgrade, 120_000),
+  refused("today", "new-founder", { ...empty("d"), seeds, founders: ["d"] }, namesUpgrade),
+  refused(
+    "today",
+    "new-automatic-restore",
+    { ...empty("e"), backup, restore: "auto" },
+    /still writes/,
+    120_000,
+  ),
+]);
+assert.deepEqual(filesOfHost("a"), filesBefore);
+await phase("the last release, after its refusals");
 const beforeUpgrade = await uploaded();
 const moment = Date.now();
 
-await deploy("today", all);
-await phase("forward", current);
-const { latest } = await versionsOf(running.a);
-await deploy("last", half);
-await phase("halfway back", current);
-await deploy("today", half);
-await phase("forward again", current);
+await sleep(2_000);
+await killAll();
+const backupCopy = { ...backup, url: join(folder, "backup-copy") };
+cpSync(backup.url, backupCopy.url, { recursive: true });
+await startSome("today", ["a", "b", "producer", "worker"]);
+const { current, latest } = (await running.a.call("status")).clusterVersion;
+assert(current === latest && current > lastVersion, `the cluster has version ${current}`);
+await phase("today, with two members");
 
-const beforeFile = ledger();
-await running.b.call("synchronize");
-await running.b.call("takeBackup", file);
-await deploy("last", all);
-await phase("all the way back", current);
 await Promise.all([
-  restoreMoment("before-upgrade"),
-  restoreWithLast("file-of-today", file, beforeFile),
-  uploaded().then((entries) => restoreWithLast("latest-point", backup, entries)),
+  refused("last", "old-node", optionsOf("c"), namesUpgrade),
+  refused("last", "old-client", client, namesUpgrade),
+  refused("last", "old-process-on-a-held-folder", optionsOf("a"), /2\.0\.0|From 1\.x/),
 ]);
+for (const app of [running.a, running.b])
+  assert.equal(app.output().match(/"c" runs Coterie 1\.x/g)?.length, 1, "a refused node is logged once");
+await phase("today, after its refusals");
 
-await deploy("today", all);
-await phase("forward for good", current);
-await running.producer.call("raiseVersion");
-await phase("after raiseVersion", latest);
-await uploaded();
+await startSome("today", ["c1", "c2"]);
+await running.c1.call("ready", true);
+await phase("today, with three members");
+const afterUpgrade = await uploaded();
 await stopAll();
-if (latest > current) {
-  await using app = await startApp("last", "refused");
+{
+  await using app = await startApp("last", "refusing");
   for (const id of nodes) await assertRefused(join(folder, id), () => app.call("open", optionsOf(id)));
   say("the last release refuses each folder, and changes nothing");
-} else {
-  await startAll("last");
-  await phase("back again, because the releases have the same version", current);
-  await stopAll();
 }
-await Promise.all([restoreMoment("before-upgrade-again"), startAll("today")]);
-await phase("restarted", latest);
+await Promise.all([
+  restore("last", "copy-by-the-last-release", backupCopy, beforeUpgrade),
+  restore("today", "moment-before-the-upgrade", { ...backup, at: moment }, beforeUpgrade),
+  restore("today", "latest-point", backup, afterUpgrade),
+]);
 
+await startSome("today", ["a", "b", "c1", "c2", "producer", "worker"]);
+await phase("restarted");
 await stopLoad();
 await running.b.call("finish");
 await soon(() => assert.deepEqual(faultsOfWork(ledger()), []));
 await running.b.call("synchronize");
-assert.deepEqual(faultsOfContents(ledger(), await running.b.call("contents")), []);
+const contents = await running.b.call("contents");
+assert.deepEqual(faultsOfContents(ledger(), contents), []);
+assert(!contents.store.includes("refused"), "a refused process has written");
 await stopAll();
-say("nothing was lost or repeated");
+say("nothing was lost, and only interrupted handlers were repeated");

@@ -1,6 +1,5 @@
-// The application that every process runs. All stops are clean, so no call may fail: an error ends the process and the trial.
+// The application that every process runs. No call of the load may fail: an error ends the process and the trial.
 import assert from "node:assert/strict";
-import { writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   type ClusterHandle,
@@ -67,12 +66,28 @@ export async function open(options: ClusterOptions, port?: number): Promise<void
   if (port) await serve(cluster, port);
 }
 
+/** Opens the cluster as a user would, and writes once. Resolves with the error's text, or undefined after a success. */
+export async function refusalOf(options: ClusterOptions, timeoutMs: number): Promise<string | undefined> {
+  try {
+    await using refused = await openCluster({
+      ...options,
+      logger: console,
+      signal: AbortSignal.timeout(timeoutMs),
+    });
+    await (await refused.store({ timeoutMs })).put("ids/refused", "refused", { timeoutMs });
+    return undefined;
+  } catch (error) {
+    return String(error);
+  }
+}
+
 export async function load(duties: readonly Duty[], ledger: string, release: Release): Promise<void> {
   record = (kind, event, id, idempotencyKey) =>
-    append(ledger, { release, kind, event, id, ...(idempotencyKey && { idempotencyKey }) });
+    append(ledger, { release, kind, event, id, at: Date.now(), ...(idempotencyKey && { idempotencyKey }) });
   if (duties.includes("edit")) {
     const documents = await cluster.documents(wait);
-    loops.push(repeat("document", (id) => documents.use("list", (text: Text) => text.insert(0, `${id}\n`))));
+    const handle = await documents.open("list");
+    loops.push(repeat("document", (id) => handle.change((text: Text) => text.insert(0, `${id}\n`))));
   }
   if (duties.every((duty) => duty === "edit")) return;
 
@@ -128,10 +143,8 @@ export async function close(): Promise<void> {
   await cluster.close(wait);
 }
 
-export const ready = (): Promise<void> => cluster.ready({ allVoters: true, ...wait });
+export const ready = (allVoters: boolean): Promise<void> => cluster.ready({ allVoters, ...wait });
 export const status = (): ClusterStatus => cluster.status();
-export const raiseVersion = (): Promise<unknown> => cluster.raiseVersion(wait);
-export const takeBackup = (file: string): Promise<void> => writeFile(file, cluster.backup(wait));
 export const finish = async (): Promise<number> => (await cluster.store()).put("finish", "", wait);
 export const synchronize = async (): Promise<void> => (await cluster.documents()).synchronize(wait);
 export const createToken = async (): Promise<string> =>

@@ -4,8 +4,7 @@ import { createCoordinator, openKeyValues } from "@coterie/commit";
 import { type Document, schema, type Text } from "@coterie/crdt";
 import { serveDocuments } from "@coterie/crdt-sync";
 import { createDht } from "@coterie/dht";
-import * as hosts from "@coterie/host";
-import * as clusters from "@coterie/host/clusters";
+import { createHost, type Host } from "@coterie/host";
 import { createPaxos } from "@coterie/paxos";
 import { createQueues } from "@coterie/queue";
 import { createRaft } from "@coterie/raft";
@@ -13,7 +12,7 @@ import { stateMachine } from "@coterie/state-machine";
 import { until } from "@coterie/test-support";
 
 /** Reads the stored list, appends the items, and resolves with what it has read. */
-type Append = (host: hosts.Host, items: readonly string[], directory: string) => Promise<string[]>;
+type Append = (host: Host, items: readonly string[], directory: string) => Promise<string[]>;
 
 const snapshots = { snapshotEntries: 16, trailingEntries: 4 };
 
@@ -113,21 +112,9 @@ const packages: Record<string, Append> = {
   "queues-on-disk": inQueue(true),
 };
 
-const openHost = (directory: string): Promise<hosts.Host> =>
-  hosts.createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
-
 export const names = (): string[] => Object.keys(packages);
 
 export async function append(name: string, directory: string, items: readonly string[]): Promise<string[]> {
-  await using host = await openHost(directory);
+  await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", directory });
   return await packages[name]!(host, items, directory);
-}
-
-/** Resolves with the folder's new format. */
-export async function raiseFormat(directory: string): Promise<number> {
-  // Release 0.3.0 has only one format.
-  if (!hosts.raiseFormat) return 1;
-  await using host = await openHost(directory);
-  await hosts.raiseFormat(host);
-  return await clusters.formatOf(host.disk);
 }

@@ -177,7 +177,7 @@ test("a link tries the other addresses after a failed attempt, but keeps an addr
   t.is(a.refused.length, 2, "a refusal after a success is reported again");
 });
 
-test("a node of the first release with another id gets no record", async (t) => {
+test("a node that answers with another id gets no record", async (t) => {
   const sockets = new HandSockets();
   const a = sockets.node("a");
   const answer = linkFrame({ kind: LinkKind.ANSWER, node: "c" });

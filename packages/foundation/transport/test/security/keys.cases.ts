@@ -12,7 +12,7 @@ test("keys are encoded as in ZeroMQ's RFC 32", (t) => {
   t.deepEqual(fromZ85(toZ85(Buffer.alloc(8, 0xff))), Buffer.alloc(8, 0xff));
 });
 
-test("keys, proofs and ids of channels are those that nodes of earlier versions compute", (t) => {
+test("keys, proofs and ids of channels are those that the wire format prescribes", (t) => {
   const keys = keysFromSecret("3f9a1c7e5b2d4860");
   t.is(keys.publicKey, "?Y#ajfE*6dZJ+!Zxg4KWEb$$dccppv*3q9lUCc[I");
   t.is(keyOf(keys, "anyone"), keys.publicKey);

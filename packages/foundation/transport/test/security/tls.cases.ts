@@ -18,7 +18,7 @@ import { listenOnLoopback, ownLoopback, until } from "../support/zmq.ts";
 
 const [old, next] = [keysFromSecret("3f9a1c7e5b2d4860"), keysFromSecret("0684d2b5e7c1a9f3")];
 const both = keysFromSecrets(["0684d2b5e7c1a9f3", "3f9a1c7e5b2d4860"]);
-/** The keys as earlier versions derive them, so the node has only CURVE. */
+/** The keys without the one for TLS, so the node has only CURVE. */
 const withoutTls = ({ shared: _, ...keys }) => keys;
 const withOpenssl = needs("openssl", hasOpenssl, test.serial);
 

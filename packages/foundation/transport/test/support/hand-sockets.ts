@@ -41,8 +41,7 @@ class Wire {
   }
 
   sendFirst(message) {
-    if (Array.isArray(message) && message[0] === question && Hello.decode(message[1]).bulk)
-      this.lane = "bulk";
+    if (message[0] === question && message[1] && Hello.decode(message[1]).bulk) this.lane = "bulk";
     this.#urgent.push([message].flat());
     this.send();
   }
