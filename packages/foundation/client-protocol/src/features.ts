@@ -1,56 +1,8 @@
-// What nodes have learned since the first release with clients. See "Features" in INTERNALS.md.
+// What nodes have learned within this version of the protocol. See "Features" in INTERNALS.md.
 import { decode } from "./frames.ts";
 
 /** Each feature has the paths of the methods, fields and values that need it. A released line never changes. */
-export const features = {
-  "consumer-pools": ["queues.propose/command/type=consume/pool"],
-  "store-fullness": ["store.fullness"],
-  // Running work marks its writes by itself. A node without a reserve must take them as ordinary writes.
-  "quota-reserve": [],
-  // The node has version 10 of the queues' commands. Its group may still use an earlier one.
-  "queues-10": [],
-  "custom-ids": [
-    "queues.propose/command/type=cancel-id",
-    "queues.propose/command/messages/rememberMs",
-    "queues.propose/command/message/rememberMs",
-    "queues.propose/command/flows/rememberMs",
-    "queues.read/query/type=life-of-id",
-  ],
-  "declared-settings": ["queues.propose/command/settings/declared", "queues.lookUp/settings/declared"],
-  jitter: ["queues.propose/command/settings/jitter", "queues.lookUp/settings/jitter"],
-  "debounce-limit": ["queues.propose/command/*/delayMsMax"],
-  "key-priority": ["queues.propose/command/*/keyPriority"],
-  outcomes: ["queues.outcomes", "queues.follow", "queues.propose/command/*/awaitedBy"],
-  "put-batches": ["queues.propose/command/type=put-batch"],
-  "delivery-rows": ["queues.deliveries/takesRows"],
-  "owned-jobs": ["queues.propose/command/flows/owns"],
-  "move-pages": ["queues.propose/command/type=move/afterId"],
-  "schedule-tags": ["tasks.change/declarations/tags"],
-  "cluster-version": ["cluster.raiseVersion"],
-  "problem-list": ["inspector.problems"],
-  "store-batches": [
-    "store.batchCounts",
-    "store.getMany",
-    "store.propose/command/type=batch",
-    "store.propose/command/omitsAnswers",
-  ],
-  "running-definitions": [
-    "queues.propose/command/type=declare",
-    "queues.propose/command/settings/reset",
-    "queues.lookUp/settings/reset",
-    "queues.read/query/type=origins",
-  ],
-  "late-acknowledgements": ["queues.propose/command/type=acknowledge-late"],
-  "object-methods": ["objects.register/types/methods", "objects.register/types/isYielded"],
-  "kept-turns": ["queues.propose/command/*/keepsTurn"],
-  "schedule-states": [
-    "tasks.change/declarations/addsLate",
-    "tasks.change/declarations/needsCode",
-    "tasks.schedules/all",
-  ],
-  "raw-schedules": ["tasks.change/declarations/isRaw"],
-  "forwarded-requests": ["http.request/token", "http.request/headers/coterie-request-id"],
-} as const;
+export const features = {} as const;
 
 export type Feature = keyof typeof features;
 

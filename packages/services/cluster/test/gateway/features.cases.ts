@@ -19,7 +19,7 @@ async function connected(t) {
   return { node, client, gateway, link };
 }
 
-test.serial("a feature covers exactly what the first gateways did not accept", async (t) => {
+test.serial("a feature covers exactly what the baseline does not have", async (t) => {
   const paths = await pathsOf((await connected(t)).gateway);
   const first = readFileSync(new URL("first-protocol.txt", import.meta.url), "utf8").match(/^\w.*/gm);
   const all = new MissingFeatures();
@@ -32,7 +32,7 @@ test.serial("a feature covers exactly what the first gateways did not accept", a
   t.deepEqual(
     first.filter((path) => !paths.includes(path) || covering(path)),
     [],
-    "Earlier clients and nodes use these paths.",
+    "Clients and nodes of 2.0 use these paths.",
   );
 });
 

@@ -6,7 +6,7 @@ import { userOf } from "../support/workflows.ts";
 const quiet = { onError() {} };
 
 async function started(t: ExecutionContext) {
-  const cluster = await testCluster({ log() {} });
+  const cluster = await testCluster({ onWarning() {} });
   t.teardown(() => cluster[Symbol.asyncDispose]());
   return { cluster, tasks: await cluster.tasks(), user: userOf(cluster) };
 }

@@ -53,7 +53,7 @@ for (const side of ["node", "client"] as const)
 
 test("a retry from an earlier step repeats that step, and looking wakes no run", async (t) => {
   // In real time, a busy process may lose its lease, and register again while the test counts writes.
-  await using node = await testCluster({ log() {} });
+  await using node = await testCluster({ onWarning() {} });
   const user = userOf(node);
   const { order, bank, done } = shop();
   const objects = await node.objects({ order }, { idleMs: 1 });
