@@ -122,8 +122,9 @@ const orders = {
     else {
       const tasks = await cluster.tasks();
       for (let after; count === 0 || after !== undefined; ) {
-        const page = await tasks.list("mail", {
-          state: name === "delayed" ? "delayed" : "waiting",
+        const page = await tasks.search({
+          name: "mail",
+          status: name === "delayed" ? "delayed" : "waiting",
           after,
           limit: 1_000,
         });

@@ -33,7 +33,7 @@ let opened: Awaited<ReturnType<typeof openObjects>> | undefined;
 
 async function openObjects() {
   const { defineObject }: typeof import("@coterie/objects") = await load("@coterie/objects");
-  const { defineWorkflow, resultOf }: typeof import("@coterie/objects/workflows") = await load(
+  const { defineWorkflow, runsOf }: typeof import("@coterie/objects/workflows") = await load(
     "@coterie/objects/workflows",
   );
   const counter = defineObject({ initial: { count: 0 }, methods: { add: (object) => ++object.state.count } });
@@ -44,7 +44,7 @@ async function openObjects() {
       return run.step("third", () => second + 1);
     },
   });
-  return { objects: await cluster.objects({ counter, threeSteps }), resultOf };
+  return { objects: await cluster.objects({ counter, threeSteps }), runsOf };
 }
 
 const openers: Readonly<Record<Kind, () => Promise<Work>>> = {
@@ -95,13 +95,13 @@ const openers: Readonly<Record<Kind, () => Promise<Work>>> = {
   },
   async workflow() {
     opened ??= await openObjects();
-    const { objects, resultOf } = opened;
+    const { objects, runsOf } = opened;
     return {
       async call() {
         const call = calls++;
         const name = `${process.pid}-${call}`;
         await objects.get("threeSteps", name).start(call);
-        equal(await resultOf(objects, "threeSteps", name), call + 3);
+        equal(await runsOf(objects).result("threeSteps", name), call + 3);
       },
     };
   },

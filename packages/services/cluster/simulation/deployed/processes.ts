@@ -10,6 +10,7 @@ import * as library from "../../src/index.ts";
 import { inStep } from "../../src/node/aligned-clock.ts";
 import type { ClusterNode } from "../../src/node/cluster-node.ts";
 import { measureMachine } from "../../src/node/quota/capacity.ts";
+import { startCluster } from "../../src/node/start-cluster.ts";
 import type { NodeStartOptions } from "../../src/node/start-options.ts";
 import { type Application, type Effect, openApplication } from "../workload/application.ts";
 import type { Leader, SimulatedBucket } from "./bucket.ts";
@@ -92,7 +93,7 @@ export async function startNode(
       },
     },
   };
-  process.node = (await library.startCluster(host, membership, options, async () =>
+  process.node = (await startCluster(host, membership, options, async () =>
     membership[Symbol.asyncDispose](),
   )) as ClusterNode;
   process.cluster = process.node;

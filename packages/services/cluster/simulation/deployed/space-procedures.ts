@@ -1,6 +1,6 @@
 // What a cluster must do when its disks or its quota are full.
 import type { NodeId } from "@coterie/host";
-import { resultOf } from "@coterie/objects/workflows";
+import { runsOf } from "@coterie/objects/workflows";
 import { pick } from "@coterie/simulation";
 import { defineWorkflow } from "../../src/index.ts";
 import { type Deployment, progressMs, Violation } from "./deployment.ts";
@@ -125,7 +125,7 @@ export async function finishRuns(deployment: Deployment): Promise<void> {
     await deployment
       .on("admin", async () => {
         await objects.call("report", `${i}`, "start", []);
-        await resultOf(objects, "report", `${i}`, { timeoutMs: progressMs });
+        await runsOf(objects).result("report", `${i}`, { timeoutMs: progressMs });
       })
       .catch((error: unknown) => {
         throw new Violation("no end of work", `after ${i} finished runs: ${error}`);

@@ -2,7 +2,7 @@
 /// <reference lib="esnext.array" />
 import { sleep, TimeoutError, type Wait } from "@coterie/host";
 import type { Definitions, Objects } from "@coterie/objects";
-import type { Run, StepContext } from "@coterie/objects/workflows";
+import type { WorkflowRun, WorkflowStep } from "@coterie/objects/workflows";
 import type { Store } from "@coterie/store";
 import type { TaskContext, TasksHandle } from "@coterie/tasks";
 import type * as Library from "../../src/index.ts";
@@ -53,7 +53,7 @@ export const jobNames: readonly string[] = ["app-note", "app-parent", "app-doubl
 
 /** Faults must not use up the attempts of a job. */
 const patient = { attemptsMax: 1_000, lostAttemptsMax: 1_000, backoffMs: 100, backoffMsMax: 1_000 };
-const patientStep = { retries: 1_000, backoffMs: 100, backoffMsMax: 1_000 };
+const patientStep = { attemptsMax: 1_001, backoffMs: 100, backoffMsMax: 1_000 };
 
 const untracked: NonNullable<ApplicationOptions["track"]> = (_, act) => act();
 
@@ -85,9 +85,9 @@ function definitionsOf(
     initial: [] as number[],
     methods: { append: (object, id: number) => object.state.push(id), read: (object) => object.state },
   });
-  async function order(run: Run, id: number | null): Promise<void> {
+  async function order(run: WorkflowRun, id: number | null): Promise<void> {
     if (id === null) return;
-    const step = (name: string, act: (context: StepContext) => Promise<unknown>): Promise<unknown> =>
+    const step = (name: string, act: (context: WorkflowStep) => Promise<unknown>): Promise<unknown> =>
       run.step(
         name,
         async (context) => {

@@ -3,7 +3,7 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineObject } from "@coterie/objects";
-import { defineWorkflow, type Run, resultOf } from "@coterie/objects/workflows";
+import { defineWorkflow, runsOf, type WorkflowRun } from "@coterie/objects/workflows";
 import { openCluster } from "../../src/index.ts";
 import { serveCalls } from "../serve-calls.ts";
 
@@ -14,7 +14,7 @@ const { store, tasks } = await cluster.services(["store", "tasks"]);
 await tasks.work("mail", () => {});
 
 /** Each step notes that it has begun, takes its time, and then uses an object and the tasks. */
-async function order(run: Run, durations: readonly number[]): Promise<void> {
+async function order(run: WorkflowRun, durations: readonly number[]): Promise<void> {
   for (const [i, ms] of durations.entries())
     await run.step(`step ${i}`, async ({ objects, key }) => {
       appendFileSync(stepsFile, `${run.id} ${i}\n`);
@@ -35,7 +35,7 @@ const calls = {
   ready: () => cluster.ready({ timeoutMs: 60_000, allVoters: true }),
   order: async (id: string, durations: readonly number[]) => {
     await objects.get("order", id).start(durations);
-    await resultOf(objects, "order", id);
+    await runsOf(objects).result("order", id);
   },
   /** Starts short runs, 64 at a time. */
   async brief(count: number) {

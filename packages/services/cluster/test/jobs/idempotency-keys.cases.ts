@@ -1,4 +1,5 @@
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { defineTask } from "@coterie/tasks";
 import test from "ava";
 import { testCluster } from "../../src/testing/index.ts";
 
@@ -25,21 +26,20 @@ test("two clusters that do the same at the same time have different idempotency 
   for (const key of keys) t.regex(key, /^[0-9a-f]{32}$/);
 });
 
-for (const release of ["this", "an earlier"])
-  test(`a job of ${release} release keeps its key in attempts, retries and its hook, but not if it is replaced`, async (t) => {
+for (const hasKey of [true, false])
+  test(`a job ${hasKey ? "with" : "without"} a stored key keeps its key in attempts, retries and its hook, but not if it is replaced`, async (t) => {
     await using cluster = await start();
     const tasks = await cluster.tasks();
     const queue = await (await cluster.queues()).open("job", { attemptsMax: 2, backoffMs: 1_000 });
     const options = { id: "one", replace: true };
-    const add = (input) =>
-      release === "this" ? tasks.add("job", input, options) : queue.put({ input }, options);
+    const add = (input) => (hasKey ? tasks.add("job", input, options) : queue.put({ input }, options));
     const keys: string[] = [];
     const note = ({ idempotencyKey }): void => void keys.push(idempotencyKey);
     const fail = (task): never => {
       note(task);
       throw new Error("declined");
     };
-    await tasks.work("job", fail, { onFailure: note });
+    await tasks.work(defineTask("job", { onFailure: note }), fail);
     const id = await add(1);
     await cluster.advance(100);
     t.is(await add(2), id);

@@ -4,8 +4,8 @@ import { createServer } from "node:http";
 import { setImmediate as turn } from "node:timers/promises";
 import { reserveShare } from "@coterie/node-kit";
 import { defineObject } from "@coterie/objects";
-import { connectTasks, defineWorkflow, resultOf } from "@coterie/objects/workflows";
-import { leastLoaded } from "@coterie/tasks";
+import { connectTasks, defineWorkflow, runsOf } from "@coterie/objects/workflows";
+import { defineTask, leastLoaded } from "@coterie/tasks";
 import { temporaryFolder } from "@coterie/test-support";
 import test from "ava";
 import { connect } from "../../src/client/index.ts";
@@ -80,7 +80,7 @@ for (const [role, start] of Object.entries(roles))
         async run(run, input) {
           await run.task("mail", input);
           try {
-            await run.step("charge", fail, { retries: 0 });
+            await run.step("charge", fail, { attemptsMax: 1 });
           } finally {
             await run.step("undo", note, { cleanup: true });
           }
@@ -91,7 +91,7 @@ for (const [role, start] of Object.entries(roles))
       await connectTasks(objects, tasks);
       await tasks.work("mail", note);
       await tasks.configure("refused", { attemptsMax: 1 });
-      await tasks.work("refused", fail, { onFailure: note, onError() {} });
+      await tasks.work(defineTask("refused", { onFailure: note }), fail, { onError() {} });
       await tasks.add("refused", "acme");
       const news = await queues.open("news");
       news.notify(note);
@@ -202,7 +202,7 @@ test.serial("after a reload, only the new middleware runs, and not for replayed 
   await waits.promise;
   const objects = await load("new");
   await objects.get("order", "a").send("go");
-  await resultOf(objects, "order", "a");
+  await runsOf(objects).result("order", "a");
   t.true(replays > 1);
   t.deepEqual(seen, ["old charge", "new ship"]);
 });

@@ -94,7 +94,7 @@ for (const role of ["node", "client"]) {
         const begin = (input) =>
           new Promise((onProgress) => tasks.run(task, input, { onProgress }).catch(() => {}));
         pids.push(await begin("child"));
-        const [{ id }] = (await tasks.list(task, { state: "running" })).tasks;
+        const [{ id }] = (await tasks.search({ name: task.name, status: "running" })).tasks;
         await tasks.cancel(id, { running: true });
         pids.push(await begin("child"));
         concurrencyLimit.concurrency = 2;
@@ -127,7 +127,7 @@ for (const role of ["node", "client"]) {
         const spin = () =>
           new Promise((onProgress) => tasks.run(task, "spin", { onProgress }).catch(() => {}));
         await spin();
-        const [{ id }] = (await tasks.list(task, { state: "running" })).tasks;
+        const [{ id }] = (await tasks.search({ name: task.name, status: "running" })).tasks;
         t.true(await tasks.cancel(id, { running: true }));
         // The worker runs one task at a time, so the next one starts only if the thread has ended.
         await tasks.run(task, null);

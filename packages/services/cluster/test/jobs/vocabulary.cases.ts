@@ -7,7 +7,7 @@ const fail = (): never => {
   throw new Error("declined");
 };
 
-test("the options of a step mean the same under both names, which must agree", async (t) => {
+test("a step counts its attempts like a job", async (t) => {
   await using cluster = await testCluster({ onWarning() {} });
   const failing = defineWorkflow({
     run: (run, options) => run.step("a", fail, { backoffMs: 0, ...options }),
@@ -20,14 +20,12 @@ test("the options of a step mean the same under both names, which must agree", a
     await t.throwsAsync(runs.result("failing", id), { code: "WORKFLOW_FAILED" });
     return runs.get("failing", id);
   };
-  const given = [{}, { attemptsMax: 1 }, { retries: 1 }, { attemptsMax: 3, retries: 2 }];
+  const given = [{}, { attemptsMax: 1 }, { attemptsMax: 3 }];
   const ended = await Promise.all(given.map((options) => endOf(options)));
   t.deepEqual(
     ended.map(({ steps }) => steps[0].attempts),
-    [4, 1, 2, 3],
+    [4, 1, 3],
   );
-  for (const options of [{ attemptsMax: 2, retries: 2 }, { holdMsMax: 1, timeoutMs: 2 }, { retries: -1 }])
-    t.is((await endOf(options)).error.name, "OptionError");
 });
 
 test("jobs and runs are read with the same names", async (t) => {
@@ -53,11 +51,10 @@ test("jobs and runs are read with the same names", async (t) => {
       t.is((page.tasks ?? page.runs).length, count);
     }
   }
-  t.like(await tasks.search({ state: "done", status: "completed" }), { tasks: [{ state: "done" }] });
-  await t.throwsAsync(tasks.search({ state: "done", status: "failed" }), { name: "OptionError" });
+  await t.throwsAsync(tasks.search({ state: "done" }), { name: "OptionError", message: /status/ });
 });
 
-test("get and search know what inspect and list know, also without a history", async (t) => {
+test("get and search know waiting jobs, also without a history", async (t) => {
   await using cluster = await testCluster();
   const tasks = await cluster.tasks();
   await tasks.configure("part", { keepMs: 0 });
@@ -82,20 +79,20 @@ test("a worker calls the onFailure of its definition, and warnings speak of the 
   t.notRegex(warnings.join(), /(message|task) \d/i);
 });
 
-test("an option that means something else for a workflow causes a warning", async (t) => {
+test("an option that means something else for a workflow is refused", async (t) => {
   const warnings = [];
   const listener = ({ message }) => warnings.push(message);
   process.on("warning", listener);
   t.teardown(() => process.off("warning", listener));
   await using cluster = await testCluster({ onWarning: (text) => warnings.push(text) });
   const tasks = await cluster.tasks();
-  defineTask("a", { retries: 2 });
+  t.throws(() => defineTask("a", { retries: 2 }), { name: "OptionError", message: /"retries".*attemptsMax/ });
   await tasks.configure("a", { timeoutMs: 60_000 });
   await tasks.configure("lone", { keyRateMax: 5 });
   await tasks.configure("paired", { keyRateMax: 5, keyConcurrencyMax: 1 });
   await tasks.configure("paired", { keyRateMax: 6 });
   await cluster.advance(0);
-  for (const text of [/"retries".*attemptsMax/, /configure waits.*holdMsMax/, /lone got keyRateMax/])
+  for (const text of [/configure waits.*holdMsMax/, /lone got keyRateMax/])
     t.regex(warnings.join("\n"), text);
   t.notRegex(warnings.join(), /paired got/);
 });

@@ -2,7 +2,7 @@
 import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { connectTasks, defineWorkflow, resultOf, streamOf } from "@coterie/objects/workflows";
+import { connectTasks, defineWorkflow, runsOf } from "@coterie/objects/workflows";
 import { temporaryFolder } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { openCluster, recoverCluster } from "../../src/index.ts";
@@ -91,7 +91,7 @@ test("work in a backup keeps its keys, new work gets others, and readers learn t
   const logger = { info() {}, warn: (_, text) => warnings.push(text), error() {} };
   const first = await start("first");
   const ids = [await (await first.tasks()).add("charge", 1)];
-  // As an earlier release adds a job.
+  // A stored job may have this form.
   ids.push(await (await first.queues()).existing("charge").put({ input: 1 }));
   await (await first.objects({ order, child })).get("order", "1").start(null);
   const backup = await backUp(first);
@@ -102,12 +102,12 @@ test("work in a backup keeps its keys, new work gets others, and readers learn t
     await objects.get("order", "1").send("go", null);
     const old = [
       ...(await Promise.all(ids.map((id) => tasks.result(id)))),
-      ...(await resultOf(objects, "order", "1")),
+      ...(await runsOf(objects).result("order", "1")),
     ];
     const read = ([job, run]) =>
       Promise.all(
-        [tasks.stream(ids[0], { after: job }), streamOf(objects, "order", "1", { after: run })].map((one) =>
-          Array.fromAsync(one),
+        [tasks.stream(ids[0], { after: job }), runsOf(objects).stream("order", "1", { after: run })].map(
+          (one) => Array.fromAsync(one),
         ),
       );
     const streams = await read(cursors);
@@ -156,8 +156,8 @@ test("everything that a client waits for ends when it reaches the restored clust
       return aborted(signal);
     }),
     waiter: locked.promise.then(() => coordination.withLock("lock", () => {}, { timeoutMs: 300_000 })),
-    resultOf: resultOf(objects, "order", "1"),
-    streamOf: Array.fromAsync(streamOf(objects, "order", "1")),
+    runResult: runsOf(objects).result("order", "1"),
+    runStream: Array.fromAsync(runsOf(objects).stream("order", "1")),
     failed: aborted(client.host.failed),
   };
   const ends = Object.entries(waits).map(([name, wait]) =>

@@ -13,7 +13,7 @@ test.serial("on a single node, loops of reads and a backup let the event loop tu
   await using cluster = await openCluster({ inMemory: true });
   const { store, tasks } = await cluster.services(["store", "tasks"]);
   await tasks.addAll(Array.from({ length: 1_000 }, (_, input) => ({ name: "mail", input })));
-  const page = () => tasks.list("mail", { state: "waiting", limit: 1_000 });
+  const page = () => tasks.search({ name: "mail", status: "waiting", limit: 1_000 });
   t.true(await turnsWithin(500, () => Promise.all([page(), page()])));
 
   for (let i = 0; i < 40; i++) await store.put(`key/${i}`, "x".repeat(500_000));

@@ -3,7 +3,7 @@ import { carrierPair, Link } from "@coterie/client-protocol/internal";
 import { createMembership } from "@coterie/gossip";
 import { type Clock, type Host, withHost, withTransport } from "@coterie/host";
 import { defineObject } from "@coterie/objects";
-import { defineWorkflow, resultOf } from "@coterie/objects/workflows";
+import { defineWorkflow, runsOf } from "@coterie/objects/workflows";
 import { World } from "@coterie/simulation";
 import { openClient } from "../../src/client/connect.ts";
 import type { ClusterHandle } from "../../src/index.ts";
@@ -79,7 +79,7 @@ export const operations: Readonly<Record<string, Operation>> = {
     const objects = await cluster.objects(types);
     return async (n) => {
       await objects.get("threeSteps", `${n}`).start(n);
-      equal(await resultOf(objects, "threeSteps", `${n}`), n + 3);
+      equal(await runsOf(objects).result("threeSteps", `${n}`), n + 3);
     };
   },
 };

@@ -1,4 +1,4 @@
-import { defineObject, defineWorkflow, NonRetryableError, resultOf } from "../../src/index.ts";
+import { defineObject, defineWorkflow, NonRetryableError, runsOf } from "../../src/index.ts";
 
 const declined = (Class = Error) =>
   Object.assign(new Class("declined", { cause: new RangeError("no funds") }), { code: "CARD" });
@@ -44,7 +44,7 @@ export const calls = {
   "tasks.storedSchedules": (s, wait) => s.tasks.storedSchedules(wait),
   "files.read": (s, wait) => s.files.read("/file", wait),
   withLock: (s, wait) => s.coordination.withLock("lock", () => {}, wait),
-  resultOf: (s, wait) => resultOf(s.objects, "order", "none", wait),
+  "runs.result": (s, wait) => runsOf(s.objects).result("order", "none", wait),
   "tokens.list": (s, wait) => s.cluster.tokens.list(wait),
   ready: (s, wait) => s.cluster.ready(wait),
 };
@@ -76,7 +76,7 @@ async function slowMethod({ objects }) {
 
 async function slowRun({ objects }) {
   await objects.get("idle", "a").start();
-  await resultOf(objects, "idle", "a", soon);
+  await runsOf(objects).result("idle", "a", soon);
 }
 
 /** A title, a pattern for one of the error's classes, and the call. */
@@ -120,7 +120,7 @@ export const failures = [
     /^WorkflowFailed/,
     async ({ objects }) => {
       await objects.get("order", "a").start(null);
-      await resultOf(objects, "order", "a");
+      await runsOf(objects).result("order", "a");
     },
   ],
 ];

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineObject } from "@coterie/objects";
 import { defineWorkflow } from "@coterie/objects/workflows";
+import { defineTask } from "@coterie/tasks";
 import test from "ava";
 import { testCluster } from "../../src/testing/index.ts";
 
@@ -139,14 +140,13 @@ test("a test cluster streams, reports, postpones, limits and forgets tasks by it
   await tasks.configure("talk", { keepMs: day, keyRateMax: 1, keyRateWindowMs: minute });
   const [times, failed] = [[] as number[], [] as unknown[]];
   await tasks.work(
-    "talk",
+    defineTask("talk", { onFailure: ({ input }) => sleep(20).then(() => failed.push(input)) }),
     async ({ input, attempt, write, progress, postpone }) => {
       if (input === "late" && attempt === 1) postpone(hour);
       if (input === "bad") throw new Error("No");
       for (const word of [1, 2, 3]) await write(word).then(() => progress(word));
       times.push(cluster.now - now);
     },
-    { onFailure: ({ input }) => sleep(20).then(() => failed.push(input)) },
   );
   const id = await tasks.add("talk", "first", { key: "ada" });
   t.is((await Array.fromAsync(tasks.stream(id))).length, 3);

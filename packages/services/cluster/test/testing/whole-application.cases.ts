@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import { connectTasks, defineObject, defineTask, defineWorkflow, resultOf } from "../../src/index.ts";
+import { connectTasks, defineObject, defineTask, defineWorkflow, runsOf } from "../../src/index.ts";
 import { simulateCluster, testCluster } from "../../src/testing/index.ts";
 
 const order = defineWorkflow({
@@ -35,7 +35,7 @@ for (const first of ["web half", "worker"]) {
     await web[Symbol.asyncDispose]();
     await cluster.advance(60_000);
     const again = await startWeb(cluster);
-    for (const id of "12") t.is(await resultOf(again, "order", id), 6);
+    for (const id of "12") t.is(await runsOf(again).result("order", id), 6);
     await cluster.close();
     t.true(again.stopped.aborted);
   });
@@ -51,7 +51,7 @@ for (const first of ["web half", "worker"]) {
         });
         await app.call((web) => web.get("order", "1").start());
         await app.settle();
-        t.is(await app.call((web) => resultOf(web, "order", "1")), 6);
+        t.is(await app.call((web) => runsOf(web).result("order", "1")), 6);
       },
       { runs: 1 },
     );

@@ -28,7 +28,7 @@ const { cluster, modules } = await tenant.run("first request", async () => {
 });
 const [
   { defineObject },
-  { defineWorkflow, resultOf },
+  { defineWorkflow, runsOf },
   { createRaft },
   { createBalancer },
   { createRpc, jsonCodec },
@@ -143,7 +143,7 @@ const inEmptyContext: Record<string, Kind> = {
     );
     return async (caller) => {
       await objects.get("type", `run ${caller}`).start(null);
-      await resultOf(objects, "type", `run ${caller}`);
+      await runsOf(objects).result("type", `run ${caller}`);
     };
   },
   async "onChange of documents"(see) {

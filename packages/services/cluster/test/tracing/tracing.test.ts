@@ -6,7 +6,14 @@ import { until } from "@coterie/test-support";
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
 import test from "ava";
-import { connectTasks, defineObject, defineWorkflow, openCluster, resultOf } from "../../src/index.ts";
+import {
+  connectTasks,
+  defineObject,
+  defineTask,
+  defineWorkflow,
+  openCluster,
+  runsOf,
+} from "../../src/index.ts";
 import { simulateCluster } from "../../src/testing/index.ts";
 
 const exporter = new InMemorySpanExporter();
@@ -72,7 +79,7 @@ const types = {
     },
   }),
   failing: defineWorkflow({
-    run: (run) => run.step("hang", () => new Promise(() => {}), { timeoutMs: 20, retries: 0 }),
+    run: (run) => run.step("hang", () => new Promise(() => {}), { holdMsMax: 20, attemptsMax: 1 }),
     onFailure: () => own("page"),
   }),
   endless: defineWorkflow({
@@ -141,7 +148,7 @@ test.serial("without an SDK, only the header traceparent is stored [slow]", asyn
   await post("/workflows/child/with-header", { traceparent });
   t.is((await objects.get("child", "with-header").inspect()).traceId, remoteId);
   await objects.get("child", "plain").start();
-  await Promise.all(["plain", "with-header"].map((id) => resultOf(objects, "child", id)));
+  await Promise.all(["plain", "with-header"].map((id) => runsOf(objects).result("child", id)));
   const { value } = await (await node.store()).get("$objects/data/child/plain\0");
   t.regex(value, /completed/);
   t.notRegex(value, /trace/);
@@ -154,7 +161,9 @@ test.serial("a trace follows a job through its attempts, and into onFailure", as
     own("smtp");
     throw Object.assign(new RangeError("refused"), { code: "SMTP" });
   };
-  await using _ = await tasks.work("mail", handler, { onError() {}, onFailure: () => own("page") });
+  await using _ = await tasks.work(defineTask("mail", { onFailure: () => own("page") }), handler, {
+    onError() {},
+  });
   let id = 0;
   const traceId = await request(async () => (id = await tasks.add("mail", null)));
   const sent = "request > send mail";
@@ -178,7 +187,7 @@ test.serial("a trace follows a job through its attempts, and into onFailure", as
     events: [{ name: "exception", attributes: { "exception.type": "RangeError" } }],
   });
   t.regex(failed.events[0].attributes["exception.stacktrace"], /tracing\.test\.ts/);
-  t.deepEqual([(await tasks.get(id)).traceId, (await tasks.inspect(id)).traceId], [traceId, traceId]);
+  t.is((await tasks.get(id)).traceId, traceId);
 });
 
 test.serial("run, flows and failed calls have spans, and a repeated id keeps its first trace", async (t) => {
@@ -264,7 +273,7 @@ test.serial("a run has one span for each attempt, wait, child and task, also aft
   await until(() => nodeObjects.metrics().objects_awake === 0);
   seenByFunction.length = 0;
   await run.send("go");
-  const waiting = await request(() => resultOf(objects, "order", "o1"));
+  const waiting = await request(() => runsOf(objects).result("order", "o1"));
   const start = "request > start order";
   const below = [
     ...["step charge!", "step charge", "step charge", "step charge > bank", "sleep pause", "wait go"],
@@ -293,7 +302,7 @@ test.serial("a failed run has failed spans, even if its step never ends", async 
 
 test.serial("a run that continues as a new one gets a new trace, with a link", async (t) => {
   const first = await request(() => objects.get("endless", "e1").start(1));
-  await resultOf(objects, "endless", "e1");
+  await runsOf(objects).result("endless", "e1");
   const { traceId } = await objects.get("endless", "e1").inspect();
   await hasPaths(t, traceId, [
     "start endless",
@@ -363,7 +372,7 @@ test.serial("an SDK that throws fails no job, step or call, and gives one warnin
       install();
       t.is(await tasks.run("safe", null), i + 1);
       await objects.get("child", name).start();
-      t.is(await resultOf(objects, "child", name), 1);
+      t.is(await runsOf(objects).result("child", name), 1);
       t.is(await objects.get("room", name).count(), 1);
     });
     broken.clear();

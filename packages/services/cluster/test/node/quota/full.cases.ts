@@ -1,4 +1,4 @@
-import { connectTasks, defineWorkflow, resultOf } from "@coterie/objects/workflows";
+import { connectTasks, defineWorkflow, runsOf } from "@coterie/objects/workflows";
 import { setLimit, shardsOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { codeOf, Nodes, sleep } from "../../support/nodes.ts";
@@ -128,12 +128,12 @@ for (const shards of [1, 2])
       });
       const objects = await node.objects({ report });
       await objects.get("report", "awaited").start();
-      // The first call of `resultOf`, from a caller that is then cut off.
+      // The first call of `result`, from a caller that is then cut off.
       await objects.call("report", "awaited", "_summary", [true]);
       const ids = Array.from({ length: 25 }, (_, i) => String(10 + i));
       for (const id of ids) {
         await objects.get("report", id).start();
-        await resultOf(objects, "report", id);
+        await runsOf(objects).result("report", id);
       }
       const kept = await objects.list("report");
       t.true(kept.length > 10 && kept.length < 20);
@@ -181,7 +181,7 @@ test("full: runs that together outgrow the reserve end after a restart, with the
       objects
         .get("order", id)
         .send("paid")
-        .then(() => resultOf(objects, "order", id, { timeoutMs: 90_000 }));
+        .then(() => runsOf(objects).result("order", id, { timeoutMs: 90_000 }));
     t.deepEqual(await Promise.all(ids.map(end)), Array(15).fill(2));
   });
 });
@@ -223,7 +223,7 @@ test("full: a finished child stays while its parent has no worker, and an alarm 
   await restart();
   t.is(
     await ask(async ({ node }) =>
-      resultOf(await node.objects({ parent, child }), "parent", "p", { timeoutMs: 30_000 }),
+      runsOf(await node.objects({ parent, child })).result("parent", "p", { timeoutMs: 30_000 }),
     ),
     7,
   );
