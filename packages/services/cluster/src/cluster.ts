@@ -8,7 +8,7 @@ import type { Definitions, Objects, ObjectsOptions } from "@coterie/objects";
 import type { Queues } from "@coterie/queue";
 import type { GroupStatus, NodeReport } from "@coterie/server-shell/internal";
 import type { Store } from "@coterie/store";
-import type { Tasks, TasksHandle } from "@coterie/tasks";
+import type { TasksHandle } from "@coterie/tasks";
 import type { Change } from "./core/next-change.ts";
 import type { Inspector } from "./inspector.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "./metrics-history.ts";
@@ -23,12 +23,6 @@ export interface ClusterServices {
   readonly coordination: Coordination;
   readonly store: Store;
   readonly queues: Queues;
-  readonly tasks: Tasks;
-  readonly documents: DocumentServer;
-}
-
-/** The services of a `ClusterHandle`. */
-export interface HandleServices extends ClusterServices {
   readonly tasks: TasksHandle;
   readonly documents: DocumentServer & DocumentOpener;
 }
@@ -106,10 +100,7 @@ export interface WorkProblem {
   readonly count: number;
   /** Says what has happened, and what to do. */
   readonly text: string;
-  /**
-   * The prefixes and internal queues that the text is about. Missing if `name` alone decides which tokens may read it.
-   * @internal
-   */
+  /** The prefixes and internal queues that the text is about. Missing if `name` alone decides which tokens may read it. */
   readonly places?: readonly { readonly prefix?: string; readonly target?: string }[];
 }
 
@@ -129,8 +120,7 @@ export interface ClusterVersionStatus {
 export interface ClusterStatus {
   readonly id: NodeId;
   readonly members: readonly ClusterMember[];
-  /** Missing on a client whose node runs Coterie release 0.3.0 or earlier. */
-  readonly clusterVersion?: ClusterVersionStatus;
+  readonly clusterVersion: ClusterVersionStatus;
   /** Missing if no node names a zone. */
   readonly zones?: readonly ZoneStatus[];
   /** Missing until the store or the queues are open on this node. */
@@ -176,9 +166,17 @@ export interface TransferOptions extends Wait {
   readonly to?: NodeId | undefined;
 }
 
-// Applications may implement this type, so new members go into `ClusterHandle`.
-/** @deprecated Use `ClusterHandle`, which has all members of what `openCluster` resolves with. */
-export interface Cluster extends AsyncDisposable {
+/** Options of `objects`. `signal` and `timeoutMs` also limit the wait for the start. */
+export interface ClusterObjectsOptions extends ObjectsOptions, Pick<Wait, "signal"> {}
+
+/**
+ * A node of a cluster that serves locks, data, queues, jobs and documents. Each service opens on all nodes when any node first
+ * uses it. The first call for a service waits until this node has caught up, by default for 30 s; later calls resolve at once.
+ *
+ * What `openCluster` resolves with. Only the library creates a handle, and a release may add members to it. For a parameter or a
+ * fake, name the members that you use: `Pick<ClusterHandle, "store" | "tasks">`.
+ */
+export interface ClusterHandle extends AsyncDisposable {
   readonly host: Host;
   /** The other nodes and their health. */
   readonly membership: Membership;
@@ -188,9 +186,9 @@ export interface Cluster extends AsyncDisposable {
   store(wait?: Wait): Promise<Store>;
   queues(wait?: Wait): Promise<Queues>;
   /** Background jobs, on the queues. */
-  tasks(wait?: Wait): Promise<Tasks>;
-  /** Collaborative documents for browsers. */
-  documents(wait?: Wait): Promise<DocumentServer>;
+  tasks(wait?: Wait): Promise<TasksHandle>;
+  /** Collaborative documents for browsers and for this program. */
+  documents(wait?: Wait): Promise<DocumentServer & DocumentOpener>;
   /** Opens several services at once: `const { store, tasks } = await cluster.services(["store", "tasks"])`. */
   services<Name extends keyof ClusterServices>(
     names: readonly Name[],
@@ -238,19 +236,6 @@ export interface Cluster extends AsyncDisposable {
    * the same. Throws `ClusterBackupError` after closing if the backup lacks writes that no other node will upload.
    */
   close(wait?: Wait): Promise<void>;
-}
-
-/** Options of `objects`. `signal` and `timeoutMs` also limit the wait for the start. */
-export interface ClusterObjectsOptions extends ObjectsOptions, Pick<Wait, "signal"> {}
-
-/**
- * A node of a cluster that serves locks, data, queues, jobs and documents. Each service opens on all nodes when any node first
- * uses it. The first call for a service waits until this node has caught up, by default for 30 s; later calls resolve at once.
- *
- * What `openCluster` resolves with. Only the library creates a handle, and a release may add members to it. For a parameter or a
- * fake, name the members that you use: `Pick<ClusterHandle, "store" | "tasks">`.
- */
-export interface ClusterHandle extends Cluster {
   /**
    * Throughput, waiting time, run time and failures of jobs, and the duration of writes, over the last hour, day or week. Each node
    * keeps its own history, and a client reads that of its node. Throws `ClusterOptionError`.
@@ -265,15 +250,6 @@ export interface ClusterHandle extends Cluster {
   readonly tokens: Tokens;
   /** What `@coterie/console` shows of workflows, objects and clients. */
   readonly inspector: Inspector;
-  /** Background jobs, on the queues. */
-  tasks(wait?: Wait): Promise<TasksHandle>;
-  /** Collaborative documents, for browsers and for this program. */
-  documents(wait?: Wait): Promise<DocumentServer & DocumentOpener>;
-  /** Opens several services at once: `const { store, tasks } = await cluster.services(["store", "tasks"])`. */
-  services<Name extends keyof ClusterServices>(
-    names: readonly Name[],
-    wait?: Wait,
-  ): Promise<Pick<HandleServices, Name>>;
   /**
    * Durable objects and workflows, in the cluster's store. This node runs its share of the objects of these types. A later call
    * returns the same objects, and throws `ClusterOptionError` if its definitions differ.
@@ -294,5 +270,6 @@ export interface ClusterHandle extends Cluster {
   handle(request: IncomingMessage, response: ServerResponse): boolean;
 }
 
-/** @deprecated Use `ClusterHandle`. */
-export interface ClusterWithObjects extends Cluster, Pick<ClusterHandle, "objects"> {}
+export type Cluster = ClusterHandle;
+export type ClusterWithObjects = ClusterHandle;
+export type HandleServices = ClusterServices;

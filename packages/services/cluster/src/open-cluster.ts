@@ -7,6 +7,7 @@ import { ClusterOptionError } from "./errors.ts";
 import { folderKey } from "./local/handles.ts";
 import { replaceOnReload } from "./local/reload.ts";
 import { type ReloadScope, reloadScope } from "./local/reload-scope.ts";
+import { checkServicesOptions } from "./services/options.ts";
 import { settingsOf } from "./settings/settings.ts";
 import { openFolder } from "./share-folder.ts";
 
@@ -67,8 +68,9 @@ async function openHandle(
   inform: (line: string) => void,
   scope: ReloadScope | undefined,
 ): Promise<ClusterHandle> {
-  refuseUnknown("openCluster", options, optionNames);
+  refuseUnknown("openCluster", options, optionNames, ClusterOptionError);
   checkRole(options);
+  checkServicesOptions(options);
   checkMiddleware(options.middleware);
   // A test that asks for a node in memory must not reach the cluster of its environment.
   const urls = options.inMemory && options.url === undefined ? [] : urlsOf(options);

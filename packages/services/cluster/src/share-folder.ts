@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import type { Carrier, Link } from "@coterie/client-protocol/internal";
 import { folderOwner, StoppedError, sleep, systemClock, type Wait } from "@coterie/host";
+import { awaitsUpgrade } from "@coterie/host/internal";
 import { emitWarning, errorText } from "@coterie/node-kit";
 import { FolderInUseError } from "@coterie/storage";
 import { isDiskFull } from "@coterie/storage/errors";
@@ -103,7 +104,9 @@ async function connectOrStart(
       if (owner || !isInUse(error)) throw error;
       since ??= clock.now();
       if (clock.now() - since < patienceMs) continue;
-      const message = `${directory} is in use by another process, which has not shared its node within ${patienceMs / 1_000} s. That process may hang, run an earlier release, have the option exclusive, or belong to another user or container. Stop it, or connect to it with COTERIE_URL.`;
+      // That error names the upgrade.
+      if (await awaitsUpgrade(directory)) throw error;
+      const message = `${directory} is in use by another process, which has not shared its node within ${patienceMs / 1_000} s. That process may hang, have the option exclusive, or belong to another user or container. Stop it, or connect to it with COTERIE_URL.`;
       throw Object.assign(new FolderInUseError(directory, { cause: error }), { message });
     }
   }

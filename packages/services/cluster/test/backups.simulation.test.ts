@@ -5,6 +5,7 @@ import "./backup/upload/last-upload.cases.ts";
 import "./backup/retention/maintenance.cases.ts";
 import "./backup/upload/bucket-limits.cases.ts";
 import "./backup/ownership/branches.cases.ts";
+import "./backup/ownership/fence.cases.ts";
 import "./backup/ownership/rivals.cases.ts";
 import "./backup/ownership/takeover.cases.ts";
 import "./backup/continuous-backup.cases.ts";

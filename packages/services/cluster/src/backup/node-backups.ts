@@ -4,7 +4,6 @@ import type { Wait } from "@coterie/host";
 import type { Deadline } from "@coterie/node-kit";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { deadlineOf, defaultWaitMs } from "../handle.ts";
-import { publishBackupFormat } from "../peers/metadata.ts";
 import { CutServer } from "./cuts/cut-server.ts";
 import { DistributedCut } from "./cuts/distributed-cut.ts";
 import { type BackupParts, type Taken, takeBackup } from "./cuts/take-backup.ts";
@@ -38,7 +37,6 @@ export class NodeBackups implements Disposable {
     this.#parts = parts;
     this.#server = new CutServer(host, rpc, raft, groups);
     this.#distributed = distributed;
-    if (settings) publishBackupFormat(parts.membership);
     // The last upload of a node that stops may find a gap, and then needs a base.
     const takeBase: UploaderParts["takeBase"] = (wait, onTaken, onDocument) =>
       this.take(wait, onTaken, true, onDocument);

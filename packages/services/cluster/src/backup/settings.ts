@@ -13,9 +13,7 @@ import {
   refuseUnknown,
   unexpandedVariable,
   unquote,
-  warnOfSetting,
 } from "@coterie/node-kit";
-import { whyGuessable } from "@coterie/transport";
 import { ClusterOptionError } from "../errors.ts";
 import { withHome } from "../settings/paths.ts";
 import type { Bucket } from "./buckets/bucket.ts";
@@ -90,7 +88,7 @@ const locationNames: Readonly<Record<keyof BackupLocation, true>> = {
   ...{ url: true, key: true, endpoint: true, region: true },
   ...{ accessKeyId: true, secretAccessKey: true, sessionToken: true, credentials: true },
 };
-const keyLengthMin = 32;
+export const keyLengthMin = 32;
 /** The time to restore may come from a machine whose clock is ahead. */
 const clockSkewMs = 60_000;
 
@@ -103,26 +101,34 @@ export const hasBackup = (
   env: Environment = process.env,
 ): boolean => options !== false && (options ?? variable(env, "COTERIE_BACKUP_URL")) !== undefined;
 
-/** Completes the option `backup` with the environment variables, and warns about doubtful values. Throws `ClusterOptionError`. */
+/** A node with a key but no URL would seem to make a backup. A restore may use the key alone. Throws `ClusterOptionError`. */
+export function refuseKeyWithoutUrl(
+  options: BackupOptions | false | undefined,
+  restore: string | RestoreOptions | undefined,
+  env: Environment = process.env,
+): void {
+  if (options !== undefined || restore !== undefined || hasBackup(options, env)) return;
+  if (variable(env, "COTERIE_BACKUP_KEY"))
+    throw new ClusterOptionError(
+      "COTERIE_BACKUP_KEY is set, but COTERIE_BACKUP_URL is not. Set the URL. To make no backup, remove the key, or set the option backup to false.",
+    );
+}
+
+/** Completes the option `backup` with the environment variables. Throws `ClusterOptionError`. */
 export function backupSettings(
   options: BackupOptions | false | undefined,
   env: Environment = process.env,
   dataFolder?: string,
 ): BackupSettings | undefined {
-  if (!hasBackup(options, env)) {
-    if (options !== false && variable(env, "COTERIE_BACKUP_KEY") && !variable(env, "COTERIE_RESTORE"))
-      warnOfSetting("This node makes no backup: COTERIE_BACKUP_KEY is set, but COTERIE_BACKUP_URL is not.");
-    return undefined;
-  }
+  if (!hasBackup(options, env)) return undefined;
   if (options !== undefined && (typeof options !== "object" || options === null))
     throw new ClusterOptionError("backup must be an object such as { url, key }, or false.");
   const given = options ?? {};
-  refuseUnknown("backup", given, { ...locationNames, ...limitsTable });
+  refuseUnknown("backup", given, { ...locationNames, ...limitsTable }, ClusterOptionError);
   const { retentionMs = retentionIn(env), intervalMs = intervalIn(env), backlogBytesMax } = given;
   const limits = { retentionMs, intervalMs, backlogBytesMax } as BackupLimits;
   const { bucket, key } = archiveSettings(given, env);
   const chosen = chooseOptions("backup", limits, limitsTable, ClusterOptionError);
-  warnOfKey(key);
   const folder = folderAt(urlOf(given, env));
   if (folder !== undefined) checkRelativeFolder(folder);
   // A network folder that hangs must not delay the start.
@@ -156,22 +162,10 @@ function retentionIn(env: Environment): number | undefined {
     );
   // Whole days in seconds, but no whole hours in milliseconds.
   if (number % 86_400 === 0 && number % 3_600_000 !== 0)
-    warnOfSetting(
-      `${setting} is ${text} milliseconds, or ${(ms / 3_600_000).toFixed(1)} hours. If you meant seconds, write ${number / 86_400}d.`,
+    throw new ClusterOptionError(
+      `${setting} is ${text} milliseconds, or ${(ms / 3_600_000).toFixed(1)} hours. If you meant seconds, write ${number / 86_400}d. Otherwise, write ${number}ms.`,
     );
   return ms;
-}
-
-/** Only warns, because an existing backup needs its key, however weak that is. */
-function warnOfKey(key: string): void {
-  const setting = "backup.key (COTERIE_BACKUP_KEY)";
-  const advice = `A restore needs exactly this text. Begin a backup at a new URL, with a key from "openssl rand -hex 32".`;
-  const reason = whyGuessable(key);
-  if (reason !== undefined) warnOfSetting(`${setting} ${reason}, so others could guess it. ${advice}`);
-  else if (key.includes("\0") || plainValue(key) !== unquote(key) || unquote(key).length < keyLengthMin)
-    warnOfSetting(
-      `${setting} has a comment, padding or zero bytes, so the variable cannot hold it. ${advice}`,
-    );
 }
 
 /** Whether `restore` names a continuous backup, and not a file. */
@@ -187,7 +181,12 @@ export function restoreSettings(
   env: Environment = process.env,
 ): RestoreSettings {
   const given = typeof restore === "string" ? { url: restore } : restore;
-  refuseUnknown("restore", given, { ...locationNames, at: true, branch: true, paused: true });
+  refuseUnknown(
+    "restore",
+    given,
+    { ...locationNames, at: true, branch: true, paused: true },
+    ClusterOptionError,
+  );
   const defined = Object.entries(given).filter(([, value]) => value !== undefined);
   const url = given.url ?? variable(env, "COTERIE_RESTORE");
   const paused = String(given.paused ?? variable(env, "COTERIE_RESTORE_PAUSED") ?? false);
@@ -213,8 +212,11 @@ export function restoreSettings(
   };
 }
 
-/** Warns of the variables that only the restore of a continuous backup uses. `path` is the file to restore, if there is one. */
-export function warnOfUnusedTime(path: string | undefined, env: Environment = process.env): void {
+/**
+ * Refuses the variables that only the restore of a continuous backup uses. `path` is the file to restore, if there is one. Throws
+ * `ClusterOptionError`.
+ */
+export function refuseUnusedVariables(path: string | undefined, env: Environment = process.env): void {
   const name = [
     "COTERIE_RESTORE_AT",
     "COTERIE_RESTORE_PAUSED",
@@ -222,7 +224,10 @@ export function warnOfUnusedTime(path: string | undefined, env: Environment = pr
     "COTERIE_RESTORE_BRANCH",
   ].find((one) => variable(env, one));
   const reason = path === undefined ? "COTERIE_RESTORE is not set" : `${path} is not a continuous backup`;
-  if (name !== undefined) warnOfSetting(`${name} is ignored, because ${reason}.`);
+  if (name !== undefined)
+    throw new ClusterOptionError(
+      `${name} would be ignored, because ${reason}. Remove it, or set COTERIE_RESTORE to the URL of a continuous backup.`,
+    );
 }
 
 /** Throws `ClusterOptionError`. */

@@ -23,6 +23,8 @@ export interface Introduction {
   readonly isRestoring?: boolean | undefined;
   /** Whether the node loses its data when it stops. */
   readonly inMemory?: boolean | undefined;
+  /** Why the node may neither begin a cluster nor restore a backup. */
+  readonly obstacle?: string | undefined;
   /** How much data the node has. */
   readonly sizes?: Sizes | undefined;
 }
@@ -54,6 +56,9 @@ export function firstStep(
   const named = all.find(([, answer]) => answer?.charter?.[id] === own.disk);
   if (named) return { type: "found", charter: named[1]!.charter! };
   if (all.some(([, answer]) => answer?.isMember || answer?.charter)) return { type: "join" };
+
+  const obstacle = all.find(([, answer]) => answer?.obstacle)?.[1]?.obstacle;
+  if (obstacle !== undefined) return { type: "wait", reason: obstacle };
 
   const { founders } = own;
   if (!founders.includes(id))

@@ -30,8 +30,6 @@ export interface Capacity extends Readonly<Record<LimitedService, Space>> {
 /** What a node tells the others about its capacity. */
 export interface Offer extends Pick<Capacity, LimitedService | "quotaBytes"> {
   readonly pressure: Pressure;
-  /** False for an earlier release, whose sizes follow the free space. */
-  readonly isSteady: boolean;
 }
 
 /** A shard, or a whole service without shards. */
@@ -182,7 +180,7 @@ export function steadyQuotaOf(
   sizes: Sizes = {},
 ): number {
   const offer = offers.get(node);
-  return offer?.isSteady ? Math.ceil(limitOfNode(offer, service, sizes).bytesMax) : Number.POSITIVE_INFINITY;
+  return offer ? Math.ceil(limitOfNode(offer, service, sizes).bytesMax) : Number.POSITIVE_INFINITY;
 }
 
 /** The share of its limit that the store uses in its fullest shard. As in `limitsOf`, a majority of the voters decides. */
@@ -211,7 +209,7 @@ export function historyOfNode(
   quotaBytes: number = Number.POSITIVE_INFINITY,
 ): number {
   const offer = offers.get(node);
-  if (!offer?.isSteady) return Number.POSITIVE_INFINITY;
+  if (!offer) return Number.POSITIVE_INFINITY;
   const { kind, bytes } = offer.store;
   const total = Math.min(kind === "heap" ? bytes / 8 : historyOfDisk(bytes), quotaBytes / 4);
   return total / Math.max(1, heldBy(node, groups.store).length);

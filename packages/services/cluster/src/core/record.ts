@@ -21,7 +21,7 @@ interface Jump {
 export interface ClusterRecord {
   /** The first voters of each service that was ever opened, by the service's name. */
   readonly services: Readonly<Record<string, readonly NodeId[]>>;
-  /** The first release that has each service, for services that were added after 0.1.0. */
+  /** The first release that has each service, if its command has named one. */
   readonly releases?: Readonly<Record<string, string>>;
   /** Nodes that were told to leave, each with the number of its process. A node that starts again joins again. */
   readonly leaving: Readonly<Record<NodeId, number>>;
@@ -80,7 +80,7 @@ export function founding(
   return { type: "found", service, voters, ...(service === "store" && counts && { counts }) };
 }
 
-/** The command that raises the cluster version. It has a type that earlier releases know, and names no group. */
+/** The command that raises the cluster version. It names no group, so only its version has an effect. */
 export const raising = (version: number): RecordCommand => ({ type: "jumped", group: "", version });
 
 function versionOf(command: RecordCommand): number {

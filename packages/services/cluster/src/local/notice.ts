@@ -3,7 +3,7 @@
 // The calls are synchronous, like those of the folder's lock, so that a takeover does not wait for Node's thread pool.
 import { chmodSync, chownSync, readFileSync, statSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Carrier } from "@coterie/client-protocol/internal";
+import { type Carrier, protocolVersion } from "@coterie/client-protocol/internal";
 import { connectLocally, type Endpoint } from "./local-socket.ts";
 import type { SharedSettings } from "./shared-settings.ts";
 import { socketCarrier } from "./socket-carrier.ts";
@@ -14,6 +14,12 @@ export interface Notice {
   readonly settings: SharedSettings;
   /** The id of the client through which the process uses its own node, if it has one. */
   readonly client: string | undefined;
+}
+
+interface StoredNotice extends Notice {
+  readonly folder: string;
+  /** Missing if a process of 1.x has written the file. */
+  readonly protocolVersion?: number;
 }
 
 const resultBytesMax = 2 ** 30;
@@ -31,7 +37,7 @@ export async function writeNotice(directory: string, notice: Notice): Promise<vo
   const path = pathIn(directory);
   const { uid, gid, mode } = statSync(join(directory, "host"));
   await removeNotice(directory);
-  writeFileSync(path, JSON.stringify({ folder: folderIdOf(directory), ...notice }), {
+  writeFileSync(path, JSON.stringify({ folder: folderIdOf(directory), protocolVersion, ...notice }), {
     mode: 0o600,
     flag: "wx",
   });
@@ -52,11 +58,9 @@ export async function removeNotice(directory: string): Promise<void> {
 }
 
 /** Resolves with undefined if the file is missing, half written, copied, or not for this user. */
-export async function readNotice(directory: string): Promise<Notice | undefined> {
+export async function readNotice(directory: string): Promise<StoredNotice | undefined> {
   try {
-    const notice = JSON.parse(readFileSync(pathIn(directory), "utf8")) as Notice & {
-      readonly folder: string;
-    };
+    const notice = JSON.parse(readFileSync(pathIn(directory), "utf8")) as StoredNotice;
     return notice.folder === folderIdOf(directory) ? notice : undefined;
   } catch {
     return undefined;
@@ -70,9 +74,11 @@ export interface Owner {
   readonly settings: SharedSettings;
 }
 
-/** Resolves with undefined if no process answers. */
+/** Resolves with undefined if no process answers, or if it runs 1.x. */
 export async function connectToOwner(directory: string, signal?: AbortSignal): Promise<Owner | undefined> {
-  const { endpoint, settings } = (await readNotice(directory)) ?? {};
+  const notice = await readNotice(directory);
+  if (notice?.protocolVersion === undefined) return undefined;
+  const { endpoint, settings } = notice;
   // A damaged file may have an invalid address.
   const socket = endpoint && (await connectLocally(endpoint, "calls", signal).catch(() => undefined));
   return socket && settings && { carrier: socketCarrier(socket, resultBytesMax), endpoint, settings };

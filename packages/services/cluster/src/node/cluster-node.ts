@@ -89,7 +89,7 @@ export class ClusterNode implements ClusterHandle {
   /** Waits until this node is a member of the cluster and has its record. */
   async join(signal: AbortSignal): Promise<void> {
     await this.#parts.used.join(signal);
-    await this.#parts.versions.start();
+    await this.#parts.versions.start(signal);
     await this.#parts.backups.continuous?.start(signal);
     this.#hasJoined = true;
   }

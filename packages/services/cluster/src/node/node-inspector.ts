@@ -61,7 +61,7 @@ export class NodeInspector implements Inspector {
     parts.rpc.serve(askClients, (query) => this.#ownClients(query));
   }
 
-  /** The answer of each other node; undefined if it has failed, is late, or runs an earlier release. */
+  /** The answer of each other node; undefined if it has failed or is late. */
   #askPeers<Request, Response>(
     method: Method<Request, Response>,
     request: Request,

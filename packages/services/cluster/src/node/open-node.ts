@@ -13,20 +13,27 @@ import {
   backupSettings,
   isContinuous,
   type RestoreSettings,
+  refuseKeyWithoutUrl,
+  refuseUnusedVariables,
   restoreSettings,
-  warnOfUnusedTime,
 } from "../backup/settings.ts";
+import { checkKey } from "../backup/weak-key.ts";
 import { type ClusterOptions, informing, logOf } from "../cluster-options.ts";
 import { ClusterBackupError } from "../errors.ts";
 import { LocalClients } from "../local/local-clients.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
 import { withFolder } from "../services/options.ts";
-import { historyVariable, settingsAtStart, shardVariables } from "../settings/settings.ts";
+import {
+  historyVariable,
+  type SettingsAtStart,
+  settingsAtStart,
+  shardVariables,
+} from "../settings/settings.ts";
 import { withTokenVariable } from "../tokens/token-options.ts";
 import { inStep } from "./aligned-clock.ts";
 import type { ClusterNode } from "./cluster-node.ts";
-import { addressesOfSeeds } from "./founding/seed-search.ts";
+import { addressesOfSeeds, greetSeeds } from "./founding/seed-search.ts";
 import { withoutMemberLines } from "./members/without-member-lines.ts";
 import { measureMachine } from "./quota/capacity.ts";
 import { startNode } from "./start-cluster.ts";
@@ -56,11 +63,16 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
   const settings = await settingsAtStart({ ...options, log: (line) => lines.push(line) });
   const { id, cluster, listen, advertise, secrets, certificates, seeds, restore: backup } = settings;
   // A test that asks for a node in memory must not write to the backup of its environment.
+  const backupOptions = options.backup ?? (options.inMemory ? false : undefined);
+  refuseKeyWithoutUrl(backupOptions, backup);
   const continuousBackup = backupSettings(
-    options.backup ?? (options.inMemory ? false : undefined),
+    backupOptions,
     process.env,
     options.inMemory ? undefined : settings.directory,
   );
+  if (continuousBackup) await checkKey(continuousBackup, settings.isFirstStart);
+  // Before the folder exists, because the next start would not be the first.
+  const backups = { continuousBackup, restore: undefined, ...restoreOf(settings, options, mode) };
   const scratch = options.inMemory ? await mkdtemp(join(tmpdir(), "coterie-")) : undefined;
   const directory = scratch ?? settings.directory;
   const stack = new PartStack();
@@ -98,6 +110,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     });
     stack.use(real);
     failed = real.failed;
+    await settings.store();
     lines.forEach(informing(options, log));
     const locals = new LocalClients(real);
     stack.use(locals);
@@ -121,7 +134,6 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     // `auto` stays set. So it must not let a node that is cut off from its seeds begin a second cluster.
     const onlyJoins = seeds.length > 0 && (backup === undefined || isAuto(backup));
     const founders = settings.founders ?? (onlyJoins ? [] : [id]);
-    const backups = { continuousBackup, restore: undefined, ...restoreOf(backup, options, mode) };
     const mustSearch = settings.founders === undefined && seeds.length > 0 && !onlyJoins;
     const seedAddresses = mustSearch ? () => addressesOfSeeds(seeds) : undefined;
     const hasFixedAddress = !listen.endsWith(":*");
@@ -149,6 +161,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
         historyMs: options.store?.historyMs ?? historyVariable(),
       },
       gateway,
+      greetSeeds: (signal) => greetSeeds(host, seeds, signal),
       ...logs,
       zone: settings.zone,
       preferredZone: settings.preferredZone,
@@ -166,7 +179,7 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
 }
 
 function restoreOf(
-  backup: ClusterOptions["restore"],
+  { restore: backup, isFirstStart }: SettingsAtStart,
   options: ClusterOptions,
   { trial }: NodeMode,
 ): Pick<NodeStartOptions, "restore" | "continuousRestore" | "autoRestore" | "onRestored"> {
@@ -177,7 +190,8 @@ function restoreOf(
       : { autoRestore: { settings: autoSettings(options.backup) } };
   if (backup !== undefined && isContinuous(backup))
     return { continuousRestore: { settings: () => restoreSettings(backup, options.backup) } };
-  warnOfUnusedTime(backup as string | undefined);
+  if (isFirstStart && (backup !== undefined || !options.inMemory))
+    refuseUnusedVariables(backup as string | undefined);
   return backup === undefined ? {} : { restore: () => readFile(backup as string) };
 }
 

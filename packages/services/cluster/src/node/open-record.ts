@@ -19,6 +19,7 @@ export async function openRecord(parts: RecordParts, onChange: () => void): Prom
   const { stack, host, raft, origin, damagedLogs, options, signal } = parts;
   const open = async (): Promise<RecordLog> => {
     const stateMachine = clusterRecord(onChange, parts.release.latest);
+    presumeVersion(stateMachine, parts.release.floor);
     const member = await raft.open(recordGroup, {
       ...options.snapshots,
       voters: origin.firstVoters,

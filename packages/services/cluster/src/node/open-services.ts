@@ -1,5 +1,5 @@
 import { realStateDisk } from "@coterie/disk-state/internal";
-import { NewerDataError, type NodeId, type Wait, withHost } from "@coterie/host";
+import { NewerDataError, type NodeId, OptionError, type Wait, withHost } from "@coterie/host";
 import { PartStack } from "@coterie/host/internal";
 import { hastenFirstElection } from "@coterie/log-engine";
 import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
@@ -96,7 +96,7 @@ export class OpenServices implements AsyncDisposable {
 
   /**
    * Waits while the services read their files. A conversion may take longer than the timeout of a call, and would
-   * begin again if the program then gave up. Does not wait for the repair of a file. Throws the signal's reason.
+   * begin again if the program then gave up. Does not wait for the repair of a file. Throws `OptionError` and the signal's reason.
    */
   async whenRead(signal: AbortSignal): Promise<void> {
     const { host } = this.#parts;
@@ -111,6 +111,8 @@ export class OpenServices implements AsyncDisposable {
           `Node ${id} is still reading its data. After an upgrade or a restore, this can take minutes.`,
         );
     }
+    for (const result of await opened)
+      if (result.status === "rejected" && result.reason instanceof OptionError) throw result.reason;
   }
 
   #describe(name: string): ServiceDescription {
@@ -169,7 +171,9 @@ export class OpenServices implements AsyncDisposable {
       addGroup(isShard ? new Map() : groups, group, member);
       this.#stops.get(group)?.();
       const stopHastening = hastenFirstElection(host, member);
-      const raiser = raiseGroup(host.clock, member, () => table[versions.writable] ?? 0, replication.upgrade);
+      // Each service raises itself to its floor, which may take several steps.
+      const target = (): number => table[versions.current] ?? 0;
+      const raiser = raiseGroup(host.clock, member, target, replication.upgrade);
       const stopListening = versions.events.on("risen", raiser.attempt);
       this.#stops.set(group, () => {
         stopHastening();

@@ -25,7 +25,7 @@ import { type NodeStartOptions, type StartOptions, startSettings } from "./start
 const timing: RaftGroupsOptions = {
   heartbeatIntervalMs: 500,
   electionTimeoutMs: 1_500,
-  // A read lease of 900 ms is also safe with nodes of the first release, whose election timeout is 1,000 ms.
+  // A read lease then lasts 900 ms.
   clockDriftMax: 0.4,
   quiesceAfterMs: 100,
   announcesCommits: true,
@@ -61,7 +61,14 @@ export async function startNode(
     // 1. Check the options, and read what the folder says about the node's cluster.
     const settings = startSettings(options);
     const { founders, zone, quotaBytes, historyMs } = settings;
-    const { measure, logClock, seedAddresses, hasFixedAddress = false, inMemory = false } = options;
+    const {
+      measure,
+      logClock,
+      seedAddresses,
+      greetSeeds,
+      hasFixedAddress = false,
+      inMemory = false,
+    } = options;
     const signal = AbortSignal.any([host.failed, ...(options.signal ? [options.signal] : [])]);
     if (inMemory) publishNoDisk(membership);
     if (zone !== undefined) publishZone(membership, zone);
@@ -98,7 +105,7 @@ export async function startNode(
       version: settings.release.latest,
     };
     const search = restore && seedAddresses && new SeedSearch(host, seedAddresses);
-    rpc.serve(introduce, () => ({ ...introduction(origin, intent), sizes: quotas.sizesForNewNode }));
+    rpc.serve(introduce, () => ({ ...introduction(host, origin, intent), sizes: quotas.sizesForNewNode }));
 
     // 4. Open the journal that all groups share.
     const logHost = withoutMemberLines(logClock ? withHost(host, { clock: logClock }) : host);
@@ -123,7 +130,7 @@ export async function startNode(
     // 5. Begin a cluster or find one, and open its record.
     const opened = { origin, groups, meter, rpc, log, damagedLogs, quotas, raft };
     const parts = { ...settings, ...opened, stack, host, membership, options };
-    await foundOrJoin({ ...parts, intent, search, hasFixedAddress, signal });
+    await foundOrJoin({ ...parts, intent, search, greetSeeds, hasFixedAddress, signal });
     await quotas.start();
     const record = await openRecord({ ...parts, signal }, () => node?.onRecord());
 

@@ -72,6 +72,8 @@ export interface NodeStartOptions extends StartOptions {
   readonly continuousRestore?: Restore | undefined;
   /** Like `continuousRestore`, but the cluster begins empty if there is no backup yet, and the node joins any running cluster. */
   readonly autoRestore?: Exclude<Restore, BackupSource> | undefined;
+  /** Called before the node begins a cluster. */
+  readonly greetSeeds?: ((signal: AbortSignal) => Promise<void>) | undefined;
   /** How many other nodes the seeds lead to at least. A restored folder waits for them for a while. Default: 0. */
   readonly peersMin?: number | undefined;
   /** Called with the time of the restored data. */
@@ -107,13 +109,8 @@ export function startSettings(options: NodeStartOptions): StartSettings {
   const { voters, steadyMs, replaceAfterMs, version, log } = options;
   const voting = { voters, steadyMs, replaceAfterMs } as VotingOptions;
   return {
-    voting: chooseOptions("startCluster", voting, votingTable, ClusterOptionError),
-    ...chooseOptions(
-      "startCluster",
-      { version, log } as ReportingOptions,
-      reportingTable,
-      ClusterOptionError,
-    ),
+    voting: chooseOptions("openCluster", voting, votingTable, ClusterOptionError),
+    ...chooseOptions("openCluster", { version, log } as ReportingOptions, reportingTable, ClusterOptionError),
     founders: checkIds("founders", options.founders),
     zone: checkZone(options.zone),
     preferredZone: checkPreferredZone(options.preferredZone),

@@ -33,18 +33,12 @@ export function publishZone(membership: Membership, zone: string): void {
   membership.update({ ...membership.self.metadata, zone });
 }
 
-/** A leader of 0.3.0 compresses the backup only if all voters publish this. */
-export function publishBackupFormat(membership: Membership): void {
-  publish(membership, { ...membership.self.metadata, backup: "2" });
-}
-
 export const releaseField = ({ latest, name }: Release): string => `${latest} ${name}`;
 
-/** Undefined until the member has published its metadata. Releases before 0.4.0 do not name themselves. */
+/** Undefined until the member has published its metadata. */
 export function releaseOf(member: Member | undefined): Pick<Release, "name" | "latest"> | undefined {
-  if (member?.metadata.epoch === undefined) return undefined;
-  const [latest = 0, name = "0.3.0 or earlier"] = member.metadata.coterie?.split(" ") ?? [];
-  return { name, latest: Number(latest) };
+  const [latest, name] = member?.metadata.coterie?.split(" ") ?? [];
+  return name === undefined ? undefined : { name, latest: Number(latest) };
 }
 
 export const reportsLoss = (member: Member | undefined, group: string): boolean =>
@@ -53,23 +47,21 @@ export const reportsLoss = (member: Member | undefined, group: string): boolean 
 export const isUp = (member: Member | undefined): boolean =>
   member?.state === "alive" || member?.state === "suspect";
 
-/** An offer as fields of a member's metadata. Earlier releases read the pressure from `room`, and would delete because of it. */
+/** An offer as fields of a member's metadata. */
 export function offerFields({ store, queues, quotaBytes }: Capacity, pressure: Pressure): Member["metadata"] {
   const capacity = [store.kind, store.bytes, queues.kind, queues.bytes, quotaBytes ?? []].flat().join(" ");
   return { capacity, pressure };
 }
 
-/** Undefined for a member of a release without quotas. */
+/** Undefined until the member has published its capacity. */
 export function offerOf(member: Member | undefined): Offer | undefined {
   const [storeKind, storeBytes, queuesKind, queuesBytes, quotaBytes] =
     member?.metadata.capacity?.split(" ") ?? [];
   if (queuesBytes === undefined) return undefined;
-  const { pressure, room } = member!.metadata;
   return {
     store: { kind: storeKind as Space["kind"], bytes: Number(storeBytes) },
     queues: { kind: queuesKind as Space["kind"], bytes: Number(queuesBytes) },
     quotaBytes: quotaBytes === undefined ? undefined : Number(quotaBytes),
-    pressure: (pressure as Pressure | undefined) ?? (room?.startsWith("full") ? "full" : "none"),
-    isSteady: pressure !== undefined,
+    pressure: member!.metadata.pressure as Pressure,
   };
 }

@@ -87,7 +87,7 @@ export function* typeProblems(health: Views.TypeHealth, now: number): Iterable<L
       `${some(parked, "has a parked alarm", "have parked alarms")}, because processes have failed while they ran onAlarm. Correct it, then set the alarm again.`,
     );
   if (!health.isIndexed) {
-    const text = `The runs of ${name} are not indexed yet, so failed runs may be missing here. If this lasts, start a worker of ${type}, and stop those of earlier releases.`;
+    const text = `The runs of ${name} are not indexed yet, so failed runs may be missing here. If this lasts, start a worker of ${type}.`;
     yield { ...problem("not-indexed", text), isMinor: true };
   }
 }

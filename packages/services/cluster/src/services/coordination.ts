@@ -2,6 +2,7 @@ import { type Coordination, createCoordination } from "@coterie/coordination";
 import { coordinationMachine } from "@coterie/coordination/internal";
 import { coordinationMethods } from "@coterie/coordination/internal/remote";
 import { sleep } from "@coterie/host";
+import { floorVersion } from "../core/release.ts";
 import type { FormerProcess, ServiceDescription, ServiceMachine } from "./description.ts";
 import { coordinationOnClients } from "./on-clients.ts";
 
@@ -13,7 +14,7 @@ export const coordinationService: ServiceDescription<Coordination> = {
   ...coordinationOnClients,
   replication: {
     machines: () => new Map([["coordination", coordinationMachine(noListener) as ServiceMachine]]),
-    versions: () => ({ 3: 5, 4: 5, 5: 5, 6: 5, 7: 5 }),
+    versions: () => ({ [floorVersion]: 5 }),
     upgrade: () => ({ type: "advance", revision: 0 }),
     jump: (to) => ({ type: "advance", revision: to }),
   },

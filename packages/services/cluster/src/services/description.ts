@@ -55,8 +55,8 @@ export interface Replication {
   ): ReadonlyMap<string, ServiceMachine>;
   /** A later version of the service needs a later cluster version. Until then, its groups refuse the new commands. */
   versions(hasShards: boolean): VersionTable;
-  /** The command with which a leader raises the group to a version. Undefined if the service does that itself. */
-  upgrade(version: number): object | undefined;
+  /** The command with which a leader raises the group to a version above its floor. */
+  upgrade(version: number): object;
   /** The command that moves ids and revisions beyond `to`, after a restore or a recovery. It may be repeated. */
   jump?(to: number): object;
 }

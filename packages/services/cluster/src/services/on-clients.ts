@@ -20,7 +20,11 @@ export const storeOnClients: ClientDescription<Store> = {
 
 export const queuesOnClients: ClientDescription<Queues> = {
   name: "queues",
-  connect: (host, link, options) => remoteQueues(host, link, options.queues),
+  connect(host, link, options) {
+    // A program for nodes must also run as a client.
+    const { inMemory: _, ...own } = options.queues ?? {};
+    return remoteQueues(host, link, own);
+  },
   drain: (queues, wait) => queues.close(wait),
 };
 

@@ -1,5 +1,6 @@
 import type { CoordinationOptions } from "@coterie/coordination";
 import type { ServeOptions } from "@coterie/crdt-sync";
+import { refuseUnknown } from "@coterie/node-kit";
 import type { QueuesOptions } from "@coterie/queue";
 import type { StoreOptions } from "@coterie/store";
 import type { TasksOptions } from "@coterie/tasks";
@@ -31,13 +32,34 @@ export interface ServicesOptions {
     ShardOptions & {
       /**
        * How long old revisions are kept; `Infinity` sets no bound. The cluster stores the value. `COTERIE_HISTORY_MS`, such as
-       * `7d`. Default: a day, but no bound for a store from before Coterie release 0.4.0.
+       * `7d`. Default: a day, but no bound for a store that has data and no stored value.
        */
       readonly historyMs?: number | undefined;
     };
   readonly queues?: Omit<QueuesOptions, "log" | "voters" | "votes" | "group" | "folder"> & StateOptions;
   readonly tasks?: TasksOptions;
   readonly documents?: Omit<ServeOptions, "peers" | "keepAll" | "forgetAfter" | "hasRoom">;
+}
+
+type Checked = Exclude<keyof ServicesOptions, "store">;
+
+/** The store passes other options to its log, which checks them. */
+const optionNames: { readonly [Name in Checked]: Record<keyof NonNullable<ServicesOptions[Name]>, true> } = {
+  coordination: { leaseMs: true, clockDriftMax: true, timeoutMs: true },
+  queues: { cluster: true, clusters: true, leaseMs: true, timeoutMs: true, inMemory: true },
+  tasks: { assign: true },
+  documents: {
+    ...{ content: true, authorize: true, origins: true, onChange: true, history: true },
+    ...{ idleMs: true, debounceMs: true, debounceMsMax: true, openMax: true, roomsMax: true },
+    ...{ attachmentBytesMax: true, attachmentsBytesMax: true },
+    ...{ messageBytesMax: true, outboxBytesMax: true, presenceBytesMax: true },
+  },
+};
+
+/** A service checks its options only at its first use, which opens it on all nodes. Throws `ClusterOptionError`. */
+export function checkServicesOptions(options: ServicesOptions): void {
+  for (const [name, known] of Object.entries(optionNames))
+    refuseUnknown(`The option ${name}`, options[name as Checked], known, ClusterOptionError);
 }
 
 export interface SnapshotOptions {

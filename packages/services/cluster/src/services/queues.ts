@@ -1,7 +1,8 @@
 import { createQueues, type Queues } from "@coterie/queue";
-import { type BaseQueues, queuesMachine } from "@coterie/queue/internal";
+import { type BaseQueues, queuesFloor, queuesMachine } from "@coterie/queue/internal";
 import { endFormerSessions, queuesMethods } from "@coterie/queue/internal/remote";
 import { Scheduler, tasksMethods } from "@coterie/tasks/internal/remote";
+import { floorVersion } from "../core/release.ts";
 import { guardReservedQueues } from "../tokens/reserved-queues.ts";
 import type { ServiceDescription, ServiceMachine } from "./description.ts";
 import { queuesOnClients } from "./on-clients.ts";
@@ -21,8 +22,8 @@ export const queuesService: ServiceDescription<Queues> = {
       const { folder } = withFolder("queues", queues, stateFolder);
       return new Map([["queues", queuesMachine(host, "queues", folder) as ServiceMachine]]);
     },
-    versions: () => ({ 3: 8, 4: 9, 5: 10, 6: 11, 7: 12 }),
-    upgrade: (version) => (version > 10 ? { type: "upgrade", version } : undefined),
+    versions: () => ({ [floorVersion]: queuesFloor }),
+    upgrade: (version) => ({ type: "upgrade", version }),
     jump: (to) => ({ type: "jump", version: 8, to }),
   },
   async open({ host, boundedHost, options, log, voters, meter, quotas, jumped, use }) {

@@ -2,6 +2,7 @@ import { objectKeysOf, objectsMethods } from "@coterie/objects/internal/remote";
 import { createStore, type Store } from "@coterie/store";
 import { storeMachines } from "@coterie/store/internal";
 import { storeMethods } from "@coterie/store/internal/remote";
+import { floorVersion } from "../core/release.ts";
 import type { ServiceDescription, ServiceMachine } from "./description.ts";
 import { storeOnClients } from "./on-clients.ts";
 import { withFolder } from "./options.ts";
@@ -31,8 +32,7 @@ export const storeService: ServiceDescription<Store> = {
       return storeMachines(host, "store", { folder, ...layout }) as Map<string, ServiceMachine>;
     },
     // Odd versions mean shards.
-    versions: (hasShards) =>
-      hasShards ? { 3: 3, 4: 5, 5: 7, 6: 7, 7: 7 } : { 3: 2, 4: 4, 5: 6, 6: 6, 7: 6 },
+    versions: (hasShards) => ({ [floorVersion]: hasShards ? 7 : 6 }),
     upgrade: (version) => ({ type: "tick", version }),
     jump: (to) => ({ type: "advance", revision: jumpFactor * to }),
   },

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
-import { basename, dirname, isAbsolute, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { plainValue, unexpandedVariable, unquote, warnOfSetting } from "@coterie/node-kit";
 import { ClusterOptionError } from "../errors.ts";
 
@@ -18,7 +18,7 @@ const generated = new Set([
   ".astro",
   "node_modules",
 ]);
-/** These names also have other uses, so they count only next to a package.json, and never stop a start. */
+/** These names also have other uses, so they count only next to a package.json. */
 const oftenGenerated = new Set(["dist", "build", "out", ".build", ".vercel", ".netlify", ".serverless"]);
 
 export const withHome = (path: string): string => path.replace(/^~(?=$|[/\\])/, () => homedir());
@@ -47,28 +47,21 @@ export function backupPathOf(variable: string | undefined): string | undefined {
 }
 
 /**
- * Warns if the folder is in a place where its data may be lost, and returns its full path. Throws `ClusterOptionError` instead
- * at a first start, if the working directory led there by accident.
+ * Returns the folder's full path. Throws `ClusterOptionError` for a new folder in a place where its data may be lost. A node that
+ * already has data there only warns.
  */
 export function checkDataFolder(directory: string, isFirstStart: boolean): string {
   const path = resolve(directory);
-  const report = (problem: string, isAccident: boolean): void => {
+  const report = (problem: string): void => {
     const text = `The data folder ${path} ${problem}.`;
-    if (isFirstStart && isAccident) throw new ClusterOptionError(`${text} Set ${setting} to ${advice}.`);
+    if (isFirstStart) throw new ClusterOptionError(`${text} Set ${setting} to ${advice}.`);
     warnOfSetting(`${text} Stop the node, move the folder, and set ${setting} to ${advice}.`);
   };
   const variable = unexpandedVariable(directory);
-  if (variable !== undefined)
-    report(`contains ${variable}, which was not replaced with its value`, directory.startsWith(variable));
-  else if (/^["'“”‘’]/.test(directory) && unquote(directory) === directory) report("has a stray quote", true);
+  if (variable !== undefined) report(`contains ${variable}, which was not replaced with its value`);
+  else if (/^["'“”‘’]/.test(directory) && unquote(directory) === directory) report("has a stray quote");
   const output = buildOutputAround(realPathOf(path));
-  if (output !== undefined)
-    report(
-      `is inside ${output}, which the next build or installation may delete`,
-      !isAbsolute(directory) &&
-        generated.has(basename(output)) &&
-        buildOutputAround(process.cwd()) === output,
-    );
+  if (output !== undefined) report(`is inside ${output}, which the next build or installation may delete`);
   return path;
 }
 

@@ -65,33 +65,39 @@ interface SecretParts extends GivenSecrets {
   readonly signal: AbortSignal | undefined;
 }
 
+interface ChosenSecret {
+  readonly secret: string | undefined;
+  /** Notes the choice in the folder, for the next start. The caller must hold the folder. */
+  readonly store: () => Promise<void>;
+}
+
 /**
- * Decides whether the white space and quotes around a secret are part of it. In a new cluster they are not. A cluster that an
- * earlier release began may use them, and both its upgraded nodes and its new nodes must then do the same. So the node uses the
+ * Decides whether the white space and quotes around a secret are part of it. In a new cluster they are not. A cluster whose
+ * folders lack the marker uses them, and its new nodes must then do the same. So the node uses the
  * form that its seeds accept. If no seed answers, it uses the form of its last start. A rotation always ends without them.
  */
-export async function chooseSecret(parts: SecretParts): Promise<string | undefined> {
+export async function chooseSecret(parts: SecretParts): Promise<ChosenSecret> {
   const { secret, directory, isFirstStart } = parts;
   const trimmed = typeof secret === "string" ? unquote(secret) : "";
-  if (secret === undefined || trimmed === secret || trimmed.length < 16) return secret;
+  if (secret === undefined || trimmed === secret || trimmed.length < 16) return { secret, async store() {} };
   const disk = directory === undefined ? undefined : fileDisk(directory);
   const wasTrimmed = isFirstStart || (await disk?.list("host"))?.includes(marker);
   const [usual, other] = wasTrimmed ? [trimmed, secret] : [secret, trimmed];
   const ofCluster = async (): Promise<string> =>
     !(await isAccepted(usual, parts)) && (await isAccepted(other, parts)) ? other : usual;
   const chosen = parts.previousSecret === undefined ? await ofCluster() : trimmed;
-  if (disk !== undefined) {
-    await disk.createFolder("host");
+  const store = async (): Promise<void> => {
+    if (disk === undefined) return;
     if (chosen === secret) await disk.remove(`host/${marker}`);
     else await (await disk.open(`host/${marker}`, { create: true }))[Symbol.asyncDispose]();
     await disk.syncFolder("host");
-  }
+  };
   warnOfSetting(
     chosen === trimmed
       ? `${setting} has white space or quotes around it, which this node ignores.`
       : `${setting} has white space or quotes around it, and this cluster uses them as part of the secret. To remove them, rotate the secret.`,
   );
-  return chosen;
+  return { secret: chosen, store };
 }
 
 /** Whether a node at one of the seeds completes a handshake with this secret. */

@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import { isSeed } from "@coterie/gossip";
 import { folderOwner, type NodeId, withoutContext } from "@coterie/host";
+import { refuseMisspelledVariables } from "@coterie/host/internal";
 import {
   parseDuration,
   plainValue,
@@ -8,7 +9,6 @@ import {
   unexpandedVariable,
   unquote,
   warnOfSetting,
-  warnOfUnknownVariables,
 } from "@coterie/node-kit";
 import type { CertificateOptions } from "@coterie/transport";
 import type { BackupOptions, Environment, RestoreOptions } from "../backup/settings.ts";
@@ -170,7 +170,7 @@ export function givenSettings(options: NodeOptions, env: Environment = process.e
 /** Completes the options with environment variables and defaults, and warns about doubtful values. Throws `ClusterOptionError`. */
 export function settingsOf(options: NodeOptions, env: Environment = process.env): NodeSettings {
   const literal = (name: Variable): string | undefined => literalIn(env, name);
-  warnOfIgnored(options, env);
+  checkVariables(options, env);
   const {
     id,
     cluster = "coterie",
@@ -201,14 +201,22 @@ export function settingsOf(options: NodeOptions, env: Environment = process.env)
   };
 }
 
-/** The settings of a node that is about to start. Throws `ClusterOptionError`, the signal's reason, and errors of the disk. */
+export interface SettingsAtStart extends NodeSettings {
+  readonly id: NodeId;
+  readonly secrets: readonly string[];
+  readonly isFirstStart: boolean;
+  /** Call this once the node holds its folder. */
+  readonly store: () => Promise<void>;
+}
+
+/** The settings of a node that is about to start. Changes no file. Throws `ClusterOptionError`, the signal's reason, and errors of the disk. */
 export async function settingsAtStart(
   options: NodeOptions & {
     readonly inMemory?: boolean;
     readonly signal?: AbortSignal;
     readonly log: (line: string) => void;
   },
-): Promise<NodeSettings & { readonly id: NodeId; readonly secrets: readonly string[] }> {
+): Promise<SettingsAtStart> {
   const settings = settingsOf(options);
   const directory = options.inMemory ? undefined : settings.directory;
   const owner = directory === undefined ? undefined : await folderOwner(directory);
@@ -219,7 +227,12 @@ export async function settingsAtStart(
     const path = checkDataFolder(directory, isFirstStart);
     if (isFirstStart) withoutContext(() => options.log(`${id} starts with a new data folder: ${path}`));
   }
-  const secret = await chooseSecret({ ...settings, directory, isFirstStart, signal: options.signal });
+  const { secret, store } = await chooseSecret({
+    ...settings,
+    directory,
+    isFirstStart,
+    signal: options.signal,
+  });
   if (settings.previousSecret !== undefined)
     withoutContext(() =>
       options.log(
@@ -227,7 +240,8 @@ export async function settingsAtStart(
       ),
     );
   const secrets = secretsOf(secret, settings);
-  return { ...settings, id, secret, secrets, cluster: clusterNameOf(settings.cluster, owner?.cluster) };
+  const cluster = clusterNameOf(settings, owner?.cluster);
+  return { ...settings, id, secret, secrets, cluster, isFirstStart, store };
 }
 
 /** The variables for the store's options `shards` and `replicas`. */
@@ -255,9 +269,9 @@ function idOfMachine(): NodeId {
   );
 }
 
-function warnOfIgnored(options: NodeOptions, env: Environment): void {
-  warnOfUnknownVariables("openCluster", env, variables);
-  // `coterie node` has other names for these settings.
+function checkVariables(options: NodeOptions, env: Environment): void {
+  refuseMisspelledVariables("openCluster", env, variables, ClusterOptionError);
+  // `coterie node` has other names for these settings, and may share this environment.
   for (const [name, meant, option] of [
     ["COTERIE_DIRECTORY", "COTERIE_DATA", options.directory],
     ["COTERIE_PEERS", "COTERIE_SEEDS", options.seeds],
@@ -286,20 +300,21 @@ function checkSeeds(seeds: readonly string[]): readonly string[] {
       );
     const variable = unexpandedVariable(seed);
     if (variable !== undefined)
-      warnOfSetting(
+      throw new ClusterOptionError(
         `The seed ${seed} (COTERIE_SEEDS) contains ${variable}, which was not replaced with its value.`,
       );
   }
   return seeds;
 }
 
-/** A name with quotes is valid, and the other nodes may have that name. So only the folder's own name can replace it. */
-function clusterNameOf(given: string, stored: string | undefined): string {
+/** A cluster or a backup that exists may have a name with quotes. So only a new cluster refuses it, and only the folder replaces it. */
+function clusterNameOf({ cluster: given, seeds, restore }: NodeSettings, stored: string | undefined): string {
   if (typeof given !== "string") return given;
   const name = stored !== undefined && plainValue(stored) === plainValue(given) ? stored : given;
-  if (name !== plainValue(name) || unexpandedVariable(name) !== undefined)
-    warnOfSetting(
-      `The cluster's name (COTERIE_CLUSTER) is ${name} with all of these characters. Every new node needs exactly this name.`,
-    );
+  if (name === plainValue(name) && unexpandedVariable(name) === undefined) return name;
+  const text = `The cluster's name (COTERIE_CLUSTER) is ${name} with all of these characters.`;
+  if (stored === undefined && seeds.length === 0 && restore === undefined)
+    throw new ClusterOptionError(`${text} Give a name without quotes, comments or variables.`);
+  warnOfSetting(`${text} Every new node needs exactly this name.`);
   return name;
 }

@@ -68,7 +68,7 @@ const storeLeaseMs = 30 * 86_400_000;
 /** Starts an empty cluster for a test. It opens no socket and no file, and reads no environment variable. Throws `OptionError`. */
 export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   demandRealTimers("testCluster");
-  refuseUnknown("testCluster", options, optionNames);
+  refuseUnknown("testCluster", options, optionNames, ClusterOptionError);
   const { now = systemClock().wall(), workWaitMs, onTime, coordination, queues, documents } = options;
   const { onWarning = (text: string): void => process.emitWarning(text, "CoterieWarning") } = options;
   const start = typeof now === "object" ? Number(now ?? Number.NaN) : now;

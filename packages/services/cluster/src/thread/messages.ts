@@ -11,6 +11,8 @@ export interface ThreadData {
   readonly nodeOptions: ClusterOptions;
   readonly client: string | undefined;
   readonly hasLogger: boolean;
+  /** Missing if the program runs 1.x, and only the thread's bundle was built again. */
+  readonly protocolVersion?: number;
 }
 
 export type ToThread =

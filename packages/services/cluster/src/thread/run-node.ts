@@ -1,6 +1,7 @@
 import type { MessagePort } from "node:worker_threads";
 import { sentError } from "@coterie/client-protocol/internal";
 import type { Logger, LogLevel } from "@coterie/host";
+import { ClusterOptionError } from "../errors.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { after } from "../local/timers.ts";
 import { openNode } from "../node/open-node.ts";
@@ -11,10 +12,16 @@ import { portCarrier } from "./port-carrier.ts";
 /** Runs a node in this worker thread, and ends the thread when the node has closed. */
 export async function runNode(
   parent: MessagePort,
-  { nodeOptions, client, hasLogger }: ThreadData,
+  { nodeOptions, client, hasLogger, protocolVersion }: ThreadData,
 ): Promise<void> {
   const send = (message: FromThread): void => parent.postMessage(message);
   const fail = (error: unknown): void => send({ type: "failed", error: sentError(error) });
+  if (protocolVersion === undefined)
+    return fail(
+      new ClusterOptionError(
+        `The program runs Coterie 1.x, but the file of its option thread runs a later release. Build both again. See "From 1.x" in the manual's page on upgrades.`,
+      ),
+    );
   process.removeAllListeners("warning");
   process.on("warning", ({ name, message }) => send({ type: "warning", name, message }));
   const stop = new AbortController();

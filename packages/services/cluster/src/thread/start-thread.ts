@@ -2,8 +2,9 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { MessageChannel, Worker } from "node:worker_threads";
-import { receivedError } from "@coterie/client-protocol/internal";
+import { protocolVersion, receivedError } from "@coterie/client-protocol/internal";
 import { ForeignFolderError, lockFolder, NewerDataError, StoppedError, withoutContext } from "@coterie/host";
+import { awaitsUpgrade } from "@coterie/host/internal";
 import { errorText, guarded, openLog } from "@coterie/node-kit";
 import { FolderInUseError } from "@coterie/storage";
 import { AddressInUseError, InsecureAddressError } from "@coterie/transport";
@@ -78,10 +79,11 @@ export async function startThread(
     nodeOptions: threadOptions(options),
     client: mode.client,
     hasLogger: !!logger,
+    protocolVersion,
   };
   const entry = await entryOf(options);
-  // A thread takes much longer to start than this takes to fail.
-  if (!options.inMemory && existsSync(join(directory, "host")))
+  // A thread takes much longer to start than this takes to fail. Only its own error names an upgrade.
+  if (!options.inMemory && existsSync(join(directory, "host")) && !(await awaitsUpgrade(directory)))
     await (await lockFolder(directory))[Symbol.asyncDispose]();
   signal?.throwIfAborted();
   // A worker with a file would refuse some flags of this process, such as --input-type.

@@ -1,6 +1,15 @@
 // Several handles on one folder. They are in one process here, but use the same socket as the processes of sharing.trial.ts.
 import { EventEmitter, once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:http";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -61,6 +70,29 @@ test.serial(
     t.true(isNode(await open({ exclusive: true })));
   },
 );
+
+test.serial("a process of 1.x keeps its folder unchanged, and gets no client [slow]", async (t) => {
+  const open = folder(t);
+  const owner = await open();
+  const host = join(open.directory, "host");
+  for (const name of readdirSync(host)) if (name.startsWith("format-")) rmSync(join(host, name));
+  const { protocolVersion: _, ...notice } = JSON.parse(readFileSync(join(host, "local"), "utf8"));
+  writeFileSync(join(host, "local"), JSON.stringify(notice));
+  const before = readdirSync(host);
+  const secret = '"6f1c0d9e8b7a65432f1e0d9c8b7a6543"';
+  const refusal = { code: "HOST_FOLDER_IN_USE", message: /From 1\.x/ };
+  await Promise.all([
+    t.throwsAsync(open(), refusal),
+    t.throwsAsync(
+      open({ exclusive: true, secret, previousSecret: secret, listen: "tcp://127.0.0.1:*" }),
+      refusal,
+    ),
+  ]);
+  t.deepEqual(readdirSync(host), before);
+  const waiting = open();
+  await owner.close();
+  t.true(isNode(await waiting));
+});
 
 test.serial(
   "each handle serves its own calls and remote clients under three owners in a row [slow]",
@@ -241,9 +273,9 @@ test.serial("a later handle replaces the workers, hooks and schedules of definit
   const load = async (version) => {
     const cluster = await open();
     const tasks = await cluster.tasks();
-    const [one, other] = [defineTask("one", { attemptsMax: 1 }), defineTask("other")];
     const onFailure = () => hooks.emit("failed", version);
-    await tasks.work(one, ({ input }) => input.length * version, { onFailure, onError() {} });
+    const [one, other] = [defineTask("one", { attemptsMax: 1, onFailure }), defineTask("other")];
+    await tasks.work(one, ({ input }) => input.length * version, { onError() {} });
     if (version === 1) await tasks.work(other, () => "kept");
     tasks.every(version === 1 ? other : one, "0 0 1 1 *", "");
     tasks.every(defineTask("report"), `${version} 0 1 1 *`, "");

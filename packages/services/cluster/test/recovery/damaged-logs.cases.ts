@@ -178,11 +178,11 @@ test("origin: a disk keeps its id, and is a first voter only of groups that bega
   );
 });
 
-test("origin: the file of the first release is read once, and is rewritten if it is behind or damaged", async (t) => {
+test("origin: the file first-voters is converted once, and is then removed", async (t) => {
   const { host } = surroundings();
   const path = "cluster/first-voters";
   const write = async (text) => (await openAtomicFile(host.disk, path)).replace(Buffer.from(text));
-  const read = async () => String(Buffer.from((await openAtomicFile(host.disk, path)).value));
+  const names = () => host.disk.list("cluster");
   const spoil = async (disk) => {
     await using file = await disk.open(path, { create: true });
     await file.write(0, [Buffer.from("damaged")]);
@@ -191,16 +191,18 @@ test("origin: the file of the first release is read once, and is rewritten if it
   const origin = await Origin.open(host);
   t.deepEqual([origin.firstVoters, origin.earlierServices], [["a", "b"], []]);
   await origin.update({ firstVoters: [] });
-  t.is(await read(), "[]");
   for (const change of [() => write('["a","b"]'), () => spoil(host.disk)]) {
     await change();
-    t.deepEqual([(await Origin.open(host)).firstVoters, await read()], [[], "[]"]);
+    t.deepEqual(
+      [(await Origin.open(host)).firstVoters, (await names()).includes("first-voters")],
+      [[], false],
+    );
   }
   let scrub = null;
   origin.scrub({ scrub: (steps) => (scrub = steps), damaged() {}, repaired() {} });
-  await Promise.all([spoil(host.disk), host.disk.remove("cluster/origin")]);
+  await host.disk.remove("cluster/origin");
   await Array.fromAsync(scrub());
-  t.deepEqual([await read(), (await host.disk.list("cluster")).includes("origin")], ["[]", true]);
+  t.true((await names()).includes("origin"));
   const earlier = surroundings().host;
   await earlier.disk.createFolder("cluster");
   await spoil(earlier.disk);

@@ -38,16 +38,23 @@ function enter(folder: string): string {
   return path;
 }
 
-const start = (options: NodeOptions) => settingsAtStart({ ...options, log: (line) => said.push(line) });
+const check = (options: NodeOptions) => settingsAtStart({ ...options, log: (line) => said.push(line) });
 
-/** A node that takes all settings literally, as earlier releases did. */
-function earlierNode(directory: string, secret?: string, cluster = "coterie"): Promise<Host> {
+async function start(options: NodeOptions) {
+  const settings = await check(options);
+  if (options.secret !== undefined) mkdirSync(join(settings.directory, "host"), { recursive: true });
+  await settings.store();
+  return settings;
+}
+
+/** A node that takes all settings literally. */
+function literalNode(directory: string, secret?: string, cluster = "coterie"): Promise<Host> {
   const transport = secret === undefined ? {} : { security: keysFromSecret(secret) };
   return createHost({ id: "a", cluster, directory, listen: "tcp://127.0.0.1:*", transport });
 }
 
-async function leaveData(...settings: Parameters<typeof earlierNode>): Promise<void> {
-  await (await earlierNode(...settings))[Symbol.asyncDispose]();
+async function leaveData(...settings: Parameters<typeof literalNode>): Promise<void> {
+  await (await literalNode(...settings))[Symbol.asyncDispose]();
 }
 
 test.serial("variables may have quotes, comments and any common list separator", (t) => {
@@ -75,14 +82,22 @@ test.serial("variables may have quotes, comments and any common list separator",
   ]);
 });
 
-test.serial("variables that have no effect are named", (t) => {
+test.serial("misspelled variables are refused, and foreign ones are not", (t) => {
   settingsOf({}, { COTERIE_PEERS: "a", COTERIE_SEEDS: "tcp://a:1" });
   t.deepEqual(said, []);
-  settingsOf({}, { COTERIE_FOUNDER: "a", COTERIE_DIRECTORY: "/data", COTERIE_SEEDS: "dns://$(SERVICE):1" });
-  t.regex(
-    said.join("\n"),
-    /COTERIE_FOUNDER\b.*COTERIE_FOUNDERS.*\n.*COTERIE_DIRECTORY.*COTERIE_DATA.*\n.*\$\(SERVICE\)/,
+  settingsOf(
+    {},
+    { COTERIE_PORT: "tcp://10.0.0.1:80", COTERIE_SERVICE_HOST: "10.0.0.1", COTERIE_HTTP: "a:1" },
   );
+  t.deepEqual(said, []);
+  settingsOf({}, { COTERIE_SHOP_TITLE: "Hats", COTERIE_DIRECTORY: "/data" });
+  t.regex(said.at(-1)!, /COTERIE_DIRECTORY.*COTERIE_DATA/);
+  for (const [env, message] of [
+    [{ COTERIE_FOUNDER: "a" }, /COTERIE_FOUNDER\b.*COTERIE_FOUNDERS/],
+    [{ "export COTERIE_ID": "a" }, /COTERIE_ID/],
+    [{ COTERIE_SEEDS: "dns://$(SERVICE):1" }, /\$\(SERVICE\)/],
+  ] as const)
+    t.throws(() => settingsOf({}, env), { code: "CLUSTER_OPTION", message });
 });
 
 test.serial(
@@ -101,6 +116,8 @@ test.serial(
 test.serial("a node keeps the folder and the cluster name under which it has data", async (t) => {
   enter("quoted");
   t.is(settingsOf({}, { COTERIE_DATA: "'volume'" }).directory, "volume");
+  await t.throwsAsync(start({ cluster: '"shop"' }), { code: "CLUSTER_OPTION", message: /COTERIE_CLUSTER/ });
+  t.like(await start({ cluster: '"shop"', seeds: ["tcp://127.0.0.1:1"] }), { cluster: '"shop"' });
   await leaveData("'volume'", undefined, '"shop"');
   t.is(settingsOf({}, { COTERIE_DATA: "'volume'" }).directory, "'volume'");
   t.regex(said.at(-1)!, /COTERIE_DATA.*keeps using that folder/);
@@ -122,14 +139,15 @@ for (const [place, directory, problem] of [
     t.regex(said.join(), problem);
   });
 
-test.serial("a folder that may be in a build's output on purpose gets only a warning", async (t) => {
+test.serial("any new folder in a build's output is refused, unless a link leads out of it", async (t) => {
   const output = enter("app/.next");
   writeFileSync("../package.json", "{}");
-  for (const directory of [join(output, "volume"), "../dist/data", "../node_modules/.cache"]) {
-    await start({ directory });
-    t.regex(said.at(-2)!, /the next build/, directory);
-  }
-  said = [];
+  for (const directory of [join(output, "volume"), "../dist/data", "../node_modules/.cache"])
+    await t.throwsAsync(
+      start({ directory }),
+      { code: "CLUSTER_OPTION", message: /the next build/ },
+      directory,
+    );
   symlinkSync(root, "link", "junction");
   for (const directory of ["link/data", "../data", join(root, "build/data")]) await start({ directory });
   t.notRegex(said.join(), /the next build/);
@@ -165,6 +183,8 @@ const trimmed = "6f1c0d9e8b7a65432f1e0d9c8b7a6543";
 
 test.serial("a new node ignores the line break after its secret, also when it starts again", async (t) => {
   enter("trimmed");
+  await check({ secret: `${trimmed}\n` });
+  t.false(existsSync("data"), "nothing is written before the node holds its folder");
   t.like(await start({ secret: `${trimmed}\n` }), { secret: trimmed });
   await leaveData("data/coterie");
   t.like(await start({ secret: `${trimmed}\n` }), { secret: trimmed });
@@ -181,7 +201,7 @@ test.serial(
 
     t.like(await start({ directory: "new", secret }), { secret: trimmed }, "it has reached no node yet");
     await leaveData("new");
-    await using running = await earlierNode("running", secret);
+    await using running = await literalNode("running", secret);
     t.like(await start({ directory: "new", secret, seeds: [running.transport.address] }), { secret });
     t.like(await start({ directory: "new", secret }), { secret });
   },

@@ -1,10 +1,13 @@
 import { createHash } from "node:crypto";
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { systemClock } from "@coterie/host";
 import test from "ava";
+import { Archive } from "../../src/backup/format/archive.ts";
 import { Encryption, WrongKeyError } from "../../src/backup/format/encryption.ts";
 import { backupSettings, restoreSettings } from "../../src/backup/settings.ts";
+import { checkKey } from "../../src/backup/weak-key.ts";
 import { openCluster } from "../../src/index.ts";
 import { settingsOf } from "../../src/settings/settings.ts";
 import { gatewaySettings } from "../../src/tokens/token-options.ts";
@@ -19,6 +22,8 @@ const env = {
   AWS_SECRET_ACCESS_KEY: "secret",
 };
 const backupWith = (more) => backupSettings(undefined, { ...env, ...more });
+const archiveIn = (options) =>
+  new Archive(backupSettings(options), systemClock(), new AbortController().signal);
 const scopesIn = (tokens) => gatewaySettings({ tokens }).declared.map(({ scopes }) => scopes.join(" "));
 
 /** Resolves once `act` has caused this warning. */
@@ -64,19 +69,10 @@ test("lists of real tokens keep their meaning", (t) => {
       "all",
       "store:read store:write:x",
     ]);
-    t.is(scopesIn(`token-of-the-website store:read:x${gap}token-of-the-admin`).length, 2);
   }
   for (let i = 0; i < 100; i++)
     for (const encoding of ["hex", "base64", "base64url"])
       t.deepEqual(scopesIn(`${a} store:read:x,${random(i, encoding)}`), ["store:read:x", "all"]);
-  const words = "correct-horse-battery";
-  for (const text of [
-    `${words}, ${a}`,
-    `${a}, ${words}`,
-    `${a} store:read:x, ${words} all`,
-    `${a} store:read:x\n${words} jobs:read`,
-  ])
-    t.is(scopesIn(text).length, 2);
 });
 
 test("a backup's URL that cannot mean a folder is refused", (t) => {
@@ -95,24 +91,57 @@ test("a backup's URL that cannot mean a folder is refused", (t) => {
     t.is(backupSettings({ url }, env).bucket.url, "s3://shop");
 });
 
-test.serial("settings that may lose the backup cause a warning [slow]", async (t) => {
-  const [root, before] = [mkdtempSync(join(tmpdir(), "settings-")), process.cwd()];
-  t.teardown(() => rmSync(root, { recursive: true }));
-  await warns(/local folder .*production/, () => backupWith({ COTERIE_BACKUP_URL: "shop/production" }));
-  await warns(/makes no backup/, () => backupWith({ COTERIE_BACKUP_URL: "" }));
-  await warns(/write 90d/, () => backupWith({ COTERIE_BACKUP_RETENTION_MS: "7776000" }));
-  await warns(/BACKUP_KEY\) is the path/, () => backupWith({ COTERIE_BACKUP_KEY: `/run/secrets/${a}` }));
-  await warns(/unmounted is on the same disk/, async () => {
-    const backup = { url: join(root, "unmounted"), key };
-    await (await openCluster({ directory: join(root, "data"), backup, log() {} })).close();
-  });
-  mkdirSync(join(root, "off"));
-  process.chdir(root);
-  t.teardown(() => process.chdir(before));
-  await warns(/local folder .*off/, () =>
-    t.truthy(backupWith({ COTERIE_BACKUP_URL: "off" }), "an existing backup goes on"),
-  );
+test("a relative backup folder and a retention in seconds are refused", (t) => {
+  t.throws(() => backupWith({ COTERIE_BACKUP_URL: "shop/production" }), { code, message: /relative path/ });
+  t.throws(() => backupWith({ COTERIE_BACKUP_RETENTION_MS: "7776000" }), { code, message: /write 90d/ });
+  t.is(backupWith({ COTERIE_BACKUP_RETENTION_MS: "7776000ms" }).retentionMs, 7_776_000);
 });
+
+test.serial(
+  "mistakes stop a first start before it creates its folder, and stored data still opens [slow]",
+  async (t) => {
+    const [root, before] = [mkdtempSync(join(tmpdir(), "settings-")), process.cwd()];
+    t.teardown(() => rmSync(root, { recursive: true }));
+    const directory = join(root, "data");
+    const run = async (variables, options = {}) => {
+      Object.assign(process.env, variables);
+      try {
+        await (await openCluster({ directory, log() {}, ...options })).close();
+      } finally {
+        for (const name of Object.keys(variables)) delete process.env[name];
+      }
+    };
+    const weak = { url: join(root, "weak"), key: `/run/secrets/${a}` };
+    const forRestores = { COTERIE_RESTORE_AT: "2025-01-31T14:05:00Z", COTERIE_RESTORE_PAUSED: "true" };
+    for (const [variables, options, message] of [
+      [{ COTERIE_BACKUP_KEY: key }, {}, /COTERIE_BACKUP_URL is not/],
+      [forRestores, {}, /COTERIE_RESTORE_AT would be ignored/],
+      [{ COTERIE_RESTORE_PAUSED: "true" }, { restore: join(root, "file") }, /not a continuous backup/],
+      [{}, { backup: weak }, /BACKUP_KEY\) is the path/],
+      [{}, { backup: { url: weak.url, key, retention: 1 } }, /retention/],
+      [{}, { queues: { leaseMS: 1 } }, /leaseMS/],
+      [{}, { documents: { authorise() {} } }, /authorise/],
+      [{}, { seed: [] }, /seed/],
+    ]) {
+      await t.throwsAsync(run(variables, options), { code, message });
+      t.false(existsSync(directory));
+    }
+    await run({ COTERIE_BACKUP_KEY: key, ...forRestores }, { inMemory: true });
+    await warns(/unmounted is on the same disk/, () =>
+      run({}, { backup: { url: join(root, "unmounted"), key } }),
+    );
+    await run({ COTERIE_BACKUP_KEY: key, ...forRestores }, { backup: false });
+
+    await archiveIn(weak).claim(2, { writer: "", marks: [] });
+    await warns(/BACKUP_KEY\) is the path/, () => checkKey(backupSettings(weak), true));
+    mkdirSync(join(root, "off/log"), { recursive: true });
+    process.chdir(root);
+    t.teardown(() => process.chdir(before));
+    await warns(/local folder .*off/, () =>
+      t.truthy(backupWith({ COTERIE_BACKUP_URL: "off" }), "an existing backup goes on"),
+    );
+  },
+);
 
 test("each form of a key opens the objects of the other forms", (t) => {
   const forms = [key, `${key}\n`, `\uFEFF${key} \r\n`, `"${key}"\n`].map((form) => new Encryption(form));

@@ -126,6 +126,8 @@ export function surroundings(up = "abc", named = { cluster: new FakeGroup() }) {
   const host = {
     ...{ id: "a", clock, warn, transport: { open }, disk: memoryDisk(), random: seededRandom(1) },
     health: new NodeHealth({ clock, warn }),
+    measure: () => () => {},
+    metrics: () => ({}),
     failed: failure.signal,
     fail: (error) => failure.abort(error),
   };

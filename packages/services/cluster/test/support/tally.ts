@@ -35,7 +35,7 @@ export function describeTally(version = 2): ServiceDescription<Tally> {
     async open({ host, log, voters }) {
       const group = await log(host, { group: "tally", voters, stateMachine: machine() });
       return {
-        add: (amount) => group.propose({ amount }),
+        add: (amount) => group.propose({ amount, version: 2 }),
         double: () => group.propose({ version: 3 }),
         version: () => group.status().requiredVersion,
         [Symbol.asyncDispose]: () => group[Symbol.asyncDispose](),

@@ -1,10 +1,11 @@
 // Almost any text is a valid path. So a mistake in the backup's URL gives a backup that works, but is lost with its node.
 import { existsSync } from "node:fs";
 import { realpath, stat, statfs } from "node:fs/promises";
-import { dirname, isAbsolute, resolve } from "node:path";
+import { dirname, isAbsolute, join, resolve } from "node:path";
 import { parseSwitch, warnOfSetting } from "@coterie/node-kit";
 import { ClusterOptionError } from "../../errors.ts";
 import { buildOutputAround } from "../../settings/paths.ts";
+import { folders } from "../format/layout.ts";
 
 const setting = "backup.url (COTERIE_BACKUP_URL)";
 const advice = "s3://BUCKET/PREFIX, or the full path of a folder on another disk";
@@ -15,13 +16,14 @@ const temporaryFileSystems: ReadonlyMap<number, string> = new Map([
   [0x794c7630, "inside the container"],
 ]);
 
-/** Warns of a relative path. Throws `ClusterOptionError` if the text cannot mean a folder, unless that folder exists. */
+/** Throws `ClusterOptionError` for a relative path, which may be a bucket without `s3://`. Only warns if a backup is there already. */
 export function checkRelativeFolder(path: string): void {
   if (isAbsolute(path)) return;
-  const mistake = mistakeIn(path);
-  // An address may contain a password, so the message does not quote it.
-  if (mistake !== undefined && !existsSync(path))
+  if (!existsSync(join(path, folders.bases)) && !existsSync(join(path, folders.log))) {
+    // An address may contain a password, so the message does not quote it.
+    const mistake = mistakeIn(path) ?? "A relative path depends on the working directory.";
     throw new ClusterOptionError(`${setting} must be ${advice}. ${mistake}`);
+  }
   warnOfSetting(
     `${setting} has no s3://, so the backup goes to the local folder ${resolve(path)}, and may be lost with this node. Set it to ${advice}.`,
   );

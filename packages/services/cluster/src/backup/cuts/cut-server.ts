@@ -31,7 +31,7 @@ export interface HoldRequest {
   readonly names: readonly string[];
   /** Without an id, the leader only reports its logs. */
   readonly id?: string;
-  /** How long the leader waits for the release. Earlier releases leave it out. */
+  /** How long the leader waits for the release. Only with an id. */
   readonly forMs?: number;
   readonly copies?: boolean;
   readonly known?: Readonly<Record<string, number>>;

@@ -14,7 +14,7 @@ import type { DistributedCut } from "./distributed-cut.ts";
 export interface BackupParts extends CutParts {
   readonly cluster: string;
   readonly clock: Clock;
-  readonly versions: Pick<VersionKeeper, "writable" | "format">;
+  readonly versions: Pick<VersionKeeper, "current" | "format">;
   readonly distributed: DistributedCut;
   /** Undefined unless the store has shards. */
   readonly sharding: () => ShardCounts | undefined;
@@ -65,7 +65,7 @@ export async function* takeBackup(
         yield { document: document.name, chunks: [document.bytes] };
       }
     };
-    const { writable: clusterVersion, format: needs } = parts.versions;
+    const { current: clusterVersion, format: needs } = parts.versions;
     const about = { services, clusterVersion, tokens: parts.tokens?.(), counts: countsOf(parts.sharding()) };
     onTaken?.({
       ...about,

@@ -1,5 +1,6 @@
 import type { Clock } from "@coterie/host";
 import { ClusterBackupError } from "../../errors.ts";
+import { isFence } from "../../legacy/backup-fence.ts";
 import type { Bucket } from "../buckets/bucket.ts";
 import {
   type Author,
@@ -61,6 +62,13 @@ export class Archive extends Objects {
     };
   }
 
+  /** Whether no cluster has stored data here. */
+  async isEmpty(): Promise<boolean> {
+    for await (const name of this.names(""))
+      if (/^[a-z]+\/./.test(name) && !name.startsWith("tmp/")) return false;
+    return true;
+  }
+
   /** The branch `from`, and all later ones that have objects. */
   async branchIds(from = 1): Promise<number[]> {
     const after = async (id: number): Promise<number | undefined> => {
@@ -110,8 +118,9 @@ export class Archive extends Objects {
     return this.has(claimName(id));
   }
 
-  async claimOf(id: number): Promise<Author> {
-    return JSON.parse(String(await this.read(claimName(id)))) as Author;
+  async claimOf(id: number): Promise<Author | undefined> {
+    const claim = await this.read(claimName(id));
+    return isFence(claim) ? undefined : (JSON.parse(String(claim)) as Author);
   }
 
   /** Resolves with false if another writer has appended a segment with this number. */

@@ -27,7 +27,7 @@ export interface BackupHeader {
 }
 
 export type FullHeader = BackupHeader & {
-  /** These two are missing in the backups of 0.3.0 and earlier. */
+  /** These two may be missing in backups up to cluster version 5. */
   readonly clusterVersion?: number | undefined;
   readonly needs?: DataFormat;
   readonly tokens?: TokenTable | undefined;

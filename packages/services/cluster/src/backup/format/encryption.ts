@@ -35,7 +35,7 @@ function* formsOf(key: string): Iterable<string> {
 
 /**
  * Encrypts and authenticates the objects of a backup. It reads objects whose key differs only in white space or quotes around it.
- * It writes with exactly the given key, because nodes of earlier releases read no other form.
+ * It writes with exactly the given key.
  */
 export class Encryption {
   readonly #key: string;
@@ -54,8 +54,9 @@ export class Encryption {
     return this.#forms.get(id.join());
   }
 
-  seal(name: string, chunks: readonly Uint8Array[], areCompressed = false): Buffer {
-    const format = Buffer.of(areCompressed ? compressedFormat : plainFormat);
+  /** `chunks` must be compressed. */
+  seal(name: string, chunks: readonly Uint8Array[]): Buffer {
+    const format = Buffer.of(compressedFormat);
     const salt = randomBytes(dataAt - saltAt);
     const cipher = createCipheriv("aes-256-gcm", derive(this.#key, salt, "object", 32), nonce);
     cipher.setAAD(coveredBy(format, name));

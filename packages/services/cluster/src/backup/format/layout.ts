@@ -11,7 +11,7 @@ import type { TokenTable } from "../../core/token-table.ts";
  *
  * These objects are the first branch. A cluster that was restored, moved or recovered begins another one:
  *
- *   claims/000002                 Reserves the number of branch 2.
+ *   claims/000002                 Reserves the number of branch 2, or only asks who runs.
  *   claims/after-000001           Of two clusters that want to replace branch 1, only one can create this.
  *   branches/000002/...           The objects above, for branch 2. Its segments' numbers continue those of its parent.
  *
@@ -44,7 +44,7 @@ export interface BranchStart {
   readonly time: number;
   /** Set once the branch stays the default, whatever earlier branches do. */
   readonly isSettled?: boolean;
-  /** Set if the branch has not replaced the backup's writer, as that of staging. Missing up to 0.3.0. */
+  /** Set if the branch has not replaced the backup's writer, as that of staging. Missing if the branch began unsettled. */
   readonly isCopy?: boolean;
   /** Set if the parent's cluster has taken the backup back from instances that closed without a write. */
   readonly hasReturned?: true | undefined;
@@ -76,11 +76,11 @@ export interface SegmentHeader {
   readonly run: Run;
   /** Missing in the first branch. */
   readonly branch?: BranchStart | undefined;
-  /** From 0.3.0 and earlier: a branch that is the default if it has gone on after this segment of it. Repeated up to that age. */
+  /** Only next to a branch that began unsettled: a branch that is the default if it has gone on after this segment of it. Repeated up to that age. */
   readonly rival?: (Omit<Place, "run"> & { readonly untilAgeMs: number }) | undefined;
   /** Set if the cluster's only voter has stopped after this segment. */
   readonly isClosed?: true | undefined;
-  /** Set if the cluster has had no write since it began this branch. Missing up to 0.4.0. */
+  /** Set if the cluster has had no write since it began this branch. */
   readonly isUnchanged?: true | undefined;
   readonly cluster: string;
   /** Identifies the cluster: the public marks of its founders. */
@@ -103,7 +103,7 @@ export interface SegmentHeader {
   readonly services: readonly string[];
   /** Set if the store has shards. */
   readonly counts?: ShardCounts | undefined;
-  /** Missing in the segments of 0.3.0 and earlier. */
+  /** Missing in segments up to cluster version 5. */
   readonly clusterVersion?: number | undefined;
   /** The version of the state machine that each group needs. */
   readonly versions: Readonly<Record<string, number>>;
@@ -111,9 +111,9 @@ export interface SegmentHeader {
   readonly base?: string | undefined;
   /** The size of the segments since that base. */
   readonly bytes: number;
-  /** The latest segment with digests, unless a base has followed it. Missing up to 1.1.0. */
+  /** The latest segment with digests, unless a base has followed it. */
   readonly digestsIn?: number | undefined;
-  /** Set if the segment has writes that may have waited since this time, because uploads had stopped. Missing up to 1.1.0. */
+  /** Set if the segment has writes that may have waited since this time, because uploads had stopped. */
   readonly lateSince?: number | undefined;
   /** Set if the tokens may have changed. */
   readonly tokens?: TokenTable | undefined;

@@ -20,8 +20,6 @@ export interface ObjectsOptions {
   readonly onRead?: (bytes: number) => void;
   /** Keeps the last objects that were read alone. For a reader that looks at a few objects before it reads them all. */
   readonly remembers?: boolean;
-  /** Whether all nodes can read compressed objects. Default: they can. */
-  readonly compresses?: () => boolean;
 }
 
 /** The usual maximum size of an object before compression. One entry or document may add to it. */
@@ -134,9 +132,7 @@ export class Objects {
     chunks: readonly Uint8Array[],
     isPatient: boolean | undefined = this.#options.isPatient,
   ): Promise<boolean> {
-    const compresses = this.#options.compresses?.() ?? true;
-    const data = compresses ? await compress(this.#clock, Buffer.concat(chunks)) : chunks;
-    const bytes = this.#encryption.seal(name, data, compresses);
+    const bytes = this.#encryption.seal(name, await compress(this.#clock, Buffer.concat(chunks)));
     const options = { bytes: bytes.length * this.#slowness, isPatient };
     const promptUntil = this.#clock.now() + timeLimitOf(bytes.length);
     try {

@@ -1,6 +1,7 @@
 import { sleep } from "@coterie/host";
 import type { ClusterRecord } from "../../core/record.ts";
 import { ClusterBackupError } from "../../errors.ts";
+import { addFence, hasFence, isOf1x } from "../../legacy/backup-fence.ts";
 import type { Archive } from "../format/archive.ts";
 import { type Branch, openBranches, openRecent, routesTo } from "../format/branches.ts";
 import { type BranchStart, heirName, type Link } from "../format/layout.ts";
@@ -21,6 +22,11 @@ export interface Fork extends Pick<BranchStart, "parent" | "replaces"> {
   readonly time: number | undefined;
 }
 
+interface Beginning {
+  readonly id: number;
+  readonly isCopy: boolean;
+}
+
 /** Where a cluster writes. Without `own` and `fork`, its branch has no intact segment. */
 export interface Standing {
   readonly own?: Branch;
@@ -35,7 +41,7 @@ export class BehindError extends ClusterBackupError {}
 /** Another cluster has become the backup's writer. */
 export class ReplacedError extends BehindError {}
 
-/** A branch that 0.3.0 has named as a rival settles at this age. A cluster that still runs has dropped that name by then. */
+/** A branch that a header names as its `rival` settles at this age. A cluster that still runs has dropped that name by then. */
 const rivalSettlesMs = 86_400_000;
 
 const advice =
@@ -209,11 +215,11 @@ export class Ownership {
       const start = head?.header.branch;
       if (!start || id <= own.id || head.header.cluster !== this.#parts.cluster) return false;
       const isHeir = start.replaces.branch === own.id;
-      // Earlier releases let a cluster go on next to its heir. An upgrade must not stop it.
+      // An heir without `isCopy` has let its parent go on, and an upgrade must not stop that.
       const hasGoneOn = own.last > start.replaces.number && !own.head?.header.rival;
       if (isHeir && hasGoneOn && start.isCopy === undefined) return false;
       if (start.isSettled) return isHeir || own.head?.header.branch?.isSettled;
-      // An earlier release begins its branch first, and a running writer answers afterwards.
+      // A branch that is not settled has begun before a running writer could answer.
       return isHeir && this.#knownId === undefined && start.replaces.number >= own.last;
     });
   }
@@ -282,12 +288,31 @@ export class Ownership {
   }
 
   /** Decides for good whether a new branch replaces the backup's writer, or is a copy. Throws `ReplacedError`. */
-  async begin(
+  async begin(fork: Fork, record: ClusterRecord, marks: readonly string[]): Promise<Beginning> {
+    const beginning = await this.#decide(fork, record, marks);
+    const replaced = this.#branches.find(({ id }) => id === fork.replaces.branch)?.head;
+    // A fence counts only above the last branch.
+    if (
+      (!beginning.isCopy && replaced && isOf1x(replaced.header)) ||
+      (await hasFence(this.#root, this.#branches.at(-1)!.id, beginning.id))
+    )
+      await this.fence();
+    return beginning;
+  }
+
+  /** Keeps 1.x from beginning a branch. */
+  async fence(): Promise<void> {
+    const claim = this.#newestClaim + 1;
+    if (!(await addFence(this.#root, claim))) throw new Error("Another process has claimed the backup.");
+    this.#newestClaim = claim;
+  }
+
+  async #decide(
     { replaces, cause }: Fork,
     record: ClusterRecord,
     marks: readonly string[],
-  ): Promise<{ id: number; isCopy: boolean }> {
-    const [root, { host, cluster, isAuto, settings, tell }] = [this.#root, this.#parts];
+  ): Promise<Beginning> {
+    const [root, { host, cluster, isAuto, tell }] = [this.#root, this.#parts];
     const signal = this.#signal;
     const id =
       (replaces.claim ?? 0) > this.#branches.at(-1)!.id ? replaces.claim! : await this.#claim(record, marks);
@@ -300,7 +325,7 @@ export class Ownership {
     let ended = endedIn(this.#branches);
     if (ended && !replaces.claim && !ended.isClosed) {
       tell(`${host.id} waits to learn whether another cluster still writes to ${root.url}.`);
-      await awaitAnswer(root, ended, { ...settings, clock: host.clock, signal });
+      await awaitAnswer(root, ended, { clock: host.clock, signal });
       ended = endedIn(await openRecent(root));
     }
     if (ended && !(await root.create(heirName(ended.id), [Buffer.from(this.#writer.id)]))) {

@@ -15,7 +15,7 @@ export interface BackupRights {
   /** The marks in its segments at `url`. By these, an old folder finds its branch without knowing the last writer. */
   readonly marks?: readonly string[];
   readonly url?: string;
-  /** Where this cluster was restored from. Releases without branches have noted the backup's last segment. */
+  /** Where this cluster was restored from. A record without `parent` has the backup's last segment. */
   readonly restoredAfter?: Pick<BranchStart, "parent" | "replaces"> | Omit<Place, "branch">;
   /** A process that has uploaded entries which this copy of the cluster lacks. */
   readonly behind?: string;
@@ -57,8 +57,8 @@ interface BranchEnd {
 }
 
 /**
- * The branch that a restore takes unless it is told otherwise: the last settled one. Earlier releases settle a branch only after a
- * day. Until then, it replaces another one only if that has not written since, and a node of the cluster `name` does not leave a
+ * The branch that a restore takes unless it is told otherwise: the last settled one. A branch that began without
+ * `isSettled` replaces another one only if that has not written since, and a node of the cluster `name` does not leave a
  * branch with this name for one with another name. `all` are oldest first.
  */
 export function defaultBranch<End extends BranchEnd>(all: readonly End[], name?: string): End | undefined {

@@ -9,7 +9,6 @@ import { answerMs, defaultBranch } from "./policy.ts";
 interface Asker {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly intervalMs?: number | undefined;
 }
 
 const pollMs = 1_000;
@@ -22,15 +21,10 @@ export async function ask(root: Archive): Promise<number | undefined> {
 }
 
 /** A running writer answers each new claim with a segment. Waits for that long, unless the writer says that it has closed. */
-export async function awaitAnswer(
-  root: Archive,
-  asked: Branch,
-  { clock, signal, intervalMs = 0 }: Asker,
-): Promise<Branch> {
-  // Earlier releases look for claims only once in an interval. The time in which the bucket fails does not count.
-  const waitMs = answerMs + Math.min(intervalMs, 60_000);
+export async function awaitAnswer(root: Archive, asked: Branch, { clock, signal }: Asker): Promise<Branch> {
+  // The time in which the bucket fails does not count.
   let branch = asked;
-  for (let ms = pollMs; ms <= waitMs && !branch.isClosed; ms += pollMs) {
+  for (let ms = pollMs; ms <= answerMs && !branch.isClosed; ms += pollMs) {
     await sleep(clock, pollMs, signal);
     branch = (await Branch.open(root, branch.id, branch.head)) ?? branch;
   }

@@ -39,7 +39,5 @@ export async function isUnused(
     throw new ClusterBackupError(
       `The backup's folder ${bucket.url} does not exist. Mount its disk. If this is the first start, create the folder.`,
     );
-  for await (const name of new Archive(settings, clock, signal, { isPatient: true, tell }).names(""))
-    if (/^[a-z]+\/./.test(name) && !name.startsWith("tmp/")) return false;
-  return true;
+  return new Archive(settings, clock, signal, { isPatient: true, tell }).isEmpty();
 }

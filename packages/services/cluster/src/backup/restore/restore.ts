@@ -34,7 +34,7 @@ async function restoreContinuous(settings: RestoreSettings, parts: ReplayParts):
   const archive = new Archive(settings, clock, signal, { isPatient: true, remembers: true, tell });
   let folder: RestoreFolder | undefined;
   const name = options.cluster ?? "coterie";
-  const asker = { clock, signal, intervalMs: options.continuousBackup?.intervalMs };
+  const asker = { clock, signal };
   const replaces = options.autoRestore ? await awaitStop(archive, name, asker, tell) : undefined;
   for await (const path of findPaths(archive, { at, branch, cluster: name, clock, replaces })) {
     const { cluster, services, time, run, clusterVersion } = path.header;

@@ -20,13 +20,12 @@ import type { UploaderParts, Writer } from "./uploader-parts.ts";
 /** What the leader tells the other nodes. */
 interface Progress {
   readonly ageMs: number;
-  /** The age without documents. Missing up to 1.1.0. */
-  readonly logAgeMs?: number;
+  /** The age without documents. */
+  readonly logAgeMs: number;
   readonly ends: SegmentHeader["ends"];
   readonly problem?: string | undefined;
   readonly hasBucketFailed: boolean;
-  /** Missing up to 0.4.0. */
-  readonly hasClusterServed?: boolean;
+  readonly hasClusterServed: boolean;
   /** With this, the next uploader notices that its wall clock differs. */
   readonly branchAge?: Age | undefined;
   /** The last segment. */
@@ -320,10 +319,10 @@ export class ContinuousBackup implements Disposable {
     }
     if (this.#uploader) return;
     this.#leadersProblem = answer?.problem;
-    if (answer) this.#writer.hasClusterServed ||= answer.hasClusterServed ?? true;
     if (answer) {
+      this.#writer.hasClusterServed ||= answer.hasClusterServed;
       this.#ends = answer.ends;
-      this.#safeAt = Math.max(this.#safeAt, began - (answer.logAgeMs ?? answer.ageMs));
+      this.#safeAt = Math.max(this.#safeAt, began - answer.logAgeMs);
       this.#completeAt = Math.max(this.#completeAt, began - answer.ageMs);
       if (answer.last) this.#writer.uploadedAt = this.#safeAt;
     }

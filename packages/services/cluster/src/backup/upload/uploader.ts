@@ -1,8 +1,8 @@
 import { publicMarkOf } from "@coterie/client-protocol/internal";
 import { allowingForLinks, Deadline } from "@coterie/node-kit";
 import type { ClusterRecord } from "../../core/record.ts";
-import { oldestWritable } from "../../core/release.ts";
 import { countsOf, groupsOf } from "../../core/shard-nodes.ts";
+import { isOf1x } from "../../legacy/backup-fence.ts";
 import type { Taken } from "../cuts/take-backup.ts";
 import { Archive, BucketError } from "../format/archive.ts";
 import {
@@ -81,8 +81,6 @@ export class Uploader implements Disposable {
     this.#writer = writer;
     this.#root = new Archive(parts.settings, parts.host.clock, this.#stop.signal, {
       tell: (text) => parts.tell(text, true),
-      // The next leader must read the last segment.
-      compresses: () => parts.versions.current >= 5,
     });
     this.#ownership = new Ownership(parts, writer, this.#root, this.#stop.signal);
     this.#documents = new ChangedDocuments(parts.host.clock, parts.documents);
@@ -264,8 +262,8 @@ export class Uploader implements Disposable {
     const names = this.#groupsOf(record);
     if (this.#beginning || this.#uploaded || this.#documents.areDue) return true;
     if (this.#maintenance.isPointDue(this.#last!)) return true;
-    const { isPoint, services, ends, clusterVersion = oldestWritable } = this.#last!.header;
-    if (clusterVersion < this.#parts.versions.writable) return true;
+    const { isPoint, services, ends, clusterVersion = 0 } = this.#last!.header;
+    if (clusterVersion < this.#parts.versions.current) return true;
     if (!isPoint || services.length !== Object.keys(record.services).length) return true;
     if (this.#tokens !== JSON.stringify(record.tokens ?? null)) return true;
     return this.#pending.hasAny(names, ends, this.#deadline());
@@ -327,6 +325,8 @@ export class Uploader implements Disposable {
       this.#start = { parent, replaces, first, time: stamp.time, isCopy, isSettled: !isCopy, hasReturned };
       if (!writer.isServing) this.#inheritedChange = this.#documents.lastChange;
     } else if (this.#start && this.#ownership.written) this.#start = { ...this.#start, isSettled: true };
+    if (!fork && this.#last && isOf1x(this.#last.header) && !this.#start?.isCopy)
+      await this.#ownership.fence();
     const tokens = JSON.stringify(record.tokens ?? null);
     const author = {
       marks: this.#marks,
@@ -343,7 +343,7 @@ export class Uploader implements Disposable {
       this.#documents.lastChange === this.#inheritedChange;
     const common = {
       ...{ ...author, ...stamp, steadyTime, cluster: this.#parts.cluster, versions: logs.versions },
-      clusterVersion: this.#parts.versions.writable,
+      clusterVersion: this.#parts.versions.current,
       rival: rival && (stamp.ageMs ?? 0) < rival.untilAgeMs ? rival : undefined,
       isClosed: this.#isClosed,
       services: Object.keys(record.services),

@@ -49,6 +49,8 @@ export interface FirstStartParts {
   readonly quotas: QuotaKeeper;
   /** Set if the node has a backup and seeds, but no list of founders. */
   readonly search: SeedSearch | undefined;
+  /** Greets the nodes at all seeds once, so that the host learns of an obstacle. */
+  readonly greetSeeds?: ((signal: AbortSignal) => Promise<void>) | undefined;
   /** Whether nodes of an older cluster may know this node's address. */
   readonly hasFixedAddress: boolean;
   readonly signal: AbortSignal;
@@ -56,6 +58,7 @@ export interface FirstStartParts {
 
 /** Tells other nodes with an empty disk what this node knows. */
 export function introduction(
+  host: Host,
   origin: Origin,
   { founders, restores, inMemory, version }: Intent,
 ): Introduction {
@@ -69,6 +72,7 @@ export function introduction(
     restores: restores || (isDecided && isFromBackup),
     isRestoring: origin.restored !== undefined,
     inMemory,
+    obstacle: host.foundingObstacle?.(),
   };
 }
 
@@ -102,6 +106,7 @@ export async function meetOthers(parts: FirstStartParts, log: (text: string) => 
       await sleepUntil(clock, clock.now() + askEveryMs, signal);
   let proposed: Charter | undefined;
   let pauseMs = firstPauseMs;
+  let greeted: Promise<void> | undefined;
   for (;;) {
     const answers = await askAll(parts);
     signal.throwIfAborted();
@@ -116,7 +121,11 @@ export async function meetOthers(parts: FirstStartParts, log: (text: string) => 
       return { type: "join", restores };
     }
     proposed = step.type === "confirm" ? step.charter : undefined;
-    if (step.type === "confirm") continue;
+    if (step.type === "confirm") {
+      greeted ??= parts.greetSeeds?.(signal);
+      await greeted;
+      continue;
+    }
     if (clock.now() >= warnAt) {
       warnOfWait(host, membership, step.reason);
       warnAt = clock.now() + warnEveryMs;
@@ -159,14 +168,10 @@ async function askAll(parts: FirstStartParts): Promise<Map<NodeId, Introduction 
     (id) => id !== host.id,
   );
   const answers = others.map(async (id): Promise<[NodeId, Introduction | undefined]> => {
-    const { metadata = {} } = membership.member(id) ?? {};
-    // The first release of this package does not answer, and publishes only these two values.
-    if (metadata.epoch !== undefined && metadata.version === undefined)
-      return [id, { disk: "", founders: [], isMember: true }];
     const wait = { signal, silenceMs: answerMs, retryMs: repeatMs };
     return [id, await rpc.call(id, introduce, null, wait).catch(() => undefined)];
   });
-  return new Map([[host.id, introduction(origin, intent)], ...(await Promise.all(answers))]);
+  return new Map([[host.id, introduction(host, origin, intent)], ...(await Promise.all(answers))]);
 }
 
 /** Tells the operator why this node has not started yet. */

@@ -1,7 +1,7 @@
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { isUnused } from "../../backup/restore/auto-restore.ts";
 import { restoreBackup } from "../../backup/restore/restore.ts";
-import { oldestWritable, type Release } from "../../core/release.ts";
+import type { Release } from "../../core/release.ts";
 import { ClusterBackupError } from "../../errors.ts";
 import type { ServiceList } from "../../services/list.ts";
 import type { DecisionLog } from "../members/decision-log.ts";
@@ -23,7 +23,7 @@ export async function foundOrJoin(parts: FoundingParts): Promise<void> {
   if (restore && origin.isDecided)
     log.write(`${host.id} does not restore the backup, because its folder is not empty.`);
   if (!origin.isDecided) await decide(parts);
-  // For folders of the first release, whose identity is not fixed yet.
+  // In the oldest folders, the identity is not fixed yet.
   else if (origin.firstVoters.length === 1) await host.beginCluster?.();
   intent.restores = restore !== undefined;
 }
@@ -50,6 +50,8 @@ async function decide(parts: FoundingParts): Promise<void> {
       log.write(`${host.id} has nothing to restore, because the continuous backup is still empty.`);
     // The founders look in turn, and begin together if none finds a backup.
     if (!intent.restores && intent.founders.length > 1) return decide(parts);
+    // The bucket may have taken long to answer.
+    if (host.foundingObstacle?.() !== undefined) return decide(parts);
   }
   // Another cluster may have connected to this node, although this node has no seeds.
   const isTaken = voters.length === 1 && (await host.beginCluster?.()) === false;
@@ -77,13 +79,9 @@ async function decide(parts: FoundingParts): Promise<void> {
   if (intent.restores && voters.length === 1) restore ??= autoRestore;
   let { version } = step;
   if (restore) {
-    const {
-      cluster,
-      takenAt,
-      clusterVersion = oldestWritable,
-    } = await restoreBackup(restore, { ...parts, tell });
-    // A restore is no upgrade. On a host without a disk, each deployment and each rollback is a restore.
-    version = clusterVersion;
+    const { cluster, takenAt, clusterVersion = 0 } = await restoreBackup(restore, { ...parts, tell });
+    // Above the floor, a restore is no upgrade. On a host without a disk, each deployment and each rollback is a restore.
+    version = Math.max(parts.release.floor, clusterVersion);
     options.onRestored?.(takenAt);
     log.write(
       `${host.id} has restored the backup of cluster ${cluster} from ${new Date(takenAt).toISOString()}.`,

@@ -1,16 +1,11 @@
 import type { Health, Host, NodeId } from "@coterie/host";
 import { reportRepair } from "@coterie/node-kit";
-import {
-  type AtomicFile,
-  diskRoomOf,
-  type MirroredFile,
-  openAtomicFile,
-  openMirroredFile,
-} from "@coterie/storage";
+import { diskRoomOf, type MirroredFile, openMirroredFile } from "@coterie/storage";
 import type { BackupRights } from "../../backup/ownership/policy.ts";
 import type { Charter } from "../../core/founding.ts";
 import type { ShardCounts } from "../../core/shard-nodes.ts";
 import type { TokenTable } from "../../core/token-table.ts";
+import { readFirstVoters, removeFirstVoters } from "../../legacy/first-voters.ts";
 
 /** What a node does after it has replayed a continuous backup, before any other node or client sees the data. */
 export interface AfterReplay {
@@ -50,9 +45,6 @@ interface Stored {
 
 type Changed = { readonly [Key in keyof Omit<Stored, "disk">]: Stored[Key] | undefined };
 
-/** Earlier releases read the first voters from this file. */
-const votersPath = "cluster/first-voters";
-
 /**
  * How this disk came into the cluster. A node is a first voter of a group only with the disk that it had when the group began.
  * Otherwise, two former voters with empty disks could elect a leader for an empty copy of the group.
@@ -60,14 +52,12 @@ const votersPath = "cluster/first-voters";
 export class Origin {
   readonly #host: Host;
   readonly #file: MirroredFile<Stored>;
-  readonly #votersFile: AtomicFile;
   #stored: Stored;
   #updating: Promise<void> = Promise.resolve();
 
-  private constructor(host: Host, file: MirroredFile<Stored>, votersFile: AtomicFile, stored: Stored) {
+  private constructor(host: Host, file: MirroredFile<Stored>, stored: Stored) {
     this.#host = host;
     this.#file = file;
-    this.#votersFile = votersFile;
     this.#stored = stored;
   }
 
@@ -76,29 +66,22 @@ export class Origin {
     const { id, random, health } = host;
     const disk = diskRoomOf(host)?.patient(host.disk, host.failed) ?? host.disk;
     const file = await openMirroredFile<Stored>(disk, "cluster/origin", reportRepair(id, health));
-    const votersFile = await openAtomicFile(disk, votersPath, {
-      discardsDamage: file.value?.firstVoters !== undefined,
-    });
+    const firstVoters = file.value?.firstVoters ? undefined : await readFirstVoters(disk);
     const draws = random.fork("cluster/disk");
     const stored = file.value ?? {
       disk: `${draws.uint32()}-${draws.uint32()}`,
-      // A folder of the first release has only the first voters.
-      ...(votersFile.value && { earlierServices: [] }),
+      ...(firstVoters && { earlierServices: [] }),
     };
-    const origin = new Origin(host, file, votersFile, stored);
-    const earlier = votersFile.value && JSON.parse(new TextDecoder().decode(votersFile.value));
-    if (file.value === undefined || (earlier && !stored.firstVoters))
-      await origin.#store({ firstVoters: earlier });
-    else await origin.#copyVoters();
+    const origin = new Origin(host, file, stored);
+    if (file.value === undefined || firstVoters) await origin.#store({ firstVoters });
+    await removeFirstVoters(disk);
     return origin;
   }
 
-  /** Verifies the files in the background. Returns a function that stops this. */
+  /** Verifies the file in the background. Returns a function that stops this. */
   scrub(health: Health | undefined): (() => void) | undefined {
-    const [file, votersFile, repaired] = [this.#file, this.#votersFile, reportRepair(this.#host.id, health)];
+    const file = this.#file;
     return health?.scrub(async function* () {
-      const damage = await votersFile.repair!();
-      if (damage) repaired(damage.message);
       yield await file.verify();
     });
   }
@@ -212,12 +195,5 @@ export class Origin {
     const stored = { ...this.#stored, ...changed } as Stored;
     await this.#file.replace(stored);
     this.#stored = stored;
-    await this.#copyVoters();
-  }
-
-  async #copyVoters(): Promise<void> {
-    const text = JSON.stringify(this.#stored.firstVoters);
-    if (text !== undefined && text !== new TextDecoder().decode(this.#votersFile.value))
-      await this.#votersFile.replace(new TextEncoder().encode(text));
   }
 }

@@ -79,6 +79,18 @@ export class SeedSearch {
   }
 }
 
+/** Asks all addresses of the seeds for their nodes, and waits briefly. Gossip stops asking once it has found a node. */
+export async function greetSeeds(host: Host, seeds: readonly string[], signal: AbortSignal): Promise<void> {
+  const { transport, clock } = host;
+  const greet = async (): Promise<unknown> => {
+    const { fixed, listed = [] } = await addressesOfSeeds(seeds);
+    const others = [...fixed, ...listed].filter((address) => address !== transport.address);
+    const wait = { signal, timeoutMs: answerMs };
+    return Promise.allSettled(others.map((address) => transport.discover(address, wait)));
+  };
+  await endsWithin(clock, greet(), { signal, timeoutMs: answerMs });
+}
+
 /** Looks up the DNS names and reads the files among the seeds. A seed that cannot be looked up has no addresses. */
 export async function addressesOfSeeds(seeds: readonly string[]): Promise<SeedAddresses> {
   const fixed = seeds.filter((seed) => seed.startsWith("tcp://"));

@@ -5,7 +5,7 @@ import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
 import { isUp, processOf } from "../../peers/metadata.ts";
 
-/** Tells a process that its removal is committed. Returns whether its work still runs. Releases up to 0.5.0 lack this call. */
+/** Tells a process that its removal is committed. Returns whether its work still runs. */
 const finishWork: Method<number, boolean> = nodeCall("finish-work");
 
 const askEveryMs = 200;
@@ -59,7 +59,7 @@ export class LeavingWork implements Disposable {
     return this.#others.get(id)!.hasEnded;
   }
 
-  /** Throws if the node cannot be reached, or runs an earlier release. */
+  /** Throws if the node cannot be reached. */
   async #ask(id: NodeId, process: number): Promise<void> {
     const { host, rpc } = this.#parts;
     const { signal } = this.#stop;

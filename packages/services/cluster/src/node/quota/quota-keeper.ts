@@ -19,7 +19,6 @@ import {
   type LimitedService,
   limitOfNode,
   limitsOf,
-  managedLimit,
   type Offer,
   ownUseOf,
   type Sizes,
@@ -196,7 +195,7 @@ export class QuotaKeeper implements Disposable {
 
   /**
    * The limit for each group of a service. It does not rise above the initial one while a member that is up has published no
-   * capacity, because that member may be of an earlier release.
+   * capacity, because that member may be small.
    */
   #wanted(name: LimitedService, survey: Survey): Limits {
     const uses = survey.groups[name] ?? [];
@@ -208,8 +207,8 @@ export class QuotaKeeper implements Disposable {
       const { bytesMax: current, voters } = uses[i]!;
       if (limit === undefined || current === undefined) return limit;
       if (limit.bytesMax > current) {
-        const mayBeOld = [...voters, ...learners].some((id) => survey.up.has(id) && !survey.offers.has(id));
-        if (!mayBeOld || limit.bytesMax <= initialBytesMax) return limit;
+        const isUnknown = [...voters, ...learners].some((id) => survey.up.has(id) && !survey.offers.has(id));
+        if (!isUnknown || limit.bytesMax <= initialBytesMax) return limit;
         return { ...limit, bytesMax: Math.max(current, initialBytesMax) };
       }
       return alone ? alone[i] && { ...alone[i], bytesMax: Math.min(alone[i].bytesMax, current) } : limit;
@@ -348,10 +347,7 @@ export class QuotaKeeper implements Disposable {
     const steadyBytes = Number.isFinite(quota)
       ? quota
       : Math.max(state.steadyBytes ?? state.bytesMax, limit.bytesMax);
-    if (state.isVersion11) return { ...limit, steadyBytes };
-    // Earlier versions delete by the limit, so it leaves room for twice their size.
-    const needed = 8 * Math.max(state.history.archive.blobs.bytes + 2 ** 20, 2 * state.idBytes);
-    return { ...limit, bytesMax: Math.max(limit.bytesMax, managedLimit(Math.min(steadyBytes, needed))) };
+    return { ...limit, steadyBytes };
   }
 
   /** Warns once when the service is almost full, and once when it is full. */

@@ -18,12 +18,12 @@ export function raiseGroup(
   clock: Clock,
   member: Group,
   target: () => number,
-  commandOf: (version: number) => object | undefined,
+  commandOf: (version: number) => object,
 ): Raiser {
   const log = member as RecordLog;
   const isDue = (): boolean => {
     const { role, requiredVersion = 0 } = log.status();
-    return role === "leader" && requiredVersion < target() && commandOf(target()) !== undefined;
+    return role === "leader" && requiredVersion < target();
   };
   const raise = async (): Promise<void> => {
     await log.barrier();

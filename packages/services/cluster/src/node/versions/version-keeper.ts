@@ -9,13 +9,14 @@ import {
   withoutContext,
 } from "@coterie/host";
 import type { DataFormat } from "@coterie/host/internal";
-import { limitVersion, MembersBehindError, presumeVersion } from "@coterie/log-engine";
+import { MembersBehindError, presumeVersion } from "@coterie/log-engine";
+import { limitVersion } from "@coterie/log-engine/internal";
 import { Deadline, endsWithin, errorText } from "@coterie/node-kit";
 import { nodeCall } from "@coterie/server-shell/internal";
 import type { Method, Rpc } from "@coterie/transport";
 import type { ClusterVersionStatus } from "../../cluster.ts";
 import { type RecordLog, raising } from "../../core/record.ts";
-import { oldestWritable, type Release } from "../../core/release.ts";
+import type { Release } from "../../core/release.ts";
 import { releaseOf } from "../../peers/metadata.ts";
 import type { VersionTable } from "../../services/description.ts";
 import type { Origin } from "../founding/origin.ts";
@@ -54,8 +55,8 @@ export class VersionKeeper implements Disposable {
   readonly #cancels: Cancel[];
   #cancelCheck: Cancel | undefined;
   #hasStarted = false;
-  /** The version with which this node's folder is marked. */
-  #marked = 0;
+  /** The version with which this node's folder is marked. `createHost` marks it with the floor. */
+  #marked: number;
   #marking: Promise<void> = Promise.resolve();
   /** Since when this node has seen only upgraded members, including itself. */
   #upgradedAt: number | undefined;
@@ -64,11 +65,12 @@ export class VersionKeeper implements Disposable {
   constructor(parts: VersionKeeperParts) {
     const { host, origin, record, rpc, release, membership } = parts;
     this.#parts = parts;
+    this.#marked = release.floor;
     const { upgrade } = origin;
     // Every release counts its starts. So after a start that is not noted here, the node may have been rolled back.
     if (upgrade?.to === release.latest && upgrade.epoch === host.epoch - 1) this.#upgradedAt = upgrade.since;
     this.#cancels = [
-      raiseGroup(host.clock, record, () => this.writable, raising).stop,
+      raiseGroup(host.clock, record, () => this.current, raising).stop,
       membership.on("joined", () => this.check()),
       membership.on("updated", () => this.check()),
     ];
@@ -84,18 +86,17 @@ export class VersionKeeper implements Disposable {
     return this.#parts.record.status().requiredVersion ?? 0;
   }
 
-  /** The founders know a new cluster's version before its record does. */
+  /** The version whose formats this node writes. The founders know a new cluster's version before its record does. */
   get current(): number {
-    return Math.max(this.recorded, this.#parts.origin.foundersVersion);
+    return Math.max(this.#parts.release.floor, this.recorded, this.#parts.origin.foundersVersion);
   }
 
-  /** The version whose formats this node writes. */
-  get writable(): number {
-    return Math.max(this.current, oldestWritable);
+  get isAboveFloor(): boolean {
+    return this.current > this.#parts.release.floor;
   }
 
   get format(): DataFormat {
-    return this.#parts.release.versions[this.writable]!;
+    return this.#parts.release.versions[this.current]!;
   }
 
   get #isHeld(): boolean {
@@ -111,16 +112,19 @@ export class VersionKeeper implements Disposable {
     return [...voters, ...learners].filter((id) => id !== this.#parts.host.id);
   }
 
-  /** The members that are known to run an earlier release. */
+  /** The members that are known to lack the latest version. */
   get #behind(): NodeId[] {
     const { membership, release } = this.#parts;
     const latestOf = (id: NodeId): number => releaseOf(membership.member(id))?.latest ?? release.latest;
     return this.#others.filter((id) => latestOf(id) < release.latest).sort();
   }
 
-  /** Call this once the node has the current record. */
-  async start(): Promise<void> {
-    const { host } = this.#parts;
+  /** Call this once the node has the current record. Throws the signal's reason. */
+  async start(signal: AbortSignal): Promise<void> {
+    const { host, record, release } = this.#parts;
+    // The leader does the same, but this node must not serve before that.
+    if (this.recorded < release.floor)
+      await record.propose(raising(release.floor), { signal, timeoutMs: 2 ** 30 });
     this.#hasStarted = true;
     const noted = this.#isHeld && this.#noteUpgrade(true);
     this.check();
@@ -146,7 +150,7 @@ export class VersionKeeper implements Disposable {
 
   status(): ClusterVersionStatus {
     const [{ current }, { latest }] = [this, this.#parts.release];
-    const canRollBack = this.#isHeld && current >= oldestWritable;
+    const canRollBack = this.#isHeld;
     const risesAt = this.#isHeld && this.#upgradedAt !== undefined ? this.#upgradedAt + weekMs : undefined;
     const { release } = this.format;
     const wayBack = canRollBack
@@ -163,10 +167,10 @@ export class VersionKeeper implements Disposable {
 
   /** Lets a group accept the commands of the cluster version while a member is down, and refuse all later ones. */
   limit(stateMachine: object, table: VersionTable): void {
-    presumeVersion(stateMachine, () => table[this.recorded] ?? 0);
+    presumeVersion(stateMachine, () => table[Math.max(this.#parts.release.floor, this.recorded)] ?? 0);
     limitVersion(stateMachine, (version, wait) => {
       const needed = Number(Object.entries(table).find(([, allowed]) => allowed >= version)?.[0] ?? 0);
-      return needed > this.writable ? this.#demand(needed, wait) : undefined;
+      return needed > this.current ? this.#demand(needed, wait) : undefined;
     });
   }
 
@@ -231,11 +235,11 @@ export class VersionKeeper implements Disposable {
     return answers;
   }
 
-  /** Marks the folder, so that an earlier release refuses it before it changes anything. Never rejects. */
+  /** Marks the folder, so that a release without this version refuses it before it changes anything. Never rejects. */
   #mark(): Promise<void> {
     const { host, release } = this.#parts;
     const mark = async (): Promise<void> => {
-      const version = this.writable;
+      const version = this.current;
       if (version <= this.#marked || this.#stop.signal.aborted) return;
       this.#tell();
       this.events.emit("risen", undefined);
@@ -251,7 +255,7 @@ export class VersionKeeper implements Disposable {
     return this.#marking;
   }
 
-  /** The time is in the node's own file, because earlier releases could not apply a command about it. */
+  /** The time is in the node's own file, because a member that is rolled back could not apply a command about it. */
   async #noteUpgrade(isStart: boolean): Promise<void> {
     const { host, origin, release } = this.#parts;
     const since = this.#behind.length > 0 ? undefined : (this.#upgradedAt ?? host.clock.wall());
@@ -261,10 +265,10 @@ export class VersionKeeper implements Disposable {
     await origin.update({ upgrade: { to: release.latest, since, epoch: host.epoch } }).catch(() => {});
   }
 
-  /** Logs each step of an upgrade. A node that joins a new cluster may not know any version yet. */
+  /** Logs each step of an upgrade. */
   #tell(): void {
     const { host, log, release } = this.#parts;
-    if (!this.#hasStarted || (this.#told === undefined && (!this.#isHeld || this.current === 0))) return;
+    if (!this.#hasStarted || (this.#told === undefined && !this.#isHeld)) return;
     const { text } = this.status();
     if (text !== this.#told) log.write(`${host.id} runs Coterie ${release.name}. ${text}`);
     this.#told = text;

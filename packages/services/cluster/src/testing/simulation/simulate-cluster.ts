@@ -34,7 +34,7 @@ export async function simulateCluster(
     throw new ClusterOptionError(
       "simulateCluster takes a function: simulateCluster(async (simulation) => {}).",
     );
-  refuseUnknown("simulateCluster", given, optionNames);
+  refuseUnknown("simulateCluster", given, optionNames, ClusterOptionError);
   checkOptions(given);
   checkMiddleware(given.middleware);
   const { seed: only, nodes, runs, timeoutMs = 1_800_000 } = given;

@@ -1,4 +1,4 @@
-// Up to 0.3.0, a new branch did not wait for the old writer, and a replaced cluster that returned named that branch as its rival.
+// A branch that began unsettled has not waited for the old writer. A replaced cluster that returned has named it as its rival.
 import test from "ava";
 import { openBranches } from "../../../src/backup/format/branches.ts";
 import { branchFolder, segmentName } from "../../../src/backup/format/layout.ts";
@@ -9,7 +9,7 @@ const hourMs = 3_600_000;
 const branches = async (site) => (await rangesOf(site.bucket)).map(({ branch }) => branch.id);
 const problem = (site, id) => site.world.node(id).status().backup.problem;
 
-/** The last headers that 0.3.0 leaves if `b` was restored from `a`, both have gone on, and `last` has written last. */
+/** The last headers of such a backup if `b` was restored from `a`, both have gone on, and `last` has written last. */
 async function contested(last, { hasRival = true, isSettled = undefined } = {}) {
   const { site } = await running();
   await site.restore("b");

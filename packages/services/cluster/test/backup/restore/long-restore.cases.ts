@@ -165,30 +165,29 @@ test("the upload of a full copy repeats only the part that has failed", async (t
   t.deepEqual([tried.size, bucket.names("bases/").length, problemOf(nodes)], [1, 1, undefined]);
 });
 
-test("the backup follows the cluster version, and a restore keeps that version", async (t) => {
+test("the backup follows the cluster version, and a restore keeps a version above the floor", async (t) => {
   const bucket = new TestBucket();
   const nodes = new Nodes("formats", founders);
-  const settings = { ...together, ...backupTo(bucket) };
-  const release = { ...thisRelease, latest: 4 };
-  for (const id of founders) await nodes.start(id, id === "c" ? { ...settings, release } : settings);
-  await nodes.up(...founders);
-  const formatAfter = async (value) => {
-    await nodes.world.runFor(3_000);
-    await put(nodes, value);
-    await nodes.world.runFor(1_000);
-    return bucket.objects.get(bucket.names("log/").at(-1))[0];
+  const { latest, versions } = thisRelease;
+  const release = {
+    ...thisRelease,
+    name: "9.0.0",
+    latest: latest + 1,
+    versions: { ...versions, [latest + 1]: versions[latest] },
   };
-  t.is(await formatAfter("mixed"), 1);
+  const settings = { ...together, ...backupTo(bucket) };
+  for (const id of founders) await nodes.start(id, id === "c" ? settings : { ...settings, release });
+  await nodes.up(...founders);
+  await put(nodes, "mixed");
   nodes.world.crash("c");
-  await nodes.start("c", settings);
+  await nodes.start("c", { ...settings, release });
   await nodes.world.runFor(35_000);
-  t.is(await formatAfter("upgraded"), 2);
   const restored = async () =>
-    (await single("restored", restoreFrom(bucket))).world.node("a").status().clusterVersion;
-  t.like(await restored(), { current: 5, canRollBack: true });
+    (await single("restored", { ...restoreFrom(bucket), release })).world.node("a").status().clusterVersion;
+  t.like(await restored(), { current: latest, canRollBack: true });
   await nodes.ask("b", (node) => node.raiseVersion());
   await nodes.world.runFor(3_000);
-  t.like(await restored(), { current: thisRelease.latest, canRollBack: false });
+  t.like(await restored(), { current: latest + 1, canRollBack: false });
 });
 
 /** A clock that stands still, and ends each pause at once. */

@@ -51,21 +51,40 @@ test("a single founder with an empty disk joins the cluster that has grown from 
   t.is(await nodes.ask("a", greeting), "hello");
 });
 
-test("folders without the file origin, as the first release has written them, keep their data and votes", async (t) => {
+test("folders without the file origin, which have only their first voters, keep their data and votes", async (t) => {
   const nodes = await began("first release");
   for (const id of founders) {
     await nodes.ask(id, async ({ host: { disk } }) => {
       await disk.remove("cluster/origin");
       await disk.remove("cluster/origin.mirror");
       await disk.syncFolder("cluster");
-      const { value } = await openAtomicFile(disk, "cluster/first-voters");
-      t.is(new TextDecoder().decode(value), '["a","b","c"]');
+      await (await openAtomicFile(disk, "cluster/first-voters")).replace(Buffer.from('["a","b","c"]'));
     });
   }
   for (const id of founders) nodes.world.crash(id);
   for (const id of ["a", "c"]) await nodes.start(id);
   t.true(await nodes.up("a", "c"));
   t.is(await nodes.ask("c", greeting), "hello");
+});
+
+test("no founder begins or restores a cluster while one of them has an obstacle", async (t) => {
+  const nodes = new Nodes("obstacle", founders);
+  let obstacle: string | undefined;
+  const prepare = (host) => Object.assign(host, { foundingObstacle: () => obstacle });
+  // Only the question to all seeds finds it.
+  const greetSeeds = async () => {
+    obstacle = "The node x runs Coterie 1.x.";
+  };
+  await nodes.start("a", { founders: ["a"], prepare, greetSeeds, restore: () => t.fail() });
+  await nodes.world.runFor(20_000);
+  t.falsy(nodes.world.node("a"));
+  nodes.world.crash("a");
+  for (const id of founders) await nodes.start(id, { ...together, ...(id === "c" && { prepare }) });
+  await nodes.world.runFor(20_000);
+  t.false(founders.some((id) => nodes.world.node(id)));
+  t.regex(nodes.warnings.join("\n"), /Node b is still waiting.*x runs Coterie 1\.x/);
+  obstacle = undefined;
+  t.true(await nodes.up(...founders));
 });
 
 test("a first node without seeds that has lost its disk waits for the calls of its cluster", async (t) => {

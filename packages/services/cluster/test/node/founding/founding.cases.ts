@@ -137,17 +137,15 @@ test("founding: founders wait for a common identity, unless one of them has begu
   }
 });
 
-test("founding: a node joins nodes of the first release, and knows whether a cluster began from a backup", async (t) => {
+test("founding: a node that joins knows whether a cluster began from a backup", async (t) => {
   const member = { isMember: true };
   for (const [b, c, restores] of [
-    [undefined, {}, false],
     [member, { restores: true }, false],
     [{ ...member, restores: true }, {}, true],
     [{ charter: { b: "b" }, restores: true }, {}, true],
   ]) {
-    const { membership, answers: others, clock, meet } = meeting("abc", "abc");
-    if (!b) membership.set("b", "alive", { version: undefined });
-    Object.assign(others, { b: () => (b ? fresh("b", "", b) : silent()), c: () => fresh("c", "abc", c) });
+    const { answers: others, clock, meet } = meeting("abc", "abc");
+    Object.assign(others, { b: () => fresh("b", "", b), c: () => fresh("c", "abc", c) });
     const outcome = meet();
     await clock.pass(0);
     t.deepEqual(outcome.value, { type: "join", restores });
@@ -177,7 +175,7 @@ test("founding: a single founder first looks for a cluster, and with a fixed add
 
 test("founding: a node that has decided names no founders, and is a member only once it has joined", (t) => {
   const intent = { founders: ["a"], restores: false, inMemory: true };
-  const said = (origin) => introduction({ isDecided: false, isFromBackup: true, ...origin }, intent);
+  const said = (origin) => introduction({}, { isDecided: false, isFromBackup: true, ...origin }, intent);
   const interrupted = {
     founders: ["a"],
     isMember: false,

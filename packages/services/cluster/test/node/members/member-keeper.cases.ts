@@ -19,7 +19,7 @@ function keeping(up, groups, prepare = () => {}) {
       shards: scene.shards,
       settings,
       version: "1.2",
-      release: { name: "0.9.0", latest: 8 },
+      release: { name: "9.0.0", latest: 8 },
     },
     log: { write: (text, isProblem) => scene.lines.push(`${isProblem ? "! " : ""}${text}`) },
     leaving: () => scene.leaving,
@@ -286,7 +286,7 @@ test("keeper: a node publishes its process and its lost votes when they change, 
   const { clock, membership } = keeping("abc", { cluster, store }, (scene) =>
     scene.membership.set("a", "alive", { disk: "none", lost: "" }),
   );
-  const fixed = { disk: "none", epoch: String(clock.wall()), version: "1.2", coterie: "8 0.9.0" };
+  const fixed = { disk: "none", epoch: String(clock.wall()), version: "1.2", coterie: "8 9.0.0" };
   for (const [updates, [change, lost]] of [
     [() => {}, ""],
     [() => store.become(""), "store"],

@@ -1,9 +1,8 @@
 // What may delete finished runs, finished jobs and old revisions, and what may not.
-import { defineWorkflow, resultOf } from "@coterie/objects/workflows";
+import { defineWorkflow, runsOf } from "@coterie/objects/workflows";
 import { heldGroupsOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { historyOfGroup, steadyShareOf } from "../../../src/core/quota.ts";
-import { thisRelease } from "../../../src/core/release.ts";
 import { HistoryBound } from "../../../src/node/quota/history-bound.ts";
 import { historyVariable } from "../../../src/settings/settings.ts";
 import { codeOf, founders, Nodes, sleep, together } from "../../support/nodes.ts";
@@ -26,43 +25,40 @@ async function single(seed, options) {
   return { nodes, lines, volume, restart, ask: (act) => nodes.ask("a", act) };
 }
 
-for (const latest of [5, 6])
-  test(`retention: in version ${latest}, only the quota deletes runs and jobs [slow]`, async (t) => {
-    const { ask, volume, lines } = await single("kept", {
-      quotaBytes: MiB,
-      release: { ...thisRelease, latest },
-    });
-    await ask(async (node) => {
-      const [tasks, store, queues] = [await node.tasks(), await node.store(), await node.queues()];
-      const objects = await node.objects({ order: defineWorkflow({ run: async () => 1 }) });
-      await objects.get("order", "1").start();
-      await tasks.work("mail", () => 1);
-      await tasks.add("mail", "x".repeat(150_000));
-      await sleep(node, 3_000);
-      const { historyBytes } = queues.metrics();
-      t.true(historyBytes > 150_000);
-      t.is(queues.machine.state.isVersion11, latest === 6);
-      volume.freeBytes = 0;
-      await sleep(node, 5_000);
-      t.is(await codeOf(objects.get("order", "2").start()), "OBJECTS_LIMIT");
-      if (latest === 6)
-        t.is(await codeOf(tasks.add("mail", "x".repeat(2_000), { whenFull: "refuse" })), "QUEUE_FULL");
-      volume.freeBytes = GiB;
-      await sleep(node, 3_000);
-      await tasks.add("waiting", "x".repeat(400_000));
-      await store.put("key", "x".repeat(470_000));
-      await sleep(node, 5_000);
-      t.deepEqual([await resultOf(objects, "order", "1"), queues.metrics().historyBytes], [1, historyBytes]);
-      await store.delete("key");
-      await sleep(node, 2_000);
-      await tasks.add("mail", "x".repeat(150_000));
-      await sleep(node, 3_000);
-      t.regex(lines.join(), /Finished jobs have filled their 256 KiB.*: 1 so far/);
-    });
+test("retention: only the quota deletes runs and jobs [slow]", async (t) => {
+  const { ask, volume, lines } = await single("kept", { quotaBytes: MiB });
+  await ask(async (node) => {
+    const [tasks, store, queues] = [await node.tasks(), await node.store(), await node.queues()];
+    const objects = await node.objects({ order: defineWorkflow({ run: async () => 1 }) });
+    await objects.get("order", "1").start();
+    await tasks.work("mail", () => 1);
+    await tasks.add("mail", "x".repeat(150_000));
+    await sleep(node, 3_000);
+    const { historyBytes } = queues.metrics();
+    t.true(historyBytes > 150_000);
+    volume.freeBytes = 0;
+    await sleep(node, 5_000);
+    t.is(await codeOf(objects.get("order", "2").start()), "OBJECTS_LIMIT");
+    t.is(await codeOf(tasks.add("mail", "x".repeat(2_000), { whenFull: "refuse" })), "QUEUE_FULL");
+    volume.freeBytes = GiB;
+    await sleep(node, 3_000);
+    await tasks.add("waiting", "x".repeat(400_000));
+    await store.put("key", "x".repeat(470_000));
+    await sleep(node, 5_000);
+    t.deepEqual(
+      [await runsOf(objects).result("order", "1"), queues.metrics().historyBytes],
+      [1, historyBytes],
+    );
+    await store.delete("key");
+    await sleep(node, 2_000);
+    await tasks.add("mail", "x".repeat(150_000));
+    await sleep(node, 3_000);
+    t.regex(lines.join(), /Finished jobs have filled their 256 KiB.*: 1 so far/);
   });
+});
 
 test("retention: the majority's quota deletes, and free space or a small minority does not", (t) => {
-  const [small, large] = [80, 800].map((size) => ({ ...spaces(size * MiB), isSteady: true }));
+  const [small, large] = [80, 800].map((size) => spaces(size * MiB));
   const groups = { store: [{ usedBytes: 10 * MiB, voters: ["a", "b", "c"] }] };
   const bounds = (b, c = b) => {
     const survey = { groups, offers: new Map(Object.entries({ a: small, b, c })) };
@@ -71,8 +67,7 @@ test("retention: the majority's quota deletes, and free space or a small minorit
   t.deepEqual(bounds(small, large), [1, 2.5]);
   t.deepEqual(bounds({ ...large, pressure: "full" }), [0.1, 25]);
   t.deepEqual(bounds({ ...large, quotaBytes: 20 * MiB }), [0.5, 5]);
-  for (const unknown of [undefined, { ...small, isSteady: false }])
-    t.deepEqual(bounds(unknown), [0, Number.POSITIVE_INFINITY]);
+  t.deepEqual(bounds(undefined), [0, Number.POSITIVE_INFINITY]);
 });
 
 test("retention: in memory, one node's small heap shortens the history, and its small quota does not", async (t) => {

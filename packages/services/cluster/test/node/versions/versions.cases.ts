@@ -3,7 +3,8 @@ import { canRead, formatOf } from "@coterie/host/internal";
 import test from "ava";
 import { thisRelease } from "../../../src/core/release.ts";
 import { nodeServices, versionOfService } from "../../../src/services/list.ts";
-import { addressOf, began, founders, Nodes, together } from "../../support/nodes.ts";
+import { formerRelease } from "../../support/former-release.ts";
+import { addressOf, began, founders, greeting, Nodes, together } from "../../support/nodes.ts";
 import { add, clientOf, describeTally, listWith } from "../../support/tally.ts";
 
 const dayMs = 86_400_000;
@@ -11,13 +12,26 @@ const { latest } = thisRelease;
 const format = { format: thisRelease.versions[latest].format + 1, release: "9.0.0" };
 const earlier = { release: thisRelease, serviceList: listWith(describeTally(2)) };
 const next = {
-  release: { name: "9.0.0", latest: latest + 1, versions: { ...thisRelease.versions, [latest + 1]: format } },
+  release: {
+    ...thisRelease,
+    name: "9.0.0",
+    latest: latest + 1,
+    versions: { ...thisRelease.versions, [latest + 1]: format },
+  },
   serviceList: listWith(describeTally(3)),
 };
 
 const double = async (cluster) => (await cluster.services(["tally"])).tally.double();
 const raise = (cluster) => cluster.raiseVersion();
 const versionOn = (nodes, id) => nodes.world.node(id).status().clusterVersion;
+
+/** Whether the node's log has risen to the floor. The simulated folder has no marker that could refuse the start instead. */
+async function refusesFormerRelease(nodes, id) {
+  nodes.world.crash(id);
+  await nodes.start(id, { ...nodes.settings.get(id), release: formerRelease });
+  await nodes.world.until(() => nodes.world.failures.length > 0, 10_000);
+  return nodes.world.failures[0]?.error.code === "HOST_NEWER_DATA";
+}
 
 async function deploy(nodes, release, ...ids) {
   for (const id of ids) {
@@ -58,6 +72,33 @@ test("the latest cluster version stands for the latest format, and the latest co
         service.replication?.versions(Boolean(counts))[latest] ?? 0,
         versionOfService(host, service, counts),
       );
+});
+
+test("a start raises the cluster to the floor before it serves, while a member is down whose log differs", async (t) => {
+  const nodes = await began("floor", founders, { release: formerRelease });
+  nodes.world.crash("c");
+  await nodes.ask("a", (node) => node.tokens.create({ name: "late", scopes: ["all"] }));
+  for (const id of ["a", "b"]) nodes.world.crash(id);
+  for (const ids of [["a", "c"], ["b"]]) {
+    for (const id of ids) await nodes.start(id, together);
+    for (const id of ids) {
+      t.true(await nodes.up(id));
+      t.like(versionOn(nodes, id), { current: thisRelease.floor, canRollBack: false, risesAt: undefined });
+    }
+    t.is(await nodes.ask(ids[0], greeting), "hello");
+  }
+  t.deepEqual(nodes.world.failures, []);
+  t.true(await refusesFormerRelease(nodes, "b"));
+});
+
+test("a restore raises the cluster to the floor", async (t) => {
+  const nodes = await began("old backup", founders, { release: formerRelease });
+  const chunks = await nodes.ask("b", (node) => Array.fromAsync(node.backup()));
+  const other = new Nodes("raised", ["a"]);
+  await other.start("a", { founders: ["a"], restore: () => ReadableStream.from(chunks) });
+  t.true(await other.up("a"));
+  t.like(versionOn(other, "a"), { current: thisRelease.floor, canRollBack: false });
+  t.true(await refusesFormerRelease(other, "a"));
 });
 
 test("an upgraded cluster refuses the new command, so all its nodes can go back", async (t) => {
