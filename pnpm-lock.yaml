@@ -1282,7 +1282,7 @@ importers:
         specifier: workspace:^
         version: link:../node-kit
       '@coterie/state-machine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../state-machine
       '@coterie/storage':
         specifier: workspace:*
@@ -1723,7 +1723,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
@@ -1806,7 +1806,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
@@ -2571,13 +2571,13 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/log-engine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/log-engine
       '@coterie/node-kit':
         specifier: workspace:^
         version: link:../../foundation/node-kit
       '@coterie/state-machine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/state-machine
     devDependencies:
       '@coterie/bench':

@@ -11,14 +11,7 @@ import { eventually, freePort, needs, until } from "@coterie/test-support";
 import ava, { type ExecutionContext } from "ava";
 import { parseMetrics } from "../../nodes/test/prometheus.ts";
 import { acceptedBy, startClients, write } from "./support/clients.ts";
-import {
-  allProtocols,
-  Deployment,
-  firstRelease,
-  guide,
-  hasFirstRelease,
-  type Node,
-} from "./support/deployment.ts";
+import { allProtocols, Deployment, guide, type Node } from "./support/deployment.ts";
 
 const test = ava.serial;
 const isInstalled = ["prometheus", "promtool"].every((name) => spawnSync(name, ["--version"]).status === 0);
@@ -266,108 +259,84 @@ test("under steady traffic, the app grows to five nodes, shrinks to three, and i
   await growShrinkAndRestore(t, cluster, 5);
 });
 
-needs(
-  "the commit of 1.0.0",
-  hasFirstRelease,
-  test,
-)(
-  "under steady requests, an app of 1.0.0 switches to the package, gets a new group and crdt, and then grows, shrinks and is restored",
-  async (t) => {
-    const oldProtocols = allProtocols.filter((protocol) => protocol !== "crdt");
-    const cluster = await Deployment.create(t, oldProtocols, { commit: firstRelease });
-    const { nodes, ids } = cluster;
-    const usesPackage = () =>
-      readdirSync(cluster.app).some((file) =>
-        readFileSync(join(cluster.app, file)).includes("STACK_NOT_BEGUN"),
+test("under steady requests, an app gets a new group and crdt, and then grows, shrinks and is restored", async (t) => {
+  const oldProtocols = allProtocols.filter((protocol) => protocol !== "crdt");
+  const cluster = await Deployment.create(t, oldProtocols);
+  const { nodes, ids } = cluster;
+  await cluster.found();
+  await nodes.n1.ask("propose", "first");
+  const processes = Object.values(nodes);
+  const clients = startClients(cluster, { counter: 20, bank: 300, tags: 200, visits: 200 });
+  t.teardown(clients.stop);
+  const { outcomes } = clients;
+  const acknowledged = (part: string) => outcomes.filter((one) => one.part === part && one.status === 200);
+  const serves = async (node: Node, ...parts: string[]) => {
+    for (const part of parts)
+      await until(async () => {
+        await sleep(100);
+        const accepted = acceptedBy(node);
+        return acknowledged(part).some(({ id }) => accepted.has(id));
+      }, 90_000);
+  };
+  const upgrade = async (id: string) => {
+    t.is(await nodes[id].stop(), 0, nodes[id].output);
+    processes.push(cluster.start(id));
+    for (const node of Object.values(nodes)) await node.ready();
+    await serves(nodes[id], "counter", "bank");
+    t.is(await nodes[id].ask("propose", "second"), "first");
+    t.true(await nodes[id].ask("isAcceptor"));
+    await becomes(t, () => nodes[id].ask("members"), { n1: "alive", n2: "alive", n3: "alive" });
+  };
+  for (const node of processes) await serves(node, "counter", "bank");
+
+  await cluster.build(allProtocols, { newGroup: "visits" });
+  for (const [index, id] of ids.entries()) {
+    // These requests are certain to be running at the SIGTERM, and make their writes after it.
+    const held = ["counter", "bank"].map((part) => write(nodes[id], part, "untilStop", `${part}-${id}`));
+    await until(() => ["counter", "bank"].every((part) => acceptedBy(nodes[id]).has(`${part}-${id}`)));
+    await upgrade(id);
+    outcomes.push(...(await Promise.all(held)));
+    await serves(nodes[id], "tags");
+    const missing = ids.slice(index + 1);
+    if (missing.length === 0) break;
+    for (const upgraded of ids.slice(0, index + 1)) {
+      const named = (error: Error) =>
+        /^visits on \w+: NotBegunError: .* waits for (.*?):/.exec(error.message)?.[1];
+      await becomes(t, () => nodes[upgraded].ask("visits").catch(named), missing.join(", "));
+      const { status, text } = await write(nodes[upgraded], "visits");
+      t.is(status, 500);
+      t.regex(
+        text,
+        /^The request has failed\. Its last step has had no effect\.\nGroup "visits" begins once/,
       );
-    t.false(usesPackage());
-    await cluster.found();
-    await nodes.n1.ask("propose", "first");
-    const [oldProcesses, newProcesses] = [Object.values(nodes), [] as Node[]];
-    const clients = startClients(cluster, { counter: 20, bank: 300, tags: 200, visits: 200 });
-    t.teardown(clients.stop);
-    const { outcomes } = clients;
-    const acknowledged = (part: string) => outcomes.filter((one) => one.part === part && one.status === 200);
-    const serves = async (node: Node, ...parts: string[]) => {
-      for (const part of parts)
-        await until(async () => {
-          await sleep(100);
-          const accepted = acceptedBy(node);
-          return acknowledged(part).some(({ id }) => accepted.has(id));
-        }, 90_000);
-    };
-    const upgrade = async (id: string) => {
-      t.is(await nodes[id].stop(), 0, nodes[id].output);
-      newProcesses.push(cluster.start(id));
-      for (const node of Object.values(nodes)) await node.ready();
-      await serves(nodes[id], "counter", "bank");
-      t.is(await nodes[id].ask("propose", "second"), "first");
-      t.true(await nodes[id].ask("isAcceptor"));
-      await becomes(t, () => nodes[id].ask("members"), { n1: "alive", n2: "alive", n3: "alive" });
-    };
-    for (const node of oldProcesses) await serves(node, "counter", "bank");
-
-    await cluster.build(oldProtocols);
-    t.true(usesPackage());
-    for (const id of ids) await upgrade(id);
-
-    await cluster.build(allProtocols, { newGroup: "visits" });
-    for (const [index, id] of ids.entries()) {
-      // These requests are certain to be running at the SIGTERM, and make their writes after it.
-      const held = ["counter", "bank"].map((part) => write(nodes[id], part, "untilStop", `${part}-${id}`));
-      await until(() => ["counter", "bank"].every((part) => acceptedBy(nodes[id]).has(`${part}-${id}`)));
-      await upgrade(id);
-      outcomes.push(...(await Promise.all(held)));
-      await serves(nodes[id], "tags");
-      const missing = ids.slice(index + 1);
-      if (missing.length === 0) break;
-      for (const upgraded of ids.slice(0, index + 1)) {
-        const named = (error: Error) =>
-          /^visits on \w+: NotBegunError: .* waits for (.*?):/.exec(error.message)?.[1];
-        await becomes(t, () => nodes[upgraded].ask("visits").catch(named), missing.join(", "));
-        const { status, text } = await write(nodes[upgraded], "visits");
-        t.is(status, 500);
-        t.regex(
-          text,
-          /^The request has failed\. Its last step has had no effect\.\nGroup "visits" begins once/,
-        );
-      }
-      t.deepEqual(acknowledged("visits"), []);
     }
-    for (const id of ids) await serves(nodes[id], "visits");
-    await until(() => acknowledged("visits").length >= 30, 90_000);
-    await clients.stop();
+    t.deepEqual(acknowledged("visits"), []);
+  }
+  for (const id of ids) await serves(nodes[id], "visits");
+  await until(() => acknowledged("visits").length >= 30, 90_000);
+  await clients.stop();
 
-    const failedOn = (processes: Node[]) => {
-      const accepted = new Set(processes.flatMap((node) => [...acceptedBy(node)]));
-      return outcomes.filter(({ id, status }) => accepted.has(id) && status !== 200);
-    };
-    t.deepEqual(failedOn(newProcesses), []);
-    // An app of 1.0.0 fails its running requests when it stops. Only those may have taken effect without an answer.
-    const unknown = failedOn(oldProcesses);
-    const found = {
-      counter: await nodes.n1.ask("total"),
-      bank: (await nodes.n2.ask("balances"))[1] - 100,
-      visits: await nodes.n3.ask("visits"),
-    };
-    for (const [part, count] of Object.entries(found)) {
-      const [done, open] = [acknowledged(part).length, unknown.filter((one) => one.part === part).length];
-      t.log(`${part}: ${done} acknowledged, ${open} failed on 1.0.0, ${count} found`);
-      t.true(count >= done && count <= done + open, part);
-    }
-    const tags = acknowledged("tags")
-      .map(({ id }) => id)
-      .sort();
-    for (const id of ids) await becomes(t, () => nodes[id].ask("tags"), tags);
+  const accepted = new Set(processes.flatMap((node) => [...acceptedBy(node)]));
+  const failed = outcomes.filter(({ id, status }) => accepted.has(id) && status !== 200);
+  t.deepEqual(failed, []);
+  const found = {
+    counter: await nodes.n1.ask("total"),
+    bank: (await nodes.n2.ask("balances"))[1] - 100,
+    visits: await nodes.n3.ask("visits"),
+  };
+  for (const [part, count] of Object.entries(found)) t.is(count, acknowledged(part).length, part);
+  const tags = acknowledged("tags")
+    .map(({ id }) => id)
+    .sort();
+  for (const id of ids) await becomes(t, () => nodes[id].ask("tags"), tags);
 
-    await growShrinkAndRestore(t, cluster, 6);
-    for (const id of cluster.ids) {
-      t.is(await nodes[id].ask("visits"), found.visits);
-      const restored = new Set(await nodes[id].ask("tags"));
-      t.true(tags.every((tag) => restored.has(tag)));
-    }
-  },
-);
+  await growShrinkAndRestore(t, cluster, 6);
+  for (const id of cluster.ids) {
+    t.is(await nodes[id].ask("visits"), found.visits);
+    const restored = new Set(await nodes[id].ask("tags"));
+    t.true(tags.every((tag) => restored.has(tag)));
+  }
+});
 
 test("a stack without commit is backed up one node at a time under steady traffic, and restored", async (t) => {
   const cluster = await Deployment.create(

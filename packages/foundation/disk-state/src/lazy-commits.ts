@@ -1,4 +1,5 @@
-import { mergeChanges, type ReplicaChanges } from "@coterie/state-machine";
+import type { ReplicaChanges } from "@coterie/state-machine";
+import { mergeChanges } from "@coterie/state-machine/internal";
 import type { Spools } from "./spools.ts";
 import { logBytesMaxOf, SqliteFile } from "./sqlite-file.ts";
 

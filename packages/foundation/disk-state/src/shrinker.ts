@@ -159,7 +159,7 @@ export class Shrinker {
     const [all, free] = [this.#bytesOf("page_count"), this.#bytesOf("freelist_count")];
     const [used, logMax] = [all - free, logBytesMaxOf(this.#disk)];
     const hasTooMuch = free > (isQuiet ? Math.max(all / 16, logMax / 32) : Math.max(all / 4, 2 * logMax));
-    // Files of earlier releases cannot move their pages.
+    // Files that were created without `auto_vacuum` cannot move their pages.
     const canVacuum = this.#pragma("auto_vacuum") !== 0;
     const peak = Math.max(this.#peakBytes, all);
     this.#peakBytes = peak;

@@ -341,7 +341,7 @@ export class StateFiles<Opened extends OpenState> {
     return this.#useNew(path);
   }
 
-  /** Earlier releases have stored a received file within a snapshot. */
+  /** An old snapshot may contain a received file, instead of its receipt. */
   async #installBytes(
     chunks: AsyncIterable<Uint8Array>,
     verify: (path: string) => Promise<void>,

@@ -36,9 +36,7 @@ export interface LeaderInspection {
   /** When the election timer expires, on the host's monotonic clock. A leader then checks its quorum. Infinity: never. */
   readonly electionDeadline?: number;
   /** Members that know an earlier folder of this member. If there are any, this member is not part of any quorum. */
-  readonly lostDiskSeenBy?: readonly NodeId[];
-  /** @deprecated Use `lostDiskSeenBy`. */
-  readonly strangerTo: readonly NodeId[];
+  readonly lostDiskSeenBy: readonly NodeId[];
   /** True while this member is not part of any quorum, because its folder was restored from a copy. */
   readonly isRestoring?: boolean;
   /** Whether `recoverQuorum` has ever replaced the group's members. */
@@ -196,13 +194,6 @@ export interface Consensus<Command, Result, Query, Answer>
    */
   replace(leaving: NodeId, joining: NodeId, address?: string, wait?: ChangeOptions): Promise<void>;
   status(): ConsensusStatus;
-  // With two signatures, TypeScript also accepts a member of an earlier release, which has fewer events.
-  // They must be equal, or it cannot infer the parameters of a wrapper's `on`.
-  /** Returns a function that removes the listener. */
-  on<Name extends keyof ConsensusEvents>(
-    name: Name,
-    listener: (event: ConsensusEvents[Name]) => void,
-  ): () => void;
   /** Returns a function that removes the listener. */
   on<Name extends keyof ConsensusEvents>(
     name: Name,

@@ -1,16 +1,10 @@
 export type { Closable } from "@coterie/host";
-export { sleepUntil } from "@coterie/node-kit";
 export type * from "./consensus.ts";
 export * from "./consensus-errors.ts";
 export {
   bootstrap,
-  drawGroupId,
   type FirstMembers,
-  firstEntryHeadBytes,
   firstMembersOf,
-  groupIdIn,
-  weightOf,
-  withoutGroupId,
 } from "./core/bootstrap.ts";
 export { Log, logStart, type Position, sizeOf } from "./core/log.ts";
 export { LogReader } from "./core/log-reader.ts";
@@ -31,18 +25,12 @@ export * from "./errors.ts";
 export { hastenFirstElection } from "./first-election.ts";
 export {
   type FollowChannels,
-  /** @deprecated Use `FollowChannels`. */
-  type FollowChannels as FollowRoads,
   openFollowChannels,
-  /** @deprecated Use `openFollowChannels`. */
-  openFollowChannels as openRoads,
 } from "./follow/channels.ts";
 export { LogClient } from "./follow/client.ts";
 export { type FollowedLog, type FollowOptions, followLog } from "./follow/follower.ts";
 export {
   type ClientHandler,
-  /** @deprecated Use `ClientHandler`. */
-  type ClientHandler as Desk,
   type FollowedMember,
   openFollowed,
   type Within,
@@ -52,8 +40,6 @@ export {
   Configuration,
   Entry,
   EntryKind,
-  /** @internal */
-  FirstEntry,
   JournalRecord,
   type LogPosition,
   type Member,
@@ -61,40 +47,19 @@ export {
   SnapshotMeta,
 } from "./gen/log.ts";
 export { nextInstant } from "./groups/failure-detector.ts";
-export { discardGroups, GroupDisk } from "./groups/group-disk.ts";
-export {
-  type GroupMember,
-  type Groups,
-  type GroupsParts,
-  type GroupsStatus,
-  openGroups,
-} from "./groups/groups.ts";
-export { beginGroup } from "./journal/begin-group.ts";
-export { destroyLog } from "./journal/destroyed.ts";
-export { LogFiller } from "./journal/log-filler.ts";
-export { SharedJournal } from "./journal/shared/shared-journal.ts";
-export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
-export { Links, linksOf, urgent } from "./links.ts";
+export { discardGroups } from "./groups/group-disk.ts";
+export type { GroupsStatus } from "./groups/groups.ts";
 export { inPieces, inTurns } from "./long-tasks.ts";
 export type { Pause, StateCopy } from "./node/applying/apply-pause.ts";
-export { describeMember } from "./node/group-metrics.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
 export { Session } from "./node/proposals/session.ts";
 export { limitVersion, presumeVersion } from "./node/repair/known-versions.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
-export { Backlog, type BacklogCall, type BacklogParts } from "./overload/backlog.ts";
-export { DrainRate } from "./overload/drain-rate.ts";
 export { costOfCall } from "./overload/fair-queue.ts";
 export {
-  type Flight,
-  /** @deprecated Only Coterie's own packages need it. */
-  SendWindow,
-} from "./overload/send-window.ts";
-export {
   type ConsensusErrors,
-  groupsFolder,
   type LogErrors,
   type Protocol,
   type ProtocolErrors,

@@ -1,5 +1,17 @@
+export { drawGroupId, firstEntryHeadBytes, groupIdIn, weightOf, withoutGroupId } from "./core/bootstrap.ts";
+export { FirstEntry } from "./gen/log.ts";
+export { GroupDisk } from "./groups/group-disk.ts";
+export { type GroupMember, type Groups, type GroupsParts, openGroups } from "./groups/groups.ts";
 export { groupsDescription } from "./groups/groups-metrics.ts";
+export { beginGroup } from "./journal/begin-group.ts";
+export { destroyLog } from "./journal/destroyed.ts";
+export { LogFiller } from "./journal/log-filler.ts";
+export { SharedJournal } from "./journal/shared/shared-journal.ts";
+export { inStoredGroup, type StoredGroup } from "./journal/stored-group.ts";
+export { Links, linksOf, urgent } from "./links.ts";
+export { inPieces } from "./long-tasks.ts";
 export {
+  describeMember,
   type GroupMeasurement,
   groupGauges,
   logDescription,
@@ -9,6 +21,7 @@ export {
   writesMetric,
 } from "./node/group-metrics.ts";
 export { limitVersion } from "./node/repair/known-versions.ts";
-export { FairQueue, type QueuedCall, shedReason } from "./overload/fair-queue.ts";
-export { SendWindow } from "./overload/send-window.ts";
+export { costOfCall, FairQueue, type QueuedCall, shedReason } from "./overload/fair-queue.ts";
+export { type Flight, SendWindow } from "./overload/send-window.ts";
 export type { TimeLimit } from "./overload/time-limit.ts";
+export { groupsFolder } from "./protocol.ts";

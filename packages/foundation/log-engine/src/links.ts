@@ -1,10 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import type { LinkStatus, SendOptions, Transport } from "@coterie/transport";
 
-/**
- * Lets a message overtake the data that waits in its channel.
- * @internal
- */
+/** Lets a message overtake the data that waits in its channel. */
 export const urgent: SendOptions = { urgent: true };
 
 /** How long a measurement is used before the transport is asked again. */
@@ -49,7 +46,6 @@ interface Peer {
 /**
  * Derives timeouts and windows from what the transport has measured. It reads no clock and sends nothing, so cores can use it. If
  * the transport measures nothing, all methods return the configured values.
- * @internal
  */
 export class Links {
   readonly transport: Pick<Transport, "link">;
@@ -157,10 +153,7 @@ export class Links {
 
 const known: WeakMap<Transport, Links> = new WeakMap();
 
-/**
- * The links of a transport, which all its groups share.
- * @internal
- */
+/** The links of a transport, which all its groups share. */
 export function linksOf(transport: Transport): Links {
   if (!known.has(transport)) known.set(transport, new Links(transport));
   return known.get(transport)!;

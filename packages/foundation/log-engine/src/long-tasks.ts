@@ -43,10 +43,7 @@ export async function* inTurns<Item>(clock: Clock, items: AsyncIterable<Item>): 
   }
 }
 
-/**
- * Divides the chunks of a snapshot, so that a state machine needs little time for each.
- * @internal
- */
+/** Divides the chunks of a snapshot, so that a state machine needs little time for each. */
 export async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   for await (const chunk of chunks)
     for (let at = 0; at < chunk.length; at += pieceBytes) yield chunk.subarray(at, at + pieceBytes);

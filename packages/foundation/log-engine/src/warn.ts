@@ -14,7 +14,7 @@ export function reportFailure(host: Pick<Host, "warn" | "info">, group: string, 
 /** For faults of the user's state machine, which must also show on a host that prints no warnings, such as a simulated one. */
 export function warnOfMachine(host: Pick<Host, "warn">, text: string): void {
   host.warn(text);
-  if (!host.warn || "simulated" in host.warn) emitWarning(text, "CoterieStateMachineWarning");
+  if ("simulated" in host.warn) emitWarning(text, "CoterieStateMachineWarning");
 }
 
 const namedMax = 20;
@@ -30,7 +30,7 @@ export function warnOfFields(
     const names = paths.slice(0, namedMax).join(", ") + more;
     const text = areAdded
       ? `A restore has added these fields of initial to the state of group ${group}: ${names}. That is right for the new fields of a release. Keep a field out of initial if apply computes it from existing data, or if it differs between members.`
-      : `A snapshot of group ${group} from a class, or from Coterie release 0.3.0 or earlier, lacks these fields of initial: ${names}. They stay absent, because a command may have deleted them. If one is new, let apply create it.`;
+      : `A snapshot of group ${group} has no list of its fields, as when a class has written it, and lacks these fields of initial: ${names}. They stay absent, because a command may have deleted them. If one is new, let apply create it.`;
     if (text !== last) warnOfMachine(host, `${text} See docs/changing.md of @coterie/raft.`);
     last = text;
   };

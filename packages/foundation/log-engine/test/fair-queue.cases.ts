@@ -1,5 +1,4 @@
 import test from "ava";
-import { Backlog } from "../src/index.ts";
 import { FairQueue } from "../src/internal.ts";
 
 function begin() {
@@ -73,15 +72,4 @@ test("a call that has nearly used up its time gives way only to younger calls", 
     if (hasYounger) add("young");
     t.is(drain(), hasYounger ? "young" : "a b");
   }
-});
-
-test("the deprecated Backlog starts the calls that fit, in order", (t) => {
-  const started = [];
-  const parts = { fits: () => started.length < 2, start: ({ cost }) => started.push(cost) };
-  const backlog = new Backlog({ now: () => 0 }, parts);
-  const calls = [1, 2, 3, 4].map((cost) => ({ cost, since: 0, timeoutMs: 100 }));
-  for (const call of calls) backlog.add(call);
-  t.deepEqual([backlog.delete(calls[1]), backlog.delete(calls[1])], [true, false]);
-  backlog.advance();
-  t.deepEqual([started, [...backlog.calls]], [[1, 3], [calls[3]]]);
 });

@@ -101,7 +101,7 @@ async function sourcesAmong(
   return { ids, isInformed: ids.some((peer) => told.includes(peer)) };
 }
 
-/** In 1.1.0, `timeoutMs: Infinity` gave a hook unlimited time. So a hook that fails slowly in such a join gets twice as long. */
+/** A join with `timeoutMs: Infinity` must end even if a hook needs long. So a hook that fails slowly gets twice as long. */
 async function runHook({ link, parts }: Pieces, hook: Hook, sources: NodeId[], wait: Wait): Promise<void> {
   const { clock } = link.host;
   const began = clock.now();
@@ -129,7 +129,7 @@ async function catchUp(
   wait: Wait,
 ): Promise<void> {
   const { link, roster, census } = pieces;
-  // An app of 1.0.0 does not tell its parts, so this node tries it. An empty folder needs it unless another source has told.
+  // A source may have failed to tell its parts, so this node tries it. An empty folder needs it unless another source has told.
   const possible = ids.filter((peer) => census.runsPart(peer, part.name) !== false);
   const known = possible.filter((peer) => census.runsPart(peer, part.name));
   const mayDoWithout = known.length < possible.length && (roster.hasData || isInformed);
@@ -227,9 +227,7 @@ function warnOfAbsentGroups({ link, founding, parts }: Pieces, consequence: stri
 function checkNothingHasBegun({ parts, census }: Pieces, isInformed: boolean): void {
   const { awaited } = parts;
   if (awaited.length > 0 && !isInformed)
-    throw new MembershipError(
-      `No node with the data tells whether group "${awaited[0]}" has begun. If the other nodes run an app without @coterie/stack, join with their release.`,
-    );
+    throw new MembershipError(`No node with the data tells whether group "${awaited[0]}" has begun.`);
   for (const [group] of census.undecided())
     if (awaited.includes(group)) throw new NotBegunError(group, census.missingFor(group));
 }

@@ -1,5 +1,4 @@
-// The calls between the nodes of a stack. Apps that Coterie 1.0.0 has generated serve the first three, and pass on the fields of a
-// roster that they do not know. So a new fact needs a call of its own.
+// The calls between the nodes of a stack.
 import { jsonCodec, type Method } from "@coterie/transport";
 import type { Facts, Proposal, Standing } from "./groups/records.ts";
 import type { Copy } from "./roster/copy.ts";
@@ -15,14 +14,14 @@ export interface Begun extends Pick<Facts, "founders" | "chosen"> {
 export interface Methods {
   /** Sends a roster, or null, and returns the peer's merged copy. */
   readonly roster: Method<Copy | null, Copy>;
-  /** Makes the caller a voter of these groups. A caller of 1.0.0 names none. */
-  readonly admit: Method<readonly string[] | null, void>;
+  /** Makes the caller a voter of these groups. */
+  readonly admit: Method<readonly string[], void>;
   readonly remove: Method<string, void>;
   /** Returns whether the peer has the same digest of its roster and facts. */
   readonly compare: Method<number, boolean>;
   readonly facts: Method<Facts, Facts>;
   readonly found: Method<Proposal, Standing>;
-  /** Unlike `facts`, it tells nothing about the caller's release. Coterie 1.1.0 does not serve it. */
+  /** Unlike `facts`, it tells nothing about the caller's release. */
   readonly begun: Method<null, Begun>;
 }
 
@@ -45,7 +44,3 @@ export function methodsOf(app: string): Methods {
 
 /** For calls that a running peer answers at once. */
 export const quickCall = { retryMs: 500, timeoutMs: 2_000 } as const;
-
-/** Whether a call has failed because the peer does not serve its method. */
-export const isUnserved = (error: unknown): boolean =>
-  (error as { readonly remoteCode?: string }).remoteCode === "ERR_UNKNOWN_METHOD";

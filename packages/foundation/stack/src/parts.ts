@@ -282,12 +282,12 @@ export class Parts implements AsyncDisposable {
     return call;
   }
 
-  /** An app of 1.0.0 has also opened groups that nobody founded. The protocol refuses to found a group in such a folder. */
+  /** A folder without lists of founders may have opened a group that never began. The protocol refuses to found a group in such a folder. */
   async #inherit(name: string, group: Group): Promise<void> {
     if (group.status().voters.length > 0) return this.#context.founding.inherit(name);
     await dispose(group);
     throw new MembershipError(
-      `An earlier release has opened group "${name}" on this node, but has never received its members or data. Move the group's folder, such as raft/${name}, out of the node's folder, and start the node again.`,
+      `This node has opened group "${name}" before, but has never received its members or data. Move the group's folder, such as raft/${name}, out of the node's folder, and start the node again.`,
     );
   }
 

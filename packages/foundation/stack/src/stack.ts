@@ -1,5 +1,5 @@
 import { type Closable, type Host, type NodeId, OptionError, StoppedError, type Wait } from "@coterie/host";
-import { closable, requireHost } from "@coterie/node-kit";
+import { closable, refuseUnknown, requireHost } from "@coterie/node-kit";
 import { MembershipError, NotBegunError } from "./errors.ts";
 import { Census } from "./groups/census.ts";
 import { Founding } from "./groups/founding.ts";
@@ -48,8 +48,8 @@ export interface Stack<Parts> extends AsyncDisposable, Closable {
 }
 
 /**
- * Opens the parts of one node. It waits for no other node, except that an empty folder that joins needs one peer. Disposing of the
- * stack closes the parts. Throws `OptionError`, `MembershipError`, the disk's errors, the errors of the parts, or the signal's reason.
+ * Opens the parts of one node. Only an empty folder waits: a founder for at most a second, and any other for one peer. Disposing
+ * of the stack closes the parts. Throws `OptionError`, `MembershipError`, the disk's errors, the errors of the parts, or the signal's reason.
  */
 export async function createStack<Parts>(host: Host, options: StackOptions<Parts>): Promise<Stack<Parts>> {
   requireHost("createStack", host);
@@ -168,6 +168,8 @@ function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposabl
   ];
 }
 
+const waitNames: readonly string[] = ["signal", "timeoutMs"];
+
 const isReadable = ({ opened, isBehind }: OpeningPart): boolean => opened !== undefined && !isBehind;
 
 function whyUnreadable({ parts, census }: Pieces, part: OpeningPart): unknown {
@@ -182,6 +184,7 @@ function read(pieces: Pieces, part: OpeningPart): unknown {
 }
 
 async function waitFor(pieces: Pieces, name: string, wait: Wait): Promise<unknown> {
+  refuseUnknown("waitFor", wait, waitNames);
   const { link, roster, parts } = pieces;
   const { host, closed } = link;
   const part = parts.all.find((one) => one.name === name);
@@ -208,15 +211,18 @@ function viewOf<Parts>(pieces: Pieces): Omit<Stack<Parts>, "close" | typeof Symb
     parts,
     waitFor: (name, wait = {}) => waitFor(pieces, String(name), wait) as Promise<Parts[typeof name]>,
     async join(wait = {}) {
+      refuseUnknown("join", wait, waitNames);
       closed.throwIfAborted();
       await join(pieces, wait);
       hasJoined = true;
     },
     async remove(id, wait = {}) {
+      refuseUnknown("remove", wait, waitNames);
       closed.throwIfAborted();
       await remove(pieces, id, wait);
     },
     async checkReady(wait) {
+      refuseUnknown("checkReady", wait, waitNames);
       closed.throwIfAborted();
       roster.checkStays(host.id);
       if (!hasJoined) throw new MembershipError(`${host.id} has not joined yet.`);

@@ -1,7 +1,7 @@
 // What a node does in the background. An idle node sends one digest to one peer in each round.
 import { type NodeId, sleep } from "@coterie/host";
 import { crc32 } from "@coterie/storage";
-import { isUnserved, quickCall } from "./methods.ts";
+import { quickCall } from "./methods.ts";
 import type { Pieces } from "./pieces.ts";
 
 const roundMs = 3_000;
@@ -64,9 +64,7 @@ export class Upkeep {
   async #compare(peer: NodeId): Promise<void> {
     const { link, roster, census } = this.#pieces;
     const { rpc, methods, closed: signal } = link;
-    const isSame = await rpc
-      .call(peer, methods.compare, this.digestFor(peer), { signal, ...quickCall })
-      .catch((error: unknown) => (isUnserved(error) ? false : Promise.reject(error)));
+    const isSame = await rpc.call(peer, methods.compare, this.digestFor(peer), { signal, ...quickCall });
     if (isSame) return;
     await roster.exchange(peer);
     await census.ask([peer]);

@@ -63,6 +63,39 @@ test("a new group names the nodes that lack it, and begins with the members of t
   for (const id of world.ids) t.deepEqual(world.node(id).parts.second, { ids: world.ids, isFounder: true });
 });
 
+test("a founder that meets a refused peer founds nothing, and joins once that peer is admitted", async (t) => {
+  let obstacle: string | undefined;
+  const world = new World({
+    seed: 1,
+    nodes: 2,
+    start: (host) =>
+      createStack(withHost(host, { foundingObstacle: () => (host.id === "n1" ? obstacle : undefined) }), {
+        name: "app",
+        rpc: createRpc(host),
+        addresses: { n1: simulatedAddress("n1"), n2: simulatedAddress("n2") },
+        founds: true,
+        parts: { first: (part) => part.founders("first") },
+      }),
+  });
+  const heal = world.partition(["n1"], ["n2"]);
+  await world.runFor(200);
+  obstacle = "n2 is refused.";
+  await world.runFor(10_000);
+  t.falsy(world.node("n1"));
+  t.regex(world.warnings.map(({ text }) => text).join(), /n1 has not joined yet.*n2 is refused/);
+  obstacle = undefined;
+  heal();
+  await world.runFor(10_000);
+  t.deepEqual(
+    world.ids.map((id) => world.node(id).parts.first.isFounder),
+    [false, true],
+  );
+  await t.throwsAsync(
+    world.call("n1", (stack) => stack.join({ timeout: 1 })),
+    { instanceOf: OptionError },
+  );
+});
+
 test("a node warns if it joins while a group is rolled back", async (t) => {
   const { world, upgraded, joining, restart } = await cluster();
   for (const id of founders) await restart(upgraded.add(id) && id);
@@ -157,7 +190,7 @@ test("a founder passes no voters once it has voted, and a join obeys its timeout
   await world.call("n1", (stack) => stack.close());
 });
 
-test("a group of an app of 1.0.0 opens without voters, and is refused if it has never begun", async (t) => {
+test("a group without a stored list of founders opens without voters, and is refused if it has never begun", async (t) => {
   const world = new World({ seed: 1, nodes: 1, start: async (host) => ({ host, rpc: createRpc(host) }) });
   await world.runFor(100);
   const addresses = { n1: simulatedAddress("n1") };

@@ -7,7 +7,19 @@ type ErrorClass = new (message: string) => Error;
 const advice = (name: string): string =>
   `The state machine's ${name} must return its result at once, and not a promise. Remove async.`;
 
-export const isAsync = (callback: unknown): boolean =>
+const synchronous: readonly string[] = [
+  "fresh",
+  "versionOf",
+  "urgencyOf",
+  "digest",
+  "prepareApply",
+  "snapshot",
+  "commands.encode",
+  "commands.decode",
+  "results.encode",
+];
+
+const isAsync = (callback: unknown): boolean =>
   Object.prototype.toString.call(callback) === "[object AsyncFunction]";
 
 /** Also handles the promise's rejection, which would end the process. */
@@ -43,14 +55,11 @@ export function unlessPromise<Result>(name: string, result: Result): Result | un
   return undefined;
 }
 
-/** Refuses the `async` functions that would make results wrong, and warns of the others. Calls none of them. */
+/** Refuses `async` functions whose results are needed at once. Calls none of them. */
 export function checkCallbacks(machine: object, Refusal: ErrorClass = OptionError): void {
   const at = (path: string): unknown =>
     path.split(".").reduce<unknown>((owner, key) => (owner as Record<string, unknown>)?.[key], machine);
-  for (const name of ["fresh", "versionOf", "commands.encode", "commands.decode"])
-    if (isAsync(at(name))) throw new Refusal(advice(name));
-  for (const name of ["digest", "urgencyOf", "prepareApply", "snapshot", "results.encode"])
-    if (isAsync(at(name))) warnOnce(advice(name));
+  for (const name of synchronous) if (isAsync(at(name))) throw new Refusal(advice(name));
 }
 
 /** Throws unless the codec returns bytes. */

@@ -6,14 +6,11 @@ export * from "./errors.ts";
 export type * from "./on-disk.ts";
 export { type AnyStateMachine, type Outcome, Replica } from "./replica.ts";
 export { reserveOf, reserveStartOf } from "./reserve.ts";
-export { isResultFailure, isThenable } from "./results.ts";
-export { mergeChanges } from "./sessions/session-records.ts";
 export type { SessionOptions } from "./sessions/sessions.ts";
 export { type SimpleStateMachine, stateMachine } from "./simple/simple.ts";
 export { SnapshotReader } from "./snapshots/snapshot-reader.ts";
 export {
   batches,
-  beginSnapshot,
   type SnapshotRecords,
   snapshotRecords,
   withHead,

@@ -2,10 +2,7 @@ import { atOnce } from "./callbacks.ts";
 import { NoJsonError, OptionError } from "./errors.ts";
 import type { ByteCodec } from "./state-machine.ts";
 
-/**
- * Whether `await` would wait for the value. Some database drivers have their own kind of promise.
- * @internal
- */
+/** Whether `await` would wait for the value. Some database drivers have their own kind of promise. */
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof value === "object" && typeof (value as { then?: unknown } | null)?.then === "function";
 }
@@ -18,10 +15,7 @@ export function asResultFailure(error: unknown): unknown {
   return Object.defineProperty(marked, mark, { value: true });
 }
 
-/**
- * Whether `apply` has completed its command, and has thrown this error only because it could not copy the result.
- * @internal
- */
+/** Whether `apply` has completed its command, and has thrown this error only because it could not copy the result. */
 export function isResultFailure(error: unknown): boolean {
   return typeof error === "object" && error !== null && mark in error;
 }

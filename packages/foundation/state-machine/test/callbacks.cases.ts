@@ -47,32 +47,22 @@ test.serial("a mistake that leaves results right only warns, and the log still r
     );
     t.regex(warnings.pop(), new RegExp(name));
   }
-  t.truthy(new Replica(stateMachine({ ...parts, digest: async () => 1 })).defaultDigest);
 });
 
-test.serial("stateMachine warns a host's logger once of keys that it does not use", (t) => {
-  const warnings = [];
-  const key = Symbol.for("coterie.warningListeners");
-  globalThis[key] = [{ listener: (text) => warnings.push(text) }];
-  t.teardown(() => delete globalThis[key]);
+test("stateMachine refuses keys that it would not use, and functions that must not be async", (t) => {
   class Definition {
     initial = {};
     apply() {}
     restore() {}
   }
-  for (const definition of [
-    { ...parts, query: undefined, unset: undefined },
-    { ...parts, snapshot() {}, restore() {} },
-    { ...parts, snapshot() {}, restore() {} },
-    { ...parts, querry() {} },
-    new Definition(),
-    { initial: {} },
+  stateMachine({ ...parts, query: undefined, unset: undefined });
+  for (const [definition, message] of [
+    [{ ...parts, snapshot() {}, restore() {} }, /no option snapshot, restore.*lost at a restart/],
+    [{ ...parts, querry() {} }, /no option querry/],
+    [new Definition(), /no option restore/],
+    [{ initial: {} }, /needs a function apply/],
+    [{ ...parts, digest: async () => 1 }, /digest.*Remove async/],
+    [{ ...parts, urgencyOf: async () => {} }, /urgencyOf.*Remove async/],
   ])
-    stateMachine(definition);
-  t.deepEqual(
-    warnings.map(
-      (text) => /^stateMachine (?:does not use|has got no function) (.*?)(?:\.|, so)/.exec(text)[1],
-    ),
-    ["snapshot, restore", "querry", "restore", "apply"],
-  );
+    t.throws(() => stateMachine(definition), { name: "OptionError", message });
 });

@@ -7,7 +7,6 @@ import {
   type AppliedPosition,
   encodeCommand,
   json,
-  mergeChanges,
   type OnDiskStateMachine,
   RecordFormatError,
   Replica,
@@ -15,6 +14,7 @@ import {
   type ReplicaRecords,
   type StateMachine,
 } from "../src/index.ts";
+import { mergeChanges } from "../src/internal.ts";
 
 const codec = json<number>();
 

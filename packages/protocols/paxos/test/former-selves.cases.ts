@@ -37,7 +37,7 @@ test("a candidate borrows nothing from a witness that it takes for a full member
   t.deepEqual(hears("b", "promise", { ...promise, witness: true }), {});
   t.truthy(hears("c", "promise", promise).borrow);
   hears("c", "lend", loanOf({ kind: EntryKind.WITHHELD }));
-  t.is(cores.get("a").is.log.lastIndex, 0, "a witness of an earlier release does not say what it is");
+  t.is(cores.get("a").is.log.lastIndex, 0, "withheld entries are no loan");
   hears("c", "lend", loanOf());
   t.is(cores.get("a").is.role, "leader");
 });

@@ -21,6 +21,17 @@ test("an agreement names its user's mistakes", (t) =>
     t.is(await propose({}), 1);
   }));
 
+test("empty acceptors choose no value while their hosts name an obstacle", async (t) => {
+  let obstacle = "n3 is refused.";
+  const start = (host) =>
+    createSynod(Object.assign(host, { foundingObstacle: () => obstacle }), { name: "s", acceptors: all });
+  const world = new World({ seed: 1, nodes: 2, start });
+  const propose = () => world.call("n1", (synod) => synod.propose(1, { timeoutMs: 3_000 }));
+  await t.throwsAsync(propose, { name: "TimeoutError" });
+  obstacle = undefined;
+  t.is(await propose(), 1);
+});
+
 test("a wiped founder of a group in use saves no state", async (t) => {
   const g = scene(createPaxos, { voters: () => all, options: { snapshotEntries: 8, trailingEntries: 0 } });
   for (let i = 0; i < 12; i++) await g.write("n1", i);

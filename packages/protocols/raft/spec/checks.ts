@@ -117,8 +117,8 @@ const bugs: readonly PlantedBug[] = [
     "takes-silence-for-welcome",
     "counts after eight lost greetings",
     "lost-disks/greetings",
-    "mayIgnore && ++asked.times",
-    "++asked.times",
+    "asked.at = s.now;",
+    'asked.at = s.now; asked.times = (asked.times ?? 0) + 1; if (asked.times > 8) asked.answer ??= "welcome";',
   ),
   change(
     "does-not-wait-for-all",

@@ -17,8 +17,6 @@ export {
   type LeaderBody,
   type LeaderEffect,
   type LeaderMessage,
-  /** @deprecated Use `LeaderMessage`. */
-  type LeaderMessage as LedMessage,
   storedVoteIn,
 } from "./core/replication-state.ts";
 export { isOverdue } from "./core/timeouts.ts";
@@ -40,10 +38,6 @@ export {
 } from "./gen/leader.ts";
 export { committedLogOf, holdProposals } from "./node/backup-access.ts";
 export * from "./node/consensus-groups.ts";
-export {
-  /** @deprecated Only Coterie's own packages need it. Use a cluster's `preferredZone`, or a group's `priorities`. */
-  placeLeaders,
-} from "./node/consensus-groups.ts";
 export { type ConsensusOptions, consensusOptionNames } from "./node/consensus-options.ts";
 export { openConsensus } from "./node/open-member.ts";
 export * from "./node/recovery/recover-groups.ts";

@@ -54,9 +54,9 @@ const messages: readonly Message["body"][] = [
   { $case: "heartbeatResponse", value: { round: 34 } },
   {
     $case: "proposeRequest",
-    value: { epoch: 2, sequence: 3, proposals: [{ id: 4, data: Uint8Array.of(5) }] },
+    value: { epoch: 2, process: 0, sequence: 3, proposals: [{ id: 4, data: Uint8Array.of(5) }] },
   },
-  { $case: "proposeResponse", value: { epoch: 2, next: 4 } },
+  { $case: "proposeResponse", value: { epoch: 2, process: 0, next: 4 } },
   { $case: "readRequest", value: { ticket: 8_589_934_594 } },
   { $case: "readResponse", value: { ticket: 8_589_934_594, index: 77 } },
   { $case: "timeoutNow", value: {} },
@@ -109,13 +109,16 @@ const cases: readonly Case[] = [
     "message proposeRequest that is counted",
     {
       term: 7,
-      body: { $case: "proposeRequest", value: { epoch: 2, sequence: 3, proposals: [], request: 300 } },
+      body: {
+        $case: "proposeRequest",
+        value: { epoch: 2, process: 0, sequence: 3, proposals: [], request: 300 },
+      },
     },
     Message,
   ),
   made(
     "message proposeResponse to a counted request",
-    { term: 7, body: { $case: "proposeResponse", value: { epoch: 2, next: 4, request: 300 } } },
+    { term: 7, body: { $case: "proposeResponse", value: { epoch: 2, process: 0, next: 4, request: 300 } } },
     Message,
   ),
   made(

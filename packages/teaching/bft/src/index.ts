@@ -1,7 +1,7 @@
 export type { Closable } from "@coterie/host";
 export type { OnceOptions, ProposeOptions, ReadOptions, Session } from "@coterie/log-engine";
 export { drawHeight } from "./core/votes/draw-height.ts";
-export { accuse, contradict, type Evidence, findEvidence } from "./core/votes/evidence.ts";
+export { contradict, type Evidence, findEvidence } from "./core/votes/evidence.ts";
 export * from "./errors.ts";
 export type { Validator, Vote } from "./gen/bft.ts";
 export type { Bft, BftEvents, BftStatus } from "./node/bft.ts";
@@ -11,9 +11,7 @@ export type { BftOptions, BftValidator } from "./options.ts";
 export {
   type Order,
   type OrderAction,
-  proves,
   signOrder,
   verifyEvidence,
-  type Wish,
 } from "./stake/order.ts";
 export * from "./stake/stake.ts";

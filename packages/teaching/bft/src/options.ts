@@ -73,7 +73,7 @@ const optionNames: Readonly<Record<keyof BftOptions<never, never, never, never>,
 /** Validates the options and adds defaults. Throws `OptionError`. */
 export function chooseBftOptions(options: BftOptions<never, never, never, never>): Chosen<BftRules> {
   // Services that support any log also pass `voters`.
-  refuseUnknown("createBft", options, { ...optionNames, voters: true });
+  refuseUnknown("createBft", options, { ...optionNames, voters: true }, OptionError);
   const chosen = chooseOptions("createBft", optionsOf(options, bftTable), bftTable, OptionError);
   if (chosen.blockBytesMax < chosen.commandBytesMax + 4_096)
     throw new OptionError("blockBytesMax must be at least 4,096 more than commandBytesMax.");

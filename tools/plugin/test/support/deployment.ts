@@ -1,10 +1,10 @@
 // Generates and builds an app in a temporary folder, and runs a copy of the built folder as real processes on loopback.
-import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { eventually, freePort, temporaryFolder } from "@coterie/test-support";
 import { createTreeWithEmptyWorkspace } from "@nx/devkit/testing";
@@ -21,30 +21,12 @@ export const guide = readFileSync(
 );
 const execute = promisify(execFile);
 
-/** The commit of release 1.0.0, whose apps have their own roster. */
-export const firstRelease = "2950681b7";
-/** False in a shallow clone, and in a copy without Git. */
-export const hasFirstRelease =
-  spawnSync("git", ["cat-file", "-e", `${firstRelease}^{commit}`], { cwd: root }).status === 0;
-
-/** Unpacks the generator and the templates of an earlier commit. */
-async function generatorAt(commit: string, folder: string): Promise<typeof appGenerator> {
-  mkdirSync(folder, { recursive: true });
-  const archive = join(folder, "plugin.tar");
-  await execute("git", ["archive", `--output=${archive}`, commit, "tools/plugin"], { cwd: root });
-  await execute("tar", ["-xf", archive, "-C", folder]);
-  for (const path of ["tools/launch", "tools/plugin/node_modules"])
-    symlinkSync(join(root, path), join(folder, path), "junction");
-  return (await import(pathToFileURL(join(folder, "tools/plugin/src/app/generator.ts")).href)).default;
-}
-
 /** Returns the app's folder. Its packages are links to this workspace, so it needs no install. */
-export async function generateApp(folder: string, protocols: string[], commit?: string): Promise<string> {
-  const generate = commit ? await generatorAt(commit, join(folder, "generator")) : appGenerator;
+export async function generateApp(folder: string, protocols: string[]): Promise<string> {
   const tree = createTreeWithEmptyWorkspace();
   tree.write("tsconfig.json", JSON.stringify({ references: [] }));
   tree.write("apps/docs/src/menu.ts", "");
-  await generate(tree, { name: "mystack", protocols });
+  await appGenerator(tree, { name: "mystack", protocols });
   for (const { path, content } of tree.listChanges()) {
     if (!path.startsWith("apps/mystack/") || !content) continue;
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -71,8 +53,6 @@ function addGroup(app: string, name: string): void {
 interface BuildOptions {
   /** The app stays as it was generated, so its nodes answer no `ask` and no write. */
   readonly keepExamples?: boolean;
-  /** The commit whose generator writes the app. By default, the working tree's does. */
-  readonly commit?: string;
   /** The name of one more Raft group. */
   readonly newGroup?: string;
 }
@@ -168,9 +148,9 @@ export class Deployment {
   }
 
   /** Builds a release, which each node runs from its next start on. */
-  async build(protocols: string[], { keepExamples, commit, newGroup }: BuildOptions = {}): Promise<void> {
+  async build(protocols: string[], { keepExamples, newGroup }: BuildOptions = {}): Promise<void> {
     const clone = join(this.folder, "clone");
-    const source = await generateApp(clone, protocols, commit);
+    const source = await generateApp(clone, protocols);
     if (!keepExamples) {
       copyFileSync(new URL("remote-control.ts", import.meta.url), join(source, "src/examples.ts"));
       copyFileSync(new URL("routes.ts", import.meta.url), join(source, "src/routes.ts"));

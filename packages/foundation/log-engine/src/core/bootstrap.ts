@@ -30,32 +30,22 @@ export function firstMembersOf({ voters, commitQuorum }: Configuration): string 
   return commitQuorum ? `${names}; ${commitQuorum} commit` : names;
 }
 
-/**
- * The size of a `FirstEntry` without a state.
- * @internal
- */
+/** The size of a `FirstEntry` without a state. */
 export const firstEntryHeadBytes = 30;
 
 const idSeparator = "; group ";
 
-/**
- * A random id for a new history, from 2 up. One process may begin a group twice, even within one tick of its clock.
- * @internal
- */
+/** A random id for a new history, from 2 up. One process may begin a group twice, even within one tick of its clock. */
 export function drawGroupId(host: Pick<Host, "random" | "clock">, group: string): number {
   const { random } = nextOpening(host, `group-id/${group}`);
   return random.fork(`group-id/${group}/${host.clock.now()}`).between(2, 2 ** 31 - 1);
 }
 
-/**
- * The id in the list of first members of a group with a single founder.
- * @internal
- */
+/** The id in the list of first members of a group with a single founder. */
 export function groupIdIn(firstMembers: string): number | undefined {
   return Number(firstMembers.split(idSeparator)[1]) || undefined;
 }
 
-/** @internal */
 export function withoutGroupId(firstMembers: string): string {
   return firstMembers.replace(new RegExp(`${idSeparator}\\d+`), "");
 }

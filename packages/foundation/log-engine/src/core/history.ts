@@ -11,7 +11,7 @@ const differ = <Value>(one: Value | undefined, other: Value | undefined): boolea
 /**
  * How the history `there` relates to the history `here`: it is that of another group, is from before any recovery, has the
  * only recovery, or has another recovery. The terms of two recoveries do not order them, because the survivors may differ.
- * Only two different values prove a difference, because new members and earlier releases name none.
+ * Only two different values prove a difference, because new members, and stored logs without a history, name none.
  */
 export function compareHistories(
   here: History = {},

@@ -58,7 +58,7 @@ export interface OrderingCore<Message, Own extends { readonly type: string } = n
   judge?(meta: SnapshotMeta): SnapshotJudge;
 }
 
-/** What the sender of a snapshot says about it. Earlier releases say nothing. */
+/** What the sender of a snapshot says about it. */
 export interface SnapshotOrigin {
   /** The id of the sender's history. */
   readonly groupId?: number | undefined;

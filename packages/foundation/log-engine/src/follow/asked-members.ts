@@ -269,7 +269,7 @@ export class AskedMembers implements Disposable {
     const keepsOrder = !errand.isQuestion && !errand.isUrgent;
     const timedOut = (mayCommit: boolean): Error =>
       new TimeoutError(errand.what, Math.round(clock.now() - begun), this.#leader, mayCommit);
-    let tooOld: Error | undefined;
+    let unserved: Error | undefined;
     let refusals = 0;
     let patienceMs = silenceMs;
     let mayBypass = errand.isUrgent;
@@ -278,7 +278,7 @@ export class AskedMembers implements Disposable {
       signal?.throwIfAborted();
       if (this.closed.aborted) throw new StoppedError(false);
       const leftMs = begun + timeoutMs - clock.now();
-      if (leftMs <= 0) throw tooOld ?? timedOut(false);
+      if (leftMs <= 0) throw unserved ?? timedOut(false);
       if (keepsOrder && this.#holding !== undefined) {
         // Thousands of commands may share a signal, and each listener on it makes adding the next one slower.
         const own = signal && AbortSignal.any([signal]);
@@ -335,15 +335,15 @@ export class AskedMembers implements Disposable {
           throw error;
         const refused = refusalIn(error, member);
         if (refused !== undefined) throw refused;
-        tooOld = refusalOfVersion(error, member);
-        const hadNoEffect = error instanceof UnreachableError || tooOld !== undefined;
+        unserved = refusalOfMethod(error, member);
+        const hadNoEffect = error instanceof UnreachableError || unserved !== undefined;
         const wasUnsent = error instanceof CallTimeoutError && error.mayCommit === false;
         if (!sent.isQuestion && !hadNoEffect && !wasUnsent) {
           if (this.closed.aborted) throw new StoppedError(true);
           throw timedOut(true);
         }
         // After a lost response, do not switch: other requests may be pending there. The caller of `callCurrent` detects failures.
-        if (hadNoEffect && !isTooLarge(error)) this.moveOn(member, tooOld === undefined);
+        if (hadNoEffect && !isTooLarge(error)) this.moveOn(member, unserved === undefined);
         // On slow links, a read through a follower may always take longer than the first timeout.
         else patienceMs = Math.min(2 * patienceMs, patienceMsMax);
       } finally {
@@ -416,10 +416,12 @@ export class AskedMembers implements Disposable {
   }
 }
 
-/** A member that runs an earlier version may not know the method, but another member may know it. */
-function refusalOfVersion(error: unknown, member: NodeId): Error | undefined {
+/** A node that has left the group no longer serves the method, but another member may. */
+function refusalOfMethod(error: unknown, member: NodeId): Error | undefined {
   if (!(error instanceof RemoteError) || error.remoteCode !== "ERR_UNKNOWN_METHOD") return undefined;
-  const why =
-    "it is no member now, or runs an earlier version, which serves no clients of this kind. Bring the members to this one first.";
-  return new MemberRefusedError(member, error.remoteCode, why);
+  return new MemberRefusedError(
+    member,
+    error.remoteCode,
+    "it is no member now, or serves no clients of this kind.",
+  );
 }

@@ -25,11 +25,9 @@ export function channelsOf(group: string): { readonly calls: string; readonly co
   return { calls: `follow:${group}`, copies: `copy:${group}` };
 }
 
-/** The stream that begins with an index, followed by the state at this index. */
+/** The stream of a copy: an index, the length of a `FollowedHistory`, that history, and the state at the index. */
 export const copyStream = "state";
 export const indexBytes = 8;
-/** Like `copyStream`, with a length and a `FollowedHistory` after the index. Members of 1.0.0 do not offer it. */
-export const historyCopyStream = "state-with-history";
 export const lengthBytes = 4;
 
 /** How often a member responds even without new entries, so that its followers know that it is alive. */

@@ -1,13 +1,11 @@
 import {
   type AnyStateMachine,
-  beginSnapshot,
   firstWhere,
-  isResultFailure,
-  isThenable,
   type LogPosition,
   type OnDiskStateMachine,
   type StateMachine,
 } from "@coterie/state-machine";
+import { beginSnapshot, isResultFailure, isThenable } from "@coterie/state-machine/internal";
 import type { FollowedCommand } from "../gen/follow.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 

@@ -7,8 +7,15 @@ import {
   errorText,
   type OptionTable,
 } from "@coterie/node-kit";
-import { isResultFailure, isThenable, type StateMachine } from "@coterie/state-machine";
-import { atOnce, checkedVersion, commandBytes, inOnePiece } from "@coterie/state-machine/internal";
+import type { StateMachine } from "@coterie/state-machine";
+import {
+  atOnce,
+  checkedVersion,
+  commandBytes,
+  inOnePiece,
+  isResultFailure,
+  isThenable,
+} from "@coterie/state-machine/internal";
 import { CallTimeoutError, RemoteError, StreamFailedError } from "@coterie/transport";
 import { compareHistories, type History, hasRecovery } from "../core/history.ts";
 import { OptionError, StoppedError, TimeoutError } from "../errors.ts";
@@ -31,7 +38,6 @@ import { AskedMembers, type Errand } from "./asked-members.ts";
 import {
   copyStream,
   type FollowChannels,
-  historyCopyStream,
   indexBytes,
   lengthBytes,
   methods,
@@ -210,29 +216,16 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
   async #copyFrom(member: NodeId): Promise<void> {
     // A member whose history is rejected should not make a copy in vain.
     if (this.#history && this.#confirmedBy !== member) await this.#checkedNewsOf(member, 0);
+    const pieces = this.#channels.copies.fetch(member, copyStream, { signal: this.#members.closed });
     try {
-      await this.#fetchFrom(member, historyCopyStream);
-    } catch (error) {
-      if (!(error instanceof StreamFailedError) || error.remoteCode !== "ERR_UNKNOWN_STREAM") throw error;
-      await this.#fetchFrom(member, copyStream);
-    }
-  }
-
-  async #fetchFrom(member: NodeId, stream: string): Promise<void> {
-    const pieces = this.#channels.copies.fetch(member, stream, { signal: this.#members.closed });
-    try {
-      await this.#restoreFrom(member, pieces, stream === historyCopyStream);
+      await this.#restoreFrom(member, pieces);
     } finally {
       // The stream of a copy that was refused, or not read to its end, would otherwise stay open.
       await pieces.return();
     }
   }
 
-  async #restoreFrom(
-    member: NodeId,
-    pieces: AsyncGenerator<Uint8Array, void>,
-    hasHistory: boolean,
-  ): Promise<void> {
+  async #restoreFrom(member: NodeId, pieces: AsyncGenerator<Uint8Array, void>): Promise<void> {
     let rest: Uint8Array = new Uint8Array();
     const take = async (bytes: number): Promise<Uint8Array> => {
       while (rest.length < bytes) {
@@ -244,10 +237,10 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
       rest = rest.subarray(bytes);
       return taken;
     };
-    const head = await take(hasHistory ? indexBytes + lengthBytes : indexBytes);
+    const head = await take(indexBytes + lengthBytes);
     const view = new DataView(head.buffer, head.byteOffset);
     const index = Number(view.getBigUint64(0, true));
-    const length = hasHistory ? view.getUint32(indexBytes, true) : 0;
+    const length = view.getUint32(indexBytes, true);
     if (length > 0) this.#checkHistory(member, FollowedHistory.decode(await take(length)));
     // This member may lag behind the previous one. Its snapshot must not undo changes that callers have already read here.
     if (index < this.#reached) throw new BehindError(`${member} is behind`);
@@ -455,7 +448,12 @@ class Follower<Command, Result, Query, Answer> implements FollowedLog<Command, R
     const endsAtSilence = options.endsAtSilence || isUrgent;
     const traits = { isUrgent, endsAtSilence, hasReserve: urgency !== undefined, bytes: bytes.length };
     const send = (within: Wait & { readonly timeoutMs: number }): Promise<ForwardResponse> =>
-      this.#forward("A proposal", { command: bytes, signalMs: signal && 0, commandVersion }, within, traits);
+      this.#forward(
+        "A proposal",
+        { command: bytes, hasSignal: signal && true, commandVersion },
+        within,
+        traits,
+      );
     const answer = isRenewed ? this.#renewed.run(send, bytes.length, wait) : send(wait);
     const { result, index, leader } = await answer;
     this.#leaderFinder.answered(this.#members.current, leader);

@@ -85,7 +85,7 @@ function serveFollowers<Command, Result, Query, Answer>(
   const served = [
     serveFeed(serving, calls),
     serveCommands(serving, calls),
-    ...serveCopies(serving, copies),
+    serveCopies(serving, copies),
     ...(clientHandler === undefined ? [] : serveClients(serving, calls, clientHandler)),
   ];
   const followers: Followers = {

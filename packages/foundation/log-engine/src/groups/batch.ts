@@ -8,11 +8,11 @@ export interface Batch<Message> {
   /** The sender's epoch, which increases with every start of its process. */
   epoch: number;
   messages: { group: string; message: Message | undefined }[];
-  /** Set once in each heartbeat interval. Earlier releases do not set it. */
+  /** Set once in each heartbeat interval. */
   beat?: true;
-  /** Sent with heartbeats: a random id of the sender's start, because a new disk repeats epochs. Earlier releases do not set it. */
+  /** Sent with heartbeats: a random id of the sender's start, because a new disk repeats epochs. */
   start?: number;
-  /** Sent with heartbeats while the sender counts the receiver as alive. Earlier releases do not set it. */
+  /** Sent with heartbeats while the sender counts the receiver as alive. */
   hears?: true;
 }
 

@@ -15,6 +15,8 @@ export async function storeFirstSnapshot(
   { index, term, time, version, chunks }: StateCopy,
   { signal, timeoutMs = Number.POSITIVE_INFINITY }: Wait = {},
 ): Promise<void> {
+  const obstacle = host.foundingObstacle?.();
+  if (obstacle !== undefined) throw new protocol.errors.GroupStateError(obstacle);
   const deadline = host.clock.now() + timeoutMs;
   const { configuration } = bootstrap(host.id, { group, voters: [host.id] }, drawGroupId(host, group));
   const snapshots = await GroupSnapshots.open(host, protocol, group, false);
@@ -34,10 +36,7 @@ export const groupExists = ({ errors }: Protocol, group: string): Error =>
     `Group ${group} exists on this host, so it cannot begin from a copy. Use an empty folder.`,
   );
 
-/**
- * The implementation of each protocol's `beginFrom`.
- * @internal
- */
+/** The implementation of each protocol's `beginFrom`. */
 export function beginGroup(
   protocol: Protocol,
   host: Host,

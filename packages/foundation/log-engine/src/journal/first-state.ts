@@ -201,7 +201,7 @@ export class FirstState {
   }
 }
 
-/** Whether a first entry lacks the state, because the state is large or an earlier release has begun the log. */
+/** Whether a first entry lacks the state, because the state is large or the entry is an empty no-op of an old log. */
 export function lacksFirstState({ kind, data }: Entry): boolean {
   return kind === EntryKind.NOOP && data.length <= firstEntryHeadBytes;
 }

@@ -121,10 +121,7 @@ const repeats = [
 const withoutRepeats = (texts: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.entries(texts).filter(([key]) => !repeats.includes(key)));
 
-/**
- * What a protocol knows of its member, besides the status.
- * @internal
- */
+/** What a protocol knows of its member, besides the status. */
 export interface DescribedMember {
   readonly protocol: string;
   readonly group: string;
@@ -138,10 +135,7 @@ export interface DescribedMember {
   };
 }
 
-/**
- * Describes a member for `host.measure`.
- * @internal
- */
+/** Describes a member for `host.measure`. */
 export function describeMember(log: MeasuredLog, member: DescribedMember): MetricsDescription {
   const { protocol, group, members, leadership } = member;
   return {

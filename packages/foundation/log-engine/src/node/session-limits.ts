@@ -5,7 +5,7 @@ const names = ["sessionTimeoutMs", "sessionsMax", "answersMax"] as const;
 const advice =
   "Session limits decide which commands are applied, so the members' states may diverge. Give all members the limits that the group began with. To change them, begin a new group from exportSnapshot with beginFrom.";
 
-/** Describes the limits that differ. Undefined if there are none, or if one side is unknown, as with a witness or an earlier release. */
+/** Describes the limits that differ. Undefined if there are none, or if one side is unknown, as with a witness or a record without limits. */
 function differences(own: SessionLimits | undefined, other: SessionLimits | undefined): string | undefined {
   if (own === undefined || other === undefined) return undefined;
   const differing = names.filter((name) => own[name] !== other[name]);

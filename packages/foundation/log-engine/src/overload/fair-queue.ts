@@ -7,10 +7,7 @@ const calmMs = 1_000;
 /** The share of a time limit that counts as its beginning, or as its end. */
 const edgeShare = 0.2;
 
-/**
- * The work for a call of this size. The constant stands for the time that even an empty command takes.
- * @internal
- */
+/** The work for a call of this size. The constant stands for the time that even an empty command takes. */
 export const costOfCall = (bytes: number): number => bytes + 256;
 
 export interface QueuedCall {

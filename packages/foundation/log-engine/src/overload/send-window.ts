@@ -20,10 +20,7 @@ interface Train {
   cost: number;
 }
 
-/**
- * What the window knew when it sent a command.
- * @internal
- */
+/** What the window knew when it sent a command. */
 export interface Flight {
   readonly cost: number;
   readonly sentAt: number;
@@ -41,7 +38,6 @@ export interface Flight {
 /**
  * Limits the work that is on its way, where it can no longer be dropped or overtaken. The window sees only latencies, so the
  * bottleneck may be a link, a disk or a CPU. Each command scales the load that it was sent with by target / latency.
- * @internal
  */
 export class SendWindow {
   #size: number = firstSize;
@@ -61,14 +57,6 @@ export class SendWindow {
   #baseLoad = 0;
   /** The first in a row of similarly late commands. */
   #late: { readonly endedAt: number; readonly tookMs: number; readonly load: number } | undefined;
-
-  // biome-ignore lint/complexity/noUselessConstructor: programs for earlier releases pass this argument.
-  constructor(_distanceMs?: () => number) {}
-
-  /** @deprecated A command is due as soon as it fits. */
-  get dueAt(): number {
-    return Number.NEGATIVE_INFINITY;
-  }
 
   /** The cost of the commands on the way. */
   get cost(): number {

@@ -12,7 +12,7 @@ import type { OpenedLog } from "../node/open.ts";
 import type { Repair } from "../node/repair/repair.ts";
 import { ofMembers } from "../outsiders.ts";
 import { SnapshotFailures } from "./failures.ts";
-import { FileFormats, type Report } from "./file-formats.ts";
+import { FileFormats } from "./file-formats.ts";
 import type { GroupSnapshots } from "./group-snapshots.ts";
 import { LiveCopy } from "./live-copy.ts";
 import { type ReceiverParts, SnapshotReceiver } from "./receiver.ts";
@@ -166,12 +166,10 @@ export class Snapshots {
       },
     });
     this.#channel.receive((from, message) => {
-      const { body, requested, fileFormat, takesLiveCopy, fileChunk, groupId, firstMembers, hasState } =
-        message;
+      const { body, requested, fileFormat, fileChunk, groupId, firstMembers, hasState } = message;
       const origin = { groupId, firstMembers, hasState };
       const chunk = body?.$case === "chunk" ? body.value : fileChunk;
-      if (body?.$case === "machine" || requested !== undefined)
-        this.#formats.reported(from, { fileFormat, takesLiveCopy });
+      if (body?.$case === "machine" || requested !== undefined) this.#formats.reported(from, fileFormat);
       if (body?.$case === "ack") this.#senders.get(from)?.sender.receive(body.value);
       else if (body?.$case === "machine") this.#reported(from, body.value, origin);
       else if (message.limitsReport) parts.reportedLimits?.(from, message.limitsReport);
@@ -220,9 +218,9 @@ export class Snapshots {
     return protocol.trustsMembers ? replica.fileFormat : undefined;
   }
 
-  get #ownFormat(): Report {
+  get #ownFormat(): Pick<SnapshotMessage, "fileFormat"> {
     const fileFormat = this.#fileFormat;
-    return { fileFormat, ...(fileFormat !== undefined && { takesLiveCopy: true }) };
+    return { fileFormat };
   }
 
   /** Sends a report about this member's state machine. A command may be waiting for it. */

@@ -1,11 +1,15 @@
 import { type Clock, type NodeId, sleep } from "@coterie/host";
-import type { SnapshotMessage, SnapshotMeta } from "../gen/log.ts";
+import type { SnapshotMeta } from "../gen/log.ts";
 
-export type Report = Pick<SnapshotMessage, "fileFormat" | "takesLiveCopy">;
+interface Report {
+  readonly fileFormat: string | undefined;
+  /** False for a format that is only assumed. */
+  readonly hasAnswered?: boolean;
+}
 
 const askEveryMs = 50;
 const asksMax = 40;
-/** A silent member is assumed to keep its format for this long. It may also run the first release, which never answers. */
+/** A silent member is assumed to keep its format for this long. */
 const assumedMs = 600_000;
 
 /** Knows which format of files each member can install. A member may restart with another release, so a report serves one transfer. */
@@ -21,13 +25,14 @@ export class FileFormats {
     this.#ask = ask;
   }
 
-  reported(member: NodeId, report: Report): void {
-    this.#formats.set(member, report);
+  reported(member: NodeId, fileFormat: string | undefined): void {
+    this.#formats.set(member, { fileFormat, hasAnswered: true });
     this.#earlier.delete(member);
   }
 
   takesLiveCopy(member: NodeId): boolean {
-    return this.#formats.get(member)?.takesLiveCopy === true;
+    const report = this.#formats.get(member);
+    return report?.hasAnswered === true && report.fileFormat !== undefined;
   }
 
   forget(member: NodeId): void {

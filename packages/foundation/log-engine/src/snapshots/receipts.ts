@@ -10,7 +10,7 @@ export type FileInbox = NonNullable<FileTransfer["inbox"]>;
 export const filesHeadBytes = 4;
 const prefix = "receipt for ";
 
-/** No member reports such a format. So a receipt is never sent, and an earlier release does not try to install it. */
+/** No member reports such a format. So a receipt is never sent. */
 export function receiptFormat(fileFormat: string): string {
   return prefix + fileFormat;
 }

@@ -127,7 +127,7 @@ const optionNames = [
 
 /** A check with a wrong option could pass without having checked anything. */
 function checkOptions(check: { readonly seeds?: number; readonly commands?: number }): void {
-  refuseUnknown("checkStateMachine", check, optionNames);
+  refuseUnknown("checkStateMachine", check, optionNames, OptionError);
   for (const name of ["seeds", "commands"] as const)
     if (!((check[name] ?? 1) >= 1))
       throw new OptionError(`checkStateMachine: ${name} must be at least 1, not ${check[name]}`);

@@ -2,7 +2,7 @@
 import { getEventListeners } from "node:events";
 import { memoryDisk } from "@coterie/storage";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
-import { RemoteError, StreamFailedError, UnreachableError } from "@coterie/transport";
+import { RemoteError, UnreachableError } from "@coterie/transport";
 import test from "ava";
 import { AskedMembers } from "../../src/follow/asked-members.ts";
 import { followLog } from "../../src/follow/follower.ts";
@@ -194,13 +194,13 @@ function follower(changes = {}) {
     name === "Follow" && self.streams === 0
       ? ask(`${to} after ${after}`)
       : { index: self.committed, result: command, leader: "" };
-  async function* fetch(from, stream) {
+  async function* fetch(from) {
     const [index, ...state] = await ask(`copy of ${from}`);
     self.streams++;
     try {
       // The index is split, and its end shares a piece with the state.
       yield Uint8Array.of(index, 0, 0);
-      yield Uint8Array.of(0, 0, 0, 0, 0, ...(stream === "state" ? [] : [0, 0, 0, 0]), state[0]);
+      yield Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, state[0]);
       await host.clock.sleep(10);
       yield Uint8Array.from(state.slice(1));
     } finally {
@@ -233,14 +233,6 @@ test("each command that is sent through an rpc has the next number", async (t) =
     await members.send({ request: {}, bytes: 0 }, { timeoutMs: 100 });
   }
   t.deepEqual(numbers, [undefined, 1, undefined, 2]);
-});
-
-test("a follower takes a copy without a history from a member of 1.0.0", async (t) => {
-  const node = follower();
-  node.request.reject(new StreamFailedError("a", "state-with-history", "ERR_UNKNOWN_STREAM", ""));
-  await node.host.clock.pass(0);
-  await node.answer([5, 1, 2], 10);
-  t.deepEqual([node.state, node.asked.join()], [[1, 2], "copy of a,copy of a,a after 5"]);
 });
 
 test("a follower never shows half a copy or an older state, and its callers see their own writes", async (t) => {

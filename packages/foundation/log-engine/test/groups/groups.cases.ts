@@ -5,7 +5,8 @@ import { memoryDisk } from "@coterie/storage";
 import { CrashDisk, chance } from "@coterie/storage/test/crash-disk";
 import { outcomeOf } from "@coterie/test-support";
 import test from "ava";
-import { discardGroups, GroupDisk, openGroups } from "../../src/index.ts";
+import { discardGroups } from "../../src/index.ts";
+import { GroupDisk, openGroups } from "../../src/internal.ts";
 import { Hosts, limits, openMember, protocol, StoredText, spoil, Text } from "../support/hand-group.ts";
 
 /** Opens the groups of a host. `told` lists what its members and the host are told about peers. */

@@ -7,7 +7,7 @@ import { createFixedLeaderLog } from "../../src/testing/test-log.ts";
 const put = { key: "x", value: 1 };
 /** The log itself, sequence numbers, totals, offsets, and what a session keeps so that a command can be repeated. */
 const lasting = `Column EntryPlaces FixedLeaderCore GroupCommitter.#offset GroupCommitter.#writes LogReader.#fetched RecordReader
-  Resident SimulatedFile SparseBytes DrainRate LogNode.#reads Persistence.#ticket Proposer.#total Readers.#next
+  Resident SimulatedFile SparseBytes LogNode.#reads Persistence.#ticket Proposer.#total Readers.#next
   SendWindow.#passedCost SendWindow.#passedCount Slabs.#used SyncTimes WriteTimer
   Session.#answered Session.#sequence Session.#unanswered Sessions.#bytes UseOrder`;
 

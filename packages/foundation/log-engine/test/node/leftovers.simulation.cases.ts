@@ -6,7 +6,8 @@ import { Registers } from "../../src/contract/registers.ts";
 import { Column } from "../../src/core/column.ts";
 import { Resident } from "../../src/core/resident.ts";
 import * as errors from "../../src/errors.ts";
-import { destroyLog, followLog, openFollowed, openGroups } from "../../src/index.ts";
+import { followLog, openFollowed } from "../../src/index.ts";
+import { destroyLog, openGroups } from "../../src/internal.ts";
 import { SnapshotReceiver } from "../../src/snapshots/receiver.ts";
 import { createFixedLeaderLog } from "../../src/testing/test-log.ts";
 

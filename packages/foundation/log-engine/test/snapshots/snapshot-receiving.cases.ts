@@ -207,7 +207,7 @@ test("an unfit snapshot is refused before anything is stored, also in a repair, 
     t.deepEqual([done.join(), store.isWriting, warnings.length], ["refused,refused", false, 1]);
     t.regex(warnings[0], warning);
     await receive("a", 6);
-    t.is(done.at(-1), "done", "an earlier release names no origin");
+    t.is(done.at(-1), "done", "a log without a history names no origin");
   }
 });
 

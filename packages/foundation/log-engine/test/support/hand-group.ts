@@ -167,7 +167,17 @@ export class Hosts {
     const [failure, said] = [new AbortController(), []];
     const warn = (text) => said.push(text);
     return {
-      ...{ id, epoch, clock, disk, said, warn, reach() {}, random: seededRandom(id) },
+      ...{
+        id,
+        epoch,
+        clock,
+        disk,
+        said,
+        warn,
+        reach() {},
+        measure: () => () => {},
+        random: seededRandom(id),
+      },
       health: new NodeHealth({ clock, warn, bytesPerSecond: 0 }),
       transport: { id, open: (name, codec) => this.#open(id, name, codec) },
       failed: failure.signal,

@@ -1,7 +1,7 @@
 import type { NodeId } from "@coterie/host";
 import { MembershipError, NotBegunError } from "../errors.ts";
 import type { Link } from "../link.ts";
-import { isUnserved, quickCall } from "../methods.ts";
+import { quickCall } from "../methods.ts";
 import type { StoredRoster } from "../roster/roster.ts";
 import type { Founding } from "./founding.ts";
 import type { Facts, List } from "./records.ts";
@@ -17,8 +17,8 @@ export class Census {
   readonly #roster: StoredRoster;
   readonly #founding: Founding;
   readonly #own: () => Release;
-  /** The latest facts of each peer. Null for an app that Coterie 1.0.0 has generated, which tells none. */
-  readonly #peers: Map<NodeId, Facts | null> = new Map();
+  /** The latest facts of each peer. */
+  readonly #peers: Map<NodeId, Facts> = new Map();
   /** The peers that have not answered their latest call. */
   readonly #silent: Set<NodeId> = new Set();
 
@@ -58,8 +58,7 @@ export class Census {
       try {
         await this.receive(peer, await rpc.call(peer, methods.facts, this.facts, { signal, ...quickCall }));
         return [peer];
-      } catch (error) {
-        if (isUnserved(error)) this.#peers.set(peer, null);
+      } catch {
         this.#silent.add(peer);
         return [];
       }
@@ -86,10 +85,9 @@ export class Census {
     return this.#peers.get(peer)?.parts.includes(part);
   }
 
-  /** Undefined if the peer has never answered. An app of 1.0.0 can run only the groups of the cluster's first start. */
+  /** Undefined if the peer has never answered. */
   runsGroup(peer: NodeId, group: string): boolean | undefined {
-    const facts = this.#peers.get(peer);
-    return facts === null ? this.#founding.isOfFirstStart(group) : facts?.groups.includes(group);
+    return this.#peers.get(peer)?.groups.includes(group);
   }
 
   /** The peers that keep a group from beginning. */

@@ -78,7 +78,7 @@ export class Founding {
     return this.#roster.founders.map((id) => ({ id }));
   }
 
-  /** Whether an app of 1.0.0 has opened this group or synod here. */
+  /** Whether this folder has opened the group or synod, but has stored no list of founders for it. */
   async isInherited(group: string): Promise<boolean> {
     const isOpened = await hasOpened(this.#link.host.disk, group);
     return isOpened && this.#roster.hasData && !this.#standings.has(group);

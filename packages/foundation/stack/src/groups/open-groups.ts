@@ -125,9 +125,9 @@ export class OpenGroups implements Groups {
   }
 
   /** Serves `admit`. Also brings back a voter with an empty folder, which has no vote until then. */
-  async admit(id: NodeId, names: readonly string[] | null, wait: Wait): Promise<void> {
+  async admit(id: NodeId, names: readonly string[], wait: Wait): Promise<void> {
     this.#roster.checkStays(id);
-    const groups = (names ?? this.names.filter((name) => this.#founding.isOfFirstStart(name))).map((name) => {
+    const groups = names.map((name) => {
       if (this.#open.has(name)) return this.#open.get(name)!;
       throw new MembershipError(`${this.#link.host.id} has not opened group "${name}" yet.`);
     });

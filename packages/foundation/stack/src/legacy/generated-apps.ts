@@ -1,4 +1,4 @@
-// Apps that Coterie 1.0.0 has generated founded all their groups with the cluster, and stored no list of founders for each.
+// The folder format of apps that Coterie 1.0.0 has generated: all groups began with the cluster, and there is no `stack/groups`.
 import type { Disk } from "@coterie/host";
 
 /** Where the protocols keep the data of a group or a synod, under its name. */

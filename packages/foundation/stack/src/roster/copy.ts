@@ -18,10 +18,7 @@ export interface Copy {
   readonly isFounder: boolean;
   /** Whether this folder has founded the cluster, or has received its data. */
   hasData: boolean;
-  /**
-   * For each node, a count that rises with each new address. Releases up to 1.1.0 ignore it. It is no field of `Entry`, because
-   * they would show it in `roster.nodes()`.
-   */
+  /** For each node, a count that rises with each new address. Old stored rosters lack it. */
   moves?: readonly (readonly [NodeId, count: number])[];
 }
 

@@ -39,6 +39,8 @@ interface Options {
 
 /** How long a node waits for the first answer of a peer. */
 const firstAnswerMs = 5_000;
+/** How long a founder gives its peers to connect, or to be refused. */
+const meetMs = 1_000;
 
 /** Each node stores a copy of the roster, and merges it with the copies of its peers. */
 export class StoredRoster implements Roster {
@@ -57,8 +59,8 @@ export class StoredRoster implements Roster {
   static async open(link: Link, options: Options): Promise<StoredRoster> {
     const { id } = link.host;
     const file = await openJsonFile<Copy>(link.host, "stack/roster");
-    const own =
-      file.found ?? (options.founds ? foundingCopy(options.addresses) : await firstCopy(link, options));
+    const founds = file.found === undefined && options.founds && (await mayFound(link, options));
+    const own = file.found ?? (founds ? foundingCopy(options.addresses) : await firstCopy(link, options));
     const roster = new StoredRoster(link, options, file, own);
     await roster.#merge(id, { ...own, nodes: [{ id, address: options.addresses[id]!, state: "joining" }] });
     options.signal?.throwIfAborted();
@@ -66,7 +68,7 @@ export class StoredRoster implements Roster {
   }
 
   private constructor(link: Link, options: Options, file: JsonFile<Copy>, own: Copy) {
-    this.isFounding = file.found === undefined && options.founds;
+    this.isFounding = file.found === undefined && own.isFounder;
     this.#link = link;
     this.#options = options;
     this.#file = file;
@@ -213,6 +215,18 @@ export class StoredRoster implements Roster {
   }
 }
 
+/** A peer that the host refuses may hold the cluster's data. This node then joins, once that peer is admitted. */
+async function mayFound({ host, rpc, methods }: Link, { addresses, signal }: Options): Promise<boolean> {
+  if (host.foundingObstacle === undefined) return true;
+  const meet = (peer: NodeId): Promise<unknown> => {
+    host.transport.suggest?.(peer, addresses[peer]!);
+    return rpc.call(peer, methods.roster, null, { signal, ...quickCall, timeoutMs: meetMs });
+  };
+  await Promise.allSettled(Object.keys(addresses).flatMap((id) => (id === host.id ? [] : meet(id))));
+  signal?.throwIfAborted();
+  return host.foundingObstacle() === undefined;
+}
+
 async function firstCopy(link: Link, { addresses, signal }: Options): Promise<Copy> {
   const { host, rpc, methods } = link;
   const peers = Object.keys(addresses).filter((id) => id !== host.id);
@@ -225,7 +239,9 @@ async function firstCopy(link: Link, { addresses, signal }: Options): Promise<Co
       signal?.throwIfAborted();
       const reasons = textOf((error as AggregateError).errors);
       const cause = peers.length === 0 ? "`addresses` names no peer" : `none of ${peers.join(", ")} answers`;
-      const text = `${host.id} has not joined yet: ${cause}. If this cluster is new, start all its nodes with founds: true. ${reasons}`;
+      const advice =
+        host.foundingObstacle?.() ?? "If this cluster is new, start all its nodes with founds: true.";
+      const text = `${host.id} has not joined yet: ${cause}. ${advice} ${reasons}`;
       if (text !== logged) host.warn(text.trimEnd());
       logged = text;
     }

@@ -5,10 +5,10 @@ import { type Fields, isPlain } from "./fields.ts";
 
 /*
  * A snapshot of `stateMachine` is the state as one value. If the state is a plain object, a note lists the fields that `initial`
- * has had in any release. Release 0.3.0 accepts nothing after the value, so the note is where every reader skips it:
+ * has had in any release. The note is where a plain decoder skips it:
  * - The first key occurs twice, first with the note. The real value then overwrites the note.
  * - An object without keys is written as JSON, followed by the bits of the note as spaces (0) and tabs (1).
- * - So is a state that a class may have to read again. Earlier releases see no note in it, as in the class's own snapshot.
+ * - So is a state that a class may have to read again. The class sees no note in it, as in its own snapshot.
  */
 
 type Listed = [string, Listed][];

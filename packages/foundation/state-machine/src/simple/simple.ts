@@ -1,4 +1,5 @@
-import { atOnce, checkCallbacks, isAsync, warnOnce } from "../callbacks.ts";
+import { atOnce, checkCallbacks } from "../callbacks.ts";
+import { OptionError } from "../errors.ts";
 import { asResultFailure, isThenable } from "../results.ts";
 import type { ByteCodec, DefaultDigest, LogPosition, StateMachine, Urgency } from "../state-machine.ts";
 import { joined, piecesOf, values } from "../values/values.ts";
@@ -80,22 +81,22 @@ export function stateMachine<State extends object, Command, Result, Query = null
   parts: Parts<State, Command, Result, Query, Answer>,
 ): StateMachine<Command, Result, Query, Answer> {
   checkCallbacks(parts);
-  warnOfKeys(Object(parts));
+  checkKeys(Object(parts));
   return new Simple(parts);
 }
 
-/** Only warns, because a definition may carry its own functions, and `apply` may be set later. */
-function warnOfKeys(parts: Readonly<Record<string, unknown>>): void {
+function checkKeys(parts: Readonly<Record<string, unknown>>): void {
   const inherited = ["snapshot", "restore"].filter((key) => key in parts);
   const keys = [...new Set([...Object.keys(parts), ...inherited])];
   const unknown = keys.filter((key) => !Object.hasOwn(partNames, key) && parts[key] !== undefined);
   const advice =
     inherited.length > 0
-      ? "Its snapshots hold only the state that apply gets, so all other data is lost at a restart. Keep the data there."
+      ? "Its snapshots hold only the state that apply gets, so all other data would be lost at a restart. Keep the data there."
       : `Its options are ${Object.keys(partNames).join(", ")}.`;
-  if (unknown.length > 0) warnOnce(`stateMachine does not use ${unknown.join(", ")}. ${advice}`);
+  if (unknown.length > 0)
+    throw new OptionError(`stateMachine has no option ${unknown.join(", ")}. ${advice}`);
   if (typeof parts.apply !== "function")
-    warnOnce("stateMachine has got no function apply, so the first command will stop its group.");
+    throw new OptionError("stateMachine needs a function apply(state, command).");
 }
 
 class Simple<State extends object, Command, Result, Query, Answer>
@@ -128,8 +129,7 @@ class Simple<State extends object, Command, Result, Query, Answer>
 
   constructor(parts: Parts<State, Command, Result, Query, Answer>) {
     this.#parts = parts;
-    const { version = 0, versionOf, urgencyOf } = parts;
-    const digest = isAsync(parts.digest) ? undefined : parts.digest;
+    const { version = 0, versionOf, urgencyOf, digest } = parts;
     this.version = version;
     if (versionOf) this.versionOf = versionOf;
     if (urgencyOf) this.urgencyOf = urgencyOf;

@@ -93,7 +93,6 @@ export function* batches<Item>(
 /**
  * Calls `snapshot`. If that is a generator function, also runs it up to its first `await` or `yield`. Otherwise it would first
  * look at the state during a later command.
- * @internal
  */
 export function beginSnapshot(machine: {
   snapshot(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;

@@ -4,9 +4,10 @@ import type {
   ConsensusEvents,
   ConsensusHandle,
   ConsensusStatus,
+  ExportedSnapshot,
   GroupsStatus,
 } from "@coterie/log-engine";
-import { beginGroup, type ExportedSnapshot } from "@coterie/log-engine";
+import { beginGroup } from "@coterie/log-engine/internal";
 import {
   type ConsensusGroups,
   type ConsensusGroupsHandle,

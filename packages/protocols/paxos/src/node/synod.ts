@@ -79,6 +79,7 @@ export async function createSynod<Value>(
     await file.store(known);
     // With a wiped disk, a node counts its starts from 1 again. The random part prevents it from reusing forgotten ballots.
     const life = (host.random.uint32() % 2 ** 31) * 2 ** 21 + (lives % 2 ** 21);
+    if (!record?.accepted && !record?.chosen) holdBackWhileObstructed(host, channel);
     const late = new LateAnswers(host.transport, channel);
     const peers = distinguished ? [...acceptors, distinguished] : acceptors;
     const mayArrive = (askedAt: number, now: number): boolean =>
@@ -95,6 +96,16 @@ export async function createSynod<Value>(
     channel[Symbol.dispose]();
     throw error;
   }
+}
+
+/** An empty acceptor helps to choose no value while a refused peer may know the chosen one. It can still learn that value. */
+function holdBackWhileObstructed(host: Host, channel: Channel<SynodMessage>): void {
+  const receive = channel.receive.bind(channel);
+  channel.receive = (receiver) =>
+    receive((from, message) => {
+      const isVote = message.body?.$case === "prepare" || message.body?.$case === "accept";
+      if (!isVote || host.foundingObstacle?.() === undefined) receiver(from, message);
+    });
 }
 
 /** A record contains a value twice, as the accepted and as the chosen value, and must fit into an atomic file. */
@@ -176,7 +187,7 @@ class SynodNode<Value> implements Synod<Value> {
 
   async #answer(wait: Wait, what: string, mayCommit: boolean, ask: (now: number) => void): Promise<Value> {
     if (this.#isClosed) throw this.#stopped(false);
-    refuseUnknown(mayCommit ? "propose" : "learn", wait, ["signal", "timeoutMs"]);
+    refuseUnknown(mayCommit ? "propose" : "learn", wait, ["signal", "timeoutMs"], OptionError);
     wait.signal?.throwIfAborted();
     const { name, values, timeoutMs, acceptors } = this.#options;
     const { id, transport } = this.#host;

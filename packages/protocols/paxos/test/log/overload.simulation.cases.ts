@@ -1,4 +1,4 @@
-import { SendWindow } from "@coterie/log-engine";
+import { SendWindow } from "@coterie/log-engine/internal";
 import { createRaft } from "@coterie/raft";
 import { burst, kinds, linkOf, loadedGroup } from "@coterie/raft/test/loaded-group";
 import { calmNetwork } from "@coterie/simulation";

@@ -1,4 +1,4 @@
-import { withoutGroupId } from "@coterie/log-engine";
+import { withoutGroupId } from "@coterie/log-engine/internal";
 
 // The list of first members is a text: the founders, then the id of a single founder's group, then the last recovery.
 

@@ -117,43 +117,24 @@ export abstract class LeaderCore<
     state.membersChanged();
   }
 
-  // A protocol must also override `isDisruptive`, `handleMessage` and `handleStaleMessage`. They are not abstract, because
-  // older protocols define them under their deprecated names.
-
   /** The refusal for a member whose list of first members differs. */
   protected abstract refusal(body: Body, firstMembers: string): Body | undefined;
   /** Turns such a refusal into a negative response. Undefined for other messages. */
   protected abstract refused(body: Body): Body | undefined;
   /** Whether to ignore a message because this member still follows a live leader. */
-  protected isDisruptive(from: NodeId, term: number, body: Body): boolean {
-    return this.isDisloyal!(from, term, body);
-  }
+  protected abstract isDisruptive(from: NodeId, term: number, body: Body): boolean;
   /** Whether a message with a later term proves that this term has begun. */
   protected abstract hasBegun(body: Body): boolean;
   /** Handles a protocol-specific message from this term, or from a term that has not begun. */
-  protected handleMessage(from: NodeId, term: number, body: Body): void {
-    this.hear!(from, term, body);
-  }
+  protected abstract handleMessage(from: NodeId, term: number, body: Body): void;
   /** Handles a protocol-specific message from an earlier term. The sender should learn about the current term. */
-  protected handleStaleMessage(from: NodeId, body: Body): void {
-    this.hearStale!(from, body);
-  }
+  protected abstract handleStaleMessage(from: NodeId, body: Body): void;
   /** Tries to become the leader, after an election timeout without a message from a leader. */
   protected abstract elect(): void;
   /** Called when the leader asks this node to take over. */
   protected abstract takeOver(from: NodeId): void;
   /** Called when the term and the vote may be durable. */
-  protected hardStateStored(): void {
-    this.wordStored?.();
-  }
-  /** @deprecated Override `isDisruptive`. */
-  protected isDisloyal?(from: NodeId, term: number, body: Body): boolean;
-  /** @deprecated Override `handleMessage`. */
-  protected hear?(from: NodeId, term: number, body: Body): void;
-  /** @deprecated Override `handleStaleMessage`. */
-  protected hearStale?(from: NodeId, body: Body): void;
-  /** @deprecated Override `hardStateStored`. */
-  protected wordStored?(): void;
+  protected hardStateStored(): void {}
 
   get inspection(): LeaderInspection {
     const {
@@ -189,7 +170,6 @@ export abstract class LeaderCore<
       continuesFromCopy: identity?.copies?.continuesFromCopy === true,
       isRestoring: Boolean(identity?.copies?.restored),
       lostDiskSeenBy: seenBy,
-      strangerTo: seenBy,
       isUncounted: (member) => progress.get(member)?.isUnconfirmed === true,
       isPoorLeader: this.s.options.successors?.isPoorLeader,
       matchIndex: (member) => progress.get(member)?.match ?? 0,
@@ -302,7 +282,7 @@ export abstract class LeaderCore<
         if ((body.value as HeartbeatResponse).suspects) onSuspected(s, from);
         return onHeartbeatResponse(s, from, body.value);
       case "proposeRequest":
-        return onProposeRequest(s, from, body.value, message.newborn === true);
+        return onProposeRequest(s, from, body.value);
       case "proposeResponse":
         return s.proposals.acknowledge(s, body.value);
       case "readRequest":
@@ -400,11 +380,6 @@ export abstract class LeaderCore<
   probe(ids: readonly NodeId[], now: number): void {
     this.#wake(now);
     probeNodes(this.s, ids);
-  }
-
-  /** @deprecated Use `probe`. */
-  sound(ids: readonly NodeId[], now: number): void {
-    this.probe(ids, now);
   }
 
   changeMembers(wanted: WantedMembers, now: number): number | ChangeRefusal {

@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
-import type { Links, LogErrors } from "@coterie/log-engine";
+import type { LogErrors } from "@coterie/log-engine";
+import type { Links } from "@coterie/log-engine/internal";
 
 /** Options that a group may set. Durations are in milliseconds, sizes in bytes. */
 export interface TuningOptions {
@@ -68,6 +69,8 @@ export interface LeaderOptions extends Required<TuningOptions> {
         readonly listensMs?: number | undefined;
         /** Whether a voter runs, but refuses all links with this node because it knows other folders of the same ids. */
         readonly isRefusedBy?: ((voter: NodeId) => boolean) | undefined;
+        /** Whether the host forbids new groups now (`Host.foundingObstacle`). */
+        readonly hasObstacle?: (() => boolean) | undefined;
       }
     | undefined;
   /** Whether the size of the state replaces a smaller `catchUpBytesMax`. */

@@ -48,10 +48,10 @@ export interface OtherPriorities {
 export type LeaderBody =
   | { $case: "appendRequest"; value: AppendRequest }
   | { $case: "appendResponse"; value: AppendResponse }
-  | { $case: "heartbeat"; value: Omit<Heartbeat, "commitTerm" | "noLease"> }
+  | { $case: "heartbeat"; value: Heartbeat }
   | { $case: "heartbeatResponse"; value: Omit<HeartbeatResponse, "suspects" | "applied"> }
-  | { $case: "proposeRequest"; value: Omit<ProposeRequest, "process"> }
-  | { $case: "proposeResponse"; value: Omit<ProposeResponse, "process"> }
+  | { $case: "proposeRequest"; value: ProposeRequest }
+  | { $case: "proposeResponse"; value: ProposeResponse }
   | { $case: "readRequest"; value: Omit<ReadRequest, "admission"> }
   | { $case: "readResponse"; value: Omit<ReadResponse, "admission"> }
   | { $case: "timeoutNow"; value: Omit<TimeoutNow, "priorities"> }
@@ -146,7 +146,7 @@ export type LeaderEffect =
  */
 export type HandoverFailure = "unreachable" | "refused" | "no-voter" | "superseded" | "timeout";
 
-type HeldRequest = readonly [term: number, from: NodeId, request: ProposeRequest, isUnconfirmed: boolean];
+type HeldRequest = readonly [term: number, from: NodeId, request: ProposeRequest];
 
 /** A leadership transfer in progress. New proposals wait until it ends. */
 interface Handover {
@@ -187,7 +187,7 @@ interface Stored {
 export interface StoredVote {
   readonly term: number;
   readonly vote: NodeId | null;
-  /** Undefined for a new folder and for a folder from an earlier version. */
+  /** Undefined for a new folder and for a hard state without `birth`. */
   readonly born: KnownIdentity | undefined;
 }
 
@@ -436,25 +436,5 @@ export abstract class ReplicationState {
     if (repeated.length > 0) this.ask({ type: "outcome-unknown", ids: repeated, areRepeated: true });
     const ids = this.proposals.takeUnknown(term);
     if (ids.length > 0) this.ask({ type: "outcome-unknown", ids });
-  }
-
-  /** @deprecated Use `identity`. */
-  get birth(): DiskIdentity | null {
-    return this.identity;
-  }
-
-  /** @deprecated Use `lastApplied`. */
-  get handed(): Position {
-    return this.lastApplied;
-  }
-
-  /** @deprecated Use `probed`. */
-  get sounded(): Map<NodeId, number> {
-    return this.probed;
-  }
-
-  /** @deprecated Use `disagreeing`. */
-  get strangers(): Set<NodeId> {
-    return this.disagreeing;
   }
 }

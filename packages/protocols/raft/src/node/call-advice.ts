@@ -1,5 +1,5 @@
 import { type Host, type NodeId, TimeoutError, type Wait } from "@coterie/host";
-import type { ConsensusEvents } from "@coterie/log-engine";
+import type { ConsensusErrors, ConsensusEvents } from "@coterie/log-engine";
 import { refuseUnknown } from "@coterie/node-kit";
 
 export const eventNames: Readonly<Record<keyof ConsensusEvents, true>> = {
@@ -33,10 +33,18 @@ export class CallOptions {
   readonly #clock: Host["clock"];
   readonly #timeoutMs: number;
   readonly #isStrict: boolean;
+  readonly #errors: ConsensusErrors;
   #listensUntil: number | undefined;
 
-  /** Without `isStrict`, only `timeout` gets a warning, because a service passes on its own callers' options. */
-  constructor(clock: Host["clock"], timeoutMs: number, listensMs: number, isStrict: boolean) {
+  /** Without `isStrict`, only `timeout` is refused, because a service passes on its own callers' options. */
+  constructor(
+    clock: Host["clock"],
+    timeoutMs: number,
+    listensMs: number,
+    isStrict: boolean,
+    errors: ConsensusErrors,
+  ) {
+    this.#errors = errors;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#isStrict = isStrict;
@@ -50,12 +58,13 @@ export class CallOptions {
     return this.#timeoutMs + Math.max(0, listensMs);
   }
 
-  /** Warns of unknown options. */
+  /** Throws `OptionError` for an unknown option. */
   checked<Options extends Wait | undefined>(call: string, options: Options): Options {
     if (typeof options !== "object" || options === null) return options;
     if (!this.#isStrict && !("timeout" in options)) return options;
     for (const name in options)
-      if (!known.has(name)) refuseUnknown(call, { [name]: options[name as keyof Wait] }, documented);
+      if (!known.has(name))
+        refuseUnknown(call, { [name]: options[name as keyof Wait] }, documented, this.#errors.OptionError);
     return options;
   }
 
@@ -64,6 +73,15 @@ export class CallOptions {
     this.checked(call, options);
     if (this.#listensUntil === undefined || options?.timeoutMs !== undefined) return options;
     return { ...options, signal: options?.signal, timeoutMs: this.timeoutMs };
+  }
+}
+
+/** Turns a throw into a rejection. Unlike an async function, it does not delay the result. */
+export function rejecting<Result>(call: () => Promise<Result>): Promise<Result> {
+  try {
+    return call();
+  } catch (error) {
+    return Promise.reject(error);
   }
 }
 

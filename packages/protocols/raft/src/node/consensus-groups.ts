@@ -1,14 +1,6 @@
 import type { AllowUndefined, Host, NodeId } from "@coterie/host";
-import {
-  Checks,
-  type Consensus,
-  type ConsensusHandle,
-  type GroupMember,
-  type Groups,
-  LogFiller,
-  openGroups,
-  type Protocol,
-} from "@coterie/log-engine";
+import { Checks, type Consensus, type ConsensusHandle, type Protocol } from "@coterie/log-engine";
+import { type GroupMember, type Groups, LogFiller, openGroups } from "@coterie/log-engine/internal";
 import { type Chosen, chooseOptions, guarded, type OptionTable, refuseUnknown } from "@coterie/node-kit";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import { TransferTurns } from "../core/election/preferred-leader.ts";
@@ -200,7 +192,7 @@ export async function openConsensusGroups<Body extends MessageBody>(
           groupOptions.durable,
         );
       }
-      refuseUnknown("groups.open", groupOptions, consensusOptionNames);
+      refuseUnknown("groups.open", groupOptions, consensusOptionNames, protocol.errors.OptionError);
       if (!groups.stored.includes(group)) await refuseOwnFolder(host, groupHost, protocol, group);
       const quiescence = {
         afterMs: quiesceAfterMs,

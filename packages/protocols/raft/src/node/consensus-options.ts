@@ -119,7 +119,7 @@ export function given(options: Partial<LeaderOptions>): Partial<LeaderOptions> {
   );
 }
 
-/** All known options. Unknown options cause a warning. */
+/** All known options. Others are refused. */
 export const consensusOptionNames: Readonly<
   Record<keyof ConsensusOptions<unknown, unknown, unknown, unknown>, unknown>
 > = {

@@ -1,5 +1,6 @@
 // Derives the options of a member's core from the user's options, the host and the folder.
-import { drawGroupId, linksOf, type Opened } from "@coterie/log-engine";
+import type { Opened } from "@coterie/log-engine";
+import { drawGroupId, linksOf } from "@coterie/log-engine/internal";
 import type { openJournal } from "@coterie/storage";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import { defaultLeaderOptions } from "../core/leader-options.ts";
@@ -63,6 +64,7 @@ export function coreOptionsOf<Command, Result, Query, Answer>(
       listens: shared ? shared.listensMs !== undefined : hasPeers(host),
       listensMs: shared?.listensMs?.(isSoleFounder(opened)),
       isRefusedBy: refusalsOf(host),
+      hasObstacle: () => host.foundingObstacle?.() !== undefined,
     },
     afterRestore: isRestored(opened) ? laterMembers.opens(group) : undefined,
     ...{ id, epoch, isWitness, marksFolder: true, restoredAt, needsAllFounders },

@@ -1,5 +1,6 @@
 import { type Host, nextOpening } from "@coterie/host";
-import { destroyLog, type Opened } from "@coterie/log-engine";
+import type { Opened } from "@coterie/log-engine";
+import { destroyLog } from "@coterie/log-engine/internal";
 import { bytesCodec, ChannelInUseError } from "@coterie/transport";
 
 /**

@@ -1,5 +1,6 @@
 import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
-import { type LeaderInspection, nextInstant, urgent } from "@coterie/log-engine";
+import { type LeaderInspection, nextInstant } from "@coterie/log-engine";
+import { urgent } from "@coterie/log-engine/internal";
 import type { Transport } from "@coterie/transport";
 import type { SuccessorHints } from "../core/leader-options.ts";
 import type { Choice, Lineup } from "../core/placement/lineups.ts";

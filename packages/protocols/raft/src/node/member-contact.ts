@@ -1,5 +1,6 @@
 import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
-import { type ConsensusEvents, linksOf, nextInstant } from "@coterie/log-engine";
+import { type ConsensusEvents, nextInstant } from "@coterie/log-engine";
+import { linksOf } from "@coterie/log-engine/internal";
 import type { MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 

@@ -6,7 +6,6 @@ import {
   type ConsensusEvents,
   type ConsensusHandle,
   type ConsensusStatus,
-  describeMember,
   type LeaderInspection,
   LogNode,
   type Member,
@@ -20,12 +19,13 @@ import {
   type SnapshotOrigin,
   type WriteTimes,
 } from "@coterie/log-engine";
+import { describeMember } from "@coterie/log-engine/internal";
 import type { ConsensusProtocol, MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 import { waitsForAllTimeouts } from "../core/lost-disks/disk-identity.ts";
 import { reasonOf, type StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
-import { CallOptions, eventNames, noteMissingAddresses } from "./call-advice.ts";
+import { CallOptions, eventNames, noteMissingAddresses, rejecting } from "./call-advice.ts";
 import { ChangeReports } from "./change-reports.ts";
 import type { ConsensusOptions } from "./consensus-options.ts";
 import { coreOptionsOf, isSoleFounder, type SharedParts } from "./core-options.ts";
@@ -130,7 +130,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     const { listens, listensMs = electionTimeoutMs } = coreOptions.founding;
     const asksMs = coreOptions.afterRestore ? waitsForAllTimeouts * electionTimeoutMs : 0;
     const waitsMs = isFounder && listens ? listensMs : asksMs;
-    const calls = new CallOptions(clock, limits.timeoutMs, waitsMs, checksCallOptions);
+    const calls = new CallOptions(clock, limits.timeoutMs, waitsMs, checksCallOptions, errors);
     this.#calls = calls;
     this.#isWitness = isWitness;
     this.#electionTimeoutMs = electionTimeoutMs;
@@ -241,15 +241,19 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   };
 
   propose(command: Command, options?: ProposeOptions): Promise<Result> {
-    return this.#log.propose(command, this.#calls.timed("propose", options)).catch(this.#explain);
+    return rejecting(() => this.#log.propose(command, this.#calls.timed("propose", options))).catch(
+      this.#explain,
+    );
   }
 
   read(query?: Query, options?: ReadOptions): Promise<Answer> {
-    return this.#log.read(query as Query, this.#calls.timed("read", options)).catch(this.#explain);
+    return rejecting(() => this.#log.read(query as Query, this.#calls.timed("read", options))).catch(
+      this.#explain,
+    );
   }
 
   barrier(wait?: Wait): Promise<void> {
-    return this.#log.barrier(this.#calls.timed("barrier", wait)).catch(this.#explain);
+    return rejecting(() => this.#log.barrier(this.#calls.timed("barrier", wait))).catch(this.#explain);
   }
 
   /**
@@ -261,7 +265,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   openSession(options?: ProposeOptions): Promise<Session<Command, Result>> {
-    return this.#log.openSession(this.#calls.timed("openSession", options)).catch(this.#explain);
+    return rejecting(() => this.#log.openSession(this.#calls.timed("openSession", options))).catch(
+      this.#explain,
+    );
   }
 
   async takeSnapshot(wait: Wait = {}): Promise<{ readonly index: number }> {
@@ -282,11 +288,11 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   changeMembers(wanted: MembersChange, wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.become(wanted, wait);
+    return rejecting(() => this.#membership.become(wanted, this.#calls.checked("changeMembers", wait)));
   }
 
   leaveJoint(wait: Wait = {}): Promise<void> {
-    return this.#membership.leave(wait);
+    return rejecting(() => this.#membership.leave(this.#calls.checked("leaveJoint", wait)));
   }
 
   async addVoter(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
@@ -297,15 +303,15 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   addLearner(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.addLearner(id, address, this.#calls.checked("addLearner", wait));
+    return rejecting(() => this.#membership.addLearner(id, address, this.#calls.checked("addLearner", wait)));
   }
 
   addWitness(id: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.addWitness(id, address, this.#calls.checked("addWitness", wait));
+    return rejecting(() => this.#membership.addWitness(id, address, this.#calls.checked("addWitness", wait)));
   }
 
   promote(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.promote(id, this.#calls.checked("promote", wait));
+    return rejecting(() => this.#membership.promote(id, this.#calls.checked("promote", wait)));
   }
 
   remove(id: NodeId, wait: ChangeOptions = {}): Promise<void> {
@@ -330,7 +336,9 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
   }
 
   replace(leaving: NodeId, joining: NodeId, address = "", wait: ChangeOptions = {}): Promise<void> {
-    return this.#membership.replace(leaving, joining, address, this.#calls.checked("replace", wait));
+    return rejecting(() =>
+      this.#membership.replace(leaving, joining, address, this.#calls.checked("replace", wait)),
+    );
   }
 
   async transferLeadership(to?: NodeId, wait: Wait = {}): Promise<void> {

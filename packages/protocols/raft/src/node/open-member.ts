@@ -1,5 +1,6 @@
 import type { Host } from "@coterie/host";
-import { bootstrap, drawGroupId, openLog } from "@coterie/log-engine";
+import { bootstrap, openLog } from "@coterie/log-engine";
+import { drawGroupId } from "@coterie/log-engine/internal";
 import { refuseUnknown } from "@coterie/node-kit";
 import { type ConsensusProtocol, creatorOf, type MessageBody } from "../consensus-protocol.ts";
 import type { LeaderOptions } from "../core/leader-options.ts";
@@ -18,7 +19,8 @@ export async function openConsensus<Body extends MessageBody, Command, Result, Q
   shared?: SharedParts,
 ): Promise<ConsensusNode<Body, Command, Result, Query, Answer>> {
   // For groups that share a host, the option names were already checked.
-  if (shared === undefined) refuseUnknown(creatorOf(protocol), options, consensusOptionNames);
+  if (shared === undefined)
+    refuseUnknown(creatorOf(protocol), options, consensusOptionNames, protocol.errors.OptionError);
   const checks = new ConsensusChecks(protocol.errors);
   checks.host(creatorOf(protocol), host);
   checks.firstMembers(host.id, options);

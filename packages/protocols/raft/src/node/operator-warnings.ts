@@ -1,5 +1,6 @@
 import type { Cancel, Channel, Host, NodeId } from "@coterie/host";
-import { type Configuration, type FirstMembers, weightOf } from "@coterie/log-engine";
+import type { Configuration, FirstMembers } from "@coterie/log-engine";
+import { weightOf } from "@coterie/log-engine/internal";
 import type { StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
 
 /** An election takes a few election timeouts. If there is no leader after this many timeouts, something is wrong. */

@@ -4,9 +4,10 @@ import type {
   ConsensusEvents,
   ConsensusHandle,
   ConsensusStatus,
+  ExportedSnapshot,
   GroupsStatus,
 } from "@coterie/log-engine";
-import { beginGroup, type ExportedSnapshot } from "@coterie/log-engine";
+import { beginGroup } from "@coterie/log-engine/internal";
 import type { Disk } from "@coterie/storage";
 import type { ConsensusProtocol } from "../consensus-protocol.ts";
 import type { Body } from "../core/election/election.ts";

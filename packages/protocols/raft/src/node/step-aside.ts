@@ -1,5 +1,5 @@
 import type { Host, NodeId } from "@coterie/host";
-import { linksOf } from "@coterie/log-engine";
+import { linksOf } from "@coterie/log-engine/internal";
 import type { MessageBody } from "../consensus-protocol.ts";
 import type { LeaderCore } from "../core/leader-core.ts";
 

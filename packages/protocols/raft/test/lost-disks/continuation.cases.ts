@@ -31,7 +31,7 @@ for (const [what, facts, said, isIgnored] of [
     false,
   ],
   ["a voter that has stored the continuation", { ...highTerm, own: continuation }, {}, false],
-  ["a voter that got its entries under an earlier release", highTerm, { toNonVoter: false }, false],
+  ["a voter that has stored its entries without the continuation", highTerm, { toNonVoter: false }, false],
   ["such a voter, if the sender lags behind its promotion", highTerm, follower, false],
   [
     "a voter with a later continuation, if the sender is restored",

@@ -36,7 +36,7 @@ test("a member with a new disk is in no quorum, and is reported once per voter t
   cores.replaceDisk("c");
   t.deepEqual(cores.run(300).effects("c", "stranger"), []);
   cores.run(4_000).put("c", "2");
-  t.like(cores.get("c").is, { lostDiskSeenBy: ["a", "b"], strangerTo: ["a", "b"] });
+  t.like(cores.get("c").is, { lostDiskSeenBy: ["a", "b"] });
   t.deepEqual(
     cores.effects("c", "stranger").map(({ to }) => to),
     ["a", "b"],
@@ -88,15 +88,14 @@ test("a late message from a lost disk does not make the new disk count", (t) => 
   t.deepEqual(commands(cores.run(200).get("a")), ["1"]);
 });
 
-test("a leader of an earlier version that never answers greetings accepts a new disk", (t) => {
+test("a leader that never answers greetings does not confirm a new disk", (t) => {
   const cores = group();
   cores.filter = (envelope) => {
     delete envelope.message.body.value.commitTerm;
     return envelope.message.body.$case === "greeting" ? undefined : envelope;
   };
   cores.replaceDisk("c");
-  t.is(cores.run(500).leader.core.lag("c"), Number.POSITIVE_INFINITY);
-  t.is(cores.run(4_000).leader.core.lag("c"), 0);
+  t.is(cores.run(4_500).leader.core.lag("c"), Number.POSITIVE_INFINITY);
 });
 
 test("a restored member counts again only after the others have committed an entry without it", (t) => {
@@ -200,7 +199,7 @@ test("the only member is confirmed at once, and so is a folder without data", (t
   t.deepEqual(restoring(empty), []);
 });
 
-test("a restored member does not wait for reports from members of an earlier version", (t) => {
+test("answers without a report do not confirm a restored member", (t) => {
   const cores = group();
   cores.filter = ({ message, ...envelope }) => {
     const { $case, value } = message.body;
@@ -208,8 +207,7 @@ test("a restored member does not wait for reports from members of an earlier ver
     return { ...envelope, message: { ...message, body } };
   };
   cores.restore("c", cores.backup("c"));
-  t.deepEqual(restoring(cores.run(200)), ["c"]);
-  t.deepEqual(restoring(cores.run(2_000)), []);
+  t.deepEqual(restoring(cores.run(2_200)), ["c"]);
 });
 
 test("a late acknowledgement from before the restore commits nothing", (t) => {

@@ -122,7 +122,10 @@ function compared(ofA, ofC) {
     tell(cores, from, "b", "greetingAnswer", { ...report, unsure }, { term: 3, newborn });
   return (lastLogIndex, lastLogTerm) => {
     const request = { preVote: true, transfer: true, lastLogIndex, lastLogTerm };
-    return tell(cores, "a", "b", "voteRequest", request, { term: 2 ** 22 }).voteResponse?.granted === true;
+    return (
+      tell(cores, "a", "b", "voteRequest", request, { term: 2 ** 22, transferTerm: 2 ** 22 }).voteResponse
+        ?.granted === true
+    );
   };
 }
 

@@ -72,18 +72,6 @@ test.serial("addVoter: explains mistakes, and changes nothing", async (t) => {
   t.is(g.status("n1").membersIndex, membersIndex);
 });
 
-test.serial("addVoter: names a leader of an earlier release", async (t) => {
-  const earlier = (message) => {
-    delete message.body?.value.admission;
-    return message;
-  };
-  const g = await founded(createRaft, {
-    wrap: (host) => (host.id === "n1" ? filtered(host, earlier) : host),
-  });
-  await g.add("n1", "n2");
-  t.regex(String(await g.add("n2", "n3")), /^OptionError.*lacks addVoter/);
-});
-
 test.serial("remove warns of a node that is no member", async (t) => {
   const g = await founded(createRaft);
   await g.add("n1", "n2");

@@ -1,4 +1,4 @@
-import { FirstEntry, firstEntryHeadBytes } from "@coterie/log-engine";
+import { FirstEntry, firstEntryHeadBytes } from "@coterie/log-engine/internal";
 import { json } from "@coterie/state-machine";
 import test from "ava";
 import { beginFrom, createRaft, createRaftGroups } from "../../src/index.ts";

@@ -16,7 +16,7 @@ const asks = (term: number, firstMembers?: string, preVote = false): Message => 
 const disagreements = (cores: Cores, id: string) =>
   cores.get(id).own.filter(({ type }) => type === "disagreement");
 
-test("members of earlier versions, which do not send the first members, are voted for and followed", (t) => {
+test("members whose logs do not name the first members are voted for and followed", (t) => {
   for (const said of [undefined, here]) {
     const cores = new Cores(["a", "b", "c"], { firstMembers: here });
     cores.receive({ from: "b", to: "a", message: asks(3, said) });

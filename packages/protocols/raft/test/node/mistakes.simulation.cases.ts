@@ -59,7 +59,7 @@ test("a simulated host warns of a missing leader, and the run has the same event
     await world.run(11_000);
     return world;
   };
-  const [warning, silent] = [await run({}), await run({ warn: undefined })];
+  const [warning, silent] = [await run({}), await run({ warn: () => {} })];
   t.true(warning.warnings.some(({ text }) => text.includes("has had no leader for 10 s")));
   t.is(warning.digest, silent.digest);
 });
@@ -203,19 +203,25 @@ test("a transfer to a lagging member gives up before it has caught up [slow]", a
   await transfer();
 });
 
-test.serial(
-  "an unknown event or option gets one warning, unless a service may have passed it on",
-  async (t) => {
-    const [warnings, { emitWarning }] = [[], process];
-    process.emitWarning = (text) => warnings.push(String(text));
-    t.teardown(() => Object.assign(process, { emitWarning }));
-    await onHost(async (host) => {
-      const member = await open(host);
-      for (const item of ["x", "y"]) await member.propose(item, { timeout: 1, timeoutMs: 5_000 });
-      member.on("leader", () => {});
-      await (await open(host, { group: "service", stateMachine: new Registers() })).barrier({ lease: 1 });
+test("an unknown event or option is refused, unless a service may have passed it on", (t) =>
+  onHost(async (host) => {
+    await t.throwsAsync(open(host, { electionTimeout: 1 }), {
+      code: "RAFT_OPTION",
+      message: /electionTimeoutMs/,
     });
-    t.is(warnings.length, 2);
-    t.regex(warnings.join(), /Did you mean timeoutMs.*no event "leader"/);
-  },
-);
+    const member = await open(host);
+    const wait = { timeout: 1, timeoutMs: 5_000 };
+    const calls = [
+      member.propose("x", wait),
+      member.read(null, wait),
+      member.barrier(wait),
+      member.addLearner("n2", "", wait),
+      member.leaveJoint(wait),
+    ];
+    await Promise.all(
+      calls.map((call) => t.throwsAsync(call, { code: "RAFT_OPTION", message: /Did you mean timeoutMs/ })),
+    );
+    t.is(await member.read(null), "");
+    t.throws(() => member.on("leader", () => {}), { message: /no event "leader"/ });
+    await (await open(host, { group: "service", stateMachine: new Registers() })).barrier({ lease: 1 });
+  }));

@@ -5,7 +5,6 @@ import { NodeHealth } from "@coterie/node-kit";
 import { ManualClock, outcomeOf } from "@coterie/test-support";
 import test from "ava";
 import * as errors from "../../src/errors.ts";
-import { LeaderCore } from "../../src/leader.ts";
 import { LeadershipTransfers } from "../../src/node/leadership-transfers.ts";
 import { MemberHealth } from "../../src/node/member-health.ts";
 import { Membership } from "../../src/node/membership/member-changes.ts";
@@ -393,17 +392,4 @@ test("the notice explains only timeouts, and keeps what they say about the comma
   t.regex(explained(new errors.TimeoutError("A write", 1, null, true)), /removed.*may still be committed/);
   t.regex(explained(new errors.TimeoutError("A read", 1, null, false)), /removed.*has timed out\.$/);
   t.is(explained(new Error("Other.")), "Other.");
-});
-
-test("core: a protocol may still define its handlers under their deprecated names", (t) => {
-  const names = { isDisruptive: "isDisloyal", handleMessage: "hear", handleStaleMessage: "hearStale" };
-  for (const [name, old] of Object.entries(names)) {
-    const given = name === "handleStaleMessage" ? ["b", {}] : ["b", 3, {}];
-    const calls = [];
-    const result = LeaderCore.prototype[name].call(
-      { [old]: (...values) => calls.push(values) > 0 },
-      ...given,
-    );
-    t.deepEqual([calls, result], [[given], name === "isDisruptive" ? true : undefined]);
-  }
 });

@@ -166,35 +166,14 @@ function leaderOfForwarder() {
   return { cores, tell, forward };
 }
 
-test("a follower of an earlier release numbers its commands for each start, each disk and each term", (t) => {
-  const { tell, forward } = leaderOfForwarder();
-  const [second, third] = [{ epoch: 2 }, { epoch: 3 }];
-  t.deepEqual([forward(second, 1), forward(second, 1), forward(second, 2)], [true, false, true]);
-  t.deepEqual([forward(third, 1), forward(second, 3), forward(second, 2)], [true, false, false]);
-  t.deepEqual([forward(third, 1), forward(third, 2)], [false, true]);
-  for (const mark of [11, 12]) {
-    tell("greeting", { mark }, true);
-    t.true(forward({ epoch: 1 }, 1, true));
-    tell("greeting", { mark }, true);
-    t.false(forward({ epoch: 1 }, 1, true));
-    // A late greeting of the lost disk.
-    for (const late of [10, mark]) tell("greeting", { mark: late }, true);
-    t.false(forward({ epoch: 1 }, 1, true));
-    tell("heartbeatResponse", { round: 0 }, false);
-    tell("greeting", { mark }, false);
-    t.false(forward({ epoch: 1 }, 1, false));
-  }
-});
-
 test("a leader that is elected again expects each follower to number its commands from 1", (t) => {
-  for (const sender of [{ epoch: 1 }, { epoch: 1, process: 5 }]) {
-    const { cores, forward } = leaderOfForwarder();
-    t.true(forward(sender, 1));
-    cores.drop();
-    // The leader first steps down, because it has heard no follower for long.
-    for (let i = 0; i < 2; i++) cores.elect("a");
-    t.true(forward(sender, 1));
-  }
+  const sender = { epoch: 1, process: 5 };
+  const { cores, forward } = leaderOfForwarder();
+  t.true(forward(sender, 1));
+  cores.drop();
+  // The leader first steps down, because it has heard no follower for long.
+  for (let i = 0; i < 2; i++) cores.elect("a");
+  t.true(forward(sender, 1));
 });
 
 test("a leader recognizes repeated commands of a follower's latest 64 processes", (t) => {

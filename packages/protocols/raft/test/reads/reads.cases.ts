@@ -153,7 +153,7 @@ test("a follower's offer confirms no other read, and renews no lease", (t) => {
 });
 
 for (const [sender, change] of [
-  ["an earlier release", (message) => delete message.body.value.survey],
+  ["a repeated request", (message) => delete message.body.value.survey],
   ["an unconfirmed member", (message) => Object.assign(message, { newborn: true })],
 ])
   test(`the read of ${sender} waits for a round`, (t) => {

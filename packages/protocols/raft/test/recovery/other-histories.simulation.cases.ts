@@ -1,5 +1,6 @@
 // No state reaches a node from another history or from a witness, and a new history repeats no id.
-import { drawGroupId, followLog, openFollowed } from "@coterie/log-engine";
+import { followLog, openFollowed } from "@coterie/log-engine";
+import { drawGroupId } from "@coterie/log-engine/internal";
 import { simulate, World } from "@coterie/simulation";
 import { stateMachine } from "@coterie/state-machine";
 import test from "ava";

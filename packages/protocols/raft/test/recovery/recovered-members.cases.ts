@@ -1,5 +1,6 @@
 // What a recovery makes of each kind of configuration, on journals that the test writes.
-import { Configuration, EntryKind, inStoredGroup, JournalRecord, SharedJournal } from "@coterie/log-engine";
+import { Configuration, EntryKind, JournalRecord } from "@coterie/log-engine";
+import { inStoredGroup, SharedJournal } from "@coterie/log-engine/internal";
 import { memoryDisk, openJournal } from "@coterie/storage";
 import test from "ava";
 import { withoutRecovery, withRecovery } from "../../src/core/fingerprint.ts";

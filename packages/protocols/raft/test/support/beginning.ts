@@ -65,6 +65,41 @@ export function testBeginning(name, create, beginFrom) {
     return g;
   }
 
+  /** n3 stands for a refused node with the group's data. Its member opens a while after the obstacle has ended. */
+  for (const [founders, voters] of [
+    ["two founders", () => all],
+    ["a single founder", (id) => (id === "n1" ? ["n1"] : [])],
+  ])
+    test(`${name}: ${founders} cannot begin a group while the host names an obstacle`, async (t) => {
+      let obstacle = "n3 is refused.";
+      const g = scene(create, {
+        voters,
+        before: (host) => Object.assign(host, { foundingObstacle: () => obstacle }),
+      });
+      g.world.crash("n3");
+      const leaders = () => ["n1", "n2"].flatMap((id) => g.world.node(id).status().leader ?? []);
+      await g.world.runFor(10_000);
+      obstacle = undefined;
+      await g.world.runFor(2_000);
+      t.deepEqual(leaders(), []);
+      t.is(await g.write("n1", "one"), 1);
+    });
+
+  test(`${name}: an obstacle keeps no empty node from joining, but refuses beginFrom`, async (t) => {
+    const hosts = {};
+    const before = (host) => {
+      hosts[host.id] = host;
+      if (host.id !== "n1") host.foundingObstacle = () => "A peer is refused.";
+    };
+    const g = await grown({ before });
+    t.deepEqual(await g.readAll(), thrice("one,two"));
+    const copy = await g.world.call("n1", (member) => Array.fromAsync(member.exportSnapshot()));
+    await t.throwsAsync(
+      g.world.call("n2", () => beginFrom(hosts.n2, "other", copy)),
+      { name: "GroupStateError", message: "A peer is refused." },
+    );
+  });
+
   test(`${name}: a founder that begins again stops, and does not harm its former group`, async (t) => {
     const g = await grown();
     const heal = g.world.partition(["n1"], ["n2", "n3"]);

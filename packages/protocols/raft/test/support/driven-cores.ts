@@ -81,7 +81,7 @@ export function recordsOf(written: Written): JournalRecord[] {
 export interface CoresOptions extends Partial<LeaderOptions> {
   readonly witness?: string;
   readonly priorities?: Readonly<Record<string, number>>;
-  /** The list of first members that the cores report. Default: none, like members that run earlier versions. */
+  /** The list of first members that the cores report. Default: none, like a stored log without such a list. */
   readonly firstMembers?: string;
 }
 

@@ -221,8 +221,8 @@ export function testFormerSelves(name, Core) {
     const { $case, value } = late.body;
     t.deepEqual(tell(cores, "c", "a", $case, value, { ...late, term: term + 1 }), {});
     t.is(cores.get("a").is.term, term);
-    tell(cores, "c", "a", $case, value, { ...late, term: term + 1, transferTerm: undefined });
-    t.is(cores.get("a").is.term, term + 1, "a request of an earlier release passes");
+    tell(cores, "c", "a", $case, value, { ...late, term: term + 1, transferTerm: term });
+    t.is(cores.get("a").is.term, term + 1, "a request that the current leader has asked for passes");
   });
 
   test(`${name}: a snapshot that replaces the log ends a leadership`, (t) => {

@@ -12,7 +12,7 @@ export const link = ({ rttMs = 1, jitterMs = 0.2, mbit = 0, uplinkMbit = 0, loss
   loss,
 });
 
-/** A host on which the channel of the placement carries nothing, as in earlier releases. */
+/** A host on which the channel of the placement carries nothing. */
 export const earlier = (host) =>
   withHost(host, {
     transport: withTransport(host.transport, {

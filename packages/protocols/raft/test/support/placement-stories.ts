@@ -110,14 +110,14 @@ export const longStories = {
     to: "n3",
   },
   "a witness": { options: { witness: "n2" }, steps: [far], because: /links/, to: "n3" },
-  "five members, of which one is of an earlier release": {
+  "five members, of which one sends no measurements": {
     nodes: 5,
     wrap: (host) => (host.id === "n2" ? earlier(host) : host),
     steps: [far],
     because: /to n[345]/,
   },
   "2,000 quiet groups": { groups: 2_000, steps: [far], because: /groups/ },
-  "members of an earlier release": {
+  "members that send no measurements": {
     wrap: (host) => (host.id === "n1" ? host : earlier(host)),
     steps: [far, writing],
   },

@@ -1,5 +1,5 @@
 import test from "ava";
-import { filtered, founded, slowSnapshots } from "./add-voter.ts";
+import { founded, slowSnapshots } from "./add-voter.ts";
 
 /** The tests of `removeVoter` that every protocol must pass. */
 export function testRemoveVoter(name, create) {
@@ -168,25 +168,5 @@ export function testRemoveVoter(name, create) {
     const g = await grown();
     g.world.partition(["n1"], ["n2", "n3"]);
     t.is((await g.remove("n1", "n4", { timeoutMs: 500 })).name, "TimeoutError");
-  });
-
-  test.serial(`removeVoter, ${name}: an earlier leader changes nothing, and still adds voters`, async (t) => {
-    // Groups that share a host send their messages in batches.
-    const forget = (message) => {
-      if (Object(message) !== message || ArrayBuffer.isView(message)) return message;
-      delete message.removal;
-      Object.values(message).forEach(forget);
-      return message;
-    };
-    const wrap = (host) => (host.id === "n1" ? filtered(host, forget) : host);
-    const g = await founded(create, { wrap });
-    await g.add("n1", "n2");
-    const adding = g.begin("n2", (member) => member.addVoter("n3"));
-    for (const id of ["n1", "n2"]) {
-      const error = await g.run("n2", (member) => member.removeVoter(id));
-      t.regex(String(error), /OptionError: The leader n1 runs an earlier release, which lacks removeVoter/);
-    }
-    t.is(await g.end(adding), "done");
-    t.deepEqual(g.status("n1").voters, g.world.ids);
   });
 }

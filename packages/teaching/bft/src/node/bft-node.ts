@@ -1,12 +1,12 @@
 import { Events, type Wait } from "@coterie/host";
 import {
-  describeMember,
   LogNode,
   type Opened,
   type ProposeOptions,
   type ReadOptions,
   type Session,
 } from "@coterie/log-engine";
+import { describeMember } from "@coterie/log-engine/internal";
 import type { BftCore } from "../core/bft-core.ts";
 import type { BftEffect } from "../core/votes/evidence.ts";
 import { TimeoutError } from "../errors.ts";

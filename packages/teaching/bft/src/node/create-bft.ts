@@ -1,6 +1,7 @@
 import type { Closable, Host } from "@coterie/host";
 import { bootstrap, Checks, openLog } from "@coterie/log-engine";
-import { type ByteCodec, decodeCommand, isThenable } from "@coterie/state-machine";
+import { type ByteCodec, decodeCommand } from "@coterie/state-machine";
+import { isThenable } from "@coterie/state-machine/internal";
 import { BftCore } from "../core/bft-core.ts";
 import type { Signatures } from "../core/signatures.ts";
 import * as errors from "../errors.ts";

@@ -10,9 +10,6 @@ export type OrderAction =
   /** Withdraws a stake. It can still be slashed during the unbonding period. */
   | { readonly do: "unbond"; readonly amount: number };
 
-/** @deprecated Use `OrderAction`. */
-export type Wish = OrderAction;
-
 /** A signed action of the owner of account `from`, a public key. `number` counts the account's orders from 1. */
 export interface Order {
   readonly from: string;
@@ -45,6 +42,3 @@ export function verifyEvidence(chain: string, publicKey: string, { votes }: Evid
     votes.every((vote) => isSignedBy(publicKey, textOfVote(chain, vote), vote.signature))
   );
 }
-
-/** @deprecated Use `verifyEvidence`. */
-export const proves: typeof verifyEvidence = verifyEvidence;

@@ -1,5 +1,5 @@
 import { isNodeId } from "@coterie/host";
-import { refuseUnknown, warnOfSetting } from "@coterie/node-kit";
+import { refuseUnknown } from "@coterie/node-kit";
 import { type StateMachine, stateMachine } from "@coterie/state-machine";
 import type { Evidence } from "../core/votes/evidence.ts";
 import { OptionError } from "../errors.ts";
@@ -41,9 +41,6 @@ export interface AccountBalance {
   readonly orders: number;
 }
 
-/** @deprecated Use `AccountBalance`. */
-export type Holding = AccountBalance;
-
 /** The total supply never grows, so limiting the initial sum keeps all sums exact. */
 const totalMax = 2 ** 50;
 const isAmount = (amount: unknown): boolean => Number.isSafeInteger(amount) && (amount as number) > 0;
@@ -67,10 +64,11 @@ export function stake(
   options: StakeOptions,
 ): StateMachine<StakeCommand, StakeResult, StakeQuery, readonly BftValidator[] | AccountBalance> {
   const { chain, validators, balances = {}, validatorsMax = 100 } = options;
-  refuseUnknown("stake", options, optionNames);
+  refuseUnknown("stake", options, optionNames, OptionError);
   if (balances instanceof Map)
-    warnOfSetting("stake ignores a Map of balances. Pass Object.fromEntries(balances).");
-  if (options.punishment! > 1) warnOfSetting("The punishment of stake is a fraction. For 5 %, write 0.05.");
+    throw new OptionError("The balances of stake must be a plain object. Pass Object.fromEntries(balances).");
+  if (options.punishment! > 1)
+    throw new OptionError("The punishment of stake is a fraction. For 5 %, write 0.05.");
   const amounts = [...Object.values(balances), ...validators.map(({ power = 1 }) => power)];
   const total = amounts.reduce((sum, amount) => sum + amount, 0);
   if (validatorsMax > countMax) throw new OptionError(`validatorsMax must be at most ${countMax}.`);

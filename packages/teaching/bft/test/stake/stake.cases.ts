@@ -1,4 +1,3 @@
-import { divertWarnings } from "@coterie/node-kit";
 import test from "ava";
 import { textOfVote } from "../../src/core/signatures.ts";
 import type { BftValidator, Evidence } from "../../src/index.ts";
@@ -124,12 +123,13 @@ test("amounts that could become inexact are refused at the start, and a key that
   t.false(verifyEvidence(chain, "no key", lie("a")));
 });
 
-test.serial("stake warns of options that would silently give other balances", (t) => {
-  const warnings = [];
-  t.teardown(divertWarnings((text) => warnings.push(text)));
-  const validators = [{ id: "a", publicKey: createKeys().publicKey }];
-  stake({ chain: "c", validators, balances: {}, punishment: 1 });
-  t.deepEqual(warnings, []);
-  stake({ chain: "c", validators, balance: {}, balances: new Map(), punishment: 5 });
-  t.regex(warnings.join(" "), /Did you mean balances.*a Map of balances.*is a fraction/);
+test("stake refuses options that would silently give other balances", (t) => {
+  const options = { chain: "c", validators: [{ id: "a", publicKey: createKeys().publicKey }] };
+  stake({ ...options, balances: {}, punishment: 1 });
+  for (const [mistake, message] of [
+    [{ balance: {} }, /Did you mean balances/],
+    [{ balances: new Map() }, /must be a plain object/],
+    [{ punishment: 5 }, /is a fraction/],
+  ])
+    t.throws(() => stake({ ...options, ...mistake }), { code: "BFT_OPTION", message });
 });

@@ -25,7 +25,7 @@ export function serveCommands<Command, Result, Query, Answer>(
   };
 
   const forward = (
-    { command, commandVersion = 0, signalMs, history: followed, number }: ForwardRequest,
+    { command, commandVersion = 0, hasSignal = false, history: followed, number }: ForwardRequest,
     call: IncomingCall,
   ): Promise<ForwardResponse> =>
     serving.answer(call, number, async ({ timeoutMs }) => {
@@ -39,9 +39,7 @@ export function serveCommands<Command, Result, Query, Answer>(
       const result =
         command === undefined
           ? await serving.barrier({ timeoutMs })
-          : encoded(
-              await propose(feed.machine.commands.decode(command), call, timeoutMs, signalMs !== undefined),
-            );
+          : encoded(await propose(feed.machine.commands.decode(command), call, timeoutMs, hasSignal));
       // The caller waits until its copy has reached this index. Wake the feed, in case no command follows.
       feed.wake();
       return result;

@@ -3,7 +3,7 @@ import { withHead } from "@coterie/state-machine";
 import type { History } from "../../core/history.ts";
 import { FollowedHistory } from "../../gen/follow.ts";
 import { SnapshotFailures } from "../../snapshots/failures.ts";
-import { copyStream, type FollowChannels, historyCopyStream, indexBytes, lengthBytes } from "../channels.ts";
+import { copyStream, type FollowChannels, indexBytes, lengthBytes } from "../channels.ts";
 import type { Copy } from "../feed.ts";
 import type { Serving } from "./serving.ts";
 
@@ -11,14 +11,14 @@ import type { Serving } from "./serving.ts";
 export function serveCopies<Command, Result, Query, Answer>(
   serving: Serving<Command, Result, Query, Answer>,
   copies: FollowChannels["copies"],
-): Disposable[] {
+): Disposable {
   const { host, feed } = serving;
   const { clock } = host;
   const failures = new SnapshotFailures(host, serving.settings.group);
   let copiesAt = Number.NEGATIVE_INFINITY;
-  async function* send(take: () => Promise<Copy | undefined>, headOf: HeadOf): AsyncIterable<Uint8Array> {
+  async function* send(take: () => Promise<Copy | undefined>): AsyncIterable<Uint8Array> {
     try {
-      yield* failures.watch(withCopyHead(feed, take, headOf));
+      yield* failures.watch(withCopyHead(feed, take, (index) => historyHead(index, serving.history())));
     } catch (error) {
       if (!(error instanceof BusyError))
         copiesAt = clock.now() + (failures.report(error, "it serves no new follower") ?? 0);
@@ -26,23 +26,17 @@ export function serveCopies<Command, Result, Query, Answer>(
     }
   }
 
-  const offerCopies = (stream: string, headOf: HeadOf): Disposable =>
-    copies.offer(stream, (offset, { from }) => {
-      serving.demandMember(from);
-      serving.demandState();
-      // The state has changed since, so a new copy cannot continue an interrupted transfer.
-      if (offset > 0 || clock.now() < copiesAt) throw changed();
-      if (feed.machine.isOnDisk) return send(() => feed.storedCopy(), headOf);
-      const copy = feed.storedCopy();
-      // The stream reports the error.
-      copy.catch(() => {});
-      return send(() => copy, headOf);
-    });
-
-  return [
-    offerCopies(copyStream, indexHead),
-    offerCopies(historyCopyStream, (index) => historyHead(index, serving.history())),
-  ];
+  return copies.offer(copyStream, (offset, { from }) => {
+    serving.demandMember(from);
+    serving.demandState();
+    // The state has changed since, so a new copy cannot continue an interrupted transfer.
+    if (offset > 0 || clock.now() < copiesAt) throw changed();
+    if (feed.machine.isOnDisk) return send(() => feed.storedCopy());
+    const copy = feed.storedCopy();
+    // The stream reports the error.
+    copy.catch(() => {});
+    return send(() => copy);
+  });
 }
 
 const changed = (): Error => new BusyError("The state has changed. Start the copy again.");
@@ -50,16 +44,12 @@ const changed = (): Error => new BusyError("The state has changed. Start the cop
 /** Returns the bytes that precede the state in a copy. */
 type HeadOf = (index: number) => Uint8Array;
 
-function indexHead(index: number, bytes: number = indexBytes): Uint8Array {
-  const head = new Uint8Array(bytes);
-  new DataView(head.buffer).setBigUint64(0, BigInt(index), true);
-  return head;
-}
-
 function historyHead(index: number, history: History = {}): Uint8Array {
   const encoded = FollowedHistory.encode(history).finish();
-  const head = indexHead(index, indexBytes + lengthBytes + encoded.length);
-  new DataView(head.buffer).setUint32(indexBytes, encoded.length, true);
+  const head = new Uint8Array(indexBytes + lengthBytes + encoded.length);
+  const view = new DataView(head.buffer);
+  view.setBigUint64(0, BigInt(index), true);
+  view.setUint32(indexBytes, encoded.length, true);
   head.set(encoded, indexBytes + lengthBytes);
   return head;
 }

@@ -1,5 +1,5 @@
 import { type Cancel, type Host, type Wait, Waiting } from "@coterie/host";
-import { isThenable } from "@coterie/state-machine";
+import { isThenable } from "@coterie/state-machine/internal";
 import { warnOfMachine } from "../../warn.ts";
 
 export interface GateParts {

@@ -1,6 +1,6 @@
 import { BusyError, type Clock, TimeoutError, Waiting } from "@coterie/host";
 import { oldestKey } from "@coterie/node-kit";
-import { ResultNotKeptError, SessionExpiredError, type Urgency } from "@coterie/state-machine";
+import { ResultNotKeptError, SessionExpiredError } from "@coterie/state-machine";
 import { OptionError, OutcomeUnknownError } from "../../errors.ts";
 import type { Limits, ProposeOptions } from "../../options.ts";
 import { shedReason } from "../../overload/fair-queue.ts";
@@ -15,8 +15,6 @@ interface SessionParts<Command, Result> {
   readonly limits: Pick<Limits, "timeoutMs" | "pendingMax" | "pendingBytesMax">;
   /** How many results every member keeps for a session. */
   readonly answersMax: number;
-  /** @deprecated Has no effect. */
-  readonly urgencyOf?: (command: Command) => Urgency | undefined;
   readonly busy: (what: string) => Error;
   /** The error for a command that was not proposed in time. `mayCommit`: an earlier call may have proposed it. */
   readonly timedOut: (timeoutMs: number, mayCommit?: boolean) => Error;

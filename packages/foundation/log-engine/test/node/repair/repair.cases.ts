@@ -62,7 +62,11 @@ class Member {
     const membersAt = () => ({ configuration: { voters: ["a"] } });
     this.repair = new Repair(
       {
-        ...{ host: { id: "a", clock, health, transport: {} }, options: { group: "g" }, protocol: { errors } },
+        ...{
+          host: { id: "a", clock, health, transport: {}, warn() {} },
+          options: { group: "g" },
+          protocol: { errors },
+        },
         ...{ limits: { timeoutMs: 1e6, pendingMax: 2 }, durable: { journal: { read }, snapshots: {} } },
       },
       {

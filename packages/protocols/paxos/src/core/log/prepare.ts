@@ -147,7 +147,7 @@ export function lend(s: State): void {
 /** The candidate appends the missing entries, like an acceptor that receives them from a leader. */
 export function onLend(s: State, from: NodeId, { prevIndex, prevTerm, entries }: Lend): void {
   if (s.role !== "candidate" || s.lender !== from) return;
-  // A witness of an earlier release lends entries without their content.
+  // Entries from a witness's log have no content, so they must not enter a full member's log.
   if (entries.some(({ kind }) => kind === EntryKind.WITHHELD)) return;
   restartElectionTimer(s);
   if (s.log.term(prevIndex) !== prevTerm) {

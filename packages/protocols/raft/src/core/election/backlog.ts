@@ -1,13 +1,9 @@
 import type { NodeId } from "@coterie/host";
-import type { Backlog } from "../replication/progress.ts";
 import type { ReplicationState } from "../replication-state.ts";
 import { timeoutFor } from "../timeouts.ts";
 
 // A leader answers no call until it has applied its log. So a priority favours no voter that is far behind in applying, as after
 // a restart. A favoured voter names its applied index in each heartbeat response. Other voters have no advantage to lose.
-
-/** For a voter of an earlier release, which names no index. */
-const unreported: Backlog = { applied: Number.POSITIVE_INFINITY, isFar: false, goal: 0, endsAt: 0 };
 
 /** Whether a member has a higher priority than some voter. */
 function isFavoured({ members }: ReplicationState, id: NodeId): boolean {
@@ -32,7 +28,7 @@ export function noteBacklog(s: ReplicationState, from: NodeId, applied: number |
   const progress = s.progress.get(from)!;
   if (applied === undefined) {
     // A voter that lacks the configuration may not know its priority.
-    progress.backlog = progress.match >= s.members.index ? unreported : undefined;
+    progress.backlog = undefined;
     return;
   }
   const next = { goal: appliedIndex(s), endsAt: s.now + timeoutFor(s, from) };

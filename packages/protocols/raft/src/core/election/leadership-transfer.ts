@@ -152,7 +152,8 @@ export function askToCampaign(s: ReplicationState, to: NodeId): void {
 export function withoutLateTransfer<Body extends { value: unknown }>(
   s: ReplicationState,
   body: Body,
-  transferTerm: number = s.term,
+  transferTerm: number | undefined,
 ): Body {
-  return transferTerm >= s.term ? body : { ...body, value: { ...(body.value as object), transfer: false } };
+  const isLate = (body.value as { transfer?: boolean }).transfer && (transferTerm ?? 0) < s.term;
+  return !isLate ? body : { ...body, value: { ...(body.value as object), transfer: false } };
 }

@@ -41,7 +41,7 @@ export function isOlderCopy(receiver: Receiver, sender: Sender): boolean {
   if (!wasPromoted || own?.term === term) return false;
   // Two restored members compare their logs, whatever their histories.
   if (receiver.isRestored && sender.newborn) return false;
-  // Earlier releases store no continuation, so the log decides.
+  // The receiver's hard state may lack a continuation that its log belongs to, so the log decides.
   if (receiver.lastTerm < term) return true;
   // The receiver's own history may have reached that term too. A leader of this history would know of the promotion.
   if (!sender.toNonVoter) return false;

@@ -39,17 +39,15 @@ export interface KnownFolderCopies {
 
 /** The greetings that were sent to a voter, and the voter's replies. */
 export interface Asked {
-  /** How many greetings followed a heartbeat of an earlier version. */
-  times: number;
   at: number;
   /** The number of consecutive replies that name a different mark for this member. */
   refusals: number;
   answer: "welcome" | "stranger" | undefined;
   /** Whether the voter had seen an election when it replied. */
   hasBegun?: boolean;
-  /** The index of the last configuration that the voter had applied when it refused. Earlier releases do not send it. */
+  /** The index of the last configuration that the voter had applied when it refused. */
   refusedAt?: number | undefined;
-  /** The entry that this member's log needs before the voter's welcome confirms it. Earlier releases do not send it. */
+  /** The entry that this member's log needs before the voter's welcome confirms it. */
   floor?: LogEnd | undefined;
   /** Whether the voter was unconfirmed when it replied, unless both it and this member are founders. */
   isUnsure?: boolean | undefined;
@@ -69,7 +67,7 @@ export class DiskIdentity {
   readonly copies?: FolderCopies;
   readonly asked: Map<NodeId, Asked> = new Map();
   /** Until this time, the member waits for replies from all other voters. */
-  readonly patientUntil: number;
+  patientUntil: number;
   /** When to greet again. */
   deadline: number;
   /** The index of the configuration that `met` was last compared with. A restarted member applies earlier ones again. */
@@ -101,16 +99,6 @@ export class DiskIdentity {
     else this.deadline = isGrown ? Number.POSITIVE_INFINITY : now + 2 * heartbeatIntervalMs;
   }
 
-  /** @deprecated Use `isConfirmed`. */
-  get isGrown(): boolean {
-    return this.isConfirmed;
-  }
-
-  /** @deprecated Use `lostDiskSeenBy`. */
-  get strangerTo(): NodeId[] {
-    return lostDiskSeenBy(this);
-  }
-
   /**
    * Drops the marks of nodes that are no longer voters in these committed members, because such a node may return with a new
    * folder. Returns whether the identity has changed. It must then be stored, or a restart would drop later marks again.
@@ -139,7 +127,7 @@ export class DiskIdentity {
   }
 }
 
-/** The identity for a folder that has no stored identity. A folder from an earlier version counts as confirmed. */
+/** The identity for a folder that has no stored identity. A folder whose hard state has no `birth` counts as confirmed. */
 export function newIdentity(
   random: Random,
   hasLived: boolean,
@@ -192,7 +180,6 @@ export class Restored {
   readonly refusals?: Map<NodeId, Pick<Report, "members">> = new Map();
   /** Any log that reaches this position contains every entry that may be committed. Null while the position is unknown. */
   floor: LogEnd | null = null;
-  answersWithoutReport = 0;
   /** The term that this member proposes, in case the voters must skip some. */
   skipTo?: number | undefined = undefined;
   /** Whether another voter has sent a message while it was unconfirmed too. */
@@ -223,8 +210,6 @@ export class FolderCopies {
   continuesFromCopy?: boolean;
   /** While `isCompared` is true: the voters that have since reported that they take part in quorums again. */
   readonly counting: Set<NodeId> = new Set();
-  /** The mark in the last greeting of each member. */
-  readonly marks: Map<NodeId, number> = new Map();
   /** On a leader: members with restored folders, each with the entry that it must hold before it may vote again. */
   readonly returning: Map<NodeId, { readonly at: number; readonly index: number }> = new Map();
 

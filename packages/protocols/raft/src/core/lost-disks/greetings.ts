@@ -1,6 +1,6 @@
 import type { NodeId } from "@coterie/host";
 import { votersExcept } from "@coterie/log-engine";
-import type { Greeting, GreetingAnswer, Heartbeat } from "../../gen/leader.ts";
+import type { Greeting, GreetingAnswer } from "../../gen/leader.ts";
 import { foundersIn } from "../fingerprint.ts";
 import type { LeaderBody, LeaderMessage, ReplicationState } from "../replication-state.ts";
 import { longestTimeout } from "../timeouts.ts";
@@ -13,12 +13,11 @@ import {
   waitsForFounders,
 } from "./confirmation.ts";
 import { type Asked, type LogEnd, lostDiskSeenBy } from "./disk-identity.ts";
-import { isRefusedFounder } from "./refused-founder.ts";
+import { isRefusedFounder, waitOutObstacle } from "./refused-founder.ts";
 import {
   asksForReports,
   nodesToAsk,
   noteCountingVoter,
-  noteMark,
   onReport,
   reportFor,
   tryToConfirmRestored,
@@ -32,8 +31,6 @@ import {
 //
 // confirmation.ts decides which welcomes count, and whether they suffice.
 
-/** A leader of an earlier version that leaves this many greetings unanswered does not support greetings. */
-const unansweredMax = 8;
 /**
  * A voter may not know yet that this member was removed and added again. The voter will soon learn this, so the first refusals
  * are not reported.
@@ -45,11 +42,9 @@ export function greet(s: ReplicationState): void {
   for (const id of [...votersExcept(s.members, s.id), ...nodesToAsk(s)]) greetVoter(s, id);
 }
 
-/** `mayIgnore`: the voter is up, and may run a version without greetings. */
-function greetVoter(s: ReplicationState, id: NodeId, mayIgnore = false): void {
+function greetVoter(s: ReplicationState, id: NodeId): void {
   const { mark, asked: all, copies } = s.identity!;
   const asked: Asked = all.get(id) ?? {
-    times: 0,
     at: Number.NEGATIVE_INFINITY,
     refusals: 0,
     answer: undefined,
@@ -61,7 +56,6 @@ function greetVoter(s: ReplicationState, id: NodeId, mayIgnore = false): void {
   if (asked.answer === "welcome" && !asksForReport && !mayChange) return;
   if (s.now - asked.at < s.options.heartbeatIntervalMs) return;
   asked.at = s.now;
-  if (mayIgnore && ++asked.times > unansweredMax) asked.answer ??= "welcome";
   const { firstMembers } = s.members.configuration;
   const restored = asksForReport ? { restored: copies!.restored!.at } : {};
   s.send(id, { $case: "greeting", value: { mark, firstMembers, ...restored } });
@@ -117,12 +111,8 @@ export function onGreetingMessage(
   else if (body?.$case === "greetingAnswer") onGreetingAnswer(s, from, message, body.value);
   const { identity } = s;
   noteCountingVoter(s, from, message);
-  if (identity !== null && (!identity.isIntroduced || asksForReports(s)) && from !== s.id) {
-    // Silence alone proves nothing: the greetings may be lost, and their receiver may know an earlier disk of this member.
-    const isEarlierVersion =
-      body?.$case === "heartbeat" && (body.value as Heartbeat).commitTerm === undefined;
-    greetVoter(s, from, isEarlierVersion);
-  }
+  if (identity !== null && (!identity.isIntroduced || asksForReports(s)) && from !== s.id)
+    greetVoter(s, from);
   return body?.$case === "greeting" || body?.$case === "greetingAnswer";
 }
 
@@ -135,7 +125,6 @@ function onGreeting(s: ReplicationState, from: NodeId, greeting: Greeting): void
   const { mark } = greeting;
   const { identity } = s;
   if (identity === null) return;
-  noteMark(s, from, mark);
   // No member relies on what a learner has promised, once the configuration that makes it a learner is applied.
   const isLearner =
     s.members.index === identity.compared && s.members.learners.includes(from) && !s.members.isVoter(from);
@@ -253,6 +242,7 @@ export function tryToConfirm(s: ReplicationState): void {
   if (identity === null || identity.isIntroduced) return;
   const voters = votersExcept(members, id);
   const isNew = !identity.isConfirmed;
+  if (isNew) waitOutObstacle(s);
   if (isNew && voters.length === 0 && !mayConfirmItself(s)) return;
   const facts = { id, members, welcomes: welcomesFrom(s, voters) };
   const context = confirmationContext(s, facts);

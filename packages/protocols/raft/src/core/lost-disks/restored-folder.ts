@@ -21,8 +21,6 @@ import { type CompareLogs, restoreVerdictOf } from "./restore-verdict.ts";
 // A folder that went back with a snapshot of its disk looks like the original. Its member is treated in the same way as soon as
 // a leader shows that acknowledged entries are missing.
 
-/** A member that sends this many consecutive replies without a report runs an earlier version. */
-const answersWithoutReportMax = 8;
 /** More elections than a group usually holds after a backup. It stays small, because ZooKeeper's zxids need terms below 2²¹. */
 const skippedMin = 1_024;
 
@@ -30,10 +28,7 @@ export function goesAsFar(one: LogEnd, other: LogEnd): boolean {
   return one.term > other.term || (one.term === other.term && one.index >= other.index);
 }
 
-/**
- * Whether this member may vote for a candidate whose log ends at (index, term). Candidates that run earlier versions do not
- * send this position.
- */
+/** Whether this member may vote for a candidate whose log ends at (index, term). */
 export function mayVoteFor(
   s: ReplicationState,
   index: number | undefined,
@@ -77,7 +72,7 @@ export function noticeLostEntries(s: ReplicationState, from: NodeId, heartbeat: 
   s.ask({ type: "stranger", reason: "went-back", to: from, wentBack: true });
 }
 
-/** Handles a reply to a greeting. It contains a report, unless the other member refuses this folder or runs an earlier version. */
+/** Handles a reply to a greeting. It contains a report, unless the other member refuses this folder. */
 export function onReport(
   s: ReplicationState,
   from: NodeId,
@@ -93,13 +88,7 @@ export function onReport(
     return sendConfirmed(s, from, answer.restored);
   if (!restored || restored.floor !== null) return;
   const { lastIndex, lastTerm } = answer;
-  if (answer.restored === undefined) {
-    const counts = s.members.isVoter(from) || from === s.leader;
-    if (counts && ++restored.answersWithoutReport > answersWithoutReportMax) confirm(s);
-    return;
-  }
   if (answer.restored !== restored.at) return;
-  restored.answersWithoutReport = 0;
   if (answer.caughtUp) return confirm(s);
   restored.reports.set(from, {
     term,
@@ -291,14 +280,6 @@ function hasCaughtUp(s: ReplicationState, from: NodeId, at: number): boolean {
   appendOwn(s, EntryKind.NOOP, "", 0, new Uint8Array());
   returning.set(from, { at, index: s.log.lastIndex });
   return false;
-}
-
-/** A greeting with a different mark means that the member has a new folder, and numbers its commands from 1 again. */
-export function noteMark(s: ReplicationState, from: NodeId, mark: number): void {
-  const { met, copies } = s.identity!;
-  const before = copies!.marks.get(from) ?? met.get(from) ?? mark;
-  copies!.marks.set(from, mark);
-  if (before !== mark) s.proposals.followerHasNewDisk(from);
 }
 
 /**

@@ -1,14 +1,15 @@
-import { type Entry, EntryKind, FirstEntry, groupIdIn, Members } from "@coterie/log-engine";
+import { type Entry, EntryKind, Members } from "@coterie/log-engine";
+import { FirstEntry, groupIdIn } from "@coterie/log-engine/internal";
 import { HardState } from "../../gen/leader.ts";
 import { withoutRecovery } from "../fingerprint.ts";
 
 // An index and a term identify an entry only within one history. Founders that have lost their disks begin a second history with
 // the same indexes and terms. So each history has a random id, which all messages carry, and members ignore other histories.
 //
-// A single founder adds the id to the list of first members. Earlier releases keep and compare that list, so they are protected
-// too. Several founders must agree on the id, so their first leader writes it into the first entry.
+// A single founder adds the id to the list of first members.
+// Several founders must agree on the id, so their first leader writes it into the first entry.
 
-/** The id of all groups that an earlier release has begun. */
+/** The id of all groups whose stored logs name none. */
 const earlierId = 1;
 
 /** The members as a node sees them while it waits to be added. */
@@ -16,12 +17,12 @@ export const noMembers: Members = new Members(0, { voters: [], outgoing: [], lea
 
 /** What a member knows about the history that its log belongs to. */
 export class GroupIdentity {
-  /** The id from the first entry or from a leader. An earlier release forgets it, so a missing id proves nothing. */
+  /** The id from the first entry or from a leader. Old hard states lack it, so a missing id proves nothing. */
   learned: number | undefined;
   /** Whether this member has joined a group that existed already. Its own list of first voters then means nothing. */
   hasJoined: boolean;
   /** Until this time, a single founder listens for an earlier group of its own. */
-  readonly listensUntil: number;
+  listensUntil: number;
   #listed: { readonly members: Members; readonly id: number | undefined } | undefined;
 
   constructor(state: Uint8Array | null, listensUntil: number) {

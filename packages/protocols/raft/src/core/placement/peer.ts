@@ -25,7 +25,7 @@ export class Peer {
   /** The round trip of the last probe that was answered. */
   answerMs = 0;
   readonly answers: Recent = new Recent(5);
-  /** Undefined while the peer is unreachable, and for a node of an earlier release. */
+  /** Undefined while the peer is unreachable. */
   report: Report | undefined;
   /** The rate of the link, if the link has lately been the limit. */
   capacity: number | undefined;

@@ -5,11 +5,8 @@ import { type Forwarded, type Forwarder, Forwarding } from "./proposal-forwardin
 
 /** The proposals that a leader has accepted from one process of a follower in this term. */
 interface Taken {
-  readonly epoch: number;
   /** The sequence number of the next proposal. */
   next: number;
-  /** Whether the follower's disk was new and not confirmed yet. */
-  isUnconfirmed: boolean;
 }
 
 /** A command of this node that is not known to be committed. */
@@ -51,8 +48,6 @@ export class Proposals {
   readonly #process: number;
   /** For each follower, the sequence numbers of its latest processes. The process that appeared last comes last. */
   readonly #processes: Map<NodeId, Map<number, Taken>> = new Map();
-  /** The same for followers of earlier releases, which name only their epoch. */
-  readonly #taken: Map<NodeId, Taken> = new Map();
 
   constructor(firstId: number) {
     this.#nextId = firstId;
@@ -126,7 +121,6 @@ export class Proposals {
 
   becomeLeader(): void {
     this.#forwarding = null;
-    this.#taken.clear();
     this.#processes.clear();
   }
 
@@ -187,33 +181,12 @@ export class Proposals {
     this.#forwarding.flush(s, leader);
   }
 
-  /** Drops the state for a follower's former disk, because a follower with a new disk counts its starts from 1 again. */
-  followerHasNewDisk(from: NodeId): void {
-    if (!this.#taken.get(from)?.isUnconfirmed) this.#taken.delete(from);
-  }
-
-  /** Called when the follower's disk is confirmed. If the follower reports a new disk later, that is yet another disk. */
-  followerIsConfirmed(from: NodeId): void {
-    const taken = this.#taken.get(from);
-    if (taken !== undefined) taken.isUnconfirmed = false;
-  }
-
-  /** The proposals that this leader has accepted from a follower. Undefined for an earlier process of the follower. */
-  takenFrom(from: NodeId, epoch: number, isUnconfirmed: boolean, process?: number): Taken | undefined {
-    if (process !== undefined)
-      return this.#takenFromProcess(from, process, { epoch, next: 1, isUnconfirmed });
-    const known = this.#taken.get(from);
-    if (known !== undefined && known.epoch >= epoch) return known.epoch === epoch ? known : undefined;
-    const taken = { epoch, next: 1, isUnconfirmed };
-    this.#taken.set(from, taken);
-    return taken;
-  }
-
-  /** The proposals that this leader has accepted from one process of a follower, which begin as `taken`. */
-  #takenFromProcess(from: NodeId, process: number, taken: Taken): Taken {
+  /** The proposals that this leader has accepted from one process of a follower. */
+  takenFrom(from: NodeId, process: number): Taken {
     const processes = this.#processes.get(from) ?? new Map();
     const known = processes.get(process);
     if (known !== undefined) return known;
+    const taken = { next: 1 };
     this.#processes.set(from, processes.set(process, taken));
     if (processes.size > processesMax) processes.delete(processes.keys().next().value);
     return taken;

@@ -35,7 +35,7 @@ const smallBytes = 1_024;
  */
 export class Forwarding {
   readonly term: number;
-  readonly #process: number | undefined;
+  readonly #process: number;
   readonly #unacknowledged: Forwarded[] = [];
   /** The sequence number of the first unacknowledged command. */
   #sequence = 1;
@@ -57,7 +57,7 @@ export class Forwarding {
   /** A smoothed value that rises faster than it falls. 0 before the first response. */
   #roundTripMs = 0;
 
-  constructor(term: number, process?: number) {
+  constructor(term: number, process: number) {
     this.#process = process;
     this.term = term;
   }
@@ -150,7 +150,7 @@ export class Forwarding {
   }
 
   /** Called when the leader has accepted every command before `next`. */
-  acknowledge(s: Forwarder, { epoch, next, request = 0, process = this.#process }: ProposeResponse): void {
+  acknowledge(s: Forwarder, { epoch, next, request = 0, process }: ProposeResponse): void {
     if (epoch !== s.options.epoch || process !== this.#process) return;
     this.#measure(s.now, request);
     const count = Math.min(next - this.#sequence, this.#unacknowledged.length);

@@ -21,22 +21,16 @@ export function flushProposals(s: ReplicationState): void {
  * The leader appends commands that a follower has forwarded, each once and in order. The response names the next command that
  * the leader expects.
  */
-export function onProposeRequest(
-  s: ReplicationState,
-  from: NodeId,
-  message: ProposeRequest,
-  isUnconfirmed: boolean,
-): void {
+export function onProposeRequest(s: ReplicationState, from: NodeId, message: ProposeRequest): void {
   if (s.role !== "leader") return;
-  if (s.held) return void s.held.requests.push([s.term, from, message, isUnconfirmed]);
+  if (s.held) return void s.held.requests.push([s.term, from, message]);
   const { epoch, sequence, proposals, request, process } = message;
-  const taken = s.proposals.takenFrom(from, epoch, isUnconfirmed, process);
-  if (taken === undefined) return;
+  const taken = s.proposals.takenFrom(from, process);
   for (const [i, { id, data, version }] of proposals.entries()) {
     if (sequence + i !== taken.next) continue;
     if (s.intake?.appends === false) {
       s.turnedAway ??= new Map();
-      s.turnedAway.set(from, [s.term, from, message, isUnconfirmed]);
+      s.turnedAway.set(from, [s.term, from, message]);
     }
     if (!s.mayAppend) break;
     appendOwn(s, EntryKind.COMMAND, from, id, data, version);

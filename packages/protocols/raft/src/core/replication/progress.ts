@@ -76,11 +76,6 @@ export class Progress {
     this.lastContact = now;
   }
 
-  /** @deprecated Use `isUnconfirmed`. */
-  get isNewborn(): boolean {
-    return this.isUnconfirmed === true;
-  }
-
   get messagesInFlight(): number {
     return this.#inFlight.length;
   }

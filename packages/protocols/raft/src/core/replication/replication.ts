@@ -1,5 +1,6 @@
 import type { NodeId } from "@coterie/host";
-import { type Entry, EntryKind, firstEntryHeadBytes, reachedByQuorum, sizeOf } from "@coterie/log-engine";
+import { type Entry, EntryKind, reachedByQuorum, sizeOf } from "@coterie/log-engine";
+import { firstEntryHeadBytes } from "@coterie/log-engine/internal";
 import type { AppendRequest, AppendResponse, Heartbeat, HeartbeatResponse } from "../../gen/leader.ts";
 import { backlogReport, noteBacklog } from "../election/backlog.ts";
 import { firstMembersFor, sendHeartbeat } from "../heartbeats.ts";
@@ -225,7 +226,6 @@ export function noteWhetherItCounts(
     if (progress.isUnconfirmed) progress.round = 0;
     if (progress.isUnconfirmed && progress.match > s.commit) resetProgress(s, from);
     s.progress.get(from)!.isUnconfirmed = false;
-    s.proposals.followerIsConfirmed(from);
   }
   advanceCommit(s);
 }

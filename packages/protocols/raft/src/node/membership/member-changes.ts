@@ -8,8 +8,8 @@ import {
   type Member,
   Members,
   type MembersChange,
-  weightOf,
 } from "@coterie/log-engine";
+import { weightOf } from "@coterie/log-engine/internal";
 import { sleepUntil } from "@coterie/node-kit";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderCore } from "../../core/leader-core.ts";

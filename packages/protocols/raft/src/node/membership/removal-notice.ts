@@ -5,7 +5,7 @@ import type { LeaderMessage } from "../../core/replication-state.ts";
 import type { GreetingAnswer } from "../../gen/leader.ts";
 
 // A leader sends nothing to a member that it has removed. So it sends a notice once the removal is committed: a greeting answer
-// with the mark 0, which no folder has. Earlier versions ignore it. The notice only changes what the node tells its callers and
+// with the mark 0, which no folder has. The notice only changes what the node tells its callers and
 // its operator, because the node may be added again.
 //
 // A node may miss the notice, so the leader also replies with one to any request of a node that is no member. A voter campaigns

@@ -1,5 +1,6 @@
 import { type Cancel, type Channel, type NodeId, type Random, Waiting } from "@coterie/host";
-import { type ChangeOptions, Checks, type ConsensusErrors, urgent } from "@coterie/log-engine";
+import { type ChangeOptions, Checks, type ConsensusErrors } from "@coterie/log-engine";
+import { urgent } from "@coterie/log-engine/internal";
 import { errorText } from "@coterie/node-kit";
 import type { MessageBody } from "../../consensus-protocol.ts";
 import type { LeaderMessage } from "../../core/replication-state.ts";
@@ -8,16 +9,10 @@ import { Admission } from "./admission.ts";
 import type { MembershipParts } from "./member-changes.ts";
 import { Removal } from "./removal.ts";
 
-// The caller of `addVoter` or `removeVoter` repeats its request to the current leader until the change is committed. A request
-// travels in a survey of the log's end, with a ticket that no read has. A leader of an earlier release answers only the survey, and
-// the ticket then shows which request it does not know.
+// The caller of `addVoter` or `removeVoter` repeats its request to the current leader until the change is committed. Requests and
+// answers travel in the messages of reads, which every protocol has. The core never sees them.
 
 type Kind = "addVoter" | "removeVoter";
-
-const kinds: Readonly<Record<Kind, { readonly ticket: number; readonly instead: string }>> = {
-  addVoter: { ticket: 0, instead: "addLearner and promote" },
-  removeVoter: { ticket: Number.MAX_SAFE_INTEGER, instead: "remove" },
-};
 
 type Refusal = ConstructorParameters<ConsensusErrors["MembersChangeError"]>[0];
 
@@ -69,10 +64,7 @@ export class VoterCalls {
         if (request?.admission) this.#onRequest("addVoter", from, term, request.admission);
         else if (request?.removal)
           this.#onRequest("removeVoter", from, term, { ...request.removal, address: "", wasMember: false });
-        else if (response?.ticket === kinds.addVoter.ticket)
-          this.#onAnswer("addVoter", from, term, response.admission);
-        else if (response?.ticket === kinds.removeVoter.ticket)
-          this.#onAnswer("removeVoter", from, term, response.admission);
+        else if (response?.admission) this.#onAnswer(from, term, response.admission);
         else receiver(from, message);
       });
     return channel;
@@ -129,7 +121,7 @@ export class VoterCalls {
     const asked = { ...request, membersIndex: last?.membersIndex ?? members.index };
     if (leader === self) return this.#onRequest(kind, self, term, asked);
     const field = kind === "addVoter" ? "admission" : "removal";
-    const value: ReadRequest = { ticket: kinds[kind].ticket, survey: true, [field]: asked };
+    const value: ReadRequest = { ticket: 0, [field]: asked };
     // A removed node does not learn of the next leader, so it asks all voters.
     for (const to of new Set([leader ?? self, ...(isLeaving ? members.voters : [])]))
       if (to !== self) this.#send(to, { $case: "readRequest", value });
@@ -147,19 +139,13 @@ export class VoterCalls {
     return error;
   }
 
-  #onAnswer(kind: Kind, from: NodeId, term: number, answer: AdmissionAnswer | undefined): void {
+  #onAnswer(from: NodeId, term: number, answer: AdmissionAnswer): void {
     const { errors, core, clock } = this.#parts;
-    // A quorum has confirmed the leader that reports a removal, even if this node does not know that leader.
-    const isConfirmed = kind === "removeVoter" && answer?.isDone;
-    if (!isConfirmed && (from !== core.inspection.leader || term !== core.inspection.term)) return;
-    if (answer === undefined) {
-      const text = `The leader ${from} runs an earlier release, which lacks ${kind}. Upgrade it, transfer the leadership to an upgraded member, or call ${kinds[kind].instead} on it.`;
-      for (const [number, call] of this.#calls)
-        if (call.kind === kind) this.#waiting.refuse(number, new errors.OptionError(text));
-      return;
-    }
     const call = this.#calls.get(answer.call);
-    if (call?.kind !== kind || call.last?.isDone) return;
+    if (call === undefined || call.last?.isDone) return;
+    // A quorum has confirmed the leader that reports a removal, even if this node does not know that leader.
+    const isConfirmed = call.kind === "removeVoter" && answer.isDone;
+    if (!isConfirmed && (from !== core.inspection.leader || term !== core.inspection.term)) return;
     const { request, last } = call;
     const { refusal, text, advances, membersIndex } = answer;
     if (refusal !== undefined) {
@@ -187,9 +173,8 @@ export class VoterCalls {
     if (this.#isStopped || role !== "leader" || !mayAsk) return;
     const admission = this.#serve(kind, from, ownTerm, request);
     if (admission === undefined) return;
-    if (from === self) this.#onAnswer(kind, self, term, admission);
-    else
-      this.#send(from, { $case: "readResponse", value: { ticket: kinds[kind].ticket, index: 0, admission } });
+    if (from === self) this.#onAnswer(self, term, admission);
+    else this.#send(from, { $case: "readResponse", value: { ticket: 0, index: 0, admission } });
   }
 
   #serve(kind: Kind, from: NodeId, term: number, request: AdmissionRequest): AdmissionAnswer | undefined {

@@ -2,15 +2,12 @@ import type { NodeId } from "@coterie/host";
 import {
   GroupStateError as AnyGroupStateError,
   type Configuration,
-  GroupDisk,
-  groupsFolder,
-  inStoredGroup,
   Members,
   type Protocol,
   reachedByQuorum,
-  SharedJournal,
   tally,
 } from "@coterie/log-engine";
+import { GroupDisk, groupsFolder, inStoredGroup, SharedJournal } from "@coterie/log-engine/internal";
 import type { Disk } from "@coterie/storage";
 import { type QuorumRecoveryReport, recover } from "./recover-quorum.ts";
 

@@ -3,13 +3,11 @@ import {
   Checks,
   Configuration,
   EntryKind,
-  groupsFolder,
-  inStoredGroup,
   type JournalRecord,
   type Protocol,
   type RecoveredLog,
-  type StoredGroup,
 } from "@coterie/log-engine";
+import { groupsFolder, inStoredGroup, type StoredGroup } from "@coterie/log-engine/internal";
 import { type Disk, openJournal } from "@coterie/storage";
 import { withRecovery } from "../../core/fingerprint.ts";
 import { storedVoteIn } from "../../core/replication-state.ts";

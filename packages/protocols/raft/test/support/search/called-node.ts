@@ -170,7 +170,7 @@ export class CalledNode extends MemberNode {
   /** The calls that precede a member change. */
   inspect() {
     const { core, now } = this;
-    core.sound(["c", "d"], now);
+    core.probe(["c", "d"], now);
     core.reach(core.inspection.members.configuration, now);
     core.follower("c", now);
     core.lag("c");

@@ -1,4 +1,5 @@
-import { bootstrap, FirstEntry, firstEntryHeadBytes, weightOf } from "@coterie/log-engine";
+import { bootstrap } from "@coterie/log-engine";
+import { FirstEntry, firstEntryHeadBytes, weightOf } from "@coterie/log-engine/internal";
 import { demand } from "@coterie/test-support/search/search";
 import { CalledNode } from "./called-node.ts";
 

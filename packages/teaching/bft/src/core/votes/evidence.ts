@@ -58,6 +58,3 @@ export function findEvidence(votes: Iterable<Vote>): Map<NodeId, Evidence> {
   }
   return found;
 }
-
-/** @deprecated Use `findEvidence`. */
-export const accuse: typeof findEvidence = findEvidence;
