@@ -54,7 +54,7 @@ export type { Pause, StateCopy } from "./node/applying/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
 export { Session } from "./node/proposals/session.ts";
-export { limitVersion, presumeVersion } from "./node/repair/known-versions.ts";
+export { presumeVersion } from "./node/repair/known-versions.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
 export { costOfCall } from "./overload/fair-queue.ts";

@@ -1,6 +1,6 @@
 // A client without a copy of the state, and the members that serve it.
 import test from "ava";
-import { followLog, LogClient, openFollowed } from "../../src/index.ts";
+import { followLog, LogClient, openFollowed, presumeVersion } from "../../src/index.ts";
 import { Hosts, openMember, Text } from "../support/hand-group.ts";
 
 const [bytesOf, textOf] = [(text) => Buffer.from(text), (bytes) => Buffer.from(bytes).toString()];
@@ -113,4 +113,13 @@ test("a member refuses a follower's command of a version that it does not know",
   const { error } = await hosts.outcome(follower.propose("!"));
   t.like(error, { name: "MembersBehindError", members: ["b"], mayCommit: false });
   t.is(await hosts.result(follower.propose("X")), "X");
+});
+
+test("a floor reaches the wrapper for followers: its commands wait for no member, and keep their order", async (t) => {
+  const [hosts, stateMachine] = [new Hosts(), new Text()];
+  presumeVersion(stateMachine, 1);
+  const options = { group: "g", voters: ["a", "b", "c"], stateMachine };
+  const { log } = await openFollowed(hosts.host("a"), openMember, options);
+  await openMember(hosts.host("b"), { ...options, stateMachine: new Text() });
+  t.deepEqual(await hosts.result(Promise.all([log.propose("X"), log.propose("y")])), ["X", "Xy"]);
 });

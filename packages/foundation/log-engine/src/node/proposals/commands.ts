@@ -9,7 +9,7 @@ import { Session } from "./session.ts";
 type OpenedMember<Command, Result> = Omit<Opened<unknown, Command, Result, never, unknown>, "channel">;
 
 export interface CommandsParts<Result> {
-  readonly agreement: Pick<Agreement, "allCan">;
+  readonly agreement: Pick<Agreement, "allCan" | "isWithinFloor">;
   /** Adds an entry to the log, and resolves once this member has applied it. */
   readonly submit: (command: LoggedCommand, options: ProposeOptions) => Promise<Outcome<Result>>;
   readonly proposer: Pick<Proposer<Result>, "busy" | "timedOut">;
@@ -51,7 +51,10 @@ export class Commands<Command, Result> {
     const { once } = options;
     if (once) this.#checks.once(once);
     const version = known ?? this.#opened.replica.versionOf(command);
-    if (version > this.#opened.replica.level) {
+    const isNew = version > this.#opened.replica.level;
+    // Without a wait, later commands cannot overtake this one.
+    if (isNew && this.#parts.agreement.isWithinFloor(version)) options = { ...options, raisesTo: version };
+    else if (isNew) {
       // The codec may have returned the caller's own bytes, which can change during the wait.
       command = new Uint8Array(encoded);
       const { timeoutMs = this.#opened.limits.timeoutMs } = options;

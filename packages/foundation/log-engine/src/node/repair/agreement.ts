@@ -65,7 +65,7 @@ export class Agreement {
     let began = clock.now();
     const deadline = began + timeoutMs;
     if (version > replica.version) throw new errors.MembersBehindError(version, ["this member"]);
-    if (stateMachine && version <= floorOf(stateMachine)) return timeoutMs;
+    if (this.isWithinFloor(version)) return timeoutMs;
     const checked = stateMachine && versionCheckOf(stateMachine)?.(version, { signal, timeoutMs });
     if (checked) await checked;
     if (version > replica.level && this.#barrier?.isDue) {
@@ -97,6 +97,12 @@ export class Agreement {
       await this.#pause(Math.min(deadline - now, askEveryMs), signal);
     }
     return deadline - clock.now();
+  }
+
+  /** Whether every member has that version, without being asked. */
+  isWithinFloor(version: number): boolean {
+    const { replica, stateMachine } = this.#parts;
+    return stateMachine !== undefined && version <= Math.min(replica.version, floorOf(stateMachine));
   }
 
   #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
