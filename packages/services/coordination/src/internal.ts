@@ -1,3 +1,3 @@
 // For Coterie's own packages. Any release may change these exports.
-export { coordinationMachine } from "./core/machine.ts";
+export { coordinationFloor, coordinationMachine } from "./core/machine.ts";
 export type { CoordinationNode } from "./node/coordination.ts";

@@ -227,6 +227,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   "files.watch": ["from", "signal"],
   "rights.get": reading,
   "rights.set": [...wait, "ifRevision"],
+  "names.register": wait,
   lead: ["signal"],
   locks: [...reading, "after", "limit"],
   sessions: [...reading, "after", "limit"],
@@ -234,7 +235,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   barrier: wait,
 };
 
-/** Warns about unknown options, and suggests similar names. */
-export function warnOfUnknownOptions(call: string, options: object | undefined): void {
+/** Throws `OptionError` for an unknown option. */
+export function checkOptionNames(call: string, options: object | undefined): void {
   refuseUnknown(call, options, known[call]!);
 }

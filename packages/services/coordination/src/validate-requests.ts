@@ -91,8 +91,8 @@ export const questions: Readonly<Record<string, Fields>> = {
   news: { session: whole, after: whole, told: wholes },
 };
 
-/** The member knows who has sent a request. */
-const senderFields: readonly string[] = ["client", "as"];
+/** The member knows who has sent a request, and only members raise the version. */
+const senderFields: readonly string[] = ["client", "as", "version"];
 
 /** Validates a client's command. */
 export function validCommand(sent: unknown, client: string): Order {

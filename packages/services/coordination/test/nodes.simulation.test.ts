@@ -17,3 +17,4 @@ import "./file-tree/resuming-watches.simulation.cases.ts";
 import "./rights/rights.simulation.cases.ts";
 import "./faults/suite.simulation.cases.ts";
 import "./clients/without-a-vote.simulation.cases.ts";
+import "./floor.simulation.cases.ts";

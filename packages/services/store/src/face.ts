@@ -70,7 +70,7 @@ export interface ServerApi extends StoreApi {
   /** Wakes callers when this member has applied a command. */
   readonly changes: Pick<ChangeWaiter, "count" | "check" | "next">;
   /** Resolves when the signal is aborted or the store stops. For callers whose positions all sleep. Call `changes.check` first. */
-  idle?(signal: AbortSignal): Promise<void>;
+  idle(signal: AbortSignal): Promise<void>;
   /** Follows the changes after a revision. The changes of the compacted revision have no previous versions. */
   follow(keys: KeyRange, after: number): Position;
   /** This member's keys and their history. Read `base` and then `history` to the end, because they may hold a file open. */
@@ -79,10 +79,7 @@ export interface ServerApi extends StoreApi {
   leases(): Iterable<Pick<Lease, "id" | "exactId">>;
 }
 
-/** @deprecated Use `StoreApi`. */
-export type Face = StoreApi;
-
-/** The size of a store's data as a share of its steady quota; null if that is not known, as with a gateway of an earlier release. */
+/** The size of a store's data as a share of its steady quota; null if that is not known. */
 export async function fullnessOf(store: Store, wait: Wait): Promise<number | null> {
   return (store as { readonly base?: Base }).base?.fullness?.(wait).catch(() => null) ?? null;
 }
@@ -131,6 +128,3 @@ export function apiOf(store: Store): ServerApi {
     },
   };
 }
-
-/** @deprecated Use `apiOf`. */
-export const faceOf: typeof apiOf = apiOf;

@@ -30,12 +30,12 @@ const names: Readonly<Record<Call, readonly string[]>> = {
   historyId: wait,
 };
 
-/** Checks the options of a call, and warns about unknown options. Throws `StoreOptionError`. */
+/** Checks the options of a call. Throws `StoreOptionError`. */
 export function given<Options extends object>(call: Call, options: Options | undefined): Options {
   if (options === undefined) return {} as Options;
   if (typeof options !== "object" || options === null)
     throw new StoreOptionError(`The options of ${call} must be an object, not ${String(options)}.`);
-  refuseUnknown(call, options, names[call]);
+  refuseUnknown(call, options, names[call], StoreOptionError);
   const { signal } = options as { readonly signal?: unknown };
   if (signal !== undefined && typeof (signal as AbortSignal | null)?.throwIfAborted !== "function")
     throw new StoreOptionError(`signal must be an AbortSignal, not ${String(signal)}.`);

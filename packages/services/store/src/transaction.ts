@@ -67,11 +67,13 @@ const stepNames: readonly (readonly string[])[] = [
   ["range", "limit"],
 ];
 
+const txnHints: ReadonlyMap<string, string> = new Map([["then", "Pass these steps as do."]]);
+
 /** Validates a transaction before it reaches the log. Throws `StoreOptionError`. */
 export function transactionOf(txn: Txn<readonly Step[], readonly Step[]>): Transaction {
   if (typeof txn !== "object" || txn === null || Array.isArray(txn))
     throw new StoreOptionError("A transaction is { if, do, else }.");
-  refuseUnknown("txn", txn, ["if", "do", "else"]);
+  refuseUnknown("txn", txn, ["if", "do", "else"], StoreOptionError, txnHints);
   const parts = { if: txn.if ?? [], do: txn.do ?? [], else: txn.else ?? [] };
   for (const [name, list] of Object.entries(parts)) {
     if (!Array.isArray(list)) throw new StoreOptionError(`${name} must be a list.`);
@@ -87,7 +89,7 @@ export function transactionOf(txn: Txn<readonly Step[], readonly Step[]>): Trans
 
 function comparisonOf(condition: Condition): Comparison {
   const [keys, target, relation, operand] = Array.isArray(condition) ? condition : [];
-  if (keys === undefined || !fields.includes(target) || !relations.includes(relation))
+  if (keys === undefined || condition.length > 4 || !fields.includes(target) || !relations.includes(relation))
     throw new StoreOptionError(
       'A condition is [keys, field, relation, operand], such as ["stock/apples", "version", "=", 0]; fields are value, version, created, revision and lease, relations =, !=, < and >.',
     );
@@ -119,7 +121,7 @@ export function demandDistinct(operations: Operation[]): Operation[] {
 function operationOf(step: Step): Operation {
   if (typeof step === "object" && step !== null) {
     const kind = stepNames.find(([name]) => name! in step);
-    if (kind) refuseUnknown(`A step that has ${kind[0]}`, step, kind);
+    if (kind) refuseUnknown(`A step that has ${kind[0]}`, step, kind, StoreOptionError);
     if ("put" in step) return putOf(step.put, step.value, step);
     if ("delete" in step) return { type: "delete", keys: rangeOf(step.delete) };
     if ("get" in step) return { type: "get", keys: rangeOf(keyOf(step.get) && step.get), limit: 1 };

@@ -299,7 +299,7 @@ test("a server follows the changes from the compacted revision on, and sees the 
     t.deepEqual(stepsAfter(oneKey("b"), 2), ["3 b", "4 b3", "5"]);
     t.deepEqual(stepsAfter(allKeys, 3), ["4 b3", "5 a3"]);
     t.throws(() => stepsAfter(allKeys, 1), { name: "CompactedError" });
-    // A snapshot of an earlier release lacks these changes.
+    // A stored snapshot may lack these changes.
     (store.base.only ?? store.base).state.keyspace.atCompacted = undefined;
     t.is(api.oldestFollowed, 4);
     t.throws(() => stepsAfter(allKeys, 2), { name: "CompactedError" });

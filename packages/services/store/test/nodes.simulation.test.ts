@@ -18,3 +18,4 @@ import "./writes/rules.simulation.cases.ts";
 import "./suite.simulation.cases.ts";
 import "./writes/turns.simulation.cases.ts";
 import "./view/view.simulation.cases.ts";
+import "./floor.simulation.cases.ts";

@@ -13,7 +13,7 @@ import {
   StoreOptionError,
 } from "../src/index.ts";
 import { run } from "./support/run.ts";
-import { bothWays, members } from "./support/stores.ts";
+import { bothWays, clients, members } from "./support/stores.ts";
 
 type Calls = Pick<Store, "get" | "put" | "delete" | "range" | "txn" | "lease" | "compact">;
 
@@ -239,22 +239,32 @@ bothWays("refuses invalid arguments before they reach the log", async (t, stores
   t.is(world.node("n1")!.revision, 1);
 });
 
-test.serial("warns of unknown options, and suggests similar ones", async (t) => {
-  const world = await members(7);
-  const store = callsOf(world);
-  const warned: string[] = [];
-  const { emitWarning } = process;
-  process.emitWarning = (text: string | Error) => void warned.push(String(text));
-  t.teardown(() => (process.emitWarning = emitWarning));
-  await store.put("a", "1", { leese: 7 } as never);
-  await store.txn({ success: [{ put: "a", value: "2" }] } as never);
-  await store.txn({ do: [{ put: "b", value: "1", ttlMs: 7 } as never] });
-  t.deepEqual(warned, [
-    'put has no option "leese" and ignores it. Did you mean lease?',
-    'txn has no option "success" and ignores it. The options are if, do, else.',
-    'A step that has put has no option "ttlMs" and ignores it. The options are put, value, lease.',
-  ]);
-});
+for (const [where, start] of [
+  ["a member", () => members(7)],
+  ["shards", () => members(7, 1, { groups: 2 })],
+  ["a client", () => clients(7)],
+] as const)
+  test(`${where}: an unknown option is refused, and nothing is written`, async (t) => {
+    const store = callsOf(await start());
+    const put = { put: "a", value: "1" };
+    for (const [message, call] of [
+      [/^put has no option "leese". Did you mean lease/, () => store.put("a", "1", { leese: 7 })],
+      [
+        /^txn has no option "then". Pass these steps as do/,
+        () => store.txn(JSON.parse('{ "if": [], "then": [] }')),
+      ],
+      [/^txn has no option "when"/, () => store.txn({ when: [["a", "version", "=", 1]], do: [put] })],
+      [/^A step that has put has no option "ttlMs"/, () => store.txn({ do: [{ ...put, ttlMs: 7 }] })],
+      [
+        /^A step that has delete has no option "limit"/,
+        () => store.txn({ do: [put], else: [{ delete: "b", limit: 1 }] }),
+      ],
+      [/prefx is unknown/, () => store.txn({ if: [[{ prefx: "a" }, "version", "=", 0]], do: [put] })],
+      [/^A condition is/, () => store.txn({ if: [["a", "version", "=", 0, "or"]], do: [put] })],
+    ])
+      await t.throwsAsync(call, { instanceOf: StoreOptionError, message });
+    t.is(await store.get("a"), null);
+  });
 
 bothWays(
   "a watch returns changes in order from the given revision, and ends when the loop is left",

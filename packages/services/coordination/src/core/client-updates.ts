@@ -12,7 +12,7 @@ export interface ClientUpdate {
   readonly isOutdated: boolean;
   /** Whether there is anything new: outdated caches, or locks that the client does not know of yet. */
   readonly isNews: boolean;
-  /** Set if the session can no longer be renewed. Clients of earlier releases ignore it, so it does not count for `isNews`. */
+  /** Set if the session can no longer be renewed. It stays set, so it does not count for `isNews`. */
   readonly isRevoked?: true;
 }
 

@@ -33,7 +33,7 @@ export interface Target {
 export type Command = Order & { readonly as?: string };
 
 export type Order =
-  | { readonly type: "open"; readonly client: string; readonly ttlMs: number }
+  | { readonly type: "open"; readonly client: string; readonly ttlMs: number; readonly version?: number }
   | ({ readonly type: "keep-alive"; readonly session: number } & Renewal)
   | { readonly type: "close"; readonly session: number }
   | ({
@@ -146,13 +146,16 @@ export interface Listener {
 
 export type Machine = StateMachine<Command, Result, Query, Answer>;
 
+/** The version that every member has, even one that is down. A node's first command opens its session, and states it. */
+export const coordinationFloor = 5;
+
 /** The state machine: files, sessions and locks. Only queries use `now`, a monotonic clock, to report durations. */
 export function coordinationMachine(listener: Listener, now: () => number = () => 0): Machine {
   const { granted, changed, awaited } = listener;
   let known = -1;
   /** Log time minus `now()`, at the latest command. */
   let offsetMs = Number.NEGATIVE_INFINITY;
-  const machine = stateMachine<State, Command, Result, Query, Answer>({
+  return stateMachine<State, Command, Result, Query, Answer>({
     initial: emptyState,
     version: 5,
     versionOf,
@@ -177,12 +180,12 @@ export function coordinationMachine(listener: Listener, now: () => number = () =
     digest: ({ revision, bytes, files, sessions, locks }) =>
       [revision, bytes, files.size, sessions.size, locks.size].join(),
   });
-  return Object.assign(machine, { unreportedVersion: 2 });
 }
 
 /** Caches need version 1, rights version 2, revocations version 3, more than 1,024 locks of a session version 4, and `advance` version 5. */
 function versionOf(command: Command | Revocation | Advance): number {
   const { type, as } = command;
+  if (type === "open" && command.version !== undefined) return command.version;
   if (type === "advance") return 5;
   if (type === "acquire" && command.isOneOfMany) return 4;
   if (type === "revoke") return 3;

@@ -13,7 +13,7 @@ export interface LockInfo {
   readonly sessions: readonly number[];
   /** The fencing token of the holders. */
   readonly token: number;
-  /** For how long the first holder has had the lock. Undefined without a holder, or if an earlier release granted the lock. */
+  /** For how long the first holder has had the lock. Undefined without a holder, or if the stored lock has no time. */
   readonly heldForMs: number | undefined;
   /** The nodes that wait for the lock, the next holder first. */
   readonly waiting: readonly string[];
@@ -49,10 +49,7 @@ export interface SessionsPage {
   readonly next: number | undefined;
 }
 
-/**
- * Lists locks or sessions. This is not part of `Query`, because that type is public: programs may pass logs with the types of
- * an earlier release.
- */
+/** Lists locks or sessions. This is not part of `Query`, because that type is public. */
 export type OverviewQuery = {
   readonly limit: number;
   readonly as?: Caller;

@@ -66,7 +66,7 @@ export interface Claim extends Request {
   readonly places: number;
   /** How long other clients must wait for the lock if this holder's session is lost. */
   readonly delayMs: number;
-  /** The log time of the grant. Earlier releases do not record it, so no command may depend on it. */
+  /** The log time of the grant. A snapshot may lack it, so no command may depend on it. */
   readonly since?: number;
 }
 

@@ -17,7 +17,7 @@ import {
   SessionKeeper,
   waitForGroup,
 } from "@coterie/service-blocks/internal";
-import type { Listener } from "../core/machine.ts";
+import { coordinationFloor, type Listener } from "../core/machine.ts";
 import type { LocksPage, SessionsPage } from "../core/overview.ts";
 import type { Renewal } from "../core/sessions.ts";
 import { FullError, LockLostError } from "../errors.ts";
@@ -25,10 +25,10 @@ import type { Files, ListOptions } from "../files.ts";
 import {
   type CoordinationLog,
   checkLock,
+  checkOptionNames,
   type LockOptions,
   type Sessions,
   type Times,
-  warnOfUnknownOptions,
 } from "../options.ts";
 import { anySignal } from "./any-signal.ts";
 import { passBarrier } from "./barrier.ts";
@@ -160,7 +160,7 @@ export class CoordinationNode implements Coordination {
       leaseMs,
       clockDriftMax,
       commands: {
-        open: () => ({ type: "open", client: host.id, ttlMs: leaseMs }),
+        open: () => ({ type: "open", client: host.id, ttlMs: leaseMs, version: coordinationFloor }),
         opened: (result) => ("session" in result ? result.session : new FullError("no more sessions")),
         renew: (session) => ({ type: "keep-alive", session, ...this.#renewal() }),
         renewed: (result) => ("claims" in result ? result.claims : undefined),
@@ -282,7 +282,7 @@ export class CoordinationNode implements Coordination {
   }
 
   async lead<Result>(name: string, work: Work<Result>, options: Pick<Wait, "signal"> = {}): Promise<Result> {
-    warnOfUnknownOptions("lead", options);
+    checkOptionNames("lead", options);
     const { signal } = options;
     checkLock(name, work, {});
     const lead = (own: Work<unknown>): Promise<unknown> => this.#lead(name, own, signal);
@@ -331,7 +331,7 @@ export class CoordinationNode implements Coordination {
   }
 
   async barrier(name: string, count: number, wait: Wait = {}): Promise<void> {
-    warnOfUnknownOptions("barrier", wait);
+    checkOptionNames("barrier", wait);
     const { signal, timeoutMs } = wait;
     const late = new AbortController();
     const timedOut = (): void =>

@@ -20,10 +20,10 @@ import {
   checkChanges,
   checkContent,
   checkLimit,
+  checkOptionNames,
   checkPath,
   checkRevision,
   type Sessions,
-  warnOfUnknownOptions,
 } from "../options.ts";
 import type { Caches } from "./caches.ts";
 import type { LongPoll, Until } from "./clients/long-poll.ts";
@@ -45,13 +45,13 @@ export class FileTree implements Files {
   }
 
   async read(path: string, options: ReadOptions = {}): Promise<File | null> {
-    warnOfUnknownOptions("files.read", options);
+    checkOptionNames("files.read", options);
     checkPath(path);
     return (await this.#parts.log.read({ type: "read", path }, this.#withDeadline(options))) as File | null;
   }
 
   async list(path: string, options: ListOptions = {}): Promise<Page> {
-    warnOfUnknownOptions("files.list", options);
+    checkOptionNames("files.list", options);
     checkPath(path);
     const { after, limit = limits.pageMax, ...reading } = options;
     checkLimit(limit);
@@ -64,7 +64,7 @@ export class FileTree implements Files {
     content: Content,
     options: WriteOptions = {},
   ): Promise<{ revision: number; instance: number }> {
-    warnOfUnknownOptions("files.write", options);
+    checkOptionNames("files.write", options);
     checkPath(path);
     checkContent(content);
     const { ephemeral = false, ifRevision: expected, holding: lock, ...wait } = options;
@@ -89,9 +89,9 @@ export class FileTree implements Files {
     changes: readonly FileChange[],
     options: Omit<ChangeOptions, "ifRevision"> = {},
   ): Promise<readonly number[]> {
-    warnOfUnknownOptions("files.transaction", options);
+    checkOptionNames("files.transaction", options);
     checkChanges(changes);
-    for (const change of changes) warnOfUnknownOptions("A change of files.transaction", change);
+    for (const change of changes) checkOptionNames("A change of files.transaction", change);
     const { holding: lock, ...wait } = options;
     const holding = lock && { name: lock.name, token: lock.token };
     const ordered = changes.map(({ path, content, ifRevision: expected, ephemeral = false }) => {
@@ -167,7 +167,7 @@ export class FileTree implements Files {
   }
 
   async remove(path: string, options: ChangeOptions = {}): Promise<boolean> {
-    warnOfUnknownOptions("files.remove", options);
+    checkOptionNames("files.remove", options);
     checkPath(path);
     const { ifRevision: expected, holding: lock, ...wait } = options;
     checkRevision("ifRevision", expected);
@@ -183,7 +183,7 @@ export class FileTree implements Files {
   }
 
   watch(path: string, options: WatchOptions = {}): AsyncIterable<Change> {
-    warnOfUnknownOptions("files.watch", options);
+    checkOptionNames("files.watch", options);
     const { from, signal } = options;
     checkPath(path);
     checkRevision("from", from);

@@ -122,18 +122,24 @@ export class Locker {
     // The lock was lost with an earlier session, and its work is being stopped.
     if (this.#held.has(number)) return;
     const { name, mayWait, places, delayMs } = request;
-    const command = { type: "acquire", session, request: number, name, mayWait, places, delayMs } as const;
+    const command = {
+      type: "acquire",
+      session,
+      request: number,
+      name,
+      mayWait,
+      places,
+      delayMs,
+      isOneOfMany: true,
+    } as const;
     const wait = { timeoutMs: this.#timeoutMs, endsAtSilence: true };
     const propose = (longer: object): Promise<Result> => this.#log.propose(command, { ...wait, ...longer });
-    let result = await (request.isPatient ? insist(propose) : propose({})).catch((error: Error) => {
+    const result = await (request.isPatient ? insist(propose) : propose({})).catch((error: Error) => {
       if (!request.isPatient && isOverload(error)) this.#tokens.refuse(number, error);
       // A gateway would refuse the request again.
       if (error.name === "AccessDeniedError") this.#tokens.refuse(number, error);
       throw error;
     });
-    // Only requests beyond the first limit need all members to have this release.
-    if (isFull(result) && this.#requests.get(number))
-      result = await this.#log.propose({ ...command, isOneOfMany: true }, wait);
     // The request is sent again after the next renewal.
     if (isFull(result) && mayWait) throw new FullError("this node has too many requests for locks");
     // The answer may arrive after the session has ended.

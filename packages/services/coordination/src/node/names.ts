@@ -3,6 +3,7 @@ import type { ReadOptions } from "@coterie/log-engine";
 import { insist } from "@coterie/service-blocks/internal";
 import type { Content } from "../core/state.ts";
 import type { Files } from "../files.ts";
+import { checkOptionNames } from "../options.ts";
 import { isWorthRepeating, removeLater } from "./remove-later.ts";
 import { writeOwnFile } from "./write-own-file.ts";
 
@@ -40,6 +41,7 @@ export class ServiceNames implements Names {
   }
 
   async register(service: string, address: Content, wait: Wait = {}): Promise<AsyncDisposable> {
+    checkOptionNames("names.register", wait);
     const path = `${folder}/${service}/${this.#id}`;
     const registration: Registration = { path, address, ended: new AbortController() };
     this.#registered.set(path, [...this.#at(path), registration]);

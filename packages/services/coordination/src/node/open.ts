@@ -1,7 +1,8 @@
 import type { Closable, Host } from "@coterie/host";
+import { presumeVersion } from "@coterie/log-engine";
 import { chooseOptions, closable, requireHost } from "@coterie/node-kit";
 import { openGroup } from "@coterie/service-blocks/internal";
-import { coordinationMachine } from "../core/machine.ts";
+import { coordinationFloor, coordinationMachine } from "../core/machine.ts";
 import { type CoordinationOptions, coordinationTable, membersOf, timesOf } from "../options.ts";
 import { clientRequests } from "./clients/client-requests.ts";
 import { LocalLongPoll, type LongPoll } from "./clients/long-poll.ts";
@@ -43,6 +44,7 @@ export async function createCoordination(
     },
     () => host.clock.now(),
   );
+  presumeVersion(stateMachine, coordinationFloor);
   let longPoll: LongPoll | undefined;
   const { log, followers } = await openGroup(
     host,

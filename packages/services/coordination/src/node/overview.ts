@@ -4,7 +4,7 @@ import { limits } from "../core/limits.ts";
 import type { Command, Query, Revocation } from "../core/machine.ts";
 import type { LocksPage, OverviewQuery, SessionsPage } from "../core/overview.ts";
 import type { ListOptions } from "../files.ts";
-import { type CoordinationLog, checkLimit, warnOfUnknownOptions } from "../options.ts";
+import { type CoordinationLog, checkLimit, checkOptionNames } from "../options.ts";
 
 export interface SessionsOptions extends Omit<ListOptions, "after"> {
   /** Lists the sessions after this id: `next` of the previous page. */
@@ -27,13 +27,13 @@ export class Overview {
   }
 
   async locks(options: ListOptions): Promise<LocksPage> {
-    warnOfUnknownOptions("locks", options);
+    checkOptionNames("locks", options);
     const { after = "", limit = limits.pageMax, ...reading } = options;
     return this.#read({ type: "locks", after, limit: checkLimit(limit) }, reading);
   }
 
   async sessions(options: SessionsOptions): Promise<SessionsPage> {
-    warnOfUnknownOptions("sessions", options);
+    checkOptionNames("sessions", options);
     const { after = 0, limit = limits.pageMax, ...reading } = options;
     return this.#read(
       { type: "sessions", after: checkId("after", after), limit: checkLimit(limit) },
@@ -43,7 +43,7 @@ export class Overview {
 
   /** By default, waits for the rest of the session's lease in addition to the usual timeout. */
   async endSession(id: number, wait: Wait): Promise<boolean> {
-    warnOfUnknownOptions("endSession", wait);
+    checkOptionNames("endSession", wait);
     const { signal, timeoutMs = this.#timeoutMs } = wait;
     const deadline = this.#clock.now() + timeoutMs;
     const revocation: Revocation = { type: "revoke", session: checkId("id", id) };

@@ -4,13 +4,7 @@ import type { FileAcl } from "../core/machine.ts";
 import { everyone, listsFolder } from "../core/rights.ts";
 import type { Acl } from "../core/state.ts";
 import { DeniedError, refusalOf } from "../errors.ts";
-import {
-  type CoordinationLog,
-  checkAcl,
-  checkPath,
-  checkRevision,
-  warnOfUnknownOptions,
-} from "../options.ts";
+import { type CoordinationLog, checkAcl, checkOptionNames, checkPath, checkRevision } from "../options.ts";
 import type { FileTree } from "./files.ts";
 
 /**
@@ -41,7 +35,7 @@ export class FileRights implements Rights {
   }
 
   async get(path: string, options: ReadOptions = {}): Promise<FileAcl> {
-    warnOfUnknownOptions("rights.get", options);
+    checkOptionNames("rights.get", options);
     checkPath(path);
     return (await this.#log.read({ type: "acl", path }, options)) as FileAcl;
   }
@@ -51,7 +45,7 @@ export class FileRights implements Rights {
     acl: Acl,
     options: Parameters<Rights["set"]>[2] = {},
   ): Promise<{ revision: number }> {
-    warnOfUnknownOptions("rights.set", options);
+    checkOptionNames("rights.set", options);
     const { ifRevision: expected, ...wait } = options;
     checkPath(path);
     checkAcl(acl);

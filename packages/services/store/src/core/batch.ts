@@ -13,7 +13,7 @@ import { type Bytes, isOneKey } from "./key-range.ts";
 export type ShortPut = readonly [key: Bytes, value: Bytes, lease: number];
 export type Write = ShortPut | Transaction;
 
-/** It is not part of `Command`, because programs may handle all types of that. */
+/** It is not part of `Command`. */
 export interface Batch extends Guarded {
   readonly type: "batch";
   /** Null stands for a write that a gateway has refused. So the results keep their places if the client sends the batch again. */
@@ -59,10 +59,6 @@ export function resultFor(write: Write, result: Result): WriteResult {
 export function batchOf(writes: Batch["writes"], reserveShare?: number): Batch {
   return { type: "batch", writes, version: batchVersion, ...(reserveShare && { reserveShare }) };
 }
-
-/** Whether a group has applied a command of `batchVersion`. All its members and followers can then apply batches. */
-export const takesBatches = ({ requiredVersion = 0 }: { readonly requiredVersion?: number }): boolean =>
-  requiredVersion >= batchVersion;
 
 /** Whether a log with this limit accepts the largest batch. The factor leaves room for the command's own fields. */
 export const fitsBatches = (commandBytesMax: number = Number.POSITIVE_INFINITY): boolean =>

@@ -69,7 +69,7 @@ type OwnCommand =
   | ({
       readonly type: "transaction";
       readonly after?: number;
-      /** The share of the reserve that the transaction may fill. All releases ignore it before the first command of version 4. */
+      /** The share of the reserve that the transaction may fill. It is ignored before the first command of version 4. */
       readonly reserveShare?: number;
       /** The result has no answers. A command with this field must have `version: 6`. */
       readonly omitsAnswers?: true;
@@ -83,7 +83,7 @@ type OwnCommand =
   | { readonly type: "keep"; readonly kept: Bytes }
   | GroupsCommand;
 
-/** Commands that only `ServerApi` proposes. They are not part of `Command`, because programs may handle all its types. */
+/** Commands that only `ServerApi` proposes. They are not part of `Command`. */
 export type ServerCommand = Guarded &
   /** Sets the maximum size of all keys and values. */
   (

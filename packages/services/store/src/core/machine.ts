@@ -9,7 +9,7 @@ import { finish, type Pause, type Steps } from "./steps.ts";
 
 /**
  * The versions of members. An odd version means that the member was opened with shards, and an even version that it was not.
- * Members of earlier releases have versions 0 to 5.
+ * Logs may also have commands of the versions 0 to 5.
  */
 export const versions = { plain: 6, sharded: 7 } as const;
 
@@ -20,7 +20,8 @@ export abstract class StoreMachine {
   readonly version: number;
   /** A store without shards opens the data of one with shards, to tell its caller that the option `groups` is missing. */
   readonly readsVersion?: number = versions.sharded;
-  readonly unreportedVersion?: number;
+  /** The index of the shard; undefined without sharding. */
+  readonly shard: number | undefined;
   readonly versionOf?: (command: Command) => number;
   /** Called with the position of each applied command, and without a position after a snapshot was restored. */
   onChange: (at?: LogPosition) => void = () => {};
@@ -29,10 +30,9 @@ export abstract class StoreMachine {
   /** The command that `prepareApply` has begun. */
   #begun: { readonly state: State; readonly steps: Steps<Result>; result: Result | undefined } | undefined;
 
-  /** `group` is the index of the shard; undefined without sharding. */
   constructor(group?: number) {
     this.version = group === undefined ? versions.plain : versions.sharded;
-    this.unreportedVersion = group === undefined ? 0 : 1;
+    this.shard = group;
     this.versionOf =
       group === undefined ? statedVersion : (command) => statedVersion(command) || shardsVersion(command);
   }
@@ -93,13 +93,11 @@ export abstract class StoreMachine {
 export class Machine extends StoreMachine implements StateMachine<Command, Result, Query, Result> {
   readonly restoresInPieces = true;
   readonly #limits: StateLimits;
-  readonly #group: number | undefined;
   #state: State;
 
   constructor(limits: StateLimits = stateLimits, group?: number) {
     super(group);
     this.#limits = limits;
-    this.#group = group;
     this.#state = new State(limits, group);
   }
 
@@ -108,14 +106,14 @@ export class Machine extends StoreMachine implements StateMachine<Command, Resul
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const state = new State(this.#limits, this.#group);
+    const state = new State(this.#limits, this.shard);
     await readSnapshot(chunks, state, this.pause);
     this.#replace(state);
   }
 
   /** Fills the state with existing keys, which keep their revisions. The next change gets a revision after `revision`. */
   begin(revision: number, keys: Iterable<KeyValue>): void {
-    const state = new State(this.#limits, this.#group);
+    const state = new State(this.#limits, this.shard);
     state.keyspace.begin(revision, 0);
     for (const key of keys) state.keyspace.add(key);
     this.#replace(state);
@@ -131,7 +129,7 @@ function statedVersion(command: Command): number {
   return command.version ?? (isOfVersion2(command) ? 2 : 0);
 }
 
-/** Members with version 0 do not support shards. */
+/** The commands of shards have at least version 1. */
 function shardsVersion(command: Command): number {
   switch (command.type) {
     case "transaction":

@@ -32,7 +32,7 @@ export function* lackOfRoom(
     }
     if (keyspace.step.ends(before ? workOf(before) : 1)) yield;
   }
-  // Earlier releases do not count what a transaction deletes.
+  // What a transaction deletes counts only with the reserve, because logs must replay as they were applied.
   for (const operation of usesReserve ? operations : [])
     for (const found of operation.type === "delete" ? keyspace.in(operation.keys) : []) {
       if (missing <= 0) return undefined;

@@ -78,11 +78,9 @@ export class State implements ShardSummary {
   ages?: HistoryAges | undefined;
   /** The size at which the reserve for running work begins; undefined before the first command of version 4. */
   reserveStart: number | undefined;
-  /** Whether a command of version 2 was applied. Earlier releases must then not open the state. */
+  /** Whether a command of version 2 was applied. Snapshots then have format 4. */
   needsVersion2 = false;
   #isSharded = false;
-  /** @deprecated Use `enableSharding`. */
-  readonly beOneOfMany: State["enableSharding"] = this.enableSharding;
 
   constructor(
     limits: StateLimits,
@@ -115,31 +113,6 @@ export class State implements ShardSummary {
 
   get written(): number {
     return this.keyspace.written;
-  }
-
-  /** @deprecated Use `owned`. */
-  get holdings(): OwnedRanges {
-    return this.owned;
-  }
-
-  /** @deprecated Use `migration`. */
-  get gift(): RangeMigration | undefined {
-    return this.migration;
-  }
-
-  /** @deprecated Use `shard`. */
-  get group(): number {
-    return this.shard;
-  }
-
-  /** @deprecated Use `received`. */
-  get taken(): Map<number, ReceivedPiece> {
-    return this.received;
-  }
-
-  /** @deprecated Use `isSharded`. */
-  get isOneOfMany(): boolean {
-    return this.isSharded;
   }
 
   /** Whether the store has several shards, which share the sequence of revisions. */

@@ -24,7 +24,7 @@ export interface Base extends AsyncDisposable {
   metrics(): Readonly<Record<string, number>>;
   /** The size of the data as a share of its limit; null if this node holds no data. */
   fullness?(wait: Wait): Promise<number | null>;
-  /** Null if no other service shares the quota, or a gateway of an earlier release does not tell. */
+  /** Null if no other service shares the quota. */
   ownUse?(wait: Wait): Promise<OwnUse | null>;
   /** Set by the code that manages the limit. */
   explainFull?: ExplainFull;
@@ -38,7 +38,7 @@ export interface Base extends AsyncDisposable {
   proposeEach?(batch: Batch, wait: Wait): Promise<WriteResult>[];
   /** The option of the log, if it was set. */
   readonly commandBytesMax?: number | undefined;
-  /** Without an offer, the version in `status` says whether the base takes batches. */
+  /** Without an offer, `commandBytesMax` says whether the base takes batches. */
   readonly offer?: BatchOffer;
   /** Called for each new lease, if its commands need more than `propose`. */
   keepLease?(granted: Done): KeptLease;

@@ -1,14 +1,22 @@
 import { ifAvailable, isUnavailable } from "@coterie/disk-state/internal";
 import type { Host, Wait } from "@coterie/host";
-import type { FollowedLog, FollowedMember, LogStatus, ReadOptions } from "@coterie/log-engine";
+import {
+  type FollowedLog,
+  type FollowedMember,
+  type LogStatus,
+  type ProposeOptions,
+  type ReadOptions,
+  StoppedError,
+} from "@coterie/log-engine";
 import { LogClock } from "@coterie/service-blocks/internal";
 import type { LogPosition } from "@coterie/state-machine";
-import { type Command, type Query, type Result, reserveVersion } from "../core/commands.ts";
+import type { Command, Query, Result } from "../core/commands.ts";
 import { contains, type KeyRange } from "../core/key-range.ts";
 import { plain } from "../core/keyspace/versions.ts";
 import type { StoreMachine } from "../core/machine.ts";
 import type { State } from "../core/state.ts";
 import type { Base, Position } from "./base.ts";
+import { Floor, type FloorParts } from "./floor.ts";
 import { RecentRevisions } from "./recent-revisions.ts";
 import { type Changeable, isChangeable } from "./replicas/voters.ts";
 import { type FollowOptions, GroupPosition } from "./watches/group-position.ts";
@@ -16,11 +24,7 @@ import { SleepingWatches } from "./watches/sleeping-watches.ts";
 
 export type StoreLog = FollowedLog<Command, Result, Query, Result>;
 
-const upgradeEveryMs = 10_000;
-
-export interface GroupParts {
-  readonly machine: StoreMachine;
-  readonly log: StoreLog;
+export interface GroupParts extends FloorParts {
   /** The option of the log, if it was set. */
   readonly commandBytesMax?: number | undefined;
   /** Whether this node forwards writes whose order matters. Later writes would overtake one that waits for a silent member. */
@@ -37,16 +41,13 @@ export class Group implements Base {
   readonly #followers: GroupParts["followers"];
   readonly #endsAtSilence: boolean;
   #isDraining = false;
-  #upgradeAt = 0;
+  readonly #floor: Floor;
   readonly #logClock: LogClock<Command>;
   readonly sleeping: SleepingWatches = new SleepingWatches(() => this.state.keyspace);
   readonly recent: RecentRevisions;
 
-  constructor(
-    host: Host,
-    { machine, log, followers, commandBytesMax, endsAtSilence = false }: GroupParts,
-    onChange: (at?: LogPosition) => void,
-  ) {
+  constructor(host: Host, parts: GroupParts, onChange: (at?: LogPosition) => void) {
+    const { machine, log, followers, commandBytesMax, endsAtSilence = false } = parts;
     this.#machine = machine;
     this.log = log;
     this.commandBytesMax = commandBytesMax;
@@ -56,27 +57,16 @@ export class Group implements Base {
       const { leases, time } = this.state;
       return { time, nextDue: leases.first?.deadline ?? Number.POSITIVE_INFINITY };
     });
+    this.#floor = new Floor(host.clock, parts);
     this.recent = new RecentRevisions(host.clock);
     this.recent.add(this.revision);
     machine.onChange = (at) => {
       this.#logClock.onChange();
       this.recent.add(this.revision);
       this.sleeping.onChange(at === undefined);
-      this.#ensureReserve(host);
+      this.#floor.onChange();
       onChange(at);
     };
-  }
-
-  /** The leader gives a half-full store its reserve. That fails while a member runs an earlier release, so it tries again. */
-  #ensureReserve({ id, clock }: Host): void {
-    const { reserveStart, bytes, bytesMax } = this.state;
-    if (reserveStart !== undefined || 2 * bytes < bytesMax || clock.now() < this.#upgradeAt) return;
-    if ((this.log.status().leader ?? id) !== id) return;
-    this.#upgradeAt = clock.now() + upgradeEveryMs;
-    // A command is being applied.
-    Promise.resolve()
-      .then(() => this.log.propose({ type: "tick", version: reserveVersion }))
-      .catch(() => {});
   }
 
   async fullness(): Promise<number> {
@@ -114,7 +104,12 @@ export class Group implements Base {
 
   propose(command: Command, wait: Wait = {}): Promise<Result> {
     if (command.type === "compact") return this.#compact(command, wait);
-    return this.log.propose(command, this.#endsAtSilence ? { ...wait, endsAtSilence: true } : wait);
+    return this.submit(command, this.#endsAtSilence ? { ...wait, endsAtSilence: true } : wait);
+  }
+
+  /** Passes a command to the log as it is, once the group has its floor. */
+  submit(command: Command, options: ProposeOptions = {}): Promise<Result> {
+    return this.#floor.after(options, (left) => this.log.propose(command, left));
   }
 
   /** Compacts in several steps if there is much to discard. */
@@ -125,7 +120,7 @@ export class Group implements Base {
       const rest = isKnown
         ? await this.inspect(({ keyspace }) => keyspace.firstStepTo(command.revision), wait)
         : undefined;
-      const result = await this.log.propose({ ...command, revision: rest ?? command.revision }, wait);
+      const result = await this.submit({ ...command, revision: rest ?? command.revision }, wait);
       // If another node has already compacted further, an intermediate step is refused. This does not matter.
       if (rest === undefined) return result;
     }
@@ -195,6 +190,7 @@ export class Group implements Base {
   }
 
   #close(): void {
+    this.#floor.close(() => new StoppedError(false));
     this.#logClock.close();
     this.#followers?.[Symbol.dispose]();
   }

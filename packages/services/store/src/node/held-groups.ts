@@ -22,7 +22,6 @@ export interface AgedGroup {
   propose(command: Command, wait?: Wait): Promise<Result>;
 }
 
-/** For earlier releases, this command is a plain tick. */
 export const storingAges = (ages: HistoryAges): Command => ({ type: "tick", ages }) as Command;
 
 /** Lets `fullnessOf` report the share of a quota. With undefined, it reports the share of the store's limit. */

@@ -4,12 +4,13 @@ import { closable, refuseAsync, requireHost } from "@coterie/node-kit";
 import * as kit from "@coterie/service-blocks/internal";
 import type { Command, Query, Result } from "../core/commands.ts";
 import { groupsMax } from "../core/keyspace/keyspace.ts";
-import { Machine } from "../core/machine.ts";
+import { Machine, type StoreMachine } from "../core/machine.ts";
 import type { Candidate } from "../core/shards/placement.ts";
 import { type StateLimits, stateLimits } from "../core/state.ts";
 import { StoreOptionError } from "../errors.ts";
 import type { Store } from "../store.ts";
 import { DiskMachine } from "./disk/disk-machine.ts";
+import { presumeFloor } from "./floor.ts";
 import { Group, type GroupParts } from "./group.ts";
 import { hasLeftShard } from "./replicas/left-shards.ts";
 import { recoveredShards, repairOwners } from "./shards/recovered-shards.ts";
@@ -84,8 +85,10 @@ export async function createStore(host: Host, options: StoreOptions): Promise<St
     );
   if (rest.servesCopies && (groups > 1 || rest.members || rest.votes === false))
     throw new StoreOptionError("servesCopies is only for members of a store without groups and members.");
-  // A node without replicas never calls `members`.
-  if (replicas > 0) refuseAsync("members", rest.members, StoreOptionError);
+  // A plan with no replicas would make a leader remove every member.
+  if (rest.members && replicas === 0)
+    throw new StoreOptionError("With members and no initial voters, set replicas, as on the other nodes.");
+  refuseAsync("members", rest.members, StoreOptionError);
   requireHost("createStore", host);
   return closable(await openStore(host, log, { group: "store", ...rest }));
 }
@@ -163,7 +166,12 @@ export async function openStore(
     const parts = await (folder
       ? openFollowedOnDisk(host, openLog, options, diskMachine(host, folder, options.group, limits))
       : openInMemory(host, openLog, { ...options, votes }, machineOf() as Machine));
-    const own = { ...parts, commandBytesMax: options.commandBytesMax, endsAtSilence: !votes };
+    const own = {
+      ...parts,
+      commandBytesMax: options.commandBytesMax,
+      timeoutMs: options.timeoutMs,
+      endsAtSilence: !votes,
+    };
     const base = new Group(host, own, () => feed.onChange());
     return new StoreNode(host, base, feed);
   }
@@ -172,7 +180,14 @@ export async function openStore(
   const opening = names.map(async (name, i): Promise<OpenedShard> => {
     // A node without a vote asks all first voters, because the shard may have moved among them.
     const first = votes ? firstVoters(voters, i, replicas) : voters;
-    const replica = { host, name, voters: first, timeoutMs, endsAtSilence: groups === 1 };
+    const replica = {
+      host,
+      name,
+      voters: first,
+      timeoutMs,
+      endsAtSilence: groups === 1,
+      hasShards: groups > 1,
+    };
     const own = { ...options, group: name, voters: first };
     if (!votes)
       return {
@@ -242,13 +257,18 @@ async function closeAll(shards: readonly OpenedShard[]): Promise<void> {
   }
 }
 
+function prepare(host: Host, machine: StoreMachine): void {
+  machine.pause = () => sleep(host.clock, 0);
+  presumeFloor(machine);
+}
+
 async function openInMemory(
   host: Host,
   openLog: OpenLog,
   options: GroupOptions & { readonly votes: boolean },
   machine: Machine,
 ): Promise<GroupParts> {
-  machine.pause = () => sleep(host.clock, 0);
+  prepare(host, machine);
   return { machine, ...(await kit.openGroup(host, openLog, { ...options, stateMachine: machine })) };
 }
 
@@ -259,7 +279,7 @@ async function openOnDisk(
   options: GroupOptions,
   machine: DiskMachine,
 ): Promise<GroupParts> {
-  machine.pause = () => sleep(host.clock, 0);
+  prepare(host, machine);
   const open = (): ReturnType<OpenLog> => openLog(host, { ...options, stateMachine: machine });
   return { machine, log: await machine.openWith(open) };
 }
@@ -271,7 +291,7 @@ async function openFollowedOnDisk(
   options: GroupOptions,
   machine: DiskMachine,
 ): Promise<GroupParts> {
-  machine.pause = () => sleep(host.clock, 0);
+  prepare(host, machine);
   const open: OpenLog = (_, followed) => machine.openWith(() => openLog(host, followed));
   return {
     machine,

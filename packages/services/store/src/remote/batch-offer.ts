@@ -1,4 +1,4 @@
-import { Link, type RemoteLog } from "@coterie/client-protocol/internal";
+import type { RemoteLog } from "@coterie/client-protocol/internal";
 import { withoutContext } from "@coterie/host";
 import { endsWithin } from "@coterie/node-kit";
 import type { BatchOffer } from "../node/base.ts";
@@ -6,7 +6,7 @@ import type { BatchCounts } from "./messages.ts";
 
 type Log = Pick<RemoteLog<never, never, never, never>, "link" | "call" | "prepare">;
 
-/** A client in use asks this often, so it notices the end of an upgrade. */
+/** A client in use asks this often, because it may have moved to a gateway with other limits. */
 const askEveryMs = 60_000;
 /** How long a client's first writes wait for the answer. They need that round trip for their session anyway. */
 const firstWaitMs = 100;
@@ -46,7 +46,6 @@ export class GatewayOffer implements BatchOffer {
 
   #current(): BatchCounts {
     const { link } = this.#log;
-    if (!Link.supports(link, "store-batches")) return none;
     const now = link.clock.now();
     if (now >= this.#asksAt) {
       const asking = withoutContext(() => this.#ask());
@@ -57,14 +56,13 @@ export class GatewayOffer implements BatchOffer {
   }
 
   async #ask(): Promise<void> {
-    // After an error, the client continues as before. Its own calls report the problem.
-    this.#counts = await this.#log
-      .call<BatchCounts>("batchCounts", null, { isBackground: true })
-      .catch(() => this.#counts);
+    try {
+      this.#counts = await this.#log.call<BatchCounts>("batchCounts", null, { isBackground: true });
+    } catch {
+      // The client continues as before. Its own calls report the problem.
+      this.#asksAt = this.#log.link.clock.now() + this.#retryMs;
+      this.#retryMs = Math.min(4 * this.#retryMs, askEveryMs);
+    }
     this.#first = undefined;
-    // A new store gets its version right after its first election.
-    if (this.#counts.writesMax > 0) return;
-    this.#asksAt = this.#log.link.clock.now() + this.#retryMs;
-    this.#retryMs = Math.min(4 * this.#retryMs, askEveryMs);
   }
 }

@@ -1,4 +1,3 @@
-import { UnsupportedError } from "@coterie/client-protocol/internal";
 import type { Clock } from "@coterie/host";
 import type { ReadOptions } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
@@ -48,7 +47,7 @@ export class GetBatcher {
       const all = await readMany(
         calls.map(({ key }) => key),
         options,
-      ).catch(unlessUnsupported);
+      );
       for (const [i, { key, resolve }] of calls.entries()) {
         const found = all[i];
         if (found === undefined) resolve(readOne(key, { ...options, ...deadline.rest() }));
@@ -62,10 +61,4 @@ export class GetBatcher {
 
 function entryOf(key: Bytes, [value, created, revision, version, lease]: NonNullable<Found>): KeyValue {
   return { key, value, created, revision, version, lease };
-}
-
-/** The client may have moved to a node of an earlier release. */
-function unlessUnsupported(error: unknown): readonly Found[] {
-  if (error instanceof UnsupportedError) return [];
-  throw error;
 }

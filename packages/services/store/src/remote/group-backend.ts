@@ -53,7 +53,7 @@ function servedLogOf(group: Group): Backend["log"] {
     propose: (command, options) =>
       command.type === "compact"
         ? group.propose(command, { timeoutMs: options?.timeoutMs })
-        : log.propose(command, options),
+        : group.submit(command, options),
     async read({ query }, options) {
       await log.read(nothing, options);
       // Both read a state that is at least as new. The log repairs a damaged file.

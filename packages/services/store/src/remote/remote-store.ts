@@ -192,10 +192,8 @@ class RemoteBase implements Base {
     return this.#log.call("fullness", null, wait);
   }
 
-  async ownUse(wait: Wait): Promise<OwnUse | null> {
-    // A gateway of an earlier release ignores the argument, and returns the fullness.
-    const reply: OwnUse | number | null = await this.#log.call("fullness", "own", wait);
-    return typeof reply === "number" ? null : reply;
+  ownUse(wait: Wait): Promise<OwnUse | null> {
+    return this.#log.call("ownUse", null, wait);
   }
 
   follow(keys: KeyRange, after?: number): Position {

@@ -136,6 +136,6 @@ export class ShardsBackend implements Backend {
 
 /** A session lives in one log, but the keys of a command may migrate to another between two attempts. */
 function noSessions(): Error & NoSessions {
-  const error = new StoreOptionError("This client cannot write to a sharded store. Upgrade the client.");
+  const error = new StoreOptionError("A sharded store has no sessions.");
   return Object.assign(error, { hasNoSessions: true } as const);
 }

@@ -9,7 +9,7 @@ import {
   whole,
 } from "@coterie/client-protocol/internal/gateway";
 import type { Clock } from "@coterie/host";
-import { type BatchResult, batchLimits, fitsBatches, takesBatches } from "../core/batch.ts";
+import { type BatchResult, batchLimits, fitsBatches } from "../core/batch.ts";
 import { batchVersion, type Command, type Done } from "../core/commands.ts";
 import { allKeys, oneKey } from "../core/key-range.ts";
 import { onlyGroupOf } from "../node/only-group.ts";
@@ -109,8 +109,7 @@ export function storeMethods(
         // A client pays for a batch afterwards. At a low rate, a large one would stop it for long.
         const count = Math.min(batchLimits.count, Math.ceil(gateway.limits.callsPerSecond / 100));
         const getsMax = backend.getMany ? count : 0;
-        const takesWrites =
-          fitsBatches((store as StoreNode).base.commandBytesMax) && takesBatches(log.status());
+        const takesWrites = fitsBatches((store as StoreNode).base.commandBytesMax);
         return logReply<BatchCounts>(log, { getsMax, writesMax: takesWrites ? getsMax : 0 });
       },
     },
@@ -121,10 +120,15 @@ export function storeMethods(
       },
     },
     fullness: {
-      async run(what, { caller }) {
+      async run(_, { caller }) {
         rightsOf(caller).demandAny("read");
-        const { base } = store as StoreNode;
-        return logReply(log, (await (what === "own" ? base.ownUse?.({}) : base.fullness!({}))) ?? null);
+        return logReply(log, await (store as StoreNode).base.fullness!({}));
+      },
+    },
+    ownUse: {
+      async run(_, { caller }) {
+        rightsOf(caller).demandAny("read");
+        return logReply(log, (await (store as StoreNode).base.ownUse?.({})) ?? null);
       },
     },
     changes: {

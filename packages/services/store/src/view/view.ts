@@ -37,7 +37,7 @@ export function storeView<In = unknown, Out = In>(
     !(schema === undefined || isStandardSchema(schema))
   )
     throw new StoreOptionError("Pass a Standard Schema as an option: storeView(store, prefix, { schema }).");
-  refuseUnknown("storeView", options, ["schema"]);
+  refuseUnknown("storeView", options, ["schema"], StoreOptionError);
   const values = new JsonValues<Out>(schema);
   const turns = new UpdateTurns();
   const keyOf = (key: string): string => prefix + text("A key", key);

@@ -145,7 +145,7 @@ test("the changes of the compacted revision survive a load that replaces them", 
   await disk.close();
 });
 
-test("a file of format 2 continues in place, and then names a format that earlier releases refuse", async (t) => {
+test("a file of format 2 continues in place, and then names format 3", async (t) => {
   const path = join(await folderFor(t), "state");
   writeFileSync(path, gunzipSync(readFileSync(new URL("../stored/9fe687ac.sqlite.gz", import.meta.url))));
   const memory = new Machine(limits, 0);

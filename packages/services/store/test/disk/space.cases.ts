@@ -17,7 +17,7 @@ const namesOf = (world) => world.platter("n1").list("state").join(" ");
 const sizeOf = (world, ending = "") => world.platter("n1").find(path + ending)?.live.length ?? 0;
 const totalOf = (world) => sizeOf(world) + sizeOf(world, "-wal");
 
-/** `isOld`: the file has no auto_vacuum, like those of earlier releases. */
+/** `isOld`: the file has no auto_vacuum. */
 async function filled(isOld = false) {
   const warnings = [];
   const start = async ({ stateDisk, clock }) => {
@@ -71,7 +71,7 @@ function restart(world) {
 const wait = (world, ms) => world.until(() => false, ms);
 
 for (const isOld of [false, true]) {
-  const kind = isOld ? "a file of an earlier release" : "a file";
+  const kind = isOld ? "a file without auto_vacuum" : "a file";
 
   test.serial(`${kind} shrinks while it is idle`, async (t) => {
     using world = await filled(isOld);

@@ -161,7 +161,7 @@ test("a shard gives nothing away if it has no history, or only keys that are too
   t.deepEqual(nextMove(all, machine.state, 1_000), { keys: { from: "b\0", to: null }, to: 1 });
 });
 
-test("a snapshot has the earliest format that holds the state, so that earlier releases can read it", (t) => {
+test("a snapshot has the earliest format that holds the state", (t) => {
   const machine = new Machine();
   const formats = [put(["a"]), { type: "advance", revision: 9 }, { type: "keep", kept: "" }].map(
     (command) => {

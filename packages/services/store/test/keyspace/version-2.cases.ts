@@ -92,7 +92,7 @@ test("the counts of abandoned listings are forgotten, the oldest first", (t) => 
   );
 });
 
-test("only commands that earlier releases would apply differently need version 2", (t) => {
+test("only commands that version 0 would apply differently need version 2", (t) => {
   const grant = { type: "grant", ttlMs: 1_000 };
   const earlier = [transaction(put("a", 7)), { ...grant, lease: 7 }, { type: "compact", revision: 1 }];
   const later = [

@@ -25,9 +25,8 @@ export interface Head {
   readonly kept?: Kept;
   readonly quota?: number;
   readonly reserveStart?: number;
-  /** Earlier releases ignore this field. */
   readonly ages?: HistoryAges;
-  /** The changes that revision `compacted` has made. Earlier releases ignore this field. */
+  /** The changes that revision `compacted` has made. */
   readonly atCompacted?: readonly StoredKey[];
 }
 

@@ -95,15 +95,6 @@ export class Keyspace {
   #atCompacted: readonly KeyValue[] | Forgotten["changes"] | undefined = [];
   readonly #rangeCounts: RangeCounts = new RangeCounts();
 
-  /** @deprecated Use `interleaveRevisions`. */
-  readonly takeTurns: Keyspace["interleaveRevisions"] = this.interleaveRevisions;
-  /** @deprecated Use `addEmptyRevision`. */
-  readonly pass: Keyspace["addEmptyRevision"] = this.addEmptyRevision;
-  /** @deprecated Use `changesAfter`. */
-  readonly doneAfter: Keyspace["changesAfter"] = this.changesAfter;
-  /** @deprecated Use `firstStepTo`. */
-  readonly restOnTheWayTo: Keyspace["firstStepTo"] = this.firstStepTo;
-
   constructor(
     limits: HistoryLimits,
     versions: VersionStore,
@@ -164,7 +155,7 @@ export class Keyspace {
 
   /**
    * The changes that revision `compacted` has made, without their previous versions. etcd's watches may start at this revision.
-   * Undefined after a snapshot of an earlier release. No command depends on them, so members need not agree. May read the disk.
+   * Undefined after a snapshot without them. No command depends on them, so members need not agree. May read the disk.
    */
   get atCompacted(): readonly KeyValue[] | undefined {
     if (typeof this.#atCompacted === "function") this.#atCompacted = this.#atCompacted();

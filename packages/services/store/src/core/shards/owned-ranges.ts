@@ -12,12 +12,6 @@ export interface OwnedRange extends KeyRange {
 export class OwnedRanges {
   readonly now: readonly OwnedRange[];
   readonly past: readonly OwnedRange[];
-  /** @deprecated Use `add`. */
-  readonly take: OwnedRanges["add"] = this.add;
-  /** @deprecated Use `remove`. */
-  readonly give: OwnedRanges["remove"] = this.remove;
-  /** @deprecated Use `compact`. */
-  readonly forget: OwnedRanges["compact"] = this.compact;
 
   constructor(now: readonly OwnedRange[], past: readonly OwnedRange[] = []) {
     this.now = now;

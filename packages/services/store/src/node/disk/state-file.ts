@@ -187,7 +187,7 @@ function createTables(file: SqliteFile): void {
   file.exec(
     `${partsSchema} ${keyIndexSchema} ${versionRowsSchema} ${revisionBlocksSchema} CREATE TABLE rest (name TEXT PRIMARY KEY, value BLOB)`,
   );
-  // Earlier releases would take the file for an empty store. These rows make them refuse the file as a later release's.
+  // A reader of the first format would take the file for an empty store. These rows make it refuse the file.
   const refusal = compact<{ readonly format: number }>().encode({ format: 5 });
   for (const name of ["counts", "head"]) file.run("INSERT INTO rest VALUES (?, ?)", name, refusal);
 }

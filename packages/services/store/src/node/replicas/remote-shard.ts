@@ -42,7 +42,7 @@ interface News extends ReportedMembers {
   readonly revision: number;
   readonly reach: number;
   readonly bytes: number;
-  /** Earlier releases leave these two out. */
+  /** Only members know these two. */
   readonly keys?: number;
   readonly requiredVersion?: number;
   readonly written: number;
@@ -51,13 +51,12 @@ interface News extends ReportedMembers {
 }
 
 type Question =
-  /** With `costOf`, asks for that transaction's cost instead. Earlier releases would propose a question of a new type. */
   | {
       readonly type: "read";
       readonly query: Query;
       readonly options: ReadOptions;
-      readonly costOf?: Transaction;
     }
+  | { readonly type: "cost"; readonly transaction: Transaction }
   | { readonly type: "history"; readonly keys: KeyRange; readonly after: number }
   | {
       readonly type: "extent";
@@ -76,13 +75,11 @@ const pageBytesMax = 2 ** 22;
 /** A query without a response is first repeated after this time, because messages may be lost. */
 const patienceMs = 2_000;
 
-const nothing: Query = { revision: 0, if: [], do: [], else: [] };
-
 /** Stands in for the update after the current command. The update is created only if a follower needs it encoded. */
 const latestNews: Message = { type: "tick" };
 
 function isQuery({ type }: Message): boolean {
-  return type === "read" || type === "history" || type === "extent";
+  return type === "read" || type === "cost" || type === "history" || type === "extent";
 }
 
 function named(group: string): string {
@@ -241,8 +238,9 @@ export async function serveRemoteShards(
 
 async function answer(member: Group, message: Command | Question, wait: Wait): Promise<Reply> {
   switch (message.type) {
+    case "cost":
+      return member.inspect(({ keyspace }) => costOf(keyspace, message.transaction), wait);
     case "read":
-      if (message.costOf) return member.inspect(({ keyspace }) => costOf(keyspace, message.costOf!), wait);
       return shortened(message.query, await member.read(message.query, { ...message.options, ...wait }));
     case "history":
       return member.inspect(
@@ -352,17 +350,9 @@ export class RemoteShard implements AsyncDisposable {
   }
 
   async cost({ if: conditions, do: steps, else: others }: Transaction, wait: Wait): Promise<Cost> {
-    const costOf = { if: conditions, do: steps, else: others };
+    const transaction = { if: conditions, do: steps, else: others };
     try {
-      const cost = (await this.#ask({ type: "read", query: nothing, options: {}, costOf }, wait)) as
-        | Cost
-        | Result;
-      if ("count" in cost) return cost;
-      throw new MemberRefusedError(
-        "A member",
-        "",
-        "it runs an earlier release, which serves no clients of a sharded store.",
-      );
+      return (await this.#ask({ type: "cost", transaction }, wait)) as Cost;
     } catch (error) {
       throw error instanceof MemberRefusedError && error.reason === "STORE_LIMIT" ? tooCostly() : error;
     }

@@ -49,12 +49,7 @@ export class ReplicaPlacement {
     this.#host = host;
     this.#replicas = replicas;
     this.#names = names;
-    // A plan with no replicas would make a leader remove every member.
-    this.#plan = plan?.replicas === 0 ? undefined : plan;
-    if (plan && !this.#plan)
-      host.warn(
-        `This node moves no replicas of ${names[0]}, because it has no initial voters: set the option replicas.`,
-      );
+    this.#plan = plan;
     this.#update();
   }
 

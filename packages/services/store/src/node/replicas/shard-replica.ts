@@ -35,6 +35,8 @@ export interface ShardReplicaParts {
   readonly timeoutMs: number;
   /** Whether the order of writes matters. Later writes would overtake one that waits for a silent member. */
   readonly endsAtSilence?: boolean;
+  /** Whether the store has several groups. */
+  readonly hasShards?: boolean;
   /** Opens this node's replica; undefined if this node can never be a member. */
   readonly open?: () => Promise<GroupParts>;
 }
@@ -77,7 +79,8 @@ export class ShardReplica implements AsyncDisposable {
   }
 
   #groupOf(opened: GroupParts): Group {
-    return new Group(this.#parts.host, opened, (at) => {
+    const { host, timeoutMs, hasShards = false } = this.#parts;
+    return new Group(host, { ...opened, timeoutMs, hasShards }, (at) => {
       this.#service?.onChange(at);
       this.#onNews();
     });

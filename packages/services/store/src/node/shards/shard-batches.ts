@@ -5,7 +5,6 @@ import {
   type BatchResult,
   resultFor,
   sizeOfBatch,
-  takesBatches,
   transactionFor,
   type WriteResult,
 } from "../../core/batch.ts";
@@ -45,12 +44,7 @@ export function proposeByShard(parts: ShardBatchParts, batch: Batch, wait: Wait)
   const results: Promise<WriteResult>[] = [];
   for (const [shard, places] of Map.groupBy(writes.keys(), ownerOf)) {
     const own: Batch = { ...batch, writes: places.map((i) => writes[i]!) };
-    if (
-      !shard ||
-      places.length === 1 ||
-      !takesBatches(shard.status()) ||
-      sizeOfBatch(own).bytes > parts.bytesMax
-    ) {
+    if (!shard || places.length === 1 || sizeOfBatch(own).bytes > parts.bytesMax) {
       for (const i of places) results[i] = alone(i, wait);
       continue;
     }

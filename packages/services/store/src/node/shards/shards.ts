@@ -1,7 +1,7 @@
 import type { Host, Wait } from "@coterie/host";
 import { type LogStatus, type ReadOptions, TimeoutError } from "@coterie/log-engine";
 import { Deadline } from "@coterie/node-kit";
-import { type Batch, takesBatches, type WriteResult } from "../../core/batch.ts";
+import type { Batch, WriteResult } from "../../core/batch.ts";
 import {
   type Command,
   isListing,
@@ -109,7 +109,7 @@ export class Shards implements Base {
     switch (command.type) {
       case "transaction":
         return this.#whereKeysAre(command, wait, (shard, left) =>
-          shard.propose(this.#behindOthers(readableBy(shard, command), shard), { ...wait, ...left }),
+          shard.propose(this.#behindOthers(command, shard), { ...wait, ...left }),
         );
       case "grant":
         return this.#grant(command.ttlMs, wait);
@@ -403,13 +403,6 @@ export class Shards implements Base {
     for (const migrator of this.#migrators) migrator.close();
     await Promise.all(this.all.map((shard) => shard[Symbol.asyncDispose]()));
   }
-}
-
-/** A shard may get its new version later than the first shard. */
-function readableBy(shard: ShardReplica, command: Extract<Command, { type: "transaction" }>): typeof command {
-  if (!command.omitsAnswers || takesBatches(shard.status())) return command;
-  const { omitsAnswers: _, version: __, ...earlier } = command;
-  return earlier;
 }
 
 /** Ignores an error if the command may have been committed. The caller then checks again. */

@@ -10,7 +10,6 @@ import {
   isShortPut,
   type ShortPut,
   sizeOfWrite,
-  takesBatches,
   transactionFor,
   unbounded,
   type Write,
@@ -33,17 +32,15 @@ export class Writer {
   readonly #batcher: Batcher<WriteCall> = new Batcher({ send: (calls) => this.#send(calls) });
   /** The calls that the base has not got yet. */
   #held = 0;
-  #takesBatches = false;
 
   constructor(base: Base) {
     this.#base = base;
   }
 
-  /** How many writes may share a command; 0 until all members know `batchVersion`. */
+  /** How many writes may share a command; 0 if the log or the gateway takes no batches. */
   get #countMax(): number {
     if (this.#base.offer) return this.#base.offer.writesMax;
-    this.#takesBatches ||= fitsBatches(this.#base.commandBytesMax) && takesBatches(this.#base.status());
-    return this.#takesBatches ? batchLimits.count : 0;
+    return fitsBatches(this.#base.commandBytesMax) ? batchLimits.count : 0;
   }
 
   /** Resolves with the revision. */
