@@ -1,10 +1,13 @@
-import { testObjects } from "@coterie/objects/testing";
+import { testCluster } from "@coterie/cluster/testing";
 import { runsOf } from "@coterie/objects/workflows";
 import test from "ava";
 import { definitions } from "../src/auction.ts";
 
 test("the highest bid wins when the time is up, and is charged once, declined, or expires", async (t) => {
-  await using objects = await testObjects(definitions);
+  await using cluster = await testCluster();
+  const objects = await cluster.objects(definitions, { runs: false });
+  const worker = cluster.instance();
+  await worker.objects(definitions);
   const room = objects.get("room", "hall");
   const as = (user: string, method: string, argument: unknown) =>
     objects.call("room", "hall", method, [argument], { caller: { user } });
@@ -14,12 +17,13 @@ test("the highest bid wins when the time is up, and is charged once, declined, o
   await t.throwsAsync(room.offer({ title: "Vase", seconds: 30 }), { message: /current lot/ });
   await as("ada", "bid", { number: 1, amount: 100 });
   await t.throwsAsync(as("bob", "bid", { number: 1, amount: 100 }), { message: "Bid more than $100." });
-  await objects.advance(29_000);
+  await cluster.advance(29_000);
   await as("bob", "bid", { number: 1, amount: 600 });
-  await objects.restart();
-  await objects.advance(4_000);
+  await worker.close();
+  await cluster.instance().objects(definitions);
+  await cluster.advance(4_000);
   t.is(await status(), "open");
-  await objects.advance(1_000);
+  await cluster.advance(1_000);
   await t.throwsAsync(as("ada", "bid", { number: 1, amount: 700 }), { message: "This lot is closed." });
   await t.throwsAsync(as("ada", "pay", 1), { message: /owe nothing/ });
   await Promise.all([as("bob", "pay", 1), as("bob", "pay", 1)]);
@@ -31,9 +35,9 @@ test("the highest bid wins when the time is up, and is charged once, declined, o
   ] as const) {
     await room.offer({ title: "Vase", seconds: 30 });
     await as("bob", "bid", { number, amount: 401 });
-    await objects.advance(30_000);
+    await cluster.advance(30_000);
     if (outcome === "declined") await as("bob", "pay", number);
-    else await objects.advance(60_000);
+    else await cluster.advance(60_000);
     await runsOf(objects).result("payment", `hall/${number}`);
     t.is(await status(), outcome);
   }

@@ -4,7 +4,7 @@ import { createHost } from "@coterie/host";
 import { createRaft } from "@coterie/raft";
 import { createStore } from "@coterie/store";
 import { createObjects, defineObject } from "../src/index.ts";
-import { defineWorkflow, resultOf } from "../src/workflows/index.ts";
+import { defineWorkflow, runsOf } from "../src/workflows/index.ts";
 
 export interface Start {
   readonly id: string;
@@ -53,7 +53,7 @@ const works: Readonly<Record<Work, () => Promise<unknown>>> = {
   async workflow() {
     const name = `${id}-${host.epoch}-${calls++}`;
     await objects.get("threeSteps", name, wait).start(0);
-    const result = await resultOf(objects, "threeSteps", name, wait);
+    const result = await runsOf(objects).result("threeSteps", name, wait);
     if (result !== 3) throw new Error(`a run ended with ${result}`);
   },
 };

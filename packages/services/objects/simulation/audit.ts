@@ -1,6 +1,8 @@
 // What must be true in the end, once the nodes are healthy.
+
 import { dataPrefix, keysOf } from "../src/core/keys.ts";
 import { hasState, parkedAt } from "../src/core/storage/record.ts";
+import { runsOf } from "../src/workflows/index.ts";
 import { readRun } from "../src/workflows/search/run-index.ts";
 import { cells, endRun } from "./calls.ts";
 import { followed, type Member } from "./member.ts";
@@ -116,7 +118,7 @@ async function auditRun(member: Member, name: string): Promise<boolean> {
   const { objects, observer } = member;
   const run = observer.runs.get(name)!;
   const { isConfirmed } = run;
-  const found = await objects.get("order", name, wait).inspect();
+  const found = await runsOf(objects).get("order", name, wait);
   if (found === null) {
     observer.expect(!isConfirmed, `${name} was confirmed, but does not exist`);
     return true;
@@ -126,7 +128,7 @@ async function auditRun(member: Member, name: string): Promise<boolean> {
     run.isConfirmed = true;
     return false;
   }
-  const { status, result = [] } = found;
+  const { status, output: result = [] } = found;
   const isRight =
     run.ending === "cancel"
       ? status === "cancelled" && run.hasRunLastStep

@@ -110,10 +110,10 @@ export interface Order {
  * recorded, shows when a later step runs again, and in the result of the run.
  */
 function defineWorkflows({ observer, pause }: Surroundings) {
-  const retries = { retries: 100, backoffMs: 50 };
+  const retries = { attemptsMax: 101, backoffMs: 50 };
   const work =
     (id: string, step: string, before: readonly string[], takesMs: number, fails = 0) =>
-    async ({ key }: { key: string }) => {
+    async ({ idempotencyKey: key }: { idempotencyKey: string }) => {
       observer.agree(`the key of step ${step} of ${id}`, key);
       for (const [i, result] of before.entries()) observer.agree(`result ${i} of ${id}`, result);
       const execution = observer.count(`${step} of ${id}`);
@@ -143,7 +143,7 @@ function defineWorkflows({ observer, pause }: Surroundings) {
       try {
         if (hasRefund)
           await run
-            .step("ship", () => Promise.reject(new Error("sold out")), { retries: 0 })
+            .step("ship", () => Promise.reject(new Error("sold out")), { attemptsMax: 1 })
             .catch((error) => {
               if (error instanceof WorkflowCancelledError) throw error;
               return run.step("refund", work(run.id, "refund", [], takesMs, 1), retries);
@@ -169,7 +169,7 @@ function defineWorkflows({ observer, pause }: Surroundings) {
   const brief = defineWorkflow({
     keepMs: 1_000,
     async run(run, sentAt: Date) {
-      const seen = await run.step("note", ({ key }) => {
+      const seen = await run.step("note", ({ idempotencyKey: key }) => {
         observer.agree(`the key of ${run.id}`, key);
         return new Map([[1n, sentAt]]);
       });

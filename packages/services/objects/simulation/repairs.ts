@@ -1,7 +1,7 @@
 // Runs that fail and are retried, that wait for limits, that stream, and that continue as new ones, with their checks.
 import type { Wait } from "@coterie/host";
 import type { Objects } from "../src/index.ts";
-import { defineWorkflow, type RunStreamEvent, searchRuns, streamOf } from "../src/workflows/index.ts";
+import { defineWorkflow, type RunStreamEvent, runsOf } from "../src/workflows/index.ts";
 import { type ReadRun, scanRuns } from "../src/workflows/search/run-index.ts";
 import type { Job, Observer } from "./observer.ts";
 
@@ -23,7 +23,7 @@ export function defineRepairs({ observer, pause }: Surroundings) {
         "talk",
         async (step) => {
           const execution = observer.count(`talk of ${what}`);
-          observer.agree(`the key of talk of ${what}`, step.key);
+          observer.agree(`the key of talk of ${what}`, step.idempotencyKey);
           await checkSlots(step.objects, observer, run.id, step.attempt);
           for (let i = 0; i < chunks; i++) {
             void step.write(`${execution}.${i}`);
@@ -32,17 +32,17 @@ export function defineRepairs({ observer, pause }: Surroundings) {
           }
           return execution;
         },
-        { retries: 100, backoffMs: 50 },
+        { attemptsMax: 101, backoffMs: 50 },
       );
       // A result is committed together with the next step. Until then, a node that has lost the run may see another one.
       const agree = (): void => observer.agree(`the result of talk of ${what}`, said);
-      const check = (step: { key: string }): void => {
+      const check = (step: { idempotencyKey: string }): void => {
         agree();
-        observer.agree(`the key of check of ${name}`, step.key);
+        observer.agree(`the key of check of ${name}`, step.idempotencyKey);
         if (!observer.fixed.has(name)) throw new Error("not fixed");
       };
       if (hasChild) await run.child("part", "job", { ...given, hasChild: false }, { key });
-      else await run.step("check", check, { retries: 0 });
+      else await run.step("check", check, { attemptsMax: 1 });
       agree();
       // The run may leave the memory here, and is then replayed after its retry.
       await run.sleep("rest", 400);
@@ -55,7 +55,7 @@ export function defineRepairs({ observer, pause }: Surroundings) {
     async run(run, before: readonly number[]): Promise<readonly number[]> {
       const value = await run.waitForEvent<number | null>("value");
       if (value === null) return before;
-      await run.step("note", ({ key }) => {
+      await run.step("note", ({ idempotencyKey: key }) => {
         observer.agree(`the key of round ${before.length}`, key);
         observer.agree(`the round of key ${key}`, before.length);
       });
@@ -87,7 +87,7 @@ type Repairs = Objects<ReturnType<typeof defineRepairs>>;
 /** Retries the job if it has failed. Resolves with its state before that. */
 async function repair(objects: Repairs, observer: Observer, { name, ending }: Job, wait: Wait) {
   const run = objects.get("job", name, wait);
-  const found = await run.inspect();
+  const found = await runsOf(objects).get("job", name, wait);
   if (found?.status !== "failed") return found;
   observer.fixed.add(name);
   const child = ending === "retry child" ? found.steps.at(-1)?.child : undefined;
@@ -103,7 +103,7 @@ async function readStream(
   wait: Wait,
 ): Promise<RunStreamEvent[]> {
   const events: RunStreamEvent[] = [];
-  for await (const event of streamOf(objects, "job", name, { signal: wait.signal })) {
+  for await (const event of runsOf(objects).stream("job", name, { signal: wait.signal })) {
     observer.agree(`event ${events.length} of ${name}`, JSON.stringify(event));
     events.push(event);
   }
@@ -149,7 +149,7 @@ export async function auditJob(
   observer.expect(found !== null || !isConfirmed, `${name} was confirmed, but does not exist`);
   if (found === null) return true;
   if (found.status !== "completed" && found.status !== "cancelled") return false;
-  const { runs } = await searchRuns(objects, { type: "job", tags: [name], status: found.status, ...wait });
+  const { runs } = await runsOf(objects).search({ type: "job", tags: [name], status: found.status, ...wait });
   observer.expect(runs.length === 1, `the search has found ${name} ${runs.length} times`);
   if (found.status === "cancelled") {
     observer.expect(job.ending === "force", `${name} was cancelled`);
@@ -160,12 +160,12 @@ export async function auditJob(
     .slice(events.findLastIndex(({ type }) => type !== "chunk") + 1)
     .map((event) => "value" in event && event.value);
   const isFrom = (execution: unknown): boolean => said.every((chunk, i) => chunk === `${execution}.${i}`);
-  const isComplete = isFrom(found.result) && said.length === chunks;
+  const isComplete = isFrom(found.output) && said.length === chunks;
   const isLost = found.steps[0]!.lostAttempts !== undefined || observer.lostTalks.has(name);
   if (isLost && !isComplete) observer.exceptions.push("result-of-lost-attempt");
   observer.expect(
     isComplete || (isLost && isFrom(Number.parseInt(`${said[0]}`, 10))),
-    `${name} has the result ${found.result}, and the stream ${JSON.stringify(events)}`,
+    `${name} has the result ${found.output}, and the stream ${JSON.stringify(events)}`,
   );
   return !found.retries || observer.reported.has(name);
 }
@@ -173,10 +173,10 @@ export async function auditJob(
 export async function auditLoop(objects: Repairs, observer: Observer, wait: Wait): Promise<boolean> {
   const run = objects.get("loop", "loop", wait);
   observer.isLoopEnding = true;
-  const found = await run.inspect();
+  const found = await runsOf(objects).get("loop", "loop", wait);
   if (found?.status === "running" && !found.events.length) await run.send("value", null);
   if (found?.status === "running" || found?.status === "blocked") return false;
-  const values = found?.result ?? [];
+  const values = found?.output ?? [];
   const isRight =
     new Set(values).size === values.length && [...observer.fed].every((value) => values.includes(value));
   observer.expect(isRight, `the loop got ${[...observer.fed]}, and is ${JSON.stringify(found)}`);

@@ -9,7 +9,7 @@ import { ObjectOptionError } from "./errors.ts";
 export function checkWait(call: string, options: Wait, others: readonly string[] = []): void {
   if (typeof options !== "object" || options === null)
     throw new ObjectOptionError(`The options of ${call} must be an object, not ${String(options)}.`);
-  refuseUnknown(call, options, ["signal", "timeoutMs", ...others]);
+  refuseUnknown(call, options, ["signal", "timeoutMs", ...others], ObjectOptionError);
   const { signal, timeoutMs = 0 } = options;
   if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
     throw new ObjectOptionError(`timeoutMs must be a number of at least 0, not ${String(timeoutMs)}.`);

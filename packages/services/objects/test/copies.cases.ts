@@ -3,13 +3,13 @@ import { fileURLToPath } from "node:url";
 import test from "ava";
 import { build } from "esbuild";
 import { ObjectLimitError } from "../src/index.ts";
-import { testObjects } from "../src/testing.ts";
 import {
   connectTasks,
   NonRetryableError,
   StepFailedError,
   WorkflowFailedError,
 } from "../src/workflows/index.ts";
+import { testObjects } from "./support/memory-objects.ts";
 
 test("copies: definitions, errors and functions of another copy work", async (t) => {
   const { outputFiles } = await build({

@@ -14,7 +14,7 @@ import { createObjects } from "../src/index.ts";
 import { sweepDeleted } from "../src/legacy/deleted-records.ts";
 import { Committer } from "../src/node/storage/committer.ts";
 import { limitedWarnings } from "../src/node/warnings.ts";
-import { defineWorkflow, listRuns, resultOf } from "../src/workflows/index.ts";
+import { defineWorkflow } from "../src/workflows/index.ts";
 import { StrandedAlarms } from "../src/workflows/without-worker/stranded-alarms.ts";
 import { onStore, upTo } from "./support/store.ts";
 
@@ -205,26 +205,6 @@ test("crowds: calls that together exceed a transaction all commit, and long list
     t.deepEqual([await call("numbers", 6), await call("numbers", 2_006)], [upTo(1_000, 7), upTo(400, 2_007)]);
     const answers = await Promise.all(upTo(6).map(() => call("answer", 100_000)));
     t.deepEqual(answers.map(Number), upTo(6, 1));
-
-    const ids = upTo(101, 100).map(String);
-    await Promise.all(ids.map((id) => objects.call("flow", id, "start", [id])));
-    await resultOf(objects, "flow", "200");
-    // Some runs are deleted between the list and their summaries.
-    const isGone = (id) => id % 30 === 0;
-    const thinned = {
-      list: (...values) => objects.list(...values),
-      call: async (type, id, ...rest) => (isGone(id) ? null : objects.call(type, id, ...rest)),
-    };
-    for (const [after, limit] of [
-      [undefined, 1_000],
-      ["110", 51],
-      ["119", 1],
-      ["170", 50],
-    ])
-      t.deepEqual(
-        (await listRuns(thinned, "flow", { after, limit })).map(({ id }) => id),
-        ids.filter((id) => !isGone(id) && id > (after ?? "")).slice(0, limit),
-      );
   });
 });
 

@@ -9,7 +9,8 @@ import { createTasks } from "@coterie/tasks";
 import { allTrials, depth, isShort } from "@coterie/test-support";
 import test from "ava";
 import { createObjects } from "../src/index.ts";
-import { connectTasks, defineWorkflow, resultOf } from "../src/workflows/index.ts";
+import { connectTasks, defineWorkflow } from "../src/workflows/index.ts";
+import { resultOf } from "./support/runs.ts";
 
 /** Names a step of the store after the kinds of keys that it uses, such as "put data/box, put due/box". */
 function nameOf({ type = "", do: operations }) {
@@ -266,7 +267,7 @@ function stepsOn(host, attempts) {
   return (run, name, given, options) =>
     run.step(
       name,
-      async ({ key, attempt }) => {
+      async ({ idempotencyKey: key, attempt }) => {
         const one = {
           name,
           key,

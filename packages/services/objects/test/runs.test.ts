@@ -5,3 +5,4 @@ import "./workflows/definitions.cases.ts";
 import "./workflows/limiter.cases.ts";
 import "./workflows/streams.cases.ts";
 import "./workflows/stored-steps.cases.ts";
+import "./workflows/refused-options.cases.ts";

@@ -1,5 +1,5 @@
 import { WebSocketLink } from "@coterie/node-kit/web-client";
-import { decode, encodeMessage, isRich } from "../core/values/json.ts";
+import { decode, encodeMessage } from "../core/values/json.ts";
 import type { Definitions } from "../definition.ts";
 import { Calls } from "./calls.ts";
 import { GatewayError } from "./error.ts";
@@ -12,7 +12,13 @@ import {
   type Problem,
   type ToClient,
   type ToGateway,
+  VERSION,
 } from "./wire.ts";
+
+const OUTDATED: Problem = {
+  code: "unavailable",
+  message: `The server runs Coterie 1.x, and this page needs 2.0. Upgrade the server. See "From 1.x" in the manual's page on upgrades.`,
+};
 
 /**
  * Connects to `serveObjects`, and reconnects until it is closed. With several addresses, it tries them in turn. An address may
@@ -96,17 +102,12 @@ class Client implements Session {
   }
 
   send(message: ToGateway): Problem | undefined {
-    const text = encodeMessage(message.kind === "open" ? { ...message, readsRich: true } : message);
+    const text = encodeMessage(message);
     // In both cases, the server would close the whole connection.
     if (new TextEncoder().encode(text).length > (this.limits?.messageBytesMax ?? Infinity)) {
       const subject = message.kind === "open" ? "The name, token and argument exceed" : "The call exceeds";
       return { code: "limit", message: `${subject} the server's messageBytesMax.` };
     }
-    if (isRich(text) && !this.limits?.readsRich)
-      return {
-        code: "invalid",
-        message: "The argument must be JSON. Update @coterie/objects on the server.",
-      };
     if (this.#socket?.readyState === WebSocket.OPEN) this.#socket.send(text);
     return undefined;
   }
@@ -129,6 +130,10 @@ class Client implements Session {
       return this.reconnect();
     }
     if (message.kind === "limits") {
+      const isCurrent = message.version === VERSION;
+      this.#problem = isCurrent ? undefined : OUTDATED;
+      // The page has sent nothing yet. Another address may be upgraded, and this one will be.
+      if (!isCurrent) return this.reconnect();
       this.limits = message;
       for (const object of this.objects) void object.connect();
     } else if (message.kind !== "pong") {

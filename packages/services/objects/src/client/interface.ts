@@ -69,7 +69,7 @@ export interface RemoteObject<Of extends AnyDefinition = AnyDefinition> {
   /** The number of the last broadcast that this client has; undefined before it follows the object. */
   readonly sequence: number | undefined;
   /** Changes when the store is restored. To continue after a reload, save it together with `sequence`. */
-  readonly history?: string | undefined;
+  readonly history: string | undefined;
   /** Stops the listeners, and rejects pending calls. */
   close(): void;
 }

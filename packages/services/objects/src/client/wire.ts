@@ -1,7 +1,9 @@
 // The messages between a client and the gateway. Each is one WebSocket text message, in the format of `core/values/json.ts`.
 
-export const PROTOCOL = "coterie.objects.1";
-/** Like `PROTOCOL`, but the page first proves its origin. */
+/** The version of these messages. A page names it in `PROTOCOL`, and a gateway in its first message. */
+export const VERSION = 2;
+export const PROTOCOL = "coterie.objects.2";
+/** Offered next to `PROTOCOL`, by a page that can prove its origin. It is the same in all versions, so that a refusal reaches any page. */
 export const CHECKED_PROTOCOL = "coterie.objects.1.check";
 
 /** The values of `GatewayError.code`: why a browser's call failed, or why its object was closed. */
@@ -44,7 +46,7 @@ export type ProblemCode =
    */
   | "internal"
   /**
-   * The cluster is unavailable, or `authorize` or the token function is failing. The client retries automatically.
+   * The cluster is unavailable, or `authorize` or the token function is failing, or the gateway needs an upgrade. The client retries automatically.
    * - May have happened: check `mayCommit`
    * - What to do: If the problem persists, check the server's log and the token function.
    */
@@ -102,11 +104,9 @@ export interface Open {
   readonly session: string;
   /** The last broadcast that the client has. */
   readonly after?: number | undefined;
-  /** The `historyId` of the store from which the client has its data. Earlier releases neither send nor read it. */
+  /** The `historyId` of the store from which the client has its data. */
   readonly history?: string | undefined;
   readonly load?: Invocation | undefined;
-  /** The client reads values that are not JSON. */
-  readonly readsRich?: boolean;
 }
 
 export interface Call extends Invocation {
@@ -126,8 +126,6 @@ export type ToGateway =
 export interface Limits {
   readonly callsMax: number;
   readonly messageBytesMax: number;
-  /** The gateway reads values that are not JSON. */
-  readonly readsRich?: boolean;
 }
 
 /** The point after which a channel's broadcasts begin. */
@@ -151,5 +149,5 @@ export type ChannelEvent =
 
 export type ToClient =
   | (ChannelEvent & { readonly channel: number })
-  | ({ readonly kind: "limits" } & Limits)
+  | ({ readonly kind: "limits"; readonly version: number } & Limits)
   | { readonly kind: "pong" };

@@ -3,7 +3,7 @@ import type { Audience, Broadcast, ClientConnection } from "../definition.ts";
 import { ObjectOptionError } from "../errors.ts";
 import { decode } from "./values/json.ts";
 
-/** Earlier releases cannot decode a text with this mark, so their gateways never send it to the wrong clients. */
+/** No value begins with this mark. */
 const mark = "@";
 const fields: readonly string[] = ["users", "tags", "exceptUsers"];
 

@@ -84,7 +84,7 @@ export interface Due {
   readonly revision: number;
 }
 
-/** Each lost attempt is a space, because earlier releases read the whole value as a number. */
+/** The version, and a space for each lost attempt. */
 export const dueValue = (version: number, lostAttempts = 0): string =>
   `${version}${" ".repeat(lostAttempts)}`;
 

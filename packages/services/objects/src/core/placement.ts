@@ -10,7 +10,7 @@ export interface Member {
   readonly versions: ReadonlyMap<string, number>;
   /** The types that are workflows. */
   readonly workflows: ReadonlySet<string>;
-  /** The methods of the types that are no workflows. Earlier releases do not list them. */
+  /** The methods of the types that are no workflows. */
   readonly methods?: ReadonlyMap<string, readonly string[]>;
   /** The types that this node leaves to others, because it lacks a method that is being called. */
   readonly yielded?: ReadonlySet<string>;
@@ -18,26 +18,17 @@ export interface Member {
   readonly isLeaving: boolean;
   /** The objects that stay on this node until their work is done, as `holdOf` names them. */
   readonly held: ReadonlySet<string>;
-  /** `held` accounts for all nodes that have registered up to this revision. Infinite for a release that holds nothing. */
+  /** `held` accounts for all nodes that have registered up to this revision. Infinite for a stored entry without it. */
   readonly seen: number;
-  /** Earlier releases cannot call the objects of a client. */
-  readonly reachesClients?: true;
-  /** Earlier releases do not write the index of runs. */
-  readonly indexesRuns?: boolean | undefined;
-  /** Whether the node writes its entry again when it is doubted. Earlier releases and clients do not. */
-  readonly answersDoubts?: true;
   /** Set by another node that cannot connect to this one. */
   readonly isDoubted?: true;
 }
 
 export const holdOf = (type: string, name: string): string => fingerprint(`${type}/${name}`);
 
-/**
- * Earlier releases read only `session` and `versions`. So a node that leaves has its types in another field. A client has its
- * session in another field, so that they ignore it. They see version 0 of a yielded type, which runs no call.
- */
+/** A node that leaves has its types in `leaving`, and a client has its session in `client`. A yielded type is offered as version 0. */
 export function encodeMember(member: Member): string {
-  const { id, session, versions, workflows, isLeaving, held, seen, reachesClients, indexesRuns } = member;
+  const { id, session, versions, workflows, isLeaving, held, seen } = member;
   const yielded = [...versions].filter(([type]) => member.yielded?.has(type));
   const offered = [...versions].map(([type, version]) => [type, member.yielded?.has(type) ? 0 : version]);
   const types = isLeaving ? { versions: [], leaving: offered } : { versions: offered };
@@ -50,9 +41,6 @@ export function encodeMember(member: Member): string {
     yielded: yielded.length > 0 ? yielded : undefined,
     held: [...held],
     seen,
-    reachesClients,
-    indexesRuns,
-    answersDoubts: member.answersDoubts,
     isDoubted: member.isDoubted,
   });
 }
@@ -60,7 +48,7 @@ export function encodeMember(member: Member): string {
 /** Returns undefined for a value that no node has written. */
 export function decodeMember(id: string, text: string): Member | undefined {
   try {
-    const { client, session = client, reachesClients, indexesRuns, ...rest } = JSON.parse(text);
+    const { client, session = client, ...rest } = JSON.parse(text);
     const { versions, leaving, workflows, held, seen = Number.POSITIVE_INFINITY } = rest;
     if (typeof session !== "string") return undefined;
     return {
@@ -73,9 +61,6 @@ export function decodeMember(id: string, text: string): Member | undefined {
       isLeaving: leaving !== undefined,
       held: new Set(held),
       seen,
-      ...(reachesClients && { reachesClients: true }),
-      ...(indexesRuns && { indexesRuns: true }),
-      ...(rest.answersDoubts && { answersDoubts: true }),
       ...(rest.isDoubted && { isDoubted: true }),
     };
   } catch {
@@ -115,13 +100,13 @@ export class Placement {
 
   /**
    * Whether all nodes with this type treat it as a workflow. A run then goes to a node with the newest version, whatever version
-   * its caller has. If no node has the run's own version, an older node takes the run, and blocks it.
+   * its caller has. If no node has the run's own version, a node with a lower version takes the run, and blocks it.
    */
   isWorkflow(type: string): boolean {
     return this.#offerOf(type).isWorkflow;
   }
 
-  /** Whether nodes have this type, and all of them say that it is no workflow. Earlier releases do not say. */
+  /** Whether nodes have this type, and all of them say that it is no workflow. A stored entry without `seen` does not say. */
   isPlainObject(type: string): boolean {
     const { members } = this.#offerOf(type);
     return (
@@ -187,9 +172,6 @@ function hashingOf(offer: Offer, type: string, version: number): Rendezvous | un
   if (able.some(({ isLeaving }) => !isLeaving)) able = able.filter(({ isLeaving }) => !isLeaving);
   const willing = able.filter(({ yielded }) => !yielded?.has(type));
   if (willing.length > 0) able = willing;
-  // A node that does not see clients must choose the same owner as the others.
-  const nodes = able.filter(({ id }) => !isClient(id));
-  if (nodes.length > 0 && offer.members.some(({ reachesClients }) => !reachesClients)) able = nodes;
   if (offer.isWorkflow) able = from(able, newestOf(able, type));
   return able.length === 0 ? undefined : new Rendezvous(able.map(({ id }) => id));
 }

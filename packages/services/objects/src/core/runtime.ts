@@ -63,9 +63,6 @@ export interface WorkflowHooks {
   onAlarmLost(object: ObjectContext, lostAttempts: number): unknown;
 }
 
-/** `start` with options has its own name in messages. Earlier releases then refuse the call, instead of dropping the options. */
-export const startWithOptions = "startWithOptions";
-
 /** Starts a run whose input the worker's schema has refused, although the caller's schema accepts it. */
 export const startAccepted = "_startAccepted";
 
@@ -84,8 +81,7 @@ export const isInvalidInput = (thrown: unknown): boolean =>
 export const isReading = (method: string): boolean => method === "inspect" || method === "_summary";
 
 /**
- * Whether a call of `_summary` may wait for the end of its run. `values` are the caller and the arguments. Earlier releases ignore
- * the second argument, and respond at once.
+ * Whether a call of `_summary` may wait for the end of its run. `values` are the caller and the arguments.
  */
 export const awaitsEnd = (method: string, values: readonly string[]): boolean =>
   method === "_summary" && values[2] === "true";

@@ -49,7 +49,7 @@ export function typeOf(type: string, definition: AnyDefinition): ObjectType {
     isObject(definition) && isObject(definition.methods),
     "be a definition: pass { name: defineObject({ initial, methods }) }",
   );
-  refuseUnknown("defineObject", definition, fields);
+  refuseUnknown("defineObject", definition, fields, ObjectOptionError);
   const { version = 1, initial, migrate, onAlarm, onConnect, onDisconnect, browser = {} } = definition;
   const methods = new Map(Object.entries(definition.methods));
   demand(initial !== undefined, "have an initial state, such as {}");

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import { Heartbeat, POLICY, RESTART, SILENCE_MS_MAX } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
-import type { Call, Open, Problem, ToClient } from "../client/wire.ts";
-import { encodeMessage, isRich } from "../core/values/json.ts";
+import { type Call, type Open, type Problem, type ToClient, VERSION } from "../client/wire.ts";
+import { encodeMessage } from "../core/values/json.ts";
 import { Channel, type Client, type GatewayParts } from "./channel.ts";
 import { parseMessage } from "./parse.ts";
 
@@ -11,10 +11,6 @@ const CLOSE_MS = 1_000;
 const TRY_AGAIN: Problem = {
   code: "unavailable",
   message: "The server is still busy with earlier requests.",
-};
-const JSON_ONLY: Problem = {
-  code: "invalid",
-  message: "The object has sent a value that is not JSON, and this page reads only JSON. Reload the page.",
 };
 
 /** One client's WebSocket. It bounds what the client can make the server hold. */
@@ -30,7 +26,6 @@ export class Connection implements Client {
   readonly #waitingForRoom = new Set<() => void>();
   #cancelTermination: (() => void) | undefined;
   #isClosed = false;
-  #readsRich = false;
 
   constructor(socket: WebSocket, request: IncomingMessage, parts: GatewayParts) {
     this.#socket = socket;
@@ -51,7 +46,7 @@ export class Connection implements Client {
       this.#end();
     });
     const { callsMax, messageBytesMax } = parts.options;
-    this.send({ kind: "limits", callsMax, messageBytesMax, readsRich: true });
+    this.send({ kind: "limits", version: VERSION, callsMax, messageBytesMax });
   }
 
   get bufferedBytes(): number {
@@ -64,11 +59,7 @@ export class Connection implements Client {
 
   send(message: ToClient): void {
     if (this.#isClosed) return;
-    const text = encodeMessage(message);
-    // An older client would reconnect, and get the same message again.
-    if (isRich(text) && !this.#readsRich && "channel" in message)
-      return this.channels.get(message.channel)?.close(JSON_ONLY);
-    this.#socket.send(text, this.#written);
+    this.#socket.send(encodeMessage(message), this.#written);
     if (this.isFull) this.#socket.pause();
   }
 
@@ -117,7 +108,6 @@ export class Connection implements Client {
     }
     if (this.#runningChannels >= 2 * objectsMax)
       return this.send({ kind: "closed", channel, problem: TRY_AGAIN });
-    this.#readsRich = open.readsRich === true;
     const opened = new Channel(this, open, this.#parts, () => this.channels.delete(channel));
     this.channels.set(channel, opened);
     this.#runningChannels++;

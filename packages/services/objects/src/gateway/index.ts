@@ -1,7 +1,5 @@
 export type {
   GatewayCaller,
-  /** @deprecated Use `GatewayCaller`. */
-  GatewayCaller as PageCaller,
   GatewayOptions,
   Grant,
   Visit,

@@ -8,6 +8,7 @@ import type { GatewayParts } from "./channel.ts";
 import { Connection } from "./connection.ts";
 import { ConnectionHooks } from "./connection-hooks.ts";
 import { type GatewayOptions, gatewayTable } from "./options.ts";
+import { refuseOutdated } from "./outdated-pages.ts";
 import { PresenceLists } from "./presence-lists.ts";
 import { PresenceWriter } from "./presence-writer.ts";
 
@@ -63,6 +64,7 @@ export function serveObjects<Types extends Definitions>(
     },
   };
   const connections = new Set<Connection>();
+  const refuse = refuseOutdated(host);
   const acceptor = new WebSocketAcceptor(host, {
     origins: chosen.origins,
     isOpenToAll: options.authorize === undefined,
@@ -71,6 +73,7 @@ export function serveObjects<Types extends Definitions>(
     messageBytesMax: chosen.messageBytesMax,
     upgradeName: "gateway.upgrade",
     open(socket, request) {
+      if (refuse(socket, request)) return;
       if (connections.size >= chosen.connectionsMax) return socket.close(OVERLOADED, "Too many connections.");
       const connection = new Connection(socket, request, parts);
       connections.add(connection);

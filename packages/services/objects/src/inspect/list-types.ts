@@ -45,7 +45,7 @@ export async function listTypes(reading: Reading, prefix: string): Promise<TypeV
   return types;
 }
 
-/** Earlier releases have no index that would show a workflow. */
+/** Stored runs may have no index that would show their workflow. */
 function isRun(record: string): boolean {
   try {
     return runIn(record) !== undefined;
@@ -87,7 +87,7 @@ export async function healthOf(reading: Reading, view: TypeView): Promise<TypeHe
   };
 }
 
-/** An earlier release does not remove these entries, so the records decide. */
+/** A store may have stale entries, so the records decide. */
 async function stuckOf(reading: Reading, { prefix, type }: TypeAddress): Promise<TypeHealth["stuck"]> {
   const list = listOf(prefix, type, "stuck", "");
   const names: string[] = [];

@@ -40,7 +40,7 @@ export interface TypeHealth extends TypeView {
   };
   /** Whether there are runs to delete, which no worker will do. */
   readonly hasExpired?: boolean;
-  /** False while the index may lack runs of an earlier release. */
+  /** False while the index may lack runs that were stored without it. */
   readonly isIndexed: boolean;
 }
 

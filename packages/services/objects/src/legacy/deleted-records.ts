@@ -9,7 +9,7 @@ import type { Removals } from "../node/storage/removals.ts";
 const pageSize = 200;
 
 /**
- * Removes those records, once for each store. One node does it, when no node of an earlier release is left. Returns whether the
+ * Removes those records, once for each store. The first listed node does it. Returns whether the
  * store is clean. Throws the store's errors.
  */
 export async function sweepDeleted(parts: Parts, registry: Registry, removals: Removals): Promise<boolean> {
@@ -17,8 +17,7 @@ export async function sweepDeleted(parts: Parts, registry: Registry, removals: R
   const { prefix } = options;
   if (await store.get(sweptKey(prefix), { signal, consistency: "stale" })) return true;
   const members = [...registry.placement.members.values()].filter(({ id }) => !isClient(id));
-  if (!registry.isListed || members.some(({ id, seen }) => id < host.id || !Number.isFinite(seen)))
-    return false;
+  if (!registry.isListed || members.some(({ id }) => id < host.id)) return false;
   let failure: { readonly error: unknown } | undefined;
   for (let from: string | undefined = dataPrefix(prefix); from !== undefined; ) {
     const { entries, rest } = await store.range(

@@ -3,7 +3,7 @@ import { closable } from "@coterie/node-kit";
 import type { Store } from "@coterie/store";
 import type { Definitions, Objects } from "../definition.ts";
 import type { ObjectsOptions } from "../options.ts";
-import { Relay, reachesClients } from "./calls/relay.ts";
+import { Relay } from "./calls/relay.ts";
 import { ObjectsNode } from "./objects-node.ts";
 import { StoredRoster } from "./placement/stored-roster.ts";
 import { isSharded, readDue, type Wiring } from "./wiring.ts";
@@ -37,7 +37,6 @@ export function namedWorkflows(host: Host, store: Store, { signal }: Wait = {}):
 export function nodeWiring(host: Host, store: Store, prefix: string): Wiring {
   return {
     address: host.id,
-    reachesClients: reachesClients(host),
     isSharded: isSharded(store),
     revision: 0,
     roster: new StoredRoster(store, prefix),

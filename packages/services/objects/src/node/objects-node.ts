@@ -252,7 +252,7 @@ export class ObjectsNode<Types extends Definitions> implements Objects<Types> {
     return this.#alarms.get(due.type)!.start(due);
   }
 
-  /** Looks for alarms that cannot run, and removes what earlier releases have left. A check that fails is repeated later. */
+  /** Looks for alarms that cannot run, and removes the leftover records of deleted objects. A check that fails is repeated later. */
   async #keepStore({ wire }: Setup): Promise<void> {
     const { clock } = this.host;
     for (let isSwept = false; !this.stopped.aborted; ) {

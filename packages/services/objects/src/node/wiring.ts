@@ -8,8 +8,6 @@ import type { Member } from "../core/placement.ts";
 export interface Wiring {
   /** The address of this process. */
   readonly address: string;
-  /** Whether this process can send messages to clients. */
-  readonly reachesClients: boolean;
   readonly isSharded: boolean;
   /** A recent revision, if the store's own may be old. Otherwise 0. */
   readonly revision: number;

@@ -5,6 +5,7 @@ export type * as Views from "../inspect/views.ts";
 export { prefixesOn, reachClients } from "../node/calls/relay.ts";
 export { namedWorkflows } from "../node/create-objects.ts";
 export { defaultPrefix } from "../options.ts";
+export type { Inspection } from "../workflows/methods.ts";
 export { resultOf } from "../workflows/results/runs.ts";
 export { streamOf } from "../workflows/results/streams.ts";
 export { objectsMethods } from "./objects-methods.ts";

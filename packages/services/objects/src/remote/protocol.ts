@@ -6,8 +6,7 @@ export interface Opened {
   /** The prefixes of the types for which the token has each right. */
   readonly read: readonly string[];
   readonly write: readonly string[];
-  /** Earlier releases leave it out. They serve only a store with one group. */
-  readonly isSharded?: boolean;
+  readonly isSharded: boolean;
 }
 
 /** The result of the other methods, with the revision of the node that has answered. */

@@ -2,7 +2,7 @@ import {
   AccessDeniedError,
   type CallOptions,
   keepPolling,
-  Link,
+  type Link,
   UnsupportedError,
 } from "@coterie/client-protocol/internal";
 import { type Cancel, type Host, sleep, type Wait, withoutContext } from "@coterie/host";
@@ -52,7 +52,6 @@ type Ask = <Value>(method: string, argument: object, options: CallOptions) => Pr
 
 class ClientWiring implements Wiring, Roster {
   readonly address: string;
-  readonly reachesClients = true;
   readonly isSharded: boolean;
   readonly roster: Roster = this;
   revision = 0;
@@ -93,18 +92,18 @@ class ClientWiring implements Wiring, Roster {
   }
 
   register(
-    { session, versions, workflows, methods, yielded, isLeaving, held, seen, indexesRuns }: Member,
+    { session, versions, workflows, methods, yielded, isLeaving, held, seen }: Member,
     lease: number,
     wait: Wait,
   ): Promise<number> {
-    const listsMethods = Link.supports(this.#link, "object-methods");
     const types = [...versions].map(([type, version]) => ({
       type,
-      version: yielded?.has(type) && !listsMethods ? 0 : version,
+      version,
       isWorkflow: workflows.has(type),
-      ...(listsMethods && { methods: methods?.get(type), isYielded: yielded?.has(type) }),
+      methods: methods?.get(type),
+      isYielded: yielded?.has(type),
     }));
-    const argument = { session, types, isLeaving, held: [...held], seen, indexesRuns, lease };
+    const argument = { session, types, isLeaving, held: [...held], seen, lease };
     return this.#ask("register", argument, { ...wait, isChange: true, isUrgent: true });
   }
 

@@ -114,7 +114,7 @@ export function validMessage(message: Message, address: string, revision: number
   return message.kind === "done" ? { ...message, revision: Math.min(message.revision, revision) } : message;
 }
 
-export interface Registration extends Pick<Member, "session" | "isLeaving" | "seen" | "indexesRuns"> {
+export interface Registration extends Pick<Member, "session" | "isLeaving" | "seen"> {
   readonly types: readonly {
     readonly type: string;
     readonly version: number;
@@ -139,7 +139,6 @@ export const registrationFields: Fields = {
   isLeaving: flag,
   held: listOf(text(32), 50_000),
   seen: whole,
-  indexesRuns: optional(flag),
   lease: whole,
 };
 
@@ -155,7 +154,7 @@ export function validMember(
   const methods = new Map(types.flatMap(({ type, methods }) => (methods ? [[type, methods]] : [])));
   const yielded = new Set(types.flatMap(({ type, isYielded }) => (isYielded ? [type] : [])));
   return {
-    member: { ...rest, id, versions, workflows, methods, yielded, held: new Set(held), reachesClients: true },
+    member: { ...rest, id, versions, workflows, methods, yielded, held: new Set(held) },
     lease,
   };
 }

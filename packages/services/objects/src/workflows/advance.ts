@@ -70,6 +70,14 @@ function block(object: RunObject, error: Error): void {
 
 export const isReplayed = (object: RunObject): boolean => object.memory.has(Execution);
 
+/** What the function gets next. The run changes only once the function has taken it without a mistake. */
+interface Next {
+  readonly cause: Cause;
+  readonly take?: () => void;
+  /** Stores what only this process knows of the cause. */
+  readonly keep?: () => void;
+}
+
 class Advance {
   readonly #object: RunObject;
   readonly #workflow: Workflow;
@@ -103,8 +111,14 @@ class Advance {
     this.#steps.messages.cancelJobs();
     reviewStopping(this.#object, this.#steps.now);
     if (!this.#isCancelling) this.#parkIfExhausted();
+    const before = { status: run.status, error: run.error, blockedAt: run.blockedAt };
     const execution = hasEnded(run) || run.isParked || this.#isInputRefused ? undefined : await this.#load();
-    if (execution !== undefined) await this.#continue(execution);
+    const mistake = execution && (await this.#continue(execution));
+    if (mistake) {
+      // A run that stays blocked does not warn again, and keeps its growing intervals.
+      Object.assign(run, before);
+      block(this.#object, mistake);
+    }
     if (this.#failure) await reportFailedRun(this.#object, this.#failure.thrown);
     // A second slot for the same job would count towards the rate.
     const sharesSlots =
@@ -198,7 +212,8 @@ class Advance {
     return execution;
   }
 
-  async #continue(execution: Execution): Promise<void> {
+  /** Returns a mistake in the code that blocks the run. */
+  async #continue(execution: Execution): Promise<Error | undefined> {
     const run = this.#run;
     const { now } = this.#steps;
     this.#dropCancelledWaits(execution);
@@ -206,11 +221,17 @@ class Advance {
     let bytes = run.turns === 0 && run.continuations ? await dropOldItems(this.#object) : 0;
     for (let turns = 0; !isOver(execution); turns++) {
       this.#hasMore = turns >= turnsPerCallMax || (turns > 0 && bytes >= bytesPerCallMax);
-      const cause = this.#hasMore ? undefined : await this.#nextCause(execution);
-      if (cause === undefined) break;
+      const next = this.#hasMore ? undefined : await this.#nextCause(execution);
+      if (next === undefined) break;
+      const { cause } = next;
       const firstNumber = (run.nextNumber ?? 0) > execution.nextNumber ? run.nextNumber : undefined;
       execution.nextNumber = firstNumber ?? execution.nextNumber;
       const commands = await execution.turn(cause, now);
+      if (execution.mistake) {
+        next.keep?.();
+        return execution.mistake;
+      }
+      next.take?.();
       this.#warnIfGoingOn(commands);
       const turn = {
         cause,
@@ -230,20 +251,23 @@ class Advance {
     }
     if (execution.ending !== undefined && isOver(execution)) {
       if ("value" in execution.ending) this.#warnOfForgotten(execution);
-      if (execution.next === undefined || run.cancellation?.isDelivered) return this.#end(execution.ending);
+      if (execution.next === undefined || run.cancellation?.isDelivered)
+        return void this.#end(execution.ending);
       this.#stopSteps(new WorkflowCancelledError(hasEndedText));
       recordRun(this.#object, "continued");
       renew(this.#object, execution.next.input, execution.nextNumber);
       // A run that continues for ever must not have an endless trace.
       beginTrace(this.#object);
-      return this.#continueInNextCall();
+      return void this.#continueInNextCall();
     }
     if (run.open.length === 0) {
       const message = "The workflow awaits something that is not a step. Move that call into run.step.";
-      return this.#end({ thrown: new WorkflowUsageError(message) });
+      return void this.#end({ thrown: new WorkflowUsageError(message) });
     }
+    const { keyMistake } = execution;
+    if (keyMistake && !this.#hasMore) return keyMistake;
     // A call that has reached its limit has not seen whether the run must wind down, so it starts no work then.
-    if (!(this.#hasMore && this.#isWindingDown(execution)))
+    if (!keyMistake && !(this.#hasMore && this.#isWindingDown(execution)))
       this.#steps.launch(
         execution.open,
         run.slot?.status === "held" || !isLimited(this.#workflow, run.limitKey),
@@ -297,9 +321,9 @@ class Advance {
   }
 
   /** If several steps can end, as after a downtime, the function gets them in the order of their times. */
-  async #nextCause(execution: Execution): Promise<Cause | undefined> {
+  async #nextCause(execution: Execution): Promise<Next | undefined> {
     const run = this.#run;
-    if (run.turns === 0) return { type: "start" };
+    if (run.turns === 0) return { cause: { type: "start" } };
     let first: Ready | undefined;
     const isWindingDown = this.#isWindingDown(execution);
     for (const step of run.open) {
@@ -309,28 +333,37 @@ class Advance {
       if (ready !== undefined && (first === undefined || ready.at < first.at)) first = ready;
     }
     if (first === undefined) return isWindingDown ? this.#windDown(execution) : undefined;
-    const { value, error } = await first.take();
-    const { step } = first;
+    const outcome = await first.read();
+    const { value, error } = outcome;
+    const { step, at } = first;
+    const command = execution.open.get(step.number)!;
     const status = error === undefined ? "completed" : "failed";
     const info = { ...describeStep(run, step), error: error ?? step.error, endedAt: this.#steps.now };
-    const endsCleanup =
-      (isWindingDown && execution.open.get(step.number)!.cleanup === "assumed") || undefined;
+    const endsCleanup = (isWindingDown && command.cleanup === "assumed") || undefined;
     const hasWritten = step.batches ? true : undefined;
-    if (isWait(step)) recordWait(this.#object, execution.open.get(step.number)!, error);
-    this.#steps.remove(step);
     return {
-      type: "end",
-      number: step.number,
-      alias: step.alias,
-      value,
-      step: { ...info, status },
-      endsCleanup,
-      hasWritten,
+      cause: {
+        type: "end",
+        number: step.number,
+        alias: step.alias,
+        value,
+        step: { ...info, status },
+        endsCleanup,
+        hasWritten,
+      },
+      take: () => {
+        first.take?.();
+        if (isWait(step)) recordWait(this.#object, command, error);
+        this.#steps.remove(step);
+      },
+      keep: () => {
+        if (step.kind === "step") step.report ??= { item: this.#object.items.add(outcome), at };
+      },
     };
   }
 
   /** Stops all work but cleanup steps. Returns the cancellation once no work runs, so that the function undoes nothing too early. */
-  #windDown(execution: Execution): Cause | undefined {
+  #windDown(execution: Execution): Next | undefined {
     const { cancellation, open } = this.#run;
     const reason = new WorkflowCancelledError(cancellation?.reason ?? hasEndedText);
     let mustWait = false;
@@ -341,10 +374,14 @@ class Advance {
       mustWait ||= isKept || this.#steps.isRunning(step);
     }
     if (mustWait || !this.#isCancelling) return undefined;
-    cancellation!.isDelivered = true;
-    this.#stopSteps(reason);
     const onlyCleanup = this.#workflow.afterCancel === "cleanup" || undefined;
-    return { type: "cancel", reason: cancellation!.reason, onlyCleanup };
+    return {
+      cause: { type: "cancel", reason: cancellation!.reason, onlyCleanup },
+      take: () => {
+        cancellation!.isDelivered = true;
+        this.#stopSteps(reason);
+      },
+    };
   }
 
   #stopSteps(reason: Error): void {

@@ -39,7 +39,7 @@ import { type Workflow, workflowOf } from "./workflow.ts";
 
 export type WorkflowDefinition<Input, Result, Events = AnyEvents> = ObjectDefinition<
   StoredRun,
-  RunControls<Input, Result, Events>,
+  RunControls<Input, Events>,
   HistoryItem,
   RunStatus,
   Record<never, never>
@@ -108,7 +108,7 @@ function internalMethods(workflow: Workflow, driver: Driver): RunMethods {
     },
     async _cancelChild(object, parent?: Address) {
       // A cancellation can overtake the start. The child then exists as cancelled, tells its parent so, and the start does
-      // nothing. Earlier releases do not name the parent.
+      // nothing.
       const isNew = object.state.run === null;
       if (isNew) create(object, driver, {}, parent);
       const run = object.state.run!;

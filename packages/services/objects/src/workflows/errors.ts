@@ -82,9 +82,11 @@ export class WorkflowNotFoundError extends Error {
 }
 
 /**
- * The workflow's code no longer matches the history of a run, so the run is blocked. `runs.get` reports this error.
+ * The workflow's code no longer matches the history of a run, or has an option that does not exist, so the run is blocked.
+ * `runs.get` reports this error.
  * - May have happened: not applicable
- * - What to do: Restore the workflow code that the run started with, and register your changes as a new `version`.
+ * - What to do: Restore the workflow code that the run started with, and register your changes as a new `version`. Correct an
+ *   option in the run's own version.
  */
 export class WorkflowChangedError extends Error {
   override readonly name = "WorkflowChangedError";

@@ -1,3 +1,4 @@
+import { OptionError } from "@coterie/host";
 import { messagesOf } from "@coterie/node-kit";
 import { runtimeOf } from "../core/runtime.ts";
 import { infoOf, stopMs } from "./limits.ts";
@@ -5,12 +6,17 @@ import { outcomeAt } from "./replay/history.ts";
 import { inStepSpan } from "./run-spans.ts";
 import { jobsOf } from "./running-work.ts";
 import { inputItemOf, type RunObject } from "./state.ts";
+import { refuseKey } from "./steps/step-context.ts";
 import { runStep } from "./steps/step-middleware.ts";
 import type { Workflow } from "./workflow.ts";
 
 /** Lost attempts count too, so that a hook cannot crash processes for ever. */
 const attemptsMax = 10;
 const backoffMs = 1_000;
+
+function noKey(): never {
+  throw new OptionError("onFailure gets no key. Use idempotencyKey.");
+}
 
 /** Starts and repeats the call of `onFailure` that the run has stored. Returns when the run must look at it again. */
 export async function continueFailureHook(
@@ -59,7 +65,12 @@ export async function continueFailureHook(
   jobs.start(object, `${key} ${attempt}`, (signal, objects) =>
     inStepSpan(trace, watched, signal, (span) =>
       runStep(objects.host, watched, { ...parts, signal, span }, () =>
-        onFailure({ id, input: input as never, error, key, idempotencyKey: key, attempt, signal, objects }),
+        onFailure(
+          refuseKey(
+            { id, input: input as never, error, idempotencyKey: key, attempt, signal, objects },
+            noKey,
+          ),
+        ),
       ),
     ),
   );

@@ -79,7 +79,7 @@ export const labelsOf = ({ tags, key }: Chosen<StartOptions>): StartOptions => (
   ...(key && { key }),
 });
 
-export const stepTable: OptionTable<Omit<StepOptions, "retries" | "timeoutMs">> = {
+export const stepTable: OptionTable<StepOptions> = {
   attemptsMax: { default: 4, min: 1, max: Number.POSITIVE_INFINITY, whole: true },
   backoffMs: { default: 1_000, min: 0, max: durationMsMax },
   retryAfterMs: {

@@ -3,14 +3,7 @@
 import { OptionError } from "@coterie/host";
 import { chooseOptions } from "@coterie/node-kit";
 import { drawKey, type StandardSchema, traceIdIn, validateInput } from "@coterie/service-blocks/internal";
-import {
-  hooksKey,
-  limiterName,
-  runtimeOf,
-  startAccepted,
-  startWithOptions,
-  type WorkflowHooks,
-} from "../core/runtime.ts";
+import { hooksKey, limiterName, runtimeOf, startAccepted, type WorkflowHooks } from "../core/runtime.ts";
 import { type ObjectType, typeOf } from "../core/types.ts";
 import { encode } from "../core/values/json.ts";
 import type { AnyDefinition } from "../definition.ts";
@@ -31,11 +24,18 @@ import {
   type Start,
 } from "./state.ts";
 import { describeStep } from "./steps/steps.ts";
-import type { AnyEvents, InputArguments, RetryOptions, RunInfo, RunSummary, StartOptions } from "./types.ts";
+import type {
+  AnyEvents,
+  InputArguments,
+  RetryOptions,
+  RunRecord,
+  RunSummary,
+  StartOptions,
+} from "./types.ts";
 import { endWithoutCode, expireWithoutCode } from "./without-worker/without-code.ts";
 
 /** The methods of a run's object. */
-export type WorkflowMethods<Input, Result> = {
+export type WorkflowMethods<Input> = {
   /** Starts the run, and returns true. Returns false, and does nothing, if the id is taken. */
   start(
     object: RunObject,
@@ -47,11 +47,6 @@ export type WorkflowMethods<Input, Result> = {
   cancel(object: RunObject, reason?: string, options?: { readonly force?: boolean }): Promise<boolean>;
   /** Lets a run that is parked after too many lost attempts try again. Returns false if it is not parked. */
   resume(object: RunObject): Promise<boolean>;
-  /** @deprecated Use `runsOf(objects).get(type, id)`. */
-  inspect(
-    object: RunObject,
-    options?: { readonly before?: number | undefined },
-  ): Promise<RunInfo<Result> | null>;
 };
 
 type EventArguments<Events> = unknown extends Events
@@ -63,10 +58,7 @@ type EventArguments<Events> = unknown extends Events
     }[keyof Events];
 
 /** All methods of a run's object. */
-export type RunControls<Input, Result, Events = AnyEvents> = Omit<
-  WorkflowMethods<Input, Result>,
-  "start" | "send"
-> & {
+export type RunControls<Input, Events = AnyEvents> = Omit<WorkflowMethods<Input>, "start" | "send"> & {
   /** Stores an event until the run waits for it. Returns false if the run has ended. */
   send(object: RunObject, ...args: EventArguments<Events>): Promise<boolean>;
   /** Starts the run, and returns true. Returns false, and does nothing, if the id is taken. */
@@ -116,13 +108,11 @@ export function standInType(type: string, known?: ObjectType): ObjectType {
   return { ...typeOf(type, definition), version: 0 };
 }
 
-/** `resultOf` and `listRuns` call `_summary`. */
+/** `runsOf` calls `_summary` and `inspect`. */
 export function sharedMethods(driver: Driver): RunMethods {
-  const methods = publicMethods(driver);
   return {
     ...asRunMethods({
-      ...methods,
-      [startWithOptions]: methods.start,
+      ...publicMethods(driver),
       [startAccepted]: (object, value: unknown, options: StartOptions = {}) =>
         start(object, driver, {
           value,
@@ -135,7 +125,12 @@ export function sharedMethods(driver: Driver): RunMethods {
   };
 }
 
-function publicMethods(driver: Driver): Omit<RunControls<unknown, unknown>, "retry"> {
+/** What the method `inspect` returns. */
+export type Inspection = Omit<RunRecord, "output"> & { readonly result: unknown };
+
+function publicMethods(driver: Driver): Omit<RunControls<unknown>, "retry"> & {
+  inspect(object: RunObject, options?: { readonly before?: number | undefined }): Promise<Inspection | null>;
+} {
   return {
     async start(object, given, options = {}) {
       const labels = labelsOf(chooseOptions("start", options, startTable));

@@ -42,7 +42,7 @@ export type StepState =
   | "running"
   /** The next attempt is due at `until`. */
   | "backing-off"
-  /** The start of the child or job has begun, and is not confirmed. The earliest release leaves such a step `pending`. */
+  /** The start of the child or job has begun, and is not confirmed. A record may also have such a step as `pending`. */
   | "sending"
   /** The child has started, or the job is stored. */
   | "sent";
@@ -55,7 +55,7 @@ export interface OpenStep {
   alias?: number | undefined;
   /** After a retry, the child may exist. With `follow`, it was retried already. */
   restart?: "retry" | "follow";
-  /** That retry had no `from`, so the child must not start over. Earlier releases ignore it. */
+  /** That retry had no `from`, so the child must not start over. */
   isPlainRetry?: true;
   readonly kind: StepKind;
   readonly name: string;
@@ -72,14 +72,14 @@ export interface OpenStep {
   /** For a step with the option `cleanup`: its wait for other work, which is `overdue` after the warning at `warnAt`. */
   cleanupWait?: "overdue" | "over" | undefined;
   warnAt?: number | undefined;
-  /** The child or job is no cleanup, so a process without the code may cancel it. Earlier releases do not store this. */
+  /** The child or job is no cleanup, so a process without the code may cancel it. A stored step may lack this. */
   isStoppable?: true;
   error?: ErrorInfo;
   /** The end of a sleep, of a backoff, or of a time limit. */
   until?: number | undefined;
-  /** Since when the run puts off the timeout of a child or job that may have ended in time. Earlier releases ignore it. */
+  /** Since when the run puts off the timeout of a child or job that may have ended in time. */
   unsureSince?: number | undefined;
-  /** The unconfirmed start of the task was begun by a release that has a queue of reports for each type. */
+  /** The unconfirmed start of the task reports to the queue of its type. Without this flag, it may report to the shared queue. */
   reportsByType?: boolean | undefined;
   taskId?: number | undefined;
   watch?: JobWatch;
@@ -95,7 +95,7 @@ export interface OpenStep {
   batches?: number | undefined;
 }
 
-/** What a run with a limit on concurrency knows of its job. Earlier releases ignore it. */
+/** What a run with a limit on concurrency knows of its job. */
 export interface JobWatch {
   /** When the run asks the queue again. */
   readonly at: number;
@@ -106,11 +106,13 @@ export interface JobWatch {
 
 export type LeftStep = Pick<OpenStep, "number" | "continues" | "attempts" | "report" | "batches">;
 
-/** A step that can end now. `take` is called only for the step whose end the function gets next. */
+/** A step that can end now. Only the step whose end the function gets next is read. */
 export interface Ready {
   readonly step: OpenStep;
   readonly at: number;
-  take(): Outcome | Promise<Outcome>;
+  read(): Outcome | Promise<Outcome>;
+  /** Called once the function has taken the outcome. */
+  take?(): void;
 }
 
 /** An outcome that came from outside. It stays in an item until the function takes it. */
@@ -197,7 +199,7 @@ export interface RunState {
   isInputChecked?: boolean | undefined;
   /** See `Start`. A worker that refuses this input has another release, and blocks the run instead of failing it. */
   isInputAccepted?: boolean | undefined;
-  /** The workflow's option, for processes without its code. Earlier releases do not store it. */
+  /** The workflow's option, for processes without its code. A stored run may lack it. */
   keepMs?: number | undefined;
   /** The call of `onFailure` that has not succeeded yet. Without `until`, an attempt is running. */
   hook?:
@@ -209,7 +211,7 @@ export interface RunState {
   slots?: number;
   /** The broadcasts up to this one are those of an earlier run with the same id. */
   readonly streamAfter?: number | undefined;
-  /** The span of the run's start. Earlier releases keep and ignore it. */
+  /** The span of the run's start. */
   trace?: TraceContext;
 }
 

@@ -1,4 +1,4 @@
-// A record has the state of a step as flags, because workers and clients of earlier releases read and write the same records.
+// A record has the state of a step as flags.
 // Only this file knows the flags.
 import type { OpenStep, RunState, StepState } from "./state.ts";
 
@@ -16,7 +16,7 @@ type Flag =
 type Flags = { readonly [Name in Flag]?: boolean | undefined };
 type StoredStep = Omit<OpenStep, keyof States> & Flags;
 
-/** An earlier release keeps the flags that it does not know, so the older flag of a pair decides. */
+/** In a record, the later flag of a pair may be left over from another state, so the first flag decides. */
 function stateOf(step: StoredStep): StepState {
   if (step.kind !== "step") return step.isSent ? "sent" : step.mayBeSent ? "sending" : "pending";
   if (step.isBackingOff) return "backing-off";

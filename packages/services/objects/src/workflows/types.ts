@@ -3,20 +3,14 @@ import type { ErrorInfo as CauseInfo, NoFaults } from "@coterie/node-kit";
 import type { StandardSchema } from "@coterie/service-blocks/internal";
 import type { Objects } from "../definition.ts";
 
-/** @deprecated Use `WorkflowStep`, which has all that a step gets. */
-export interface StepContext {
-  /** @deprecated Use `idempotencyKey`. In the handler of a job, `key` is the tenant's key, which many jobs share. */
-  readonly key: string;
+/** What `run.step` passes to its work. A release may add members. */
+export interface WorkflowStep {
   /** The number of the attempt, starting at 1. */
   readonly attempt: number;
   /** Aborted when the attempt times out, the run is cancelled or ends, or this node cannot wait for it any longer. */
   readonly signal: AbortSignal;
   /** Calls objects and other runs. Pass `{ id: idempotencyKey }`, so that a repeated attempt does not repeat the call. */
   readonly objects: Objects;
-}
-
-/** What `run.step` passes to its work. A release may add members. */
-export interface WorkflowStep extends StepContext {
   /**
    * Pass this to other systems, so that they can ignore a repeated request. It is the same in all attempts, also after the retry
    * of a failed run or a restore. No other step has it, in any cluster.
@@ -31,8 +25,6 @@ export interface WorkflowStep extends StepContext {
 export interface StepOptions {
   /** The number of failed attempts after which the step fails. Default: 4. */
   readonly attemptsMax?: number;
-  /** @deprecated Use `attemptsMax`, which is one higher. */
-  readonly retries?: number;
   /** The delay before the first retry. It doubles with each retry. Default: 1,000. */
   readonly backoffMs?: number;
   /** The longest delay before a retry. Default: an hour. */
@@ -45,8 +37,6 @@ export interface StepOptions {
   readonly jitter?: number;
   /** The time limit of one attempt. Default: ten minutes. */
   readonly holdMsMax?: number;
-  /** @deprecated Use `holdMsMax`. */
-  readonly timeoutMs?: number;
   /**
    * Marks a step that undoes other steps. It starts once the other steps have ended, and `cancel` and the end of the run wait
    * for it. By default, they wait only for a step that directly follows a failure or a cancellation.
@@ -66,39 +56,6 @@ export interface ChildOptions extends WaitOptions {
   /** Marks work that undoes other steps, as for a step. Default: false. */
   readonly cleanup?: boolean;
 }
-
-/** @deprecated Use `WorkflowRun`, which has all calls of a run. */
-export interface Run {
-  readonly id: string;
-  /** The wall clock at the start of the run, or when its latest step ended. It is the same in every replay. */
-  readonly now: number;
-  readonly isCancelled: boolean;
-  /** Runs `work` at least once, and records one output. Throws `StepFailedError` after the last retry. */
-  step<Result, Check = NoFaults>(
-    name: string,
-    work: ((step: StepContext) => Result | Promise<Result>) & Storable<Awaited<Result>, Check, unknown>,
-    options?: StepOptions,
-  ): Promise<Result>;
-  sleep(name: string, durationMs: number, options?: Pick<WaitOptions, "signal">): Promise<void>;
-  /** Resolves with the value of the oldest event with this name that the run has not got yet. Throws `EventTimeoutError`. */
-  waitForEvent<Value = unknown>(name: string, options?: WaitOptions): Promise<Value>;
-  /** Runs the workflow that is registered as `type`, and resolves with its output. Throws `StepFailedError`. */
-  child<Result = unknown, Input = unknown, Check = NoFaults>(
-    name: string,
-    type: string,
-    input?: Storable<Input, Check>,
-    options?: ChildOptions,
-  ): Promise<Result>;
-  /** Adds a job of `@coterie/tasks`, and resolves with its output. Requires `connectTasks`. Throws `StepFailedError`. */
-  task<Result = unknown, Input = unknown, Check = NoFaults>(
-    name: string,
-    input?: Storable<Input, Check>,
-    options?: ChildOptions,
-  ): Promise<Result>;
-}
-
-/** @deprecated Use `WorkflowFunction`. */
-export type RunFunction<Input, Result> = (run: Run, input: Input) => Promise<Result>;
 
 /** The options of a child or a job, with those of its start. */
 export interface ChildStartOptions extends ChildOptions, StartOptions {}
@@ -131,7 +88,12 @@ export type InputArguments<Input, Options> = undefined extends Input
 export type AnyEvents = any;
 
 /** What `defineWorkflow` passes to a workflow's function, which may await only the promises of these calls. A release may add members. */
-export interface WorkflowRun<Input = never, Events = AnyEvents> extends Omit<Run, "waitForEvent"> {
+export interface WorkflowRun<Input = never, Events = AnyEvents> {
+  readonly id: string;
+  /** The wall clock at the start of the run, or when its latest step ended. It is the same in every replay. */
+  readonly now: number;
+  readonly isCancelled: boolean;
+  sleep(name: string, durationMs: number, options?: Pick<WaitOptions, "signal">): Promise<void>;
   /** Resolves with the value of the oldest event with this name that the run has not got yet. Throws `EventTimeoutError`. */
   waitForEvent<Value = unknown, Name extends keyof Events & string = keyof Events & string>(
     name: Name,
@@ -196,7 +158,8 @@ export interface WorkflowOptions {
   /** The version of `run`, a whole number. New runs take it. Default: 1. */
   readonly version?: number;
   /** The functions of earlier versions, by version, for the runs that started with them. */
-  readonly earlier?: Readonly<Record<number, RunFunction<never, unknown>>>;
+  // biome-ignore lint/suspicious/noExplicitAny: each version has its own input.
+  readonly earlier?: Readonly<Record<number, (run: WorkflowRun<any>, input: never) => Promise<unknown>>>;
   /** How long a run is kept after its end. Default: seven days, but a failed run stays until it is retried. */
   readonly keepMs?: number;
   /** While a step runs, an alarm checks this often that the step's node is alive. Each check is a write. Default: 2,000. */
@@ -206,23 +169,19 @@ export interface WorkflowOptions {
 }
 
 /** What `onFailure` gets. Its `idempotencyKey` is the same in all attempts for one failure. */
-export interface RunFailure<Input = unknown> extends StepContext {
+export interface RunFailure<Input = unknown> extends Omit<WorkflowStep, "write" | "postpone"> {
   /** The id of the run. */
   readonly id: string;
-  /** The library always sets it. */
-  readonly idempotencyKey?: string;
   readonly input: Input;
   readonly error: ErrorInfo;
 }
 
 /** All options of `defineWorkflow`. Callers pass `Given`, and the function gets `Input`. */
-export interface WorkflowSettings<Input = unknown, Given = Input> extends Omit<WorkflowOptions, "earlier"> {
+export interface WorkflowSettings<Input = unknown, Given = Input> extends WorkflowOptions {
   /** Checks the input of each start. The function gets the schema's output. */
   readonly input?: StandardSchema<Given, Input> | undefined;
   /** Is called at least once after a run has failed, and again if it throws. */
-  readonly onFailure?:
-    | ((failure: RunFailure<NoInfer<Input>> & Pick<WorkflowStep, "idempotencyKey">) => unknown)
-    | undefined;
+  readonly onFailure?: ((failure: RunFailure<NoInfer<Input>>) => unknown) | undefined;
   /**
    * With "cleanup", only work with `cleanup: true` starts after a cancellation, and all other calls throw `WorkflowCancelledError`.
    * Default: "warn", which runs them with a warning.
@@ -240,13 +199,10 @@ export interface WorkflowSettings<Input = unknown, Given = Input> extends Omit<W
   readonly keyRateMax?: number | undefined;
   /** Default: 1,000. */
   readonly keyRateWindowMs?: number | undefined;
-  /** The functions of earlier versions, by version, for the runs that started with them. */
-  // biome-ignore lint/suspicious/noExplicitAny: each version has its own input.
-  readonly earlier?: Readonly<Record<number, (run: WorkflowRun<any>, input: never) => Promise<unknown>>>;
 }
 
 export type StepKind = "step" | "sleep" | "event" | "child" | "task";
-/** A run is `blocked` while the code does not match its history, or while it is parked after too many lost attempts. */
+/** A run is `blocked` while the code does not match its history or has a refused option, or while it is parked after too many lost attempts. */
 export type RunStatus = "running" | "blocked" | "completed" | "failed" | "cancelled";
 
 /** What is kept of a thrown error: its name, message, code, stack and causes. */
@@ -294,10 +250,10 @@ export interface RunSummary {
   readonly traceId?: string | undefined;
 }
 
-/** @deprecated Use `RunRecord`. */
-export interface RunInfo<Result = unknown> extends RunSummary {
-  /** @deprecated Use `output`, which `runs.get` returns. */
-  readonly result?: Result | undefined;
+/** All that the cluster knows about a run. */
+export interface RunRecord<Output = unknown> extends RunSummary {
+  /** What the workflow's function has returned, once the run has completed. */
+  readonly output: Output | undefined;
   /** Up to 50 of the latest steps, in the order in which they ended. */
   readonly steps: readonly EndedStep[];
   /** Pass it as `before` to get earlier steps. Undefined at the start of the history. */

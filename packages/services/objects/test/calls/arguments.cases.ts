@@ -6,7 +6,8 @@ import { isMessage } from "../../src/core/calls/messages.ts";
 import { errorOf, failed, threw } from "../../src/core/calls/outcome.ts";
 import { typesOf } from "../../src/core/types.ts";
 import { createObjects, drainObjects, ObjectLimitError, OutcomeUnknownError } from "../../src/index.ts";
-import { connectTasks, defineWorkflow, resultOf } from "../../src/workflows/index.ts";
+import { connectTasks, defineWorkflow } from "../../src/workflows/index.ts";
+import { resultOf } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 const run = async () => {};

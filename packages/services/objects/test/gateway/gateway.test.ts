@@ -5,11 +5,12 @@ import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { build } from "esbuild";
 import type { Grant } from "../../src/gateway/index.ts";
-import { testObjects } from "../../src/testing.ts";
+import { testObjects } from "../support/memory-objects.ts";
 import "./restore.cases.ts";
 import { client, definitions, rawPage, served } from "../support/gateway.ts";
 import "../values/client-values.cases.ts";
 import "./hooks.cases.ts";
+import "./versions.cases.ts";
 import "../client/pages.cases.ts";
 
 async function started(t: ExecutionContext, options = {}) {

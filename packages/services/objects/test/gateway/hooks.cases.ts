@@ -5,8 +5,8 @@ import test from "ava";
 import { z } from "zod";
 import { RefusedError } from "../../src/gateway/index.ts";
 import { defineObject } from "../../src/index.ts";
-import { testObjects } from "../../src/testing.ts";
 import { client, rawPage, served } from "../support/gateway.ts";
+import { testObjects } from "../support/memory-objects.ts";
 
 /** The test's `before` runs inside each hook. `leases` are those of the gateways' hooks, and of presence. */
 async function started(t, before = (_hook, _connection): unknown => undefined, options = {}) {

@@ -5,8 +5,8 @@ import test from "ava";
 import { WebSocket } from "ws";
 import { connectObjects } from "../../src/client/index.ts";
 import { serveObjects } from "../../src/gateway/index.ts";
-import { testObjects } from "../../src/testing.ts";
 import { definitions } from "../support/gateway.ts";
+import { testObjects } from "../support/memory-objects.ts";
 
 const ignore = () => {};
 
@@ -54,7 +54,7 @@ test.serial("pages leave nothing behind [slow]", async (t) => {
 
   /** A page behind a proxy, which never proves its origin. */
   async function uncheckedPage() {
-    const socket = new WebSocket(url, ["coterie.objects.1", "coterie.objects.1.check"], {
+    const socket = new WebSocket(url, ["coterie.objects.2", "coterie.objects.1.check"], {
       origin: "http://shop.example",
     });
     await once(socket.on("error", ignore), "open");

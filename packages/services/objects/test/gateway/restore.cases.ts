@@ -3,8 +3,8 @@ import { StoreLimitError } from "@coterie/store";
 import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
 import { historyId } from "../../src/index.ts";
-import { testObjects } from "../../src/testing.ts";
 import { client, definitions, served } from "../support/gateway.ts";
+import { testObjects } from "../support/memory-objects.ts";
 
 async function started(t: ExecutionContext, counts: Record<string, number> = {}) {
   const objects = await testObjects(definitions, { now: 0 });

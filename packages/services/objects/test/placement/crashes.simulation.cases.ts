@@ -69,15 +69,6 @@ test.serial("a live node objects to false hints, and keeps its objects and their
   t.deepEqual(aborted, []);
 });
 
-test.serial("a node of an earlier release, which cannot object, keeps its entry", async (t) => {
-  const { world } = await cluster({ runners: ["n1", "n2"] });
-  const value = JSON.stringify({ session: "old", versions: [] });
-  await world.call("n1", ({ store }) => store.put("$objects/nodes/n3", value));
-  world.hint("n1", "n3");
-  await world.runFor(2_000);
-  t.is((await world.call("n1", ({ store }) => store.get("$objects/nodes/n3"))).value, value);
-});
-
 test.serial("a call that crashes its process is given up after three nodes [slow]", async (t) => {
   const runners = ["n4", "n5", "n6", "n7", "n8"];
   const { world, call } = await cluster({ nodes: 8, runners });

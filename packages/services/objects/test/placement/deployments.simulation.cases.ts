@@ -1,7 +1,8 @@
 import type { Host } from "@coterie/host";
 import test from "ava";
 import { defineObject } from "../../src/index.ts";
-import { defineWorkflow, listRuns, type Run, resultOf } from "../../src/workflows/index.ts";
+import { defineWorkflow, type WorkflowRun } from "../../src/workflows/index.ts";
+import { resultOf, runsById } from "../support/runs.ts";
 import { cluster, sleep } from "../support/world.ts";
 
 const names = Array.from({ length: 12 }, (_, i) => `${i}`);
@@ -16,7 +17,7 @@ function application(takesMs: number) {
       signal?.addEventListener("abort", () => aborted.push(what));
       await sleep(host, takesMs);
     };
-    const run = async (run: Run) => {
+    const run = async (run: WorkflowRun) => {
       for (const step of ["first", "second"])
         await run.step(step, ({ signal }) => work(`${step} ${run.id}`, signal), { timeoutMs: Infinity });
     };
@@ -145,7 +146,7 @@ test("deployments: work that outlasts the limits is aborted with a warning, and 
 
 test("deployments: a version that is rolled back strands only the runs that it has started, and says so", async (t) => {
   let version = 1;
-  const run = async (run: Run) => run.waitForEvent("go");
+  const run = async (run: WorkflowRun) => run.waitForEvent("go");
   const { world, ask, call, open, close, warnings, metric } = await cluster(
     () => ({
       flow: defineWorkflow({ version, run, earlier: version > 1 ? { 1: run } : {} }),
@@ -177,7 +178,7 @@ test("deployments: a version that is rolled back strands only the runs that it h
   t.deepEqual(await call("n1", "box", "read", "read"), { count: 1 });
   for (const name of ["old", "new"]) await call("n1", "flow", name, "send", "go", name);
   const statuses = async () =>
-    (await ask("n1", (objects) => listRuns(objects, "flow"))).map(({ status }) => status);
+    (await ask("n1", (objects) => runsById(objects, "flow"))).map(({ status }) => status);
   t.deepEqual(await statuses(), ["completed", "blocked", "completed"]);
   await world.runFor(25_000);
   t.deepEqual([metric("runs_blocked"), metric("alarms_stranded")], [1, 1]);
@@ -219,7 +220,7 @@ test("deployments: a child whose node is down is started and cancelled later, an
   const log: string[] = [];
   const { world, call, close, open, metric } = await cluster(
     (host) => {
-      const note = (run: Run, text: string) => run.step(text, () => void log.push(text));
+      const note = (run: WorkflowRun, text: string) => run.step(text, () => void log.push(text));
       const parcel = defineWorkflow({
         run: (run, ms: number) => run.sleep("pack", ms).then(() => note(run, "ship")),
       });

@@ -1,7 +1,7 @@
 import test from "ava";
 import { defineObject } from "../../src/index.ts";
 import { nodeWiring } from "../../src/node/create-objects.ts";
-import { startTestObjects } from "../../src/test-objects.ts";
+import { startTestObjects } from "../support/memory-objects.ts";
 import { connect } from "../support/test-objects.ts";
 
 const counter = defineObject({ initial: { count: 0 }, methods: { add: ({ state }) => ++state.count } });

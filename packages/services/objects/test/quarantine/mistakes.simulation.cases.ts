@@ -1,7 +1,8 @@
 // Code that crashes, blocks or deadlocks.
 import test from "ava";
 import { defineObject } from "../../src/index.ts";
-import { defineWorkflow, listRuns, resultOf } from "../../src/workflows/index.ts";
+import { defineWorkflow } from "../../src/workflows/index.ts";
+import { resultOf, runsById } from "../support/runs.ts";
 import { cluster, sleep } from "../support/world.ts";
 
 const names = Array.from({ length: 10 }, (_, i) => `${i}`);
@@ -14,7 +15,9 @@ test("mistakes: a step that ends its process parks its own run, and not the runs
         await sleep(host, id === "bad" ? 1_500 : 20_000);
         if (id === "bad" && !isMended) await nodes.crash(host.id, () => crashes++);
       };
-      const flow = defineWorkflow({ run: (run) => run.step("resize", () => work(run.id), { retries: 0 }) });
+      const flow = defineWorkflow({
+        run: (run) => run.step("resize", () => work(run.id), { attemptsMax: 1 }),
+      });
       return host.id === "n2" ? { flow } : ({} as never);
     },
     { nodes: 2 },
@@ -22,7 +25,7 @@ test("mistakes: a step that ends its process parks its own run, and not the runs
   const { world, ask, call, warnings } = nodes;
   for (const name of [...names, "bad"]) await call("n2", "flow", name, "start");
   await world.runFor(700_000);
-  const runs = await ask("n2", (objects) => listRuns(objects, "flow"));
+  const runs = await ask("n2", (objects) => runsById(objects, "flow"));
   t.deepEqual(
     runs.map(({ status }) => status),
     [...names.map(() => "completed"), "blocked"],

@@ -5,8 +5,9 @@ import { z } from "zod";
 import { defineObject } from "../../src/index.ts";
 import { namedWorkflows } from "../../src/remote/index.ts";
 import { messageFields } from "../../src/remote/valid.ts";
-import { defineWorkflow, resultOf, searchRuns, streamOf } from "../../src/workflows/index.ts";
+import { defineWorkflow } from "../../src/workflows/index.ts";
 import { box, owners, withClients } from "../support/clients.ts";
+import { resultOf, searchRuns, streamOf } from "../support/runs.ts";
 
 const denied = { code: "COTERIE_ACCESS_DENIED" };
 const calls = { runs: false };
@@ -136,7 +137,7 @@ test("clients: limits, retries, searches and streams need only the scope of thei
   const chat = defineWorkflow({
     input: z.string().transform((text) => `${text}!`),
     keyConcurrencyMax: 1,
-    run: (run, text) => run.step("talk", talk, { retries: 0 }).then(() => text),
+    run: (run, text) => run.step("talk", talk, { attemptsMax: 1 }).then(() => text),
   });
   for (const id of ["web", "reader"]) await open(id, { chat }, calls);
   await t.throwsAsync(call("web", "chat", "a", "start", 1), { code: "COTERIE_INVALID_INPUT" });

@@ -103,7 +103,7 @@ test("removals: a summary is read again after each change of the store, and with
   }
 });
 
-test("removals: only the first listed node sweeps, and not while a node of an earlier release runs", async (t) => {
+test("removals: only the first listed node sweeps", async (t) => {
   const store = {
     get: async () => null,
     range: async () => ({ entries: [], rest: null }),
@@ -119,12 +119,7 @@ test("removals: only the first listed node sweeps, and not while a node of an ea
     { id: "c", seen: 1 },
   ];
   t.deepEqual(
-    [
-      await sweeps(true, later),
-      await sweeps(false),
-      await sweeps(true, earlier),
-      await sweeps(true, { id: "c", seen: Number.POSITIVE_INFINITY }),
-    ],
-    [true, false, false, false],
+    [await sweeps(true, later), await sweeps(false), await sweeps(true, earlier)],
+    [true, false, false],
   );
 });

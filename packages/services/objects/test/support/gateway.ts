@@ -80,7 +80,7 @@ export function client(t: ExecutionContext, url: string | string[], options?: Co
 
 /** A page that writes its messages by hand. */
 export async function rawPage(t: ExecutionContext, url: string, origin?: string, host?: string) {
-  const socket = new WebSocket(url, ["coterie.objects.1", "coterie.objects.1.check"], {
+  const socket = new WebSocket(url, ["coterie.objects.2", "coterie.objects.1.check"], {
     ...(origin && { origin }),
     ...(host && { headers: { host } }),
   });

@@ -5,8 +5,7 @@ import { Access } from "@coterie/client-protocol/internal/gateway";
 import { remoteStore } from "@coterie/store/internal/remote";
 import { openGateway } from "../../simulation/places.ts";
 import { clientWiring } from "../../src/remote/remote-objects.ts";
-import { startTestObjects } from "../../src/test-objects.ts";
-import { testObjects as onNode } from "../../src/testing.ts";
+import { testObjects as onNode, startTestObjects } from "./memory-objects.ts";
 
 let isClient = false;
 /** How many connections were cut, and how many of them with their gateway. */

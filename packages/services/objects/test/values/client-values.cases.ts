@@ -1,12 +1,8 @@
-// Values that are not JSON, between pages and gateways.
-import { once } from "node:events";
-import type { AddressInfo } from "node:net";
 import { until } from "@coterie/test-support";
 import test, { type ExecutionContext } from "ava";
-import { WebSocketServer } from "ws";
 import type { GatewayOptions } from "../../src/gateway/index.ts";
-import { testObjects } from "../../src/testing.ts";
-import { client, definitions, rawPage, served } from "../support/gateway.ts";
+import { client, definitions, served } from "../support/gateway.ts";
+import { testObjects } from "../support/memory-objects.ts";
 
 const rich = { at: new Date(0), any: new Map([[1n, new Set([Uint8Array.of(1), undefined])]]) };
 
@@ -45,36 +41,4 @@ test("a method gets no cycle and no NaN from a page", async (t) => {
   await t.throwsAsync(page.call("add", "two"), { code: "invalid", message: /output of the schema has NaN/ });
   const shared = {};
   t.deepEqual(await page.call("echo", { any: [shared, shared] }), { any: [{}, {}] });
-});
-
-test("a page that reads only JSON gets JSON, and is told to reload at the first other value", async (t) => {
-  const { url, shout } = await started(t);
-  const page = await rawPage(t, url);
-  page.open(1);
-  await until(() => page.ofKind("opened").length > 0);
-  await shout({ "~bigint": "1" });
-  await shout(1n);
-  await until(() => page.ofKind("closed").length > 0);
-  t.deepEqual(page.ofKind("message"), [
-    { kind: "message", sequence: 1, message: { "~bigint": "1" }, channel: 1 },
-  ]);
-  t.regex(page.ofKind("closed")[0].problem.message, /Reload/);
-});
-
-test("a page sends only JSON to a gateway that reads only JSON", async (t) => {
-  const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
-  t.teardown(() => server.close());
-  server.on("connection", (socket) => {
-    const send = (message: object): void => socket.send(JSON.stringify(message));
-    send({ kind: "limits", callsMax: 8, messageBytesMax: 1_000 });
-    socket.on("message", (data) => {
-      const { kind, channel, id, argument } = JSON.parse(String(data));
-      if (kind === "open") send({ kind: "opened", channel, sequence: 0, user: "" });
-      if (kind === "call") send({ kind: "result", channel, id, value: argument });
-    });
-  });
-  await once(server, "listening");
-  const page = client(t, `ws://127.0.0.1:${(server.address() as AddressInfo).port}`).open("counter", "a");
-  await t.throwsAsync(page.call("echo", rich), { code: "invalid", message: /Update/ });
-  t.deepEqual(await page.call("echo", { any: [1] }), { any: [1] });
 });

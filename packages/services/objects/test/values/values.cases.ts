@@ -7,7 +7,8 @@ import test, { type ExecutionContext } from "ava";
 import fc from "fast-check";
 import { decode, encode } from "../../src/core/values/json.ts";
 import { defineObject } from "../../src/index.ts";
-import { connectTasks, defineWorkflow, resultOf } from "../../src/workflows/index.ts";
+import { connectTasks, defineWorkflow } from "../../src/workflows/index.ts";
+import { resultOf } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 /** Each source is evaluated in this realm and in another one. */

@@ -1,13 +1,13 @@
 // The compiler runs these tests: a line that `@ts-expect-error` marks must be refused, and all other lines must compile.
-import type { Tasks } from "@coterie/tasks";
+import type { TasksHandle as Tasks } from "@coterie/tasks";
 import test from "ava";
 import { defineObject, type Objects, type Stub } from "../../src/index.ts";
-import { defineWorkflow, type Run, type StepContext } from "../../src/workflows/index.ts";
+import { defineWorkflow, type WorkflowRun, type WorkflowStep } from "../../src/workflows/index.ts";
 
 declare const brand: unique symbol;
 declare function a<Value>(): Value;
 declare function overloaded(): string;
-declare function overloaded(step: StepContext): number;
+declare function overloaded(step: WorkflowStep): number;
 
 class Account {
   balance = 0;
@@ -27,9 +27,12 @@ type Frozen<Value> = { readonly [Key in keyof Value]: Frozen<Value[Key]> };
 type Growing<Value> = { value: Value; next: Growing<Value[]> };
 type Loose = ReturnType<typeof JSON.parse>;
 
-async function accepted(run: Run, tasks: Tasks): Promise<void> {
+async function accepted(run: WorkflowRun, tasks: Tasks): Promise<void> {
   (await run.step("a", async () => a<Order>())) satisfies Order;
-  (await run.step("a", ({ key }) => ({ key, at: new Date() }))) satisfies { key: string; at: Date };
+  (await run.step("a", ({ idempotencyKey: key }) => ({ key, at: new Date() }))) satisfies {
+    key: string;
+    at: Date;
+  };
   (await run.step<"x" | "y">("a", () => "x")) satisfies "x" | "y";
   (await run.step("a", overloaded)) satisfies number;
   (await run.step("a", () => a<Loose>())).anything;
@@ -53,7 +56,7 @@ async function accepted(run: Run, tasks: Tasks): Promise<void> {
 }
 
 async function generic<Value, Row extends { id: string }, Work extends () => Promise<unknown>>(
-  run: Run,
+  run: WorkflowRun,
   tasks: Tasks,
   work: () => Promise<Value>,
   [value, row, anyWork]: [Value, Row, Work],
@@ -79,21 +82,21 @@ async function generic<Value, Row extends { id: string }, Work extends () => Pro
   ];
 }
 
-function fakes(run: Run, tasks: Tasks): unknown {
-  const step: <Result>(name: string, work: (step: StepContext) => Promise<Result>) => Promise<Result> =
+function fakes(run: WorkflowRun, tasks: Tasks): unknown {
+  const step: <Result>(name: string, work: (step: WorkflowStep) => Promise<Result>) => Promise<Result> =
     run.step;
   const add: (name: string, input: unknown) => Promise<number> = tasks.add.bind(tasks);
   const forward = (...args: Parameters<Tasks["add"]>) => tasks.add(...args);
-  const fakeRun: Pick<Run, "step"> = { step: async (_, work) => work(a()) };
+  const fakeRun: Pick<WorkflowRun, "step"> = { step: async (_, work) => work(a()) };
   const fakeTasks: Pick<Tasks, "add"> = { add: async (_, input) => (input as { id: number }).id };
   return [step, add, forward("a", 1), fakeRun, fakeTasks];
 }
 
-async function refused(run: Run, tasks: Tasks): Promise<void> {
+async function refused(run: WorkflowRun, tasks: Tasks): Promise<void> {
   // @ts-expect-error
   await run.step("a", () => fetch("/"));
   // @ts-expect-error
-  await run.step("a", async ({ key }) => ({ key, accounts: [new Account()] }));
+  await run.step("a", async ({ idempotencyKey: key }) => ({ key, accounts: [new Account()] }));
   // @ts-expect-error
   await run.step("a", async () => a<Account | null>());
   // @ts-expect-error

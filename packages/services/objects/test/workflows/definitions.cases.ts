@@ -1,7 +1,8 @@
 import { keyedBy, keyOption } from "@coterie/service-blocks/internal";
 import test from "ava";
 import { z } from "zod";
-import { connectTasks, defineWorkflow, resultOf, searchRuns } from "../../src/workflows/index.ts";
+import { connectTasks, defineWorkflow } from "../../src/workflows/index.ts";
+import { resultOf, searchRuns } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 const greet = defineWorkflow({
@@ -75,7 +76,7 @@ test("onFailure: it runs after a crash and after it has thrown, and the run wait
       await run.waitForEvent("fail");
       throw new Error(`no ${input}`);
     },
-    onFailure({ id, input, error, key, attempt }) {
+    onFailure({ id, input, error, idempotencyKey: key, attempt }) {
       calls.push({ text: `${id} ${input} ${error.message} ${attempt}`, key });
       if (attempt === 1) return new Promise(() => {});
       if (attempt === 2) throw new Error("pager is down");
@@ -118,7 +119,7 @@ test("postpone: a step waits without using up retries, even if it catches the si
     if (attempt === 3) t.throws(() => postpone("soon"), { name: "OptionError" });
     return attempt;
   };
-  const flow = defineWorkflow({ run: (run) => run.step("call", work, { retries: 0 }) });
+  const flow = defineWorkflow({ run: (run) => run.step("call", work, { attemptsMax: 1 }) });
   await using objects = await testObjects({ flow }, { now: 0 });
   await objects.get("flow", "1").start();
   await objects.advance(60_000);

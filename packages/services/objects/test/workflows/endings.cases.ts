@@ -2,13 +2,14 @@
 import test, { type ExecutionContext } from "ava";
 import { ObjectKeys } from "../../src/core/keys.ts";
 import { defineObject, type Objects } from "../../src/index.ts";
-import { testObjects as onNode } from "../../src/testing.ts";
-import { defineWorkflow, type Run, resultOf, WorkflowFailedError } from "../../src/workflows/index.ts";
+import { defineWorkflow, WorkflowFailedError, type WorkflowRun } from "../../src/workflows/index.ts";
+import { testObjects as onNode } from "../support/memory-objects.ts";
+import { resultOf } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 const [hour, day] = [3_600_000, 86_400_000];
 
-async function started(t: ExecutionContext, run: (run: Run) => Promise<unknown>, others = {}) {
+async function started(t: ExecutionContext, run: (run: WorkflowRun) => Promise<unknown>, others = {}) {
   const objects = await testObjects({ flow: defineWorkflow({ run }), ...others }, { workWaitMs: 20 });
   t.teardown(() => objects[Symbol.asyncDispose]());
   const flow = objects.get("flow", "1");
@@ -73,29 +74,26 @@ test("endings: a deleted object leaves the store, and its sequence numbers are n
   t.is(await objects.get("room", "other").say("a"), 1);
 });
 
-test.serial(
-  "endings: a node removes the records that earlier releases have kept for deleted objects [slow]",
-  async (t) => {
-    await using objects = await onNode({ room, flow: defineWorkflow({ run: async () => {} }) });
-    const { store, prefix } = objects;
-    const kept =
-      '{"format":1,"version":1,"alarm":null,"retry":null,"purgeAt":null,"i":[4,4,3],"b":[8,8,7],"r":[1,1,0],"sessions":{"open":[],"evicted":-1}}';
-    const leftovers = Array.from(
-      { length: 450 },
-      (_, i) => new ObjectKeys(prefix, ["room", "flow", "gone"][i % 3]!, `${i}`),
-    );
-    await store.txn({ do: leftovers.map(({ record }) => ({ put: record, value: kept })) });
-    for (const name of ["1", "2"]) await objects.get("room", name).say("hello");
-    await objects.get("room", "2").close();
-    const others = (await keysOf(objects)).filter((key) => !leftovers.some(({ record }) => record === key));
-    await store.delete(`${prefix}swept`);
-    const swept = store.watch(`${prefix}swept`).next();
-    await objects.restart();
-    await swept;
-    t.deepEqual(await keysOf(objects), others);
-    t.is(await objects.get("room", "0").say("again"), 8);
-  },
-);
+test.serial("endings: a node removes the records that are left of deleted objects [slow]", async (t) => {
+  await using objects = await onNode({ room, flow: defineWorkflow({ run: async () => {} }) });
+  const { store, prefix } = objects;
+  const kept =
+    '{"format":1,"version":1,"alarm":null,"retry":null,"purgeAt":null,"i":[4,4,3],"b":[8,8,7],"r":[1,1,0],"sessions":{"open":[],"evicted":-1}}';
+  const leftovers = Array.from(
+    { length: 450 },
+    (_, i) => new ObjectKeys(prefix, ["room", "flow", "gone"][i % 3]!, `${i}`),
+  );
+  await store.txn({ do: leftovers.map(({ record }) => ({ put: record, value: kept })) });
+  for (const name of ["1", "2"]) await objects.get("room", name).say("hello");
+  await objects.get("room", "2").close();
+  const others = (await keysOf(objects)).filter((key) => !leftovers.some(({ record }) => record === key));
+  await store.delete(`${prefix}swept`);
+  const swept = store.watch(`${prefix}swept`).next();
+  await objects.restart();
+  await swept;
+  t.deepEqual(await keysOf(objects), others);
+  t.is(await objects.get("room", "0").say("again"), 8);
+});
 
 test("endings: a failed run warns, counts, and keeps the stack and the causes of its error", async (t) => {
   const refused = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" });
@@ -104,7 +102,8 @@ test("endings: a failed run warns, counts, and keeps the stack and the causes of
   };
   const shop = defineObject({ initial: 0, methods: { charge } });
   const pay = defineWorkflow({
-    run: (run) => run.step("charge", ({ objects }) => objects.call("shop", "a", "charge"), { retries: 1 }),
+    run: (run) =>
+      run.step("charge", ({ objects }) => objects.call("shop", "a", "charge"), { attemptsMax: 2 }),
   });
   const { objects, flow, result } = await started(t, (run) => run.child("pay", "pay"), { shop, pay });
   const { id } = (await flow.inspect())!.waitingFor[0]!.child!;
@@ -141,7 +140,7 @@ test("endings: cancel lets a refund that waits for its retry finish, and the cle
   const log: string[] = [];
   const { objects, flow, status } = await started(t, async (run) => {
     try {
-      await run.step("ship", () => Promise.reject(new Error("Sold out")), { retries: 0 });
+      await run.step("ship", () => Promise.reject(new Error("Sold out")), { attemptsMax: 1 });
     } catch {
       await run.step("refund", flaky(log, "refund"));
       await run.step("restock", flaky(log, "restock"), { cleanup: true });
@@ -211,7 +210,7 @@ test("endings: cancel waits at most ten minutes for a child that does not stop",
 test("endings: a cleanup step waits for earlier steps, and a function that throws waits for its cleanup steps", async (t) => {
   const log: string[] = [];
   const { objects, status } = await started(t, async (run) => {
-    const fail = (name: string) => run.step(name, () => Promise.reject(new Error(name)), { retries: 0 });
+    const fail = (name: string) => run.step(name, () => Promise.reject(new Error(name)), { attemptsMax: 1 });
     try {
       await Promise.all([run.step("hotel", flaky(log, "hotel")), fail("flight")]);
     } catch {
@@ -266,7 +265,7 @@ test("endings: a signal that is aborted outside the workflow's function is ignor
 
 test("endings: a loop that retries a failed step can be cancelled", async (t) => {
   const { objects, flow, status } = await started(t, async (run) => {
-    const poll = () => run.step("poll", () => Promise.reject(new Error("Not yet")), { retries: 1 });
+    const poll = () => run.step("poll", () => Promise.reject(new Error("Not yet")), { attemptsMax: 2 });
     for (;;)
       await Promise.any([poll()]).catch((error) => (run.isCancelled ? Promise.reject(error) : undefined));
   });
@@ -287,7 +286,7 @@ for (const how of ["a step's timeout", "a child's timeout", "a child's signal", 
       async (run) => {
         const race = new AbortController();
         const work = {
-          "a step's timeout": () => run.step("charge", charge, { timeoutMs: 1_000, retries: 0 }),
+          "a step's timeout": () => run.step("charge", charge, { holdMsMax: 1_000, attemptsMax: 1 }),
           "a child's timeout": () => run.child("pay", "pay", undefined, { timeoutMs: 1_000 }),
           "a child's signal": () => run.child("pay", "pay", undefined, { signal: race.signal }),
           "another branch": () =>

@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from "ava";
 import { limiterName } from "../../src/core/runtime.ts";
-import { defineWorkflow, listRuns, resultOf } from "../../src/workflows/index.ts";
+import { defineWorkflow } from "../../src/workflows/index.ts";
+import { resultOf, runsById } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 const start = 1_800_000_000_000;
@@ -67,7 +68,7 @@ test("limits: runs wait without alarms, keys take turns, and nothing stays behin
   t.deepEqual([began.map((id) => id[0]).join(""), seen.most], ["aabcaba", 1]);
   await objects.advance(5_000);
   t.deepEqual(await keys("limits/"), []);
-  t.deepEqual([await objects.list("flow"), (await listRuns(objects, "flow")).length], [ids, 7]);
+  t.deepEqual([await objects.list("flow"), (await runsById(objects, "flow")).length], [ids, 7]);
   await t.throwsAsync(objects.get("flow", limiterName).start(), { message: /reserved/ });
 });
 
@@ -131,7 +132,7 @@ test("limits: a step that ignores its cancellation does not keep the slot from a
       isChild
         ? run.step("undo", () => "undone")
         : Promise.all([
-            run.step("work", work, { timeoutMs: 1e9 }),
+            run.step("work", work, { holdMsMax: 1e9 }),
             run.child("undo", "flow", true, { cleanup: true }),
           ]),
   );

@@ -1,13 +1,9 @@
 import test, { type ExecutionContext } from "ava";
-import {
-  defineWorkflow,
-  resultOf,
-  type StepContext,
-  WorkflowFailedError,
-} from "../../src/workflows/index.ts";
+import { defineWorkflow, WorkflowFailedError, type WorkflowStep } from "../../src/workflows/index.ts";
+import { resultOf } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
-const once = { retries: 0 };
+const once = { attemptsMax: 1 };
 
 /** Steps that note their names and keys, and fail while their name is in `broken`. */
 function bench(...names: string[]) {
@@ -17,7 +13,7 @@ function bench(...names: string[]) {
   const step = (run, name: string, options = {}) =>
     run.step(
       name,
-      ({ key }: StepContext) => {
+      ({ idempotencyKey: key }: WorkflowStep) => {
         log.push(name);
         keys[name] = [...(keys[name] ?? []), key];
         if (broken.has(name)) throw new Error(`${name} is broken`);
@@ -410,7 +406,7 @@ test("continueAsNew: a run lasts beyond stepsMax in bounded space, and loses no 
         async run(run, seen: number[]) {
           const value = await run.waitForEvent("number");
           if (value === null) return [seen, await run.waitForEvent("late")];
-          await run.step("note", ({ key }) => void keys.add(key));
+          await run.step("note", ({ idempotencyKey: key }) => void keys.add(key));
           return run.continueAsNew([...seen, value]);
         },
       },

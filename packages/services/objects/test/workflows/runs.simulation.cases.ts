@@ -2,7 +2,8 @@
 import { TimeoutError } from "@coterie/host";
 import test from "ava";
 import { UnknownMethodError } from "../../src/index.ts";
-import { connectTasks, defineWorkflow, resultOf } from "../../src/workflows/index.ts";
+import { connectTasks, defineWorkflow } from "../../src/workflows/index.ts";
+import { resultOf } from "../support/runs.ts";
 import { onObjects, upTo } from "../support/store.ts";
 
 const fails = () => Promise.reject(new TimeoutError("There is no answer.", { mayCommit: true }));
@@ -263,7 +264,7 @@ test("runs: lost attempts do not use up retries, and a parked run can be resumed
       flow: (run, { log, note }) =>
         run
           .step("work", ({ attempt }) => (log.push(attempt) === 2 ? fails() : new Promise(() => {})), {
-            retries: 1,
+            attemptsMax: 2,
             backoffMs: 1,
           })
           .finally(() => note(run, "undone")),
@@ -300,7 +301,7 @@ test("runs: a repeated attempt tells the objects that it calls how old its ids a
   withRuns(
     {
       flow: (run) =>
-        run.step("call", async ({ objects, key, attempt }) => {
+        run.step("call", async ({ objects, idempotencyKey: key, attempt }) => {
           await objects.call("flow", "other", "inspect", [], { id: key });
           if (attempt === 1) await fails();
         }),
@@ -434,7 +435,7 @@ test("runs: an attempt that waits for its turn is not lost, has no time limit ye
       ({ attempt }) =>
         attempt > 2 ? void log.push("worked") : new Promise(() => {});
     await withRuns(
-      { flow: (run, scene) => run.step("work", work(scene), { retries: 0, timeoutMs: 5_000 }) },
+      { flow: (run, scene) => run.step("work", work(scene), { attemptsMax: 1, holdMsMax: 5_000 }) },
       async ({ call, restart, pause, onceCalled, result, log, metric }) => {
         await call("start");
         await restart().then(() => pause(2_500));
@@ -478,10 +479,9 @@ test("runs: a cleanup step waits for each of several attempts and children that 
         part: (run, scene, ms) => run.step("work", () => work(scene, ms)),
         async flow(run, scene) {
           for (const ms of [7_000, 1_000]) {
-            const limit = { timeoutMs: 100 };
             await (kind === "child"
-              ? run.child("work", "part", ms, limit)
-              : run.step("work", () => work(scene, ms), { ...limit, retries: 0 })
+              ? run.child("work", "part", ms, { timeoutMs: 100 })
+              : run.step("work", () => work(scene, ms), { holdMsMax: 100, attemptsMax: 1 })
             ).catch(() => {});
           }
           await scene.note(run, "refund", { cleanup: true });

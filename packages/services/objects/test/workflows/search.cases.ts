@@ -1,9 +1,10 @@
 import { readFileSync } from "node:fs";
 import test, { type ExecutionContext } from "ava";
 import { defineObject } from "../../src/index.ts";
-import { defineWorkflow, listRuns, resultOf, searchRuns } from "../../src/workflows/index.ts";
+import { defineWorkflow } from "../../src/workflows/index.ts";
 import { cursorOf, listReader, walkIndex } from "../../src/workflows/search/index-walk.ts";
 import { idAt, listOf, placeOf } from "../../src/workflows/search/run-index.ts";
+import { resultOf, searchRuns } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 const start = 1_800_000_000_000;
@@ -87,12 +88,12 @@ test("searchRuns: the entries follow a run's status, and leave with the run", as
   t.is((await entries()).length, 2 + 2 + 1 + 1);
 });
 
-test("searchRuns: runs that an earlier release has stored or changed are found, and then indexed", async (t) => {
+test("searchRuns: runs that were stored or changed without their index are found, and then indexed", async (t) => {
   const world = await filled(t);
   const { objects, entries } = world;
   const { store } = objects;
   const right = (await entries()).map(({ key }) => key);
-  // A worker of an earlier release rewrites the reserve, and leaves the index as it is.
+  // In such a store, the key `reserve` is newer than the mark of the index.
   await store.put("$objects/reserve", " ".repeat(16_384));
   await store.delete({ prefix: "$objects/runs/order/failed/" });
   const failed = right.find((key) => key.includes("/failed/"));
@@ -108,14 +109,8 @@ test("searchRuns: runs that an earlier release has stored or changed are found, 
   await checkFilters(t, world);
 });
 
-test("searchRuns and listRuns: a status filters, and mistakes are refused", async (t) => {
+test("searchRuns: mistakes are refused", async (t) => {
   const { objects, ids } = await filled(t);
-  const listed = await listRuns(objects, "order", { status: "failed", after: "2", limit: 1 });
-  t.deepEqual(
-    listed.map(({ id }) => id),
-    ["5"],
-  );
-  await t.throwsAsync(listRuns(objects, "order", { status: "done" }), { message: /status must be one of/ });
   for (const options of [
     { status: "done" },
     { tags: "odd" },

@@ -1,8 +1,9 @@
 // 9fe687ac has stored these runs while their work hung or failed. Each is named after the state of its last step.
 import { readFileSync } from "node:fs";
 import test from "ava";
-import { defineWorkflow, listRuns } from "../../src/workflows/index.ts";
+import { defineWorkflow } from "../../src/workflows/index.ts";
 import { readSteps, withStoredSteps } from "../../src/workflows/stored-steps.ts";
+import { runsById } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 const stored: Record<string, string> = JSON.parse(
@@ -23,7 +24,7 @@ const states = {
   over: { state: "running", cleanupWait: "over" },
 };
 
-test("each state of a step is read and written as earlier releases store it", (t) => {
+test("each state of a step is read and written as flags", (t) => {
   for (const [id, expected] of Object.entries(states)) {
     const run = readSteps(storedRun(id));
     t.like(run.open.at(-1), { stop: undefined, cleanupWait: undefined, ...expected });
@@ -67,7 +68,7 @@ test("stored runs continue from each state, and repeat no step that has ended", 
     "quarantined second 3",
     "running second 2",
   ]);
-  const runs = await listRuns(objects, "flow");
+  const runs = await runsById(objects, "flow");
   for (const [id, step] of Object.entries(states))
     t.is(runs.find((run) => run.id === id)?.status, "stop" in step ? "cancelled" : "completed", id);
 });

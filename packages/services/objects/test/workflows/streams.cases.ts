@@ -2,7 +2,8 @@ import test, { type ExecutionContext } from "ava";
 import { ObjectKeys } from "../../src/core/keys.ts";
 import { Draft } from "../../src/core/storage/draft.ts";
 import { decodeRecord, encodeRecord, noRecord } from "../../src/core/storage/record.ts";
-import { defineWorkflow, eventStream, resultOf, streamOf } from "../../src/workflows/index.ts";
+import { defineWorkflow, eventStream } from "../../src/workflows/index.ts";
+import { resultOf, streamOf } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 const shown = (event) =>
@@ -86,7 +87,7 @@ test("streams: a retry of the run restarts the steps that it repeats, and a brow
         write(name);
         if (name === "c" && isBroken) throw new Error("broken");
       };
-      await run.step(name, talk, { retries: 0 });
+      await run.step(name, talk, { attemptsMax: 1 });
     }
   });
   t.deepEqual(await read(), ["a", "b", "c"]);

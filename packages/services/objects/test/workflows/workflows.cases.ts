@@ -2,21 +2,20 @@ import test, { type ExecutionContext } from "ava";
 import {
   defineWorkflow,
   EventTimeoutError,
-  listRuns,
   NonRetryableError,
-  type Run,
-  resultOf,
-  type StepContext,
   StepFailedError,
   WorkflowCancelledError,
   WorkflowFailedError,
   WorkflowNotFoundError,
+  type WorkflowRun,
+  type WorkflowStep,
 } from "../../src/workflows/index.ts";
+import { resultOf, runsById } from "../support/runs.ts";
 import { testObjects } from "../support/test-objects.ts";
 
 const day = 86_400_000;
 const never = () => new Promise<never>(() => {});
-type Body = (run: Run) => Promise<unknown>;
+type Body = (run: WorkflowRun) => Promise<unknown>;
 
 /** Starts the run "1" of a workflow, and lets it go as far as it can. */
 async function started(t: ExecutionContext, run: Body, options = {}, others = {}) {
@@ -40,7 +39,7 @@ test("workflows: a run starts once, has a typed result, and is deleted after kee
   const keys: string[] = [];
   const double = defineWorkflow({
     keepMs: 5_000,
-    run: (run, n: number) => run.step("double", ({ key }) => keys.push(key) && n * 2),
+    run: (run, n: number) => run.step("double", ({ idempotencyKey: key }) => keys.push(key) && n * 2),
   });
   await using objects = await testObjects({ double });
   const run = objects.get("double", "a");
@@ -49,10 +48,10 @@ test("workflows: a run starts once, has a typed result, and is deleted after kee
   t.is(result, 2);
   await objects.advance(4_000);
   t.false(await run.start(3));
-  t.like(await listRuns(objects, "double"), [{ id: "a", status: "completed", version: 1 }]);
+  t.like(await runsById(objects, "double"), [{ id: "a", status: "completed", version: 1 }]);
   await objects.advance(1_100);
   t.is(await run.inspect(), null);
-  t.deepEqual(await listRuns(objects, "double"), []);
+  t.deepEqual(await runsById(objects, "double"), []);
   await t.throwsAsync(resultOf(objects, "double", "a"), { instanceOf: WorkflowNotFoundError });
   await t.throwsAsync(run.send("late"), { code: "WORKFLOW_NOT_FOUND" });
   t.true(await run.start(4));
@@ -65,14 +64,14 @@ test("workflows: a run starts once, has a typed result, and is deleted after kee
 test("workflows: a restart in every step repeats only that step, with its key, and ignores the old attempt", async (t) => {
   const attempts: { i: number; key: string; signal: AbortSignal }[] = [];
   let finishOld = (_: string) => {};
-  const { objects, result, inspect } = await started(t, async (run: Run) => {
+  const { objects, result, inspect } = await started(t, async (run: WorkflowRun) => {
     const results: string[] = [];
     for (let i = 0; i < 3; i++) {
-      const work = ({ key, attempt, signal }: StepContext) => {
+      const work = ({ idempotencyKey: key, attempt, signal }: WorkflowStep) => {
         attempts.push({ i, key, signal });
         return attempt === 1 ? new Promise<string>((resolve) => (finishOld = resolve)) : `new ${i}`;
       };
-      results.push(await run.step("part", work, { retries: 0 }));
+      results.push(await run.step("part", work, { attemptsMax: 1 }));
     }
     return results;
   });
@@ -96,8 +95,8 @@ test("workflows: retries back off, survive a restart, and end with the last erro
   const fail = () => {
     throw Object.assign(new Error(`down ${++calls}`), { code: "E_DOWN" });
   };
-  const { objects, result, inspect } = await started(t, (run: Run) =>
-    run.step("call", fail, { retries: 3, backoffMs: 10_000, backoffMsMax: 25_000 }).catch((error) => {
+  const { objects, result, inspect } = await started(t, (run: WorkflowRun) =>
+    run.step("call", fail, { attemptsMax: 4, backoffMs: 10_000, backoffMsMax: 25_000 }).catch((error) => {
       return [error instanceof StepFailedError, error.cause.code, error.cause.message];
     }),
   );
@@ -118,7 +117,7 @@ test("workflows: retries back off, survive a restart, and end with the last erro
 
 test("workflows: jitter spreads the retries of steps", async (t) => {
   const fail = () => Promise.reject(new Error("down"));
-  const { inspect } = await started(t, (run: Run) =>
+  const { inspect } = await started(t, (run: WorkflowRun) =>
     Promise.all(
       Array.from({ length: 20 }, () => run.step("call", fail, { backoffMs: 100_000, jitter: 0.5 })),
     ),
@@ -129,12 +128,12 @@ test("workflows: jitter spreads the retries of steps", async (t) => {
 });
 
 test("workflows: an attempt that times out is aborted, and its late result is ignored", async (t) => {
-  const work = ({ attempt, signal }: StepContext) =>
+  const work = ({ attempt, signal }: WorkflowStep) =>
     attempt > 1
       ? "second"
       : new Promise((resolve) => signal.addEventListener("abort", () => resolve("late")));
-  const { objects, result, inspect } = await started(t, (run: Run) =>
-    run.step("slow", work, { timeoutMs: 9_000 }),
+  const { objects, result, inspect } = await started(t, (run: WorkflowRun) =>
+    run.step("slow", work, { holdMsMax: 9_000 }),
   );
   await objects.advance(8_900);
   t.like((await inspect()).waitingFor, [{ attempts: 1, error: undefined }]);
@@ -144,7 +143,7 @@ test("workflows: an attempt that times out is aborted, and its late result is ig
 });
 
 test("workflows: a sleep of 30 days ends on time across a restart, and resultOf can time out", async (t) => {
-  const { objects, result, inspect } = await started(t, async (run: Run) => {
+  const { objects, result, inspect } = await started(t, async (run: WorkflowRun) => {
     const start = run.now;
     await run.sleep("trial", 30 * day);
     return Math.round((run.now - start) / 1_000);
@@ -162,7 +161,7 @@ test("workflows: a sleep of 30 days ends on time across a restart, and resultOf 
 });
 
 test("workflows: early events are kept in order, and a wait that has timed out takes none", async (t) => {
-  const { objects, flow, result, inspect } = await started(t, async (run: Run) => {
+  const { objects, flow, result, inspect } = await started(t, async (run: WorkflowRun) => {
     const error = await run.waitForEvent("vote", { timeoutMs: 1_000 }).catch((error) => error);
     await run.waitForEvent("count");
     return [
@@ -182,7 +181,7 @@ test("workflows: early events are kept in order, and a wait that has timed out t
 
 test("workflows: a replay has the same winner of a race, and unchanged results", async (t) => {
   const slow = Promise.withResolvers<string>();
-  const { objects, flow, result } = await started(t, async (run: Run) => {
+  const { objects, flow, result } = await started(t, async (run: WorkflowRun) => {
     const both = [run.step("slow", () => slow.promise), run.step("quick", () => "quick")];
     const winner = await Promise.race(both);
     const list = await run.step(`after ${winner}`, () => [1]);
@@ -199,7 +198,7 @@ test("workflows: a replay has the same winner of a race, and unchanged results",
 
 test("workflows: cancelling interrupts a long step, reaches children, and lets both compensate", async (t) => {
   const log: string[] = [];
-  const compensating = (who: string, wait: Body) => async (run: Run) => {
+  const compensating = (who: string, wait: Body) => async (run: WorkflowRun) => {
     try {
       await wait(run);
     } finally {
@@ -207,12 +206,12 @@ test("workflows: cancelling interrupts a long step, reaches children, and lets b
       await run.step("undo", () => void log.push(`${who} ${run.isCancelled}`));
     }
   };
-  const long = ({ signal }: StepContext) => {
+  const long = ({ signal }: WorkflowStep) => {
     signal.addEventListener("abort", () => log.push(signal.reason.message));
     return never();
   };
-  const part = defineWorkflow({ run: compensating("child", (run: Run) => run.sleep("wait", day)) });
-  const parent = compensating("parent", (run: Run) =>
+  const part = defineWorkflow({ run: compensating("child", (run: WorkflowRun) => run.sleep("wait", day)) });
+  const parent = compensating("parent", (run: WorkflowRun) =>
     Promise.all([run.step("long", long), run.child("one", "part")]),
   );
   const { objects, flow, result, inspect } = await started(t, parent, {}, { part });
@@ -233,7 +232,7 @@ test("workflows: children return results and errors across a restart, and time o
       return n;
     },
   });
-  const parent = (run: Run) =>
+  const parent = (run: WorkflowRun) =>
     Promise.all(
       [
         run.child("a", "part", 1),
@@ -246,7 +245,7 @@ test("workflows: children return results and errors across a restart, and time o
   await objects.restart();
   await objects.advance(31_000);
   t.deepEqual(await result(), [1, "RangeError", "TimeoutError", "UnknownMethodError"]);
-  const statuses = (await listRuns(objects, "part" as never)).map(({ status }) => status);
+  const statuses = (await runsById(objects, "part" as never)).map(({ status }) => status);
   t.deepEqual(statuses.toSorted(), ["cancelled", "completed", "failed"]);
 });
 
@@ -260,7 +259,7 @@ for (const [change, steps, message] of [
   test(`workflows: changed code blocks the run until the old code is back: ${change} step`, async (t) => {
     let code: readonly string[] = ["a", "b", "wait"];
     const done: string[] = [];
-    const { objects, flow, result, inspect } = await started(t, async (run: Run) => {
+    const { objects, flow, result, inspect } = await started(t, async (run: WorkflowRun) => {
       let last: unknown;
       for (const name of code)
         last = await (name === "wait" ? run.waitForEvent(name) : run.step(name, () => done.push(name)));
@@ -279,7 +278,7 @@ for (const [change, steps, message] of [
   });
 
 test("workflows: old runs end with their version, and new runs take the newest", async (t) => {
-  const version = (name: string) => async (run: Run) => {
+  const version = (name: string) => async (run: WorkflowRun) => {
     await run.waitForEvent("go");
     return run.step(name, () => name);
   };
@@ -300,7 +299,7 @@ test("workflows: old runs end with their version, and new runs take the newest",
 });
 
 test("workflows: a long history replays, and inspect pages through it [slow]", async (t) => {
-  const { objects, flow, result } = await started(t, async (run: Run) => {
+  const { objects, flow, result } = await started(t, async (run: WorkflowRun) => {
     let length = 0;
     // Together, the results are larger than the state of an object may be.
     for (let i = 0; i < 150; i++) length += (await run.step(`${i}`, () => "x".repeat(2_000))).length;
@@ -327,27 +326,35 @@ test("workflows: a long history replays, and inspect pages through it [slow]", a
 for (const [mistake, run, message] of [
   [
     "a NonRetryableError",
-    (run: Run) => run.step("a", () => Promise.reject(new NonRetryableError("no"))),
+    (run: WorkflowRun) => run.step("a", () => Promise.reject(new NonRetryableError("no"))),
     /"a" has failed: no/,
   ],
-  ["a large result", (run: Run) => run.step("a", () => "x".repeat(65_535)), /has 65537 bytes/],
-  ["a result that cannot be stored", (run: Run) => run.step("a", (): unknown => /a/), /was done.* step "a"/],
+  ["a large result", (run: WorkflowRun) => run.step("a", () => "x".repeat(65_535)), /has 65537 bytes/],
+  [
+    "a result that cannot be stored",
+    (run: WorkflowRun) => run.step("a", (): unknown => /a/),
+    /was done.* step "a"/,
+  ],
   [
     "a step in a step",
-    (run: Run) => run.step("a", () => run.step("b", () => 1)),
+    (run: WorkflowRun) => run.step("a", () => run.step("b", () => 1)),
     /"b" was started inside a step/,
   ],
   ["a wait outside steps", never, /awaits something that is not a step/],
-  ["a sleep without a name", (run: Run) => run.sleep(5 as never, undefined as never), /sleep takes a name/],
-  ["a bad option", (run: Run) => run.step("a", () => 1, { retries: -1 }), /retries must/],
+  [
+    "a sleep without a name",
+    (run: WorkflowRun) => run.sleep(5 as never, undefined as never),
+    /sleep takes a name/,
+  ],
+  ["a bad option", (run: WorkflowRun) => run.step("a", () => 1, { attemptsMax: 0 }), /attemptsMax must/],
   [
     "too many open steps",
-    (run: Run) => Promise.all(Array.from({ length: 501 }, () => run.sleep("a", 1))),
+    (run: WorkflowRun) => Promise.all(Array.from({ length: 501 }, () => run.sleep("a", 1))),
     /500 steps at a time/,
   ],
   [
     "an endless loop",
-    async (run: Run) => {
+    async (run: WorkflowRun) => {
       for (;;) await run.sleep("a", 0);
     },
     /limit of 600 steps/,
@@ -373,7 +380,7 @@ test("workflows: a branch that fails while the function awaits another one is no
 });
 
 test("workflows: a full inbox rejects events, except the one that the run waits for", async (t) => {
-  const { flow, result } = await started(t, (run: Run) => run.waitForEvent("go"));
+  const { flow, result } = await started(t, (run: WorkflowRun) => run.waitForEvent("go"));
   await Promise.all(Array.from({ length: 200 }, () => flow.send("other")));
   await t.throwsAsync(flow.send("other"), { code: "WORKFLOW_USAGE" });
   await flow.send("go", 1);
@@ -415,7 +422,7 @@ test("workflows: a turn whose write is rejected leaves no trace in the function"
 
 test("workflows: the clock of a test waits for a step that takes real time", async (t) => {
   const charge = () => new Promise<void>((resolve) => setTimeout(resolve, 500));
-  const flow = defineWorkflow({ run: (run) => run.step("charge", charge, { timeoutMs: 1_000 }) });
+  const flow = defineWorkflow({ run: (run) => run.step("charge", charge, { holdMsMax: 1_000 }) });
   await using objects = await testObjects({ flow });
   await objects.get("flow", "1").start();
   await objects.advance(day);

@@ -5,7 +5,8 @@ import { createStore } from "@coterie/store";
 import { createTasks } from "@coterie/tasks";
 import test from "ava";
 import { createObjects } from "../../src/index.ts";
-import { connectTasks, defineWorkflow, resultOf } from "../../src/workflows/index.ts";
+import { connectTasks, defineWorkflow } from "../../src/workflows/index.ts";
+import { resultOf } from "../support/runs.ts";
 
 const voters = ["n1", "n2", "n3"];
 const sleep = ({ clock }, ms) => new Promise((resolve) => clock.wake(clock.now() + ms, resolve));
@@ -54,7 +55,7 @@ test("workflows: of two overlapping owners, only one records a result, and both 
   const later = [];
   const { world, ask, start } = await cluster((host) => ({
     async run(run) {
-      const winner = await run.step("first", async ({ key }) => {
+      const winner = await run.step("first", async ({ idempotencyKey: key }) => {
         attempts.push({ node: host.id, key });
         await sleep(host, 1_000);
         return host.id;

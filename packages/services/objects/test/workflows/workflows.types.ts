@@ -1,23 +1,19 @@
 // The package does not depend on @coterie/tasks, so only this file checks that the types fit.
-import { defineTask, type Tasks, type TasksHandle } from "@coterie/tasks";
+import { defineTask, type TasksHandle } from "@coterie/tasks";
 import { z } from "zod";
 import type { Objects } from "../../src/index.ts";
 import {
   defineWorkflow,
-  type Run,
-  type RunFunction,
-  resultOf,
   runsOf,
-  type StepContext,
-  searchRuns,
-  streamOf,
   type WorkflowDefinition,
+  type WorkflowFunction,
   type WorkflowOptions,
   type WorkflowRun,
+  type WorkflowStep,
   type WorkflowTasks,
 } from "../../src/workflows/index.ts";
 
-export const fit = (tasks: Tasks): WorkflowTasks => tasks;
+export const fit = (tasks: TasksHandle): WorkflowTasks => tasks;
 
 const email = defineTask<{ to: string }, number>("email");
 const greet = defineWorkflow({
@@ -58,8 +54,6 @@ const order = defineWorkflow({
     return (await run.waitForEvent("paid")).toFixed();
   },
 });
-export const asEarlier = (run: WorkflowRun): Run => run;
-export const waitAsEarlier = (run: Run): WorkflowRun["waitForEvent"] => run.waitForEvent;
 
 export async function read(objects: Objects<{ order: typeof order; idle: typeof idle }>): Promise<string> {
   await objects.get("idle", "1").send("any", 5);
@@ -81,9 +75,8 @@ const mail = defineTask("mail", { input: z.string(), onFailure: ({ input }) => i
 export const work = (tasks: TasksHandle): unknown =>
   tasks.work({ ...mail, onFailure() {} }, ({ input }) => tasks.add(mail, input.trim()));
 
-/** Programs of earlier releases name these types. */
-const earlier: RunFunction<string, number> = async (run: Run, text) =>
-  run.step("count", (_: StepContext) => text.length);
+const earlier: WorkflowFunction<string, number> = async (run: WorkflowRun, text) =>
+  run.step("count", (_: WorkflowStep) => text.length);
 const options: WorkflowOptions = { version: 2, earlier: { 1: earlier } };
 export const kept: WorkflowDefinition<string, number> = defineWorkflow({ ...options, run: earlier });
 
@@ -94,10 +87,10 @@ export async function use(
   // @ts-expect-error The name is missing.
   await objects.get("greet", "1").start({ times: 1 });
   // @ts-expect-error There is no such type.
-  await searchRuns(objects, { type: "gret" });
-  const [found] = (await searchRuns(objects, { status: "failed" })).runs;
+  await runsOf(objects).search({ type: "gret" });
+  const [found] = (await runsOf(objects).search({ status: "failed" })).runs;
   await objects.get(found!.type, found!.id).retry({ from: "ask" });
-  for await (const event of streamOf<string>(objects, "counter", "1"))
+  for await (const event of runsOf(objects).stream<string>("counter", "1"))
     if (event.type === "chunk") return event.value;
-  return resultOf(objects, "counter", "1");
+  return runsOf(objects).result("counter", "1");
 }

@@ -25,9 +25,9 @@ export interface Request extends CallId {
   readonly timeoutMs: number;
   /** For a call from a method: the call is rejected if it cannot begin within this time. */
   readonly startMs?: number | undefined;
-  /** Whether the call comes from running work. Earlier releases ignore it. */
+  /** Whether the call comes from running work. */
   readonly usesReserve?: boolean | undefined;
-  /** The caller's span. Earlier releases ignore it. */
+  /** The caller's span. */
   readonly trace?: TraceContext | undefined;
 }
 

@@ -18,7 +18,7 @@ export interface ObjectRecord {
   readonly retry: readonly [failures: number, at: number] | null;
   /** When the remains of an object without state are removed. */
   readonly purgeAt: number | null;
-  /** The quota has deleted the run, and its id cannot start again before this time. Earlier releases ignore it. */
+  /** The quota has deleted the run, and its id cannot start again before this time. */
   readonly takenUntil?: number;
   readonly i: Span;
   readonly b: Span;
@@ -26,7 +26,7 @@ export interface ObjectRecord {
   readonly h: Span;
   /** The sequence number before the object's first broadcast. */
   readonly base: number;
-  /** Only in a run with more than `broadcastsKept` broadcasts. Earlier releases ignore it. */
+  /** Only in a run with more than `broadcastsKept` broadcasts. */
   readonly pages?: readonly StreamPage[];
   readonly sessions: Sessions;
 }

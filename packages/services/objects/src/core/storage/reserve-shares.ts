@@ -1,6 +1,6 @@
 import type { Request } from "../calls/messages.ts";
 import { disconnectMethod } from "../connections.ts";
-import { limiterName, startWithOptions } from "../runtime.ts";
+import { limiterName } from "../runtime.ts";
 
 /** How much of a full store's reserve a commit may fill. The closer it is to freeing space, the more it gets. */
 export const shares = {
@@ -21,7 +21,7 @@ export const shares = {
 /** The share of a call, or without a request that of an alarm. New work gets none. */
 export function shareOf(request: Request | undefined, name: string, isRun: boolean): number {
   const method = request?.method;
-  if (!isRun || method === "start" || method === startWithOptions)
+  if (!isRun || method === "start")
     return request === undefined || request.usesReserve || method === disconnectMethod ? shares.work : 0;
   if (method === "send") return shares.event;
   return name === limiterName || method === "cancel" || method === "_cancelChild" ? shares.end : shares.run;

@@ -3,7 +3,7 @@
 import { kindOfValue, type ValueKind } from "@coterie/node-kit";
 import { ObjectLimitError, ObjectValueError } from "../../errors.ts";
 
-/** JSON never begins with it, so a release that reads only JSON fails instead of returning the tags. */
+/** JSON never begins with it. */
 export const richMark = "~";
 /** Each value takes a byte or more, so no limit allows more. It stops a huge sparse array before it fills the memory. */
 const valuesMax = 4_194_304;

@@ -14,7 +14,7 @@ import {
 } from "../../core/connections.ts";
 import { numberOf } from "../../core/keys.ts";
 import { callBytesMax, callEntriesMax, stateBytesMax, timeMax, valueBytesMax } from "../../core/limits.ts";
-import { type Runtime, runtimeKey, startAccepted, startWithOptions } from "../../core/runtime.ts";
+import { type Runtime, runtimeKey, startAccepted } from "../../core/runtime.ts";
 import { type Changes, type Draft, entryBytes } from "../../core/storage/draft.ts";
 import { postponed } from "../../core/storage/record.ts";
 import type { ObjectType } from "../../core/types.ts";
@@ -154,7 +154,7 @@ export class Turn {
 
   /** A run keeps its version, unless a start has stored the input of a run that replaces it. */
   get #keepsVersion(): boolean {
-    const isStart = ["start", startWithOptions, startAccepted].includes(this.#request?.method ?? "");
+    const isStart = ["start", startAccepted].includes(this.#request?.method ?? "");
     return this.#own.isRun() && !(isStart && this.#items.length > 0);
   }
 

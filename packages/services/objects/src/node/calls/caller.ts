@@ -7,7 +7,7 @@ import { errorOf, isFailure, type Outcome, resultOf, sequenceOf } from "../../co
 import { demandName } from "../../core/keys.ts";
 import { messageBytesMax, waitingLengthMax } from "../../core/limits.ts";
 import type { Member } from "../../core/placement.ts";
-import { awaitsEnd, isReading, startWithOptions } from "../../core/runtime.ts";
+import { awaitsEnd, isReading } from "../../core/runtime.ts";
 import { demandSize, encode } from "../../core/values/json.ts";
 import type { CallOptions } from "../../definition.ts";
 import { CallCycleError, ObjectVersionError, OutcomeUnknownError, UnknownMethodError } from "../../errors.ts";
@@ -146,16 +146,15 @@ export class Caller {
   async call(
     type: string,
     name: string,
-    called: string,
+    method: string,
     args: readonly unknown[] = [],
     options: CallOptions = {},
     origin?: Origin,
   ): Promise<unknown> {
     const { host, types, wiring, stopped, counters, options: settings } = this.#parts;
-    const version = this.#versionFor(type, name, called);
-    checkCall(called, args, options);
+    const version = this.#versionFor(type, name, method);
+    checkCall(method, args, options);
     const isWorkflow = types.get(type)?.workflow !== undefined;
-    const method = isWorkflow && called === "start" && args[1] !== undefined ? startWithOptions : called;
     wiring.demand(isWorkflow && isReading(method) ? "read" : "write", type);
     const values = [
       encode(options.caller, "The caller"),
@@ -186,7 +185,7 @@ export class Caller {
     const mayStandIn =
       settings.runs === false && (isWorkflow || this.#isForChild(method)) && canStandIn(method);
     const isRun = isWorkflow || this.#registry.placement.isWorkflow(type);
-    const traced = traceCall(type, name, called, options, isRun);
+    const traced = traceCall(type, name, method, options, isRun);
     const call: Call = {
       number,
       type,

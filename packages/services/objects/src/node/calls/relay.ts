@@ -6,7 +6,7 @@ import { isMessage, isResponse, type Message } from "../../core/calls/messages.t
 import type { Endpoint, Port, SendOptions } from "../wiring.ts";
 import { type Routed, Routes } from "./routes.ts";
 
-/** A message from or to a client, between two nodes. Earlier releases ignore it. */
+/** A message from or to a client, between two nodes. */
 interface Envelope {
   readonly kind: "relayed";
   readonly from: string;
@@ -31,8 +31,6 @@ const relaysByHost: WeakMap<object, Map<string, Relay>> = new WeakMap();
 export function reachClients(host: Host, peers: () => readonly NodeId[]): void {
   peersByHost.set(host.transport, peers);
 }
-
-export const reachesClients = (host: Host): boolean => peersByHost.has(host.transport);
 
 /** The prefixes of the objects that this node or its clients use. */
 export const prefixesOn = (host: Host): string[] => [...(relaysByHost.get(host.transport)?.keys() ?? [])];
@@ -101,7 +99,7 @@ export class Relay {
     };
   }
 
-  /** A client's call goes to a node as if this node had made it, so that earlier releases understand it. */
+  /** A client's call goes to a node as if this node had made it. */
   send(from: string, to: string, message: Message, options?: SendOptions): void {
     if (isClient(to)) this.#sendToClient({ kind: "relayed", from, to, message });
     else if (to === this.#host.id) this.#arrive(from, message);

@@ -14,7 +14,6 @@ interface Forwarded<Payload> {
   readonly message: Payload | Ping;
 }
 
-/** Earlier releases ignore pings, so no detour leads to them or through them. */
 export type Routed<Payload> = Payload | Ping | Forwarded<Payload>;
 
 interface Route {

@@ -1,7 +1,7 @@
 // A process that runs no objects can still start a workflow, or send it an event, while no worker is up. It then runs the call
 // itself, with methods that only store it and set the run's alarm. The commit is the usual one, so a retry is applied once.
 import type { Member } from "../../core/placement.ts";
-import { isReading, startWithOptions } from "../../core/runtime.ts";
+import { isReading } from "../../core/runtime.ts";
 import { isTypeName, type ObjectType } from "../../core/types.ts";
 import type { Ownership } from "../placement/registry.ts";
 
@@ -12,7 +12,7 @@ export const standInAddress = "";
 const workerPatienceMs = 2_000;
 
 export const canStandIn = (method: string): boolean =>
-  isReading(method) || ["start", startWithOptions, "send", "cancel", "_cancelChild"].includes(method);
+  isReading(method) || ["start", "send", "cancel", "_cancelChild"].includes(method);
 
 /** How long a call waits for a listed worker. Only that worker can abort the steps of a run that is cancelled with `force`. */
 export const patienceOf = (method: string, values: readonly string[], timeoutMs: number): number =>

@@ -2,11 +2,12 @@
 // entry in the list of nodes is marked as doubted, and a live node then writes its entry again. An entry that stays marked is
 // removed, as if its lease had ended. A wrong removal costs repeated work but never safety, because commits are conditional.
 import { sleep } from "@coterie/host";
-import { errorText } from "@coterie/node-kit";
+import { asRunningWork, errorText } from "@coterie/node-kit";
+import { isClient } from "../../core/addresses.ts";
 import { nodesPrefix } from "../../core/keys.ts";
 import { decodeMember, encodeMember, type Member } from "../../core/placement.ts";
+import { shares } from "../../core/storage/reserve-shares.ts";
 import type { Parts } from "../parts.ts";
-import { withReserve } from "../storage/reserve.ts";
 
 /** How long a doubted node has to write its entry again. */
 const objectionMs = 400;
@@ -19,7 +20,7 @@ export function checkCrashes(
 ): void {
   const checking = new Set<string>();
   const stop = parts.host.transport.onUnreachable?.((id) => {
-    if (checking.has(id) || !listed(id)?.answersDoubts) return;
+    if (checking.has(id) || isClient(id) || !listed(id)) return;
     checking.add(id);
     check(parts, id, signal)
       .catch((error: unknown) => {
@@ -36,15 +37,12 @@ async function check(parts: Parts, id: string, signal: AbortSignal): Promise<voi
   const key = nodesPrefix(options.prefix) + id;
   const entry = await store.get(key, { signal });
   const member = entry && decodeMember(id, entry.value);
-  if (!entry || !member?.answersDoubts) return;
+  if (!entry || !member) return;
   let { revision } = entry;
   if (!member.isDoubted) {
     const put = { put: key, value: encodeMember({ ...member, isDoubted: true }), lease: { id: entry.lease } };
-    const marked = await withReserve(
-      parts,
-      { if: [[key, "revision", "=", revision]], do: [put] },
-      { signal },
-    );
+    const txn = { if: [[key, "revision", "=", revision] as const], do: [put] };
+    const marked = await asRunningWork(() => store.txn(txn, { signal }), shares.whole);
     if (!marked.succeeded) return;
     revision = marked.revision;
   }

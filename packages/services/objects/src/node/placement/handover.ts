@@ -67,15 +67,12 @@ export class Handover {
   #hold(object: ActiveObject): void {
     const { host, options } = this.#parts;
     const now = host.clock.now();
-    // A node of an earlier release cannot call an object that is held.
-    const isMixed = [...this.#registry.placement.members.values()].some(({ seen }) => !Number.isFinite(seen));
-    const limitMs = isMixed ? Math.min(options.graceMs, options.moveMs) : options.moveMs;
     // A node that closes sets its own limit.
     const cancel = this.#registry.isLeaving
       ? () => {}
-      : host.clock.wake(now + limitMs, () => this.#interrupt([object], isMixed ? "graceMs" : "moveMs"));
+      : host.clock.wake(now + options.moveMs, () => this.#interrupt([object], "moveMs"));
     const { type, name } = object.keys;
-    this.#holds.set(object, { id: holdOf(type, name), startsUntil: now + limitMs / 2, cancel });
+    this.#holds.set(object, { id: holdOf(type, name), startsUntil: now + options.moveMs / 2, cancel });
   }
 
   /** Lets an object move. Many holds make a long entry, which is therefore written less often. */

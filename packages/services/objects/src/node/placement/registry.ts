@@ -7,7 +7,6 @@ import { listedMethodsMax, methodLengthMax } from "../../core/limits.ts";
 import { decodeMember, type Member, Placement } from "../../core/placement.ts";
 import { restMs } from "../../options.ts";
 import type { Parts } from "../parts.ts";
-import { fillReserve } from "../storage/reserve.ts";
 import type { Listing } from "../wiring.ts";
 import { checkCrashes } from "./crash-checks.ts";
 
@@ -84,9 +83,6 @@ export class Registry {
           workflow ? [] : [[type, listed(methods.keys())]],
         ),
       ),
-      ...(wiring.reachesClients && { reachesClients: true }),
-      indexesRuns: true,
-      ...(!isClient(wiring.address) && { answersDoubts: true }),
       isLeaving: false,
       held: new Set(),
       seen: 0,
@@ -102,11 +98,10 @@ export class Registry {
       return;
     }
     await this.#registerFirst(wait);
-    await fillReserve(this.#parts, wait);
     await this.#read(wait);
     void this.#follow(this.#parts.stopped, true);
     void this.#stayRegistered();
-    if (this.#own.answersDoubts)
+    if (!isClient(this.#own.id))
       checkCrashes(this.#parts, (id) => this.placement.members.get(id), this.#left.signal);
   }
 

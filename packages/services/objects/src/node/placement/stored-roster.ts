@@ -1,19 +1,18 @@
 import type { Wait } from "@coterie/host";
+import { asRunningWork } from "@coterie/node-kit";
 import type { Page, Store } from "@coterie/store";
 import { nodesPrefix } from "../../core/keys.ts";
 import { encodeMember, type Member } from "../../core/placement.ts";
-import { withReserve } from "../storage/reserve.ts";
+import { shares } from "../../core/storage/reserve-shares.ts";
 import type { Listed, Listing, Roster } from "../wiring.ts";
 
 /** The list of the processes that run objects, in a node's store. */
 export class StoredRoster implements Roster {
   readonly #store: Store;
-  readonly #options: { readonly prefix: string };
   readonly #prefix: string;
 
   constructor(store: Store, prefix: string) {
     this.#store = store;
-    this.#options = { prefix };
     this.#prefix = nodesPrefix(prefix);
   }
 
@@ -37,7 +36,7 @@ export class StoredRoster implements Roster {
 
   async register(member: Member, lease: number, wait: Wait): Promise<number> {
     const put = { put: this.#prefix + member.id, value: encodeMember(member), lease: { id: lease } };
-    return (await withReserve({ store: this.#store, options: this.#options }, { do: [put] }, wait)).revision;
+    return (await asRunningWork(() => this.#store.txn({ do: [put] }, wait), shares.whole)).revision;
   }
 
   #listed(key: string, value: string, revision: number): Listed {

@@ -3,9 +3,7 @@ import { asRunningWork } from "@coterie/node-kit";
 import { Admission, Batcher, type BatchSize, insist, takeFitting } from "@coterie/service-blocks/internal";
 import { asRepeatable, withoutResults } from "@coterie/store/internal/without-results";
 import type { Commit } from "../../core/storage/draft.ts";
-import { shares } from "../../core/storage/reserve-shares.ts";
 import type { Parts } from "../parts.ts";
-import { withReserve } from "./reserve.ts";
 
 type Txn = Commit["txn"];
 
@@ -67,10 +65,8 @@ export class Committer {
     const { store, counters, stopped } = this.#parts;
     stopped.throwIfAborted();
     const txn = asRepeatable(withoutResults(given));
-    const write = (wait: Wait): ReturnType<typeof withReserve> =>
-      share === shares.whole
-        ? withReserve(this.#parts, txn, wait)
-        : asRunningWork(() => store.txn(txn, wait), share);
+    const write = (wait: Wait): Promise<{ readonly succeeded: boolean; readonly revision: number }> =>
+      asRunningWork(() => store.txn(txn, wait), share);
     const { succeeded, revision } = await (mayRefuse ? write({}) : insist(write));
     if (succeeded && txn.do.length > 0) counters.commits++;
     return succeeded ? revision : undefined;

@@ -1,3 +1,4 @@
+import { asRunningWork } from "@coterie/node-kit";
 import { Batcher } from "@coterie/service-blocks/internal";
 import type { Condition } from "@coterie/store";
 import { isClient } from "../../core/addresses.ts";
@@ -14,8 +15,8 @@ import {
   removedOf,
   sinceText,
 } from "../../core/storage/removed-summary.ts";
+import { shares } from "../../core/storage/reserve-shares.ts";
 import type { Parts } from "../parts.ts";
-import { withReserve } from "./reserve.ts";
 
 interface Stored {
   readonly removed: Removed;
@@ -97,13 +98,13 @@ export class Removals {
   }
 
   async #store(type: string, more: Removed): Promise<void> {
-    const { stopped: signal } = this.#parts;
+    const { store, stopped: signal } = this.#parts;
     for (;;) {
       const { key, removed, revision } = await this.#read(type);
       if (covers(removed, more)) return;
       const put = { put: key, value: encodeRemoved(merged([removed, more])) };
       const txn = { if: [[key, "revision", "=", revision] as const], do: [put] };
-      if ((await withReserve(this.#parts, txn, { signal })).succeeded) return;
+      if ((await asRunningWork(() => store.txn(txn, { signal }), shares.whole)).succeeded) return;
     }
   }
 }

@@ -4,7 +4,6 @@ import type { Outcome } from "../../core/calls/outcome.ts";
 import { RecentIds } from "../../core/calls/recent-ids.ts";
 import { recall } from "../../core/calls/sessions.ts";
 import type { List, ObjectKeys } from "../../core/keys.ts";
-import { startWithOptions } from "../../core/runtime.ts";
 import { Draft } from "../../core/storage/draft.ts";
 import { decodeRecord, isPurgeable, newRecord, type ObjectRecord } from "../../core/storage/record.ts";
 import { sequenceAfter } from "../../core/storage/removed-summary.ts";
@@ -17,7 +16,7 @@ type OwnParts = Parts & { readonly removals: Removals };
 export function startsRun({ types, wiring, isSharded }: Parts, request: Request | undefined): boolean {
   if (request === undefined || request.isRetry || isSharded || isClient(wiring.address)) return false;
   const { type, method } = request;
-  return types.get(type)!.workflow !== undefined && (method === "start" || method === startWithOptions);
+  return types.get(type)!.workflow !== undefined && method === "start";
 }
 
 /** What a node has read of an object, and the changes that wait for the next commit. The async methods throw the store's errors. */

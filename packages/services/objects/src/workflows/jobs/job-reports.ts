@@ -12,7 +12,7 @@ export interface EndedTask {
   readonly cause?: ErrorInfo | undefined;
 }
 
-/** `key` is the step's idempotency key. Earlier releases do not store it. */
+/** `key` is the step's idempotency key. A stored job may lack it. */
 export type JobAddress = Address & { readonly key?: string };
 
 /** A failed job or child, by the idempotency key of its step. A job also has the step's number in messages. */
@@ -53,7 +53,7 @@ export async function passOn(
   if (verdict === "later")
     return report.postpone?.(Math.min(pauseMs * 2 ** (report.attempt ?? 0), pauseMsMax));
   // The queue cancels the request if the run has continued the job in the meantime.
-  if (!job && !report.signal?.aborted) objects.host?.warn?.(verdict.refusal);
+  if (!job && !report.signal?.aborted) objects.host?.warn(verdict.refusal);
   return true;
 }
 
@@ -63,13 +63,7 @@ async function ask(
   work: FailedWork,
   isTrial: boolean,
 ): Promise<Exclude<Verdict, { readonly parent: Address }>> {
-  const verdict = (await objects
-    .call(type, id, "_retryFor", [runKey, work, isTrial])
-    .catch((error: unknown) => {
-      // The run is on a node of an earlier release. A retry of the job asks again.
-      if (isTrial && infoOf(error).code === "OBJECTS_UNKNOWN_METHOD") return "done";
-      throw error;
-    })) as Verdict;
+  const verdict = (await objects.call(type, id, "_retryFor", [runKey, work, isTrial])) as Verdict;
   if (typeof verdict === "string") return verdict;
   if ("parent" in verdict) return ask(objects, verdict.parent, { key: id }, isTrial);
   return { refusal: `A job is not retried, because run "${id}" of ${type} ${verdict.refusal}` };

@@ -6,7 +6,7 @@ import { keyOf } from "../state.ts";
 const start = "coterie.workflow-results.";
 const hashOf = (prefix: string): string => keyOf(prefix).slice(0, 8);
 
-/** Earlier releases use this one queue for all types. */
+/** The one queue for all types. Stored jobs may report to it, and a token may allow only this queue. */
 export const sharedReportQueue = (prefix: string): string => `workflow-results-${hashOf(prefix)}`;
 
 /** A gateway checks scopes by this name. So it has as much of the prefix as fits into the name of a local queue. */

@@ -97,7 +97,7 @@ async function passReports(
   });
 }
 
-/** If an earlier release may have added the job, only the shared queue knows its id, and prevents a second job. */
+/** For a stored start without `reportsByType`, only the shared queue knows its id, and prevents a second job. */
 function queueFor(objects: Connected, type: string, mayBeShared: boolean): string {
   const [own, shared] = [reportQueueOf(type, objects.prefix), sharedReportQueue(objects.prefix)];
   const consumed = slotOf(objects)[queuesKey];

@@ -20,7 +20,7 @@ const requestsPerCallMax = 100;
 const grantsPerCallMax = 50;
 const unconfirmedMax = 100;
 const resendMs = 2_000;
-/** A run gives its slot back before it is deleted. The audit finds the slots of runs that an earlier release has ended. */
+/** A run gives its slot back before it is deleted. The audit finds the slots of stored runs that have ended without that. */
 const auditEveryMs = 60_000;
 
 export const isLimiter = ({ name }: RunObject): boolean => name === limiterName;

@@ -1,9 +1,15 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, OptionError } from "@coterie/host";
-import { chooseOptions } from "@coterie/node-kit";
+import { chooseOptions, refuseUnknown } from "@coterie/node-kit";
 import { accessors } from "../../core/accessors.ts";
 import { copy } from "../../core/values/json.ts";
-import { EventTimeoutError, StepFailedError, WorkflowCancelledError, WorkflowUsageError } from "../errors.ts";
+import {
+  EventTimeoutError,
+  StepFailedError,
+  WorkflowCancelledError,
+  WorkflowChangedError,
+  WorkflowUsageError,
+} from "../errors.ts";
 import {
   after,
   checkName,
@@ -13,12 +19,13 @@ import {
   labelsOf,
   openStepsMax,
   shortened,
+  stepTable,
   storable,
   taskTable,
   waitTable,
 } from "../limits.ts";
 import type { Cause, Ending, OpenStep, Turn } from "../state.ts";
-import { type ChosenStep, chooseStepOptions } from "../step-options.ts";
+import { type ChosenStep, chooseStepOptions, stepHints } from "../step-options.ts";
 import type {
   ChildStartOptions,
   ErrorInfo,
@@ -45,6 +52,7 @@ type Request = {
       readonly kind: "step";
       readonly work: (step: WorkflowStep) => unknown;
       readonly runInput: () => unknown;
+      readonly onKeyRead: () => void;
       options: ChosenStep;
     }
   | { readonly kind: "sleep" | "event" }
@@ -80,6 +88,14 @@ export interface ExecutionOptions {
   readonly warn: (text: string) => void;
 }
 
+/** For each function, the steps whose work has read `key` in this process. Only other code can run them. */
+const keyReaders: WeakMap<object, Set<string>> = new WeakMap();
+
+const mistakeOf = (text: string): WorkflowChangedError =>
+  new WorkflowChangedError(
+    `${text} The run goes on once the corrected code is deployed, as the same version.`,
+  );
+
 /** How the history identifies a step. */
 export const labelOf = (command: Command): string =>
   `${command.kind} "${command.name}"${command.kind === "child" ? ` of ${command.type}` : ""}`;
@@ -114,6 +130,8 @@ export class Execution {
   ending: Ending | undefined;
   /** Set if the function has ended by `continueAsNew`. */
   next: { readonly input: unknown } | undefined;
+  /** Set if the function has passed an unknown option. Its latest turn must not be stored, and it can get no further one. */
+  mistake: WorkflowChangedError | undefined;
   /** The number of the next step. */
   nextNumber = 0;
   readonly #options: ExecutionOptions;
@@ -155,11 +173,23 @@ export class Execution {
     return started;
   }
 
-  /** Describes the difference if the function does not do what the history has. */
+  /** Set if an open step cannot run, because its work reads `key`. */
+  get keyMistake(): WorkflowChangedError | undefined {
+    const names = keyReaders.get(this.#options.run);
+    const step =
+      names && [...this.open.values()].find(({ kind, name }) => kind === "step" && names.has(name));
+    return (
+      step &&
+      mistakeOf(`The work of step "${step.name}" reads key. Use idempotencyKey, which has that value.`)
+    );
+  }
+
+  /** Describes the difference if the function does not do what the history has. Throws `mistake`. */
   async replay({ cause, at, started: recorded, firstNumber, hasEnded }: Turn): Promise<string | undefined> {
     const first = firstNumber ?? this.nextNumber;
     this.nextNumber = first;
     const started = (await this.turn(cause, at)).map(labelOf);
+    if (this.mistake) throw this.mistake;
     let same = 0;
     while (same < recorded.length && recorded[same] === started[same]) same++;
     if (same === recorded.length && same === started.length && (hasEnded || this.ending === undefined))
@@ -210,28 +240,35 @@ export class Execution {
       step: (name, work, options) => {
         if (typeof work !== "function")
           throw new OptionError('step takes a name and a function: step("charge", () => charge(order)).');
+        if (this.#hasUnknown("step", name, options, stepTable, stepHints)) return never();
         const chosen = chooseStepOptions(options);
         const isAssumed = options?.cleanup === undefined && this.#isAfterFailure;
         const cleanup = chosen.cleanup ? "marked" : isAssumed ? "assumed" : undefined;
         const runInput = (): unknown => copy(this.#options.input);
-        return this.#start({ kind: "step", name, work, runInput, options: chosen, cleanup });
+        const { run } = this.#options;
+        const onKeyRead = (): void => void keyReaders.set(run, (keyReaders.get(run) ?? new Set()).add(name));
+        return this.#start({ kind: "step", name, work, runInput, onKeyRead, options: chosen, cleanup });
       },
       sleep: (name, waitMs, options = {}) => {
         if (typeof waitMs !== "number" || !(waitMs <= durationMsMax))
           throw new OptionError(
             'sleep takes a name and milliseconds, at most 100 years: sleep("pause", 500).',
           );
+        if (this.#hasUnknown("sleep", name, options, ["signal"])) return never();
         const { signal } = waitOf("sleep", options);
         return this.#start({ kind: "sleep", name, waitMs: Math.max(0, waitMs), signal });
       },
       waitForEvent: (name, options = {}) =>
-        this.#start({ kind: "event", name, ...waitOf("waitForEvent", options) }),
+        this.#hasUnknown("waitForEvent", name, options, waitTable)
+          ? never()
+          : this.#start({ kind: "event", name, ...waitOf("waitForEvent", options) }),
       child: (
         name: string,
         workflow: string | WorkflowLike,
         given?: unknown,
         options: ChildStartOptions = {},
       ) => {
+        if (this.#hasUnknown("child", name, options, childTable)) return never();
         const type = typeof workflow === "object" ? this.#typeOf(name, workflow) : workflow;
         checkName(type, "The type of a child");
         checkName(name + type, "The name of a child, together with its type,");
@@ -241,6 +278,7 @@ export class Execution {
       task: (task: string | TaskLike, given?: unknown, options: TaskStepOptions = {}) => {
         const definition = typeof (task as TaskLike)?.with === "function" ? (task as TaskLike) : undefined;
         const name = definition?.name ?? (task as string);
+        if (this.#hasUnknown("task", name, options, taskTable)) return never();
         const input = storable(given, `The input of job "${name}"`);
         return this.#start({ kind: "task", name, input, definition, ...taskOf(options) });
       },
@@ -248,9 +286,27 @@ export class Execution {
         this.#demandTurn("continueAsNew");
         if (this.ending === undefined) this.next = { input: storable(given, "The input of the next run") };
         this.ending ??= { value: undefined };
-        return new Promise(() => {});
+        return never();
       },
     });
+  }
+
+  /** The function must not see this error. It would take it for a failure, and undo its work. */
+  #hasUnknown(
+    call: string,
+    name: string,
+    options: object | undefined,
+    known: object,
+    hints?: ReadonlyMap<string, string>,
+  ): boolean {
+    try {
+      refuseUnknown(`run.${call}`, options, known, OptionError, hints);
+      return false;
+    } catch (error) {
+      this.#demandTurn(name);
+      this.mistake ??= mistakeOf(`At "${shortened(String(name), 120)}", ${(error as Error).message}`);
+      return true;
+    }
   }
 
   #typeOf(name: string, workflow: WorkflowLike): string {
@@ -358,6 +414,8 @@ function taskOf(options: TaskStepOptions): ReturnType<typeof childOf> {
   if (options?.priority !== undefined) Object.assign(request.labels, { priority });
   return request;
 }
+
+const never = (): Promise<never> => new Promise(() => {});
 
 function withResolvers(): Pick<Command, "promise" | "resolve" | "reject"> {
   let settlers!: Pick<Command, "resolve" | "reject">;

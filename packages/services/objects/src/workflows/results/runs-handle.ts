@@ -2,16 +2,11 @@ import { OptionError, type Wait } from "@coterie/host";
 import { checkWait } from "../../call-checks.ts";
 import { hooksOf } from "../../core/runtime.ts";
 import type { Definitions, Objects } from "../../definition.ts";
+import type { Inspection } from "../methods.ts";
 import { type RunPage, type SearchRunsOptions, searchRuns } from "../search/search.ts";
-import type { RunInfo } from "../types.ts";
+import type { RunRecord } from "../types.ts";
 import { type ResultOf, resultOf } from "./runs.ts";
 import { type StreamOptions, streamOf } from "./streams.ts";
-
-/** All that the cluster knows about a run. */
-export interface RunRecord<Output = unknown> extends RunInfo<Output> {
-  /** What the workflow's function has returned, once the run has completed. */
-  readonly output: Output | undefined;
-}
 
 export interface GetRunOptions extends Wait {
   /** `before` of an earlier answer, to get earlier steps. */
@@ -64,8 +59,10 @@ export function runsOf<Types extends Definitions>(objects: Objects<Types>): Runs
       const run = (await objects.call(type, id, "inspect", args, {
         signal,
         timeoutMs,
-      })) as RunInfo<never> | null;
-      return run && { ...run, output: run.result };
+      })) as Inspection | null;
+      if (run === null) return null;
+      const { result, ...record } = run;
+      return { ...record, output: result as never };
     },
     async result(type, id, wait = {}) {
       checkWait("result", wait);

@@ -1,24 +1,22 @@
 import { OptionError, sleep, TimeoutError, type Wait } from "@coterie/host";
 import { withTimeLimit } from "@coterie/node-kit";
-import { checkWait, demandLimit } from "../../call-checks.ts";
 import { isNamed } from "../../core/error-names.ts";
-import type { Definitions, ListOptions, Objects, Stub } from "../../definition.ts";
+import type { Definitions, Objects } from "../../definition.ts";
 import { WorkflowCancelledError, WorkflowFailedError } from "../errors.ts";
-import { notFound } from "../methods.ts";
-import { type SearchRunsOptions, statusesOf } from "../search/search.ts";
+import { type Inspection, notFound } from "../methods.ts";
 import { hasEnded } from "../state.ts";
-import type { RunInfo, RunSummary } from "../types.ts";
+import type { RunSummary, WorkflowLike } from "../types.ts";
 
-export type ResultOf<Of extends Definitions[string]> =
-  Stub<Of> extends { inspect(): Promise<RunInfo<infer Result> | null> } ? Result : never;
+export type ResultOf<Of extends Definitions[string]> = "signature" extends keyof Of
+  ? Of extends WorkflowLike<unknown, infer Result>
+    ? Result
+    : never
+  : never;
 
-/** How many runs `listRuns` asks at a time. */
-const batchSize = 50;
 /** How long `resultOf` looks for the cause of a timeout. */
 const diagnosisMs = 500;
 const busyPauseMs = 100;
 
-/** @deprecated Use `runsOf(objects).result(type, id)`. */
 export async function resultOf<Types extends Definitions, Type extends keyof Types & string>(
   objects: Objects<Types>,
   type: Type,
@@ -43,7 +41,7 @@ export async function resultOf<Types extends Definitions, Type extends keyof Typ
     if (timeout === undefined || error !== timeout) throw error;
     // Unlike a summary, `inspect` replays the run, so it also finds a mismatch that is not stored yet.
     const wait = { signal: given, timeoutMs: diagnosisMs };
-    const run = (await objects.call(type, id, "inspect", [], wait).catch(() => null)) as RunInfo | null;
+    const run = (await objects.call(type, id, "inspect", [], wait).catch(() => null)) as Inspection | null;
     if (run?.status !== "blocked") throw error;
     throw new TimeoutError(
       `Run "${id}" of ${type} is blocked, and has not ended within ${timeoutMs} ms. ${run.error!.message}`,
@@ -85,34 +83,5 @@ async function endOf<Types extends Definitions>(
     } finally {
       await messages[Symbol.asyncDispose]();
     }
-  }
-}
-
-export interface ListRunsOptions extends ListOptions, Pick<SearchRunsOptions, "status"> {}
-
-/** @deprecated Use `runsOf(objects).search({ type })`, which is faster. It sorts by start, and this call by id. */
-export async function listRuns<Types extends Definitions>(
-  objects: Objects<Types>,
-  type: keyof Types & string,
-  options: ListRunsOptions = {},
-): Promise<RunSummary[]> {
-  checkWait("listRuns", options, ["after", "limit", "status"]);
-  const { signal, timeoutMs, limit = 100 } = options;
-  const statuses = statusesOf(options.status);
-  demandLimit(limit);
-  const runs: RunSummary[] = [];
-  for (let { after } = options; ; ) {
-    const wanted = options.status === undefined ? limit - runs.length : Math.max(limit, batchSize);
-    const ids = await objects.list(type, { after, limit: wanted, signal, timeoutMs });
-    for (let i = 0; i < ids.length; i += batchSize) {
-      const calls = ids
-        .slice(i, i + batchSize)
-        .map((id) => objects.call(type, id, "_summary", [false], { signal, timeoutMs }));
-      // A run may have been deleted in the meantime.
-      for (const run of (await Promise.all(calls)) as (RunSummary | null)[])
-        if (run !== null && statuses.includes(run.status)) runs.push(run);
-    }
-    if (ids.length < wanted || runs.length >= limit) return runs.slice(0, limit);
-    after = ids.at(-1);
   }
 }

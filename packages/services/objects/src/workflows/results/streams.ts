@@ -51,7 +51,6 @@ function positionOf(cursor: unknown): Position {
   return { run, sequence: Number(sequence), count: Number(count) };
 }
 
-/** @deprecated Use `runsOf(objects).stream(type, id)`. */
 export function streamOf<Chunk = unknown, Types extends Definitions = Definitions>(
   objects: Objects<Types>,
   type: keyof Types & string,

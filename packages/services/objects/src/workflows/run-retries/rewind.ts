@@ -41,7 +41,7 @@ export interface Target {
   readonly version?: number | undefined;
   /** The parent was retried, and waits for this run again. */
   readonly isForParent?: boolean;
-  /** An ancestor was retried with `from`, or by an earlier release. */
+  /** An ancestor was retried with `from`, or its record does not say. */
   readonly mayStartOver?: boolean;
   /** A caller has cancelled an ancestor. */
   readonly isAncestorCancelled?: boolean;

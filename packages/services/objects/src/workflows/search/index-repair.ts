@@ -1,4 +1,4 @@
-// Earlier releases store and change runs without their index. One worker of each type repairs it once none of them is left.
+// A store may have runs that were written without their index. One worker of each type repairs the index, and then marks it.
 import { asRunningWork, errorText } from "@coterie/node-kit";
 import { ChangeWaiter } from "@coterie/service-blocks/internal";
 import { StoreLimitError } from "@coterie/store";
@@ -16,7 +16,7 @@ export async function keepIndex(parts: Parts, registry: Registry, type: string):
   while (!stopped.aborted) {
     if (registry.isHome(type, "", types.get(type)!.version))
       // A full store needs the index to find its finished runs.
-      await asRunningWork(() => check(parts, registry, type)).catch((error: unknown) => {
+      await asRunningWork(() => check(parts, type)).catch((error: unknown) => {
         // Other errors pass, and a later check tries again.
         if (error instanceof StoreLimitError)
           warn(
@@ -28,20 +28,11 @@ export async function keepIndex(parts: Parts, registry: Registry, type: string):
   }
 }
 
-async function check(
-  { store, options, stopped: signal }: Parts,
-  registry: Registry,
-  type: string,
-): Promise<void> {
+async function check({ store, options, stopped: signal }: Parts, type: string): Promise<void> {
   const { prefix } = options;
   const stored = { store, prefix };
-  const isMixed = (): boolean =>
-    [...registry.placement.members.values()].some(
-      ({ versions, indexesRuns }) => versions.has(type) && !indexesRuns,
-    );
   const { isValid, current } = await readMark(stored, type, { signal });
-  if (isMixed() && isValid) await store.delete(markKey(prefix, type), { signal });
-  if (isMixed() || isValid) return;
+  if (isValid) return;
   for await (const page of scanRuns(stored, type, { signal })) {
     const keys = page.flatMap(({ id, run }) => entriesOf(prefix, type, id, run));
     for (let at = 0; at < keys.length; at += pageSize)
@@ -61,5 +52,5 @@ async function check(
     await Promise.all(entries.map(removeIfStale));
     from = rest === null ? undefined : `${entries.at(-1)!.key}\0`;
   }
-  if (!isMixed()) await store.put(markKey(prefix, type), current, { signal });
+  await store.put(markKey(prefix, type), current, { signal });
 }

@@ -51,7 +51,7 @@ export function asRunMethod<Args extends unknown[]>(
     const result = await method(object, ...args);
     const { run } = object.state;
     if (run) object.state.run = withStoredSteps(run);
-    // A caller of an earlier release may have stored the start, without entries.
+    // A stored start may have no entries.
     const hasBegun = before?.turns === 0 && run !== null && run.turns > 0 && !run.continuations;
     const isSame = before?.status === run?.status && before?.startedAt === run?.startedAt;
     if (isSame && !hasBegun && !stuck === !stuckStepOf(run)) return result;
@@ -69,8 +69,8 @@ export const asRunMethods = (methods: RunMethods): RunMethods =>
 export const markKey = (prefix: string, type: string): string => `${runsPrefix(prefix)}${type}/mark`;
 
 /**
- * Workers of earlier releases do not write the index. Each of them rewrites the reserve when it starts, and later workers do not.
- * So the mark holds the revision of the reserve, and is valid only as long as that is current.
+ * The mark holds the revision of the key `reserve`, or 0 without that key. In a store whose `reserve` is newer than the mark, runs
+ * were written without their index afterwards. Nothing writes that key any longer.
  */
 export async function readMark(
   { store, prefix }: Stored,

@@ -65,7 +65,7 @@ const searchTable: OptionTable<Omit<SearchRunsOptions, keyof Wait | "status">> =
 const batchSize = 50;
 
 /** Throws `OptionError`. */
-export function statusesOf(given: SearchRunsOptions["status"]): readonly RunStatus[] {
+function statusesOf(given: SearchRunsOptions["status"]): readonly RunStatus[] {
   const list = [given === undefined ? statuses : given].flat();
   if (list.every((status) => statuses.includes(status)))
     return statuses.filter((status) => list.includes(status));
@@ -74,7 +74,6 @@ export function statusesOf(given: SearchRunsOptions["status"]): readonly RunStat
   );
 }
 
-/** @deprecated Use `runsOf(objects).search(options)`. */
 export async function searchRuns<
   Types extends Definitions,
   Type extends keyof Types & string = keyof Types & string,
@@ -120,7 +119,7 @@ class Search {
     this.#wait = wait;
   }
 
-  /** The index only proposes runs. Their records decide, because an earlier release may have changed them. */
+  /** The index only proposes runs. Their records decide, because a stored run may have been changed without its entries. */
   async page(types: readonly string[], after: string, limit: number): Promise<RunPage> {
     const marks = await Promise.all(types.map((type) => readMark(this.#objects, type, this.#wait)));
     const sources = types.map((type, i) => ({

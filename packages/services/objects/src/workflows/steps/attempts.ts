@@ -109,7 +109,7 @@ export class Attempts {
   /** Tells whether the step can end. If an attempt has failed and may be repeated, it plans the retry. */
   check(step: OpenStep, { options }: StepCommand): Ready | undefined {
     const result = this.#resultOf(step);
-    if (result) return { step, at: result.at, take: () => ({ value: result.value }) };
+    if (result) return { step, at: result.at, read: () => ({ value: result.value }) };
     const job = this.jobOf(step);
     if (job === undefined || step.state === "backing-off") return undefined;
     if (job.ending === undefined && step.until !== undefined && step.until <= this.#now) {
@@ -129,11 +129,8 @@ export class Attempts {
       ? delayOf(job.signal, thrown, { attempt: step.attempts, failures }, options.retryAfterMs)
       : undefined;
     if (hasRun && (isFinal(thrown, delayMs) || failures + 1 >= options.attemptsMax)) {
-      const take: Ready["take"] = () => {
-        this.#runtime.report("step_failures");
-        return { error: infoOf(thrown) };
-      };
-      return { step, at, take };
+      const take = (): void => this.#runtime.report("step_failures");
+      return { step, at, read: () => ({ error: infoOf(thrown) }), take };
     }
     this.#jobs.drop(this.#object, jobKeyOf(this.#run, step));
     if (!hasRun) return void backOff(step, this.#now + this.#recoveryMs);
@@ -191,7 +188,7 @@ export class Attempts {
         const args = [address, attempt, command.options.holdMsMax];
         if (!(await objects.call(type, id, "_begin", args, { signal }))) throw new InterruptedError();
       }
-      const { name, at: firstAt, runInput } = command;
+      const { name, at: firstAt, runInput, onKeyRead } = command;
       const watched = { type, id, name, attempt };
       return inStepSpan(trace, watched, signal, async (span) => {
         const parts: StepParts = {
@@ -202,7 +199,8 @@ export class Attempts {
           signal,
           isLast: isLastOf(signal),
         };
-        const value = await runAttempt({ key, attempt, signal, objects, address, firstAt }, (context) =>
+        const given = { idempotencyKey: key, attempt, signal, objects, address, firstAt, onKeyRead };
+        const value = await runAttempt(given, (context) =>
           runStep(objects.host, watched, parts, () => command.work(context)),
         );
         try {

@@ -18,7 +18,8 @@ export class Postponement extends Error {
   }
 }
 
-export interface Attempt extends Pick<WorkflowStep, "key" | "attempt" | "signal" | "objects"> {
+export interface Attempt extends Pick<WorkflowStep, "idempotencyKey" | "attempt" | "signal" | "objects"> {
+  readonly onKeyRead: () => void;
   readonly address: Address;
   /** When the function has started the step. */
   readonly firstAt: number;
@@ -28,15 +29,14 @@ const resendMs = 200;
 
 /** Calls `work`, and stores its chunks before the attempt ends. Throws `Postponement`, even if the work has caught it. */
 export async function runAttempt(given: Attempt, work: (step: WorkflowStep) => unknown): Promise<unknown> {
-  const { key, attempt, signal, objects, firstAt } = given;
+  const { idempotencyKey, attempt, signal, objects, firstAt } = given;
   const { clock } = objects.host;
   let writer: ChunkWriter<unknown> | undefined;
   let postponement: Postponement | undefined;
   const getWriter = (): ChunkWriter<unknown> => (writer ??= writerOf(given));
   let isOver = false;
   const step: WorkflowStep = {
-    key,
-    idempotencyKey: key,
+    idempotencyKey,
     attempt,
     signal,
     objects: attempt > 1 ? withAge(objects, firstAt) : objects,
@@ -51,6 +51,10 @@ export async function runAttempt(given: Attempt, work: (step: WorkflowStep) => u
       throw postponement;
     },
   };
+  refuseKey(step, () => {
+    given.onKeyRead();
+    return step.postpone(0);
+  });
   try {
     const value = await work(step);
     if (postponement) throw postponement;
@@ -62,6 +66,11 @@ export async function runAttempt(given: Attempt, work: (step: WorkflowStep) => u
   } finally {
     isOver = true;
   }
+}
+
+/** Work that passed on a missing `key` as its idempotency key would have no protection. Copying the context does not read it. */
+export function refuseKey<Context extends object>(context: Context, refuse: () => never): Context {
+  return Object.defineProperty(context, "key", { get: refuse });
 }
 
 function timeOf(clock: Clock, due: number | Date): number {

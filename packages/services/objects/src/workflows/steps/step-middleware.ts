@@ -12,12 +12,6 @@ export interface WatchedStep {
   readonly attempt: number;
 }
 
-/** Calls `work`, and returns its result. */
-export type StepWatcher = (step: WatchedStep, work: () => unknown) => unknown;
-
-/** @deprecated Use the option `middleware` of the cluster. */
-export const stepWatchers: WeakMap<Host, StepWatcher> = new WeakMap();
-
 export interface StepParts extends Pick<CallParts, "span"> {
   readonly kind: "step" | "run-failure";
   readonly runInput: () => unknown;
@@ -52,10 +46,8 @@ function callOf(
 }
 
 /** Passes one attempt to the hook of handlers. */
-export function runStep(host: Host, step: WatchedStep, parts: StepParts, given: () => unknown): unknown {
+export function runStep(host: Host, step: WatchedStep, parts: StepParts, work: () => unknown): unknown {
   const { span, signal, isLast } = parts;
-  const watch = stepWatchers.get(host);
-  const work = watch ? () => watch(step, given) : given;
   let call: HandlerCall | undefined;
   const describe = (): HandlerCall => (call ??= callOf(step, parts, isLast()));
   if (!hookOf(host).middleware) return runHandler(host, { describe, span, isPostponed }, work);

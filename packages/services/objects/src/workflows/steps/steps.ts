@@ -11,7 +11,6 @@ import {
   jobKeyOf,
   mayBeSent,
   type OpenStep,
-  type Outcome,
   type Ready,
   type RunObject,
   type RunState,
@@ -93,28 +92,27 @@ export class Steps {
     const event = step.kind === "event" ? this.#run.events.find((event) => event.name === name) : undefined;
     const arrival = event ?? step.report;
     if (arrival !== undefined && (arrival.at <= until || step.kind === "step")) {
-      const take = (): Promise<Outcome> => {
+      const take = (): void => {
         this.#run.events = this.#run.events.filter((other) => other !== event);
-        return outcomeAt(this.#object, arrival);
       };
-      return { step, at: arrival.at, take };
+      return { step, at: arrival.at, read: () => outcomeAt(this.#object, arrival), take };
     }
     if (command.kind === "step") return this.attempts.check(step, command);
     const ending = this.#jobs.get(jobKeyOf(this.#run, step))?.ending;
     if (ending !== undefined && "thrown" in ending && isRefusal(ending.thrown))
-      return { step, at: ending.at, take: () => ({ error: infoOf(ending.thrown) }) };
+      return { step, at: ending.at, read: () => ({ error: infoOf(ending.thrown) }) };
     if (until > this.now || step.unsureSince !== undefined) return undefined;
-    const take = (): Outcome => {
-      if (step.kind === "sleep") return {};
-      if (step.kind === "event")
-        return {
-          error: { ...infoOf(new EventTimeoutError(`No event "${name}" came in time.`)), stack: undefined },
-        };
-      const error = new TimeoutError(`The ${spoken(step.kind)} has not ended within ${command.waitMs} ms.`);
-      this.stop(step, new WorkflowCancelledError(error.message));
-      return { error: infoOf(error) };
-    };
-    return { step, at: until, take };
+    if (step.kind === "sleep") return { step, at: until, read: () => ({}) };
+    if (step.kind === "event") {
+      const error = {
+        ...infoOf(new EventTimeoutError(`No event "${name}" came in time.`)),
+        stack: undefined,
+      };
+      return { step, at: until, read: () => ({ error }) };
+    }
+    const error = new TimeoutError(`The ${spoken(step.kind)} has not ended within ${command.waitMs} ms.`);
+    const take = (): void => this.stop(step, new WorkflowCancelledError(error.message));
+    return { step, at: until, read: () => ({ error: infoOf(error) }), take };
   }
 
   /** Starts the work of each step that is due. Without `mayWork`, it starts only children. */

@@ -1,15 +1,16 @@
-// Frozen: `testObjects` gets fixes, but no new features. Add those to `testCluster` of @coterie/cluster.
+// Objects on a store in memory, with a wall clock that the test moves.
 import { type Clock, type Host, seededRandom, systemClock } from "@coterie/host";
 import { createFixedLeaderLog } from "@coterie/log-engine/testing";
 import { sleepUntil } from "@coterie/node-kit";
 import { memoryDisk } from "@coterie/storage";
 import { createStore, type Store } from "@coterie/store";
 import { memoryNetwork } from "@coterie/transport";
-import type { Definitions, Objects } from "./definition.ts";
-import { ObjectLimitError, ObjectOptionError } from "./errors.ts";
-import { firstDue } from "./inspect/inspect-objects.ts";
-import { ObjectsNode, type Setup } from "./node/objects-node.ts";
-import type { ObjectsOptions } from "./options.ts";
+import type { Definitions, Objects } from "../../src/definition.ts";
+import { ObjectLimitError, ObjectOptionError } from "../../src/errors.ts";
+import { firstDue } from "../../src/inspect/inspect-objects.ts";
+import { nodeWiring } from "../../src/node/create-objects.ts";
+import { ObjectsNode, type Setup } from "../../src/node/objects-node.ts";
+import type { ObjectsOptions } from "../../src/options.ts";
 
 export interface TestOptions extends ObjectsOptions {
   /** The wall clock at the start, in milliseconds since the Unix epoch. Default: the current time. */
@@ -36,6 +37,13 @@ const turnMsMax = 5;
 interface Seat extends Pick<Setup, "wire"> {
   readonly store: Store;
   close?(): void;
+}
+
+export function testObjects<Types extends Definitions>(
+  definitions: Types,
+  options: TestOptions = {},
+): Promise<TestObjects<Types>> {
+  return startTestObjects(definitions, options, (_, store) => ({ store, wire: nodeWiring }));
 }
 
 export async function startTestObjects<Types extends Definitions>(
