@@ -39,6 +39,7 @@ export { placeReplicas } from "./core/shards/placement.ts";
 export { type Kept, type StateLimits, stateLimits } from "./core/state.ts";
 export { isFullError } from "./errors.ts";
 export type { Base, Position } from "./node/base.ts";
+export { storeFloor } from "./node/floor.ts";
 export { type HeldGroup, heldGroupsOf, nextChangeOf } from "./node/held-groups.ts";
 export { type MakeMachine, openStore, type StoreLogOptions } from "./node/open.ts";
 export { hasLeftShard, noteLeftShard } from "./node/replicas/left-shards.ts";
