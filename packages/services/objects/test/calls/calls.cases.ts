@@ -1,5 +1,6 @@
 // These tests run one at a time. A call has 30 s of real time, which the other tests of the process would use up on a busy machine.
 import { BusyError } from "@coterie/host";
+import { asRunningWork } from "@coterie/node-kit";
 import { apiOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { defineObject, MethodError } from "../../src/index.ts";
@@ -275,13 +276,20 @@ test.serial("an alarm that a full store refuses does not count as lost", async (
   await using objects = await testObjects({ box: grows });
   const limit = (bytesMax: number) => apiOf(objects.store).propose({ type: "limit", bytesMax });
   await limit(objects.store.metrics().store_bytes! + 50_000);
-  await objects.get("box", "a").ringIn(0);
+  await objects.store.put(`${objects.prefix}nodes/other`, "");
+  await objects.get("box", "a").ringIn(1_000);
+  // An alarm may use the reserve of 2 MiB.
+  for (const i of [1, 2, 3])
+    await asRunningWork(() => objects.store.put(`filler/${i}`, "x".repeat(690_000)), 1);
+  const advanced = objects.advance(1_000).catch(() => {});
   while (objects.metrics().objects_alarms! < 8 && objects.warnings.length === 0) {
     // A change of the list of nodes makes the node read the index again.
     await objects.store.put(`${objects.prefix}nodes/other`, "");
     await new Promise(setImmediate);
   }
   await limit(2 ** 30);
+  await objects.store.delete({ prefix: "filler/" });
+  await advanced;
   await objects.advance(0);
   t.deepEqual([objects.warnings, objects.store.metrics().store_bytes! > 100_000], [[], true]);
 });

@@ -19,7 +19,7 @@ function application(takesMs: number) {
     };
     const run = async (run: WorkflowRun) => {
       for (const step of ["first", "second"])
-        await run.step(step, ({ signal }) => work(`${step} ${run.id}`, signal), { timeoutMs: Infinity });
+        await run.step(step, ({ signal }) => work(`${step} ${run.id}`, signal), { holdMsMax: Infinity });
     };
     const box = defineObject({
       initial: { count: 0 },

@@ -159,43 +159,36 @@ test("placement: a node that closes finishes its calls, runs only the alarms of 
   }));
 
 test("placement: a hold ends at its own limit, which later changes of the list do not move", (t) => {
-  for (const [seen, limitMs] of [
-    [1, 8_000],
-    [Number.POSITIVE_INFINITY, 2_000],
-  ]) {
-    const [clock, aborted] = [manualClock(), []];
-    const registry = {
-      ...{ isListed: true, isLeaving: false, placement: { members: new Map([["n2", { seen }]]) } },
-      hold: (held) => (registry.held = held.size),
-    };
-    const options = { moveMs: 8_000, graceMs: 2_000 };
-    const handover = new Handover(
-      { host: { clock }, options, counters: {}, warn() {}, stopped: {} },
-      registry,
-    );
-    const all = ["early", "late", "back", "ended"].map((name) => ({
-      ...{ keys: { type: "box", name }, isOwned: true, isHome: name === "late", hasWork: true },
-      abortWorks: (_, Reason) => aborted.push(`${name} ${Reason?.name}`),
-    }));
-    const [early, late, back, ended] = all;
-    handover.review(all);
-    t.is(registry.held, 3);
-    clock.pass(limitMs / 2 - 1);
-    [late.isHome, back.isHome] = [false, true];
-    handover.release(ended);
-    handover.review([early, late, back]);
-    t.deepEqual(
-      all.map((one) => handover.movingOf(one)),
-      ["soon", "soon", undefined, undefined],
-    );
-    clock.pass(1);
-    t.deepEqual([handover.movingOf(early), registry.held], ["now", 2]);
-    clock.pass(limitMs / 2);
-    t.deepEqual([aborted, registry.held], [["early InterruptedError"], 1]);
-    handover.close();
-    clock.pass(limitMs);
-    t.deepEqual([aborted.length, handover.size], [1, 0]);
-  }
+  const limitMs = 8_000;
+  const [clock, aborted] = [manualClock(), []];
+  const registry = {
+    ...{ isListed: true, isLeaving: false },
+    hold: (held) => (registry.held = held.size),
+  };
+  const options = { moveMs: limitMs, graceMs: 2_000 };
+  const handover = new Handover({ host: { clock }, options, counters: {}, warn() {}, stopped: {} }, registry);
+  const all = ["early", "late", "back", "ended"].map((name) => ({
+    ...{ keys: { type: "box", name }, isOwned: true, isHome: name === "late", hasWork: true },
+    abortWorks: (_, Reason) => aborted.push(`${name} ${Reason?.name}`),
+  }));
+  const [early, late, back, ended] = all;
+  handover.review(all);
+  t.is(registry.held, 3);
+  clock.pass(limitMs / 2 - 1);
+  [late.isHome, back.isHome] = [false, true];
+  handover.release(ended);
+  handover.review([early, late, back]);
+  t.deepEqual(
+    all.map((one) => handover.movingOf(one)),
+    ["soon", "soon", undefined, undefined],
+  );
+  clock.pass(1);
+  t.deepEqual([handover.movingOf(early), registry.held], ["now", 2]);
+  clock.pass(limitMs / 2);
+  t.deepEqual([aborted, registry.held], [["early InterruptedError"], 1]);
+  handover.close();
+  clock.pass(limitMs);
+  t.deepEqual([aborted.length, handover.size], [1, 0]);
 });
 
 test("placement: an alarm that was due at a start is counted before it runs, and also runs if the store is full", async (t) => {

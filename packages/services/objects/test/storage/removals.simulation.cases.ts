@@ -1,5 +1,6 @@
 // How deleted objects leave the store, also if the store is full or has shards.
-import { StoreLimitError } from "@coterie/store";
+
+import { reserveShare } from "@coterie/node-kit";
 import { apiOf } from "@coterie/store/internal/face";
 import test from "ava";
 import { RecentIds } from "../../src/core/calls/recent-ids.ts";
@@ -41,7 +42,7 @@ test("removals: a repeated id is refused if it may be older than what the object
   }
 });
 
-test("removals: many objects can be deleted at once in a full store, which then has its reserve again", (t) => {
+test("removals: many objects can be deleted at once in a full store", (t) => {
   const methods = {
     fill: (object) => object.items.add("x".repeat(3_000)),
     remove: (object) => object.delete(),
@@ -54,39 +55,29 @@ test("removals: many objects can be deleted at once in a full store, which then 
       await all("fill");
       await apiOf(store).propose({ type: "limit", bytesMax: store.metrics().store_bytes });
       await all("remove");
-      t.deepEqual(
-        [await objects.list("box"), (await store.get("$objects/reserve")).value.length],
-        [[], 16_384],
-      );
+      t.deepEqual(await objects.list("box"), []);
     },
   );
 });
 
-test("removals: with shards, objects share no transaction, and only a deletion uses the reserve", async (t) => {
+test("removals: with shards, objects share no transaction, and each has its own share of the reserve", async (t) => {
   const sent = [];
-  const txn = async ({ do: steps }) => {
-    sent.push(steps.length);
-    if (steps.length === 1) throw new StoreLimitError("Full.");
-    return { succeeded: true, revision: 1 };
-  };
-  const store = { txn, get: async () => null, put: async () => {} };
+  const txn = async ({ do: steps }) => ({
+    succeeded: true,
+    revision: sent.push([steps.length, reserveShare()]),
+  });
   const committer = new Committer({
     host: {},
-    store,
+    store: { txn },
     isSharded: true,
-    options: { prefix: "" },
     counters: {},
     stopped: new AbortController().signal,
   });
-  const commits = [1, 0.5, 0, 0].map((share) =>
-    committer.commit({ if: [], do: [{ delete: "a" }] }, share).catch(({ name }) => name),
-  );
+  const shares = [1, 0.5, 0, 0];
+  await Promise.all(shares.map((share) => committer.commit({ if: [], do: [{ delete: "a" }] }, share)));
   t.deepEqual(
-    [await Promise.all(commits), sent],
-    [
-      [1, ...Array(3).fill("StoreLimitError")],
-      [1, 1, 1, 1, 2],
-    ],
+    sent,
+    shares.map((share) => [1, share]),
   );
 });
 

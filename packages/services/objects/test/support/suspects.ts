@@ -37,7 +37,7 @@ export async function crashNextToOthers({ guilty, afterMs, jobs = 2, steps = 2, 
           recoveryMs: stepMs / 10,
           async run(run) {
             await run.sleep("begin", 1_000);
-            await run.step("work", () => work(run.id, stepMs), { timeoutMs: 2 * stepMs });
+            await run.step("work", () => work(run.id, stepMs), { holdMsMax: 2 * stepMs });
           },
         }),
         alarm: defineObject({

@@ -58,10 +58,10 @@ test("a task is added through its definition, and again when its run is retried"
     await report({ input: added[i].input, children: [ending] });
   };
   await objects.get("flow", "1").start();
-  await end(0, { isDone: false, error: "bounced" });
+  await end(0, { status: "failed", error: "bounced" });
   await objects.get("flow", "1").retry();
-  await end(0, { isDone: false, error: "a late copy" });
-  await end(1, { isDone: true, output: "sent" });
+  await end(0, { status: "failed", error: "a late copy" });
+  await end(1, { status: "completed", output: "sent" });
   t.is(await resultOf(objects, "flow", "1"), "sent");
   const sameKey = keyedBy(keyOption(added[0].children[0]));
   t.deepEqual(added[1].children, [{ name: "email", input: "ada", priority: 3, key: "k", ...sameKey }]);

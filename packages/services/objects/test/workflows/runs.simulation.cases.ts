@@ -114,7 +114,7 @@ for (const addMs of [0, 1_500])
         await call("start");
         await pause(5_000);
         t.deepEqual([queue.cancelled, log], [[0], []]);
-        await queue.report(0, { isDone: false, error: "cancelled" });
+        await queue.report(0, { status: "failed", error: "cancelled" });
         t.deepEqual([await result(100), log], [undefined, ["refund"]]);
       },
     ));
@@ -125,7 +125,7 @@ test("runs: each task's first report counts, and none reaches a later run with t
     async (scene) => {
       const { call, pause, result } = scene;
       const queue = await queueOf(scene);
-      const report = (id, output, more) => queue.report(id, { isDone: true, output, ...more });
+      const report = (id, output, more) => queue.report(id, { status: "completed", output, ...more });
       await call("start");
       await pause(100);
       await call("cancel", "", { force: true });
@@ -136,7 +136,7 @@ test("runs: each task's first report counts, and none reaches a later run with t
       await Promise.all([report(4, "first"), report(4, "second")]);
       await report(5, "x".repeat(65_536));
       await report(6, undefined, { error: "" });
-      await report(7, undefined, { isDone: false });
+      await report(7, undefined, { status: "failed" });
       t.deepEqual(await result(), ["first", "WorkflowUsageError", "TaskFailedError", "TaskFailedError"]);
     },
     { keepMs: 1_000 },
@@ -525,7 +525,7 @@ test("runs: reports of tasks are never given up, and a task waits while its node
     const queue = await queueOf(scene);
     await first[Symbol.asyncDispose]();
     await pause(3_000);
-    await queue.report(0, { isDone: true, output: 7 });
+    await queue.report(0, { status: "completed", output: 7 });
     t.deepEqual([await result(), log], [7, [...Array(4).fill(1e6), ...Array(4).fill("closed")]]);
   }));
 

@@ -6,7 +6,7 @@ import type { Address, Outcome } from "../state.ts";
 
 export interface EndedTask {
   readonly id?: number;
-  readonly isDone: boolean;
+  readonly status: string;
   readonly output: unknown;
   readonly error: string | undefined;
   readonly cause?: ErrorInfo | undefined;
@@ -47,7 +47,7 @@ export async function passOn(
   const address = { ...given, type: type ?? given.type };
   const [job] = report.children;
   if (job) await objects.call(address.type, address.id, "_report", [address, outcomeOf(job), job.id ?? null]);
-  if (job?.isDone || key === undefined) return undefined;
+  if (job?.status === "completed" || key === undefined) return undefined;
   const verdict = await ask(objects, address, { key, alias: address.step }, job !== undefined);
   if (verdict === "done") return undefined;
   if (verdict === "later")
@@ -69,8 +69,8 @@ async function ask(
   return { refusal: `A job is not retried, because run "${id}" of ${type} ${verdict.refusal}` };
 }
 
-function outcomeOf({ isDone, output, error, cause }: EndedTask): Outcome {
-  if (!isDone || error !== undefined)
+function outcomeOf({ status, output, error, cause }: EndedTask): Outcome {
+  if (status !== "completed" || error !== undefined)
     return { error: infoOf({ name: "TaskFailedError", message: error, code: cause?.code, cause }) };
   try {
     return { value: storable(output, "The job has completed, but its output") };
