@@ -38,7 +38,7 @@ test("floor: all shards get theirs while a member is down", async (t) => {
 });
 
 test("floor: a single group with members stays at 6", async (t) => {
-  const world = await started(3, () => ({ members: () => voters }));
+  const world = await started(3, () => ({ members: () => voters.map((id) => ({ id })) }));
   await world.runFor(5_000);
   t.deepEqual(versionsOf(world), [6]);
 });

@@ -86,15 +86,14 @@ test("a guard admits only the latest holder", (t) => {
   t.throws(() => guard.admit(Number.NaN), { code: "COTERIE_OPTION" });
 });
 
-test("a misspelled condition causes a warning, as the file would be unprotected", async (t) => {
-  const warnings: string[] = [];
-  const listen = ({ message }: Error): void => void warnings.push(message);
-  process.on("warning", listen);
-  t.teardown(() => process.off("warning", listen));
+test("a misspelled condition is refused, as the file would be unprotected", async (t) => {
   const group = await Group.open("mistyped");
-  const mistyped = { ifRevison: 3, holder: { name: "job", token: 1 } } as object;
-  await group.ask("n1", ({ files }) => files.write("/a", "1", mistyped));
-  await new Promise(setImmediate);
-  t.regex(warnings.join(), /files\.write has no option "ifRevison".* Did you mean ifRevision\?/);
-  t.regex(warnings.join(), /"holder".* Did you mean holding\?/);
+  for (const [message, call] of [
+    [/"ifRevison".* Did you mean ifRevision\?/, ({ files }) => files.write("/a", "1", { ifRevison: 3 })],
+    [/"holder".* Did you mean holding\?/, ({ files }) => files.write("/a", "1", { holder: {} })],
+    [/"revision"/, ({ files }) => files.transaction([{ path: "/a", content: "1", revision: 3 }])],
+    [/names.register has no option "ttlMs"/, ({ names }) => names.register("web", "here", { ttlMs: 5 })],
+  ])
+    await t.throwsAsync(group.ask("n1", call), { name: "OptionError", message });
+  t.is(await group.ask("n1", ({ files }) => files.read("/a")), null);
 });

@@ -119,19 +119,13 @@ test("a request that finds its session ended is sent in the next one at once, wi
 });
 
 test.serial("requests beyond the limits wait for room, unless they may not wait", async (t) => {
-  lowerLimits(t, { requestsMax: 1, manyRequestsMax: 2 });
-  const { a, clock, until, sent } = await laggingNodes();
+  lowerLimits(t, { manyRequestsMax: 2 });
+  const { a, clock, until } = await laggingNodes();
   const all = [..."xyz"].map((name) => hold(a, name));
   t.is(await until(endOf(a.withLock("w", never, { timeoutMs: 0 }))), "FullError");
   t.deepEqual(
     all.map(({ token }) => token),
     [1, 2, undefined],
-  );
-  t.deepEqual(
-    sent("acquire")
-      .filter(({ name }) => name === "x")
-      .map(({ isOneOfMany }) => isOneOfMany),
-    [undefined],
   );
   // The default timeout starts again with each grant, also of another lock.
   const last = hold(a, "last");
@@ -144,7 +138,7 @@ test.serial("requests beyond the limits wait for room, unless they may not wait"
 });
 
 test.serial("a request that was given up before its refusal is not sent again", async (t) => {
-  lowerLimits(t, { requestsMax: 0 });
+  lowerLimits(t, { manyRequestsMax: 0 });
   const { a, until, sent } = await laggingNodes();
   const stop = new AbortController();
   const { ending } = hold(a, "x", { signal: stop.signal });

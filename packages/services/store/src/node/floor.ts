@@ -47,8 +47,8 @@ export class Floor {
         },
         timeoutMs,
       });
-    const { shard } = machine;
-    this.#steps = [...(shard ? [] : [storeFloor]), ...(hasShards ? [storeFloor + 1] : [])].map(stepTo);
+    const sharded = storeFloor + 1;
+    this.#steps = (machine.shard ? [sharded] : hasShards ? [storeFloor, sharded] : [storeFloor]).map(stepTo);
   }
 
   after<Options extends Wait>(

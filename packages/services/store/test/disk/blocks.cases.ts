@@ -198,7 +198,11 @@ test("a watch from the compacted revision waits while the state is repaired", as
   const machine = await opened(join(await folderFor(t), "state"), keeping(1));
   const host = { clock: new ManualClock(), failed: new AbortController().signal };
   const api = apiOf(
-    new StoreNode(host, new Group(host, { machine, log: { status: () => ({}) } }, () => {}), {}),
+    new StoreNode(
+      host,
+      new Group(host, { machine, log: { status: () => ({ requiredVersion: 6 }) } }, () => {}),
+      {},
+    ),
   );
   const fill = () => [..."ab"].map((key) => machine.apply(change(put(key)), at));
   fill();

@@ -81,13 +81,6 @@ test.serial("a file is sent once and written once, with no room for a second cop
   );
 });
 
-test.serial("a member of an earlier release gets the checksum in advance", async (t) => {
-  using scene = await behind({ change: (message) => ({ ...message, takesLiveCopy: undefined }) });
-  await scene.check();
-  t.true(scene.did(storesCopy));
-  t.false(scene.chunks.some(({ finalSum }) => finalSum));
-});
-
 test.serial("a file with a changed chunk is refused before the log refers to it", async (t) => {
   using scene = await behind();
   scene.change = (message) => {

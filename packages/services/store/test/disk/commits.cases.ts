@@ -111,7 +111,7 @@ test("a large compaction removes its rows in steps, and continues after a crash 
 test("a server's snapshot of the keys has all finished batches", async (t) => {
   const machine = await opened(t);
   const host = { clock: new ManualClock(), failed: new AbortController().signal };
-  const group = new Group(host, { machine, log: { status: () => ({}) } }, () => {});
+  const group = new Group(host, { machine, log: { status: () => ({ requiredVersion: 6 }) } }, () => {});
   await fill(machine, 0, 1);
   const api = apiOf(new StoreNode(host, group, {}));
   const count = () => {

@@ -286,7 +286,10 @@ test("while a damaged state is rebuilt, its revision does not go back, and its r
   const commands = [put("a", "1"), put("a", "2"), put("a", "3")];
   const machine = await opened(path, ...commands);
   const [barriers, revisions] = [[], []];
-  const log = { status: () => ({}), barrier: () => new Promise((resolve) => barriers.push(resolve)) };
+  const log = {
+    status: () => ({ requiredVersion: 6 }),
+    barrier: () => new Promise((resolve) => barriers.push(resolve)),
+  };
   const group = new Group({ clock: new ManualClock() }, { machine, log }, () =>
     revisions.push(group.revision),
   );

@@ -221,7 +221,7 @@ test("no request of a client stops a node, or raises the version that members ne
     t.is(await codeOf(run(world, (store) => store.base.propose(command))), "COTERIE_OPTION");
   }
   t.deepEqual(world.failures, []);
-  t.is(world.node("g1").status().requiredVersion, undefined);
+  t.is(world.node("g1").status().requiredVersion, 6);
   t.true(world.node("g1").revision > 2 && world.node("g1").revision < 400);
 });
 

@@ -147,15 +147,11 @@ test("replicas reach their planned nodes from any members, one safe change at a 
   t.deepEqual(situations.missed, []);
 });
 
-test("replicas stay while the nodes keep changing, while there are too few, and without a number of replicas", async (t) => {
-  for (const [replicas, nodesAt, warnings] of [
-    [2, (ms) => (ms % 8_000 < 4_000 ? "cd" : "de"), 0],
-    [2, () => "c", 0],
-    [0, () => "cd", 1],
-  ]) {
+test("replicas stay while the nodes keep changing, and while there are too few", async (t) => {
+  for (const nodesAt of [(ms) => (ms % 8_000 < 4_000 ? "cd" : "de"), () => "c"]) {
     const [clock, warned] = [new ManualClock(), []];
     const shard = new Members(clock, ["a", "b"]);
-    const plan = { replicas, members: () => candidates([...nodesAt(clock.now())]) };
+    const plan = { replicas: 2, members: () => candidates([...nodesAt(clock.now())]) };
     new ReplicaPlacement(
       { id: "a", clock, warn: (text) => warned.push(text) },
       [shard.on("a")],
@@ -163,7 +159,7 @@ test("replicas stay while the nodes keep changing, while there are too few, and 
       plan,
     );
     await clock.pass(12_000);
-    t.deepEqual([shard.changes, shard.planned.get("a"), warned.length], [[], undefined, warnings]);
+    t.deepEqual([shard.changes, shard.planned.get("a"), warned.length], [[], undefined, 0]);
   }
 });
 

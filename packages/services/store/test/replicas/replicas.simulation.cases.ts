@@ -9,6 +9,7 @@ import { Machine } from "../../src/core/machine.ts";
 import { stateLimits } from "../../src/core/state.ts";
 import { createStore } from "../../src/index.ts";
 import { ShardReplica } from "../../src/node/replicas/shard-replica.ts";
+import { raised } from "../support/lagging-stores.ts";
 import { change } from "../support/varied.ts";
 
 const put = change({ type: "put", key: "a", value: "", lease: 0 });
@@ -21,7 +22,7 @@ async function shard(voters, { reportsCommits = true } = {}) {
     const note = (event) => host.id === "n2" && events.push(event);
     const open = async () => {
       const machine = new Machine(stateLimits, 0);
-      const member = log.open(host, machine);
+      const member = raised(log.open(host, machine));
       const status = member.status.bind(member);
       const inspect = () => ({
         members: { index: scene.membersIndex, all: scene.voters, voters: scene.voters, learners: [] },
@@ -133,7 +134,7 @@ test("a member that is not planned serves until it is the next to leave, and a r
 async function remote() {
   const logs = { store: new LaggingLog(), "store-1": new LaggingLog() };
   const start = async (host) => {
-    const log = async (_, { group, stateMachine }) => logs[group].open(host, stateMachine);
+    const log = async (_, { group, stateMachine }) => raised(logs[group].open(host, stateMachine));
     const role = host.id === "n2" && { votes: false, folder: "unused" };
     return Object.assign(await createStore(host, { log, voters: ["n1"], groups: 2, ...role }), { host });
   };
@@ -185,7 +186,7 @@ test("if one shard cannot be opened, the others are closed, and the store can be
     const log = async (_, { group, stateMachine }) => {
       if (group === failing) throw new RangeError("The disk is full.");
       await sleep(host, 5);
-      return members[members.push(new LaggingLog().open(host, stateMachine)) - 1];
+      return members[members.push(raised(new LaggingLog().open(host, stateMachine))) - 1];
     };
     return createStore(host, { log, voters: ["n1"], groups: 3 });
   };

@@ -6,7 +6,6 @@ import { createRaft } from "@coterie/raft";
 import { World } from "@coterie/simulation";
 import test from "ava";
 import { Connection } from "../../../../foundation/client-protocol/src/gateway/connection.ts";
-import { batchVersion } from "../../src/core/commands.ts";
 import { createStore } from "../../src/index.ts";
 import { withoutResults } from "../../src/without-results.ts";
 import { run } from "../support/run.ts";
@@ -18,9 +17,8 @@ const turn = (world, calls, id) => run(world, (store) => outcomesOf(calls(store)
 const memberOf = (world) => (world.links ? "g1" : "n1");
 const propose = (world, command) => run(world, (store) => store.base.propose(command), memberOf(world));
 
-async function upgraded(opening, version = batchVersion) {
+async function ready(opening) {
   const world = await opening;
-  await propose(world, { type: "tick", version });
   // A client connects, and then asks what its gateway takes.
   for (let i = 0; i < 3; i++) await run(world, (store) => store.delete("none"));
   await world.runFor(500);
@@ -73,7 +71,10 @@ for (const [who, open] of [
         keys: page.entries.map(({ key, bytes, revision }) => [key, bytes, revision]),
       };
     };
-    const [alone, batched] = [await play(await upgraded(open(), 4)), await play(await upgraded(open()))];
+    const [alone, batched] = [
+      await play(await ready(open({ commandBytesMax: 16_384 }))),
+      await play(await ready(open())),
+    ];
     t.deepEqual([alone.entries, batched], [13, { ...alone, entries: 5 }]);
     t.deepEqual(batched.outcomes.slice(3, 6), ["StoreLimitError", 1, "LeaseLostError"]);
     t.deepEqual(batched.outcomes.slice(9), [
@@ -88,7 +89,7 @@ for (const [who, open] of [
   });
 
   test(`turns: a batch of ${who} is bounded by its count, its size and its results`, async (t) => {
-    const world = await upgraded(open());
+    const world = await ready(open());
     const entriesOf = async (count, call) =>
       (await counted(world, (store) => times(count, () => call(store)))).entries;
     t.is(await entriesOf(257, (store) => store.put("a", "")), 3);
@@ -97,13 +98,13 @@ for (const [who, open] of [
   });
 
   test(`turns: the writes of ${who} succeed if only their sum exceeds commandBytesMax`, async (t) => {
-    const world = await upgraded(open({ commandBytesMax: 16_384 }));
+    const world = await ready(open({ commandBytesMax: 16_384 }));
     const outcomes = await turn(world, (store) => times(3, () => store.put("a", "x".repeat(10_000))));
     t.deepEqual(outcomes, [2, 3, 4]);
   });
 
   test(`turns: each write of ${who} keeps its timeout and its signal`, async (t) => {
-    const world = await upgraded(open());
+    const world = await ready(open());
     const others = world.ids.filter((id) => id !== "n1");
     for (const id of others) world.crash(id);
     await world.runFor(5_000);
@@ -124,31 +125,24 @@ for (const [who, open] of [
     t.is((await run(world, (store) => store.get("a"))).version, 6);
   });
 
-  test(`turns: a transaction of ${who} omits its results only after the upgrade`, async (t) => {
-    for (const [version, length] of [
-      [4, 1],
-      [batchVersion, 0],
-    ]) {
-      const world = await upgraded(open(), version);
-      const [, result] = await turn(world, (store) => [
-        store.put("a", ""),
-        store.txn(withoutResults({ do: [{ put: "a", value: "" }] })),
-      ]);
-      t.deepEqual([result.revision, result.results.length], [3, length]);
-      t.is(world.node(memberOf(world)).status().requiredVersion, version);
-    }
+  test(`turns: a transaction of ${who} can omit its results`, async (t) => {
+    const [, result] = await turn(await ready(open()), (store) => [
+      store.put("a", ""),
+      store.txn(withoutResults({ do: [{ put: "a", value: "" }] })),
+    ]);
+    t.deepEqual([result.revision, result.results.length], [3, 0]);
   });
 }
 
 test("turns: a revocation does not overtake a put with its lease", async (t) => {
-  const world = await upgraded(members(2));
+  const world = await ready(members(2));
   const lease = await run(world, (store) => store.lease({ ttlMs: 10_000 }));
   t.is((await turn(world, (store) => [store.put("a", "", { lease }), lease[Symbol.asyncDispose]()]))[0], 2);
 });
 
 test.serial("turns: a denied call fails alone, and each call counts against the client's rate", async (t) => {
   const accessOf = (id) => new Access(id, [{ service: "store", right: "write", prefix: "n" }]);
-  const world = await upgraded(clients(3, 1, { accessOf }));
+  const world = await ready(clients(3, 1, { accessOf }));
   const spy = mock.method(Connection.prototype, "countBatch");
   t.teardown(() => spy.mock.restore());
   await run(world, (store) => store.put("secret", "kept"), "g1");
@@ -169,7 +163,7 @@ test.serial("turns: a denied call fails alone, and each call counts against the 
 });
 
 test("turns: a gateway refuses malformed writes alone, and a batch that is too large", async (t) => {
-  const world = await upgraded(clients(4));
+  const world = await ready(clients(4));
   const send = (writes) => run(world, (store) => store.base.propose({ type: "batch", writes }));
   const { results } = await send([null, ["a"], ["", "", 0], ["a", 1, 0], { if: [] }, ["a", "", 0]]);
   t.deepEqual(
@@ -182,7 +176,7 @@ test("turns: a gateway refuses malformed writes alone, and a batch that is too l
 });
 
 test("turns: a client reads alone what does not fit into the answer to its gets [slow]", async (t) => {
-  const world = await upgraded(clients(5));
+  const world = await ready(clients(5));
   await run(world, (store) => store.put("a", "x".repeat(600_000)));
   const { outcomes, sent } = await counted(world, (store) => times(3, () => store.get("a")));
   t.is(sent, 2);
@@ -199,7 +193,7 @@ test("turns: a client's first writes share a call", async (t) => {
 });
 
 test("turns: a batch applies once although connections are cut and the leader fails", async (t) => {
-  const world = await upgraded(clients(7, 1, { isCut: true }));
+  const world = await ready(clients(7, 1, { isCut: true }));
   const revisions = [];
   let writing = null;
   world.on("n1", (store) => {
@@ -224,7 +218,7 @@ test("turns: each shard gets its writes in one entry, and a migration loses none
   const start = (host, voters) => createStore(host, { log: createRaft, voters, groups: 2, replicas: 1 });
   const world = new World({ seed: 8, nodes: 3, start });
   await world.until(() => world.node("n1")?.status().leader != null, 10_000);
-  await upgraded(world, batchVersion + 1);
+  await ready(world, batchVersion + 1);
   const puts = (store) => times(20, (i) => store.put(i % 2 ? "a" : "z", `${i}`));
   await turn(world, (store) => [store.base.migrate(0, { from: "m", to: null }, 1), ...puts(store)]);
   await world.runFor(1_000);
