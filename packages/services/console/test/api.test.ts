@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type ClusterHandle, openCluster } from "@coterie/cluster";
+import { apiRoutes } from "@coterie/server-shell/internal/http";
 import test from "ava";
-import { apiRoutes } from "../src/api/shared.ts";
 import { type Access, createConsole } from "../src/index.ts";
 
 let opening: Promise<ClusterHandle> | undefined;
