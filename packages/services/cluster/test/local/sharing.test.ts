@@ -389,11 +389,7 @@ test.serial(
     const [owner, other] = [await open(), await open()];
     const url = await serve(t, other);
     const warned = once(process, "warning");
-    // A fencing token from `coterie lock` is no access token.
-    process.env.COTERIE_TOKEN = "42";
-    await using remote = await openCluster({ url, voters: 5 }).finally(
-      () => delete process.env.COTERIE_TOKEN,
-    );
+    await using remote = await openCluster({ url, voters: 5 });
     t.regex((await warned)[0].message, /does not use these settings of a node: voters/);
     await (await remote.store()).put("key", "value");
     t.regex(remote.prometheus(), /^coterie_client_connected 1$/m);
