@@ -1,4 +1,4 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Marker } from "@coterie/service-blocks/internal";
 import { fileDisk } from "@coterie/storage";
@@ -7,6 +7,7 @@ import { temporaryFolder } from "@coterie/test-support";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
 import { RunningNode } from "../src/node/node.ts";
+import { recoverNode } from "../src/node/recovery.ts";
 
 const withFolders = test.serial.runIf(syncsFolders);
 
@@ -33,4 +34,10 @@ withFolders("damaged data is durably deleted before the marker of the deletion",
     syncs.filter((sync) => /^(raft|cluster)/.test(sync)),
     ["raft: ", "cluster: "],
   );
+});
+
+test("a recovery marks the folder's format before it changes a group", async (t) => {
+  const directory = temporaryFolder(t);
+  const files = await recoverNode(fileDisk(directory), 2, async () => readdirSync(join(directory, "host")));
+  t.regex(files.join(), /format-\d+-needs-2\./);
 });

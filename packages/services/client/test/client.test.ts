@@ -37,6 +37,8 @@ test("connect never starts a node, and says what is missing", async (t) => {
   await refused({ url: [] }, /Set COTERIE_URL/);
   await refused("http://127.0.0.1:1", /takes an object/);
   await refused({ inMemory: true }, /cannot run a node/);
+  await refused({ url: [], tokne: "a" }, /tokne/);
+  await refused({ url: [], tasks: { asign: null } }, /asign/);
 });
 
 test("the built package uses every service, and its script ends by itself [slow]", async (t) => {

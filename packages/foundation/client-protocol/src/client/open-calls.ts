@@ -1,6 +1,12 @@
 import type { Wait } from "@coterie/host";
-import { BusyError, costOfCall } from "@coterie/log-engine";
-import { FairQueue, type QueuedCall, shedReason, type TimeLimit } from "@coterie/log-engine/internal";
+import { BusyError } from "@coterie/log-engine";
+import {
+  costOfCall,
+  FairQueue,
+  type QueuedCall,
+  shedReason,
+  type TimeLimit,
+} from "@coterie/log-engine/internal";
 import type { ErrorClasses } from "../errors.ts";
 import { type Kind, kinds, remoteLimits } from "../frames.ts";
 import { Queue } from "../queue.ts";

@@ -10,7 +10,7 @@ import type { Store } from "@coterie/store";
 import type { TasksHandle } from "@coterie/tasks";
 import type { ClusterObjectsOptions } from "../cluster.ts";
 import { ClusterOptionError } from "../errors.ts";
-import type { ServicesOptions } from "../services/options.ts";
+import { checkServicesOptions, type ServicesOptions } from "../services/options.ts";
 import type { Tokens } from "../tokens/tokens.ts";
 import { type ClientOptions, connectTo, urlsOf } from "./connect.ts";
 
@@ -101,6 +101,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
 
 function connectWith(options: ConnectOptions): Promise<Client> {
   refuseUnknown("connect", options, optionNames, ClusterOptionError);
+  checkServicesOptions(options);
   checkMiddleware(options.middleware);
   const urls = urlsOf(options);
   if (urls.length === 0)

@@ -37,7 +37,8 @@ test("a node whose disk hangs or is full refuses changes over HTTP, if another n
     nodes.ask("a", async (node) => {
       const request = { method, target, headers: {}, token, body: new Uint8Array() };
       const { run } = (await node.gateway.http()).methods.request;
-      const { status, body } = await run(request, { signal: new AbortController().signal, caller: {} });
+      const { signal } = new AbortController();
+      const { status, body } = await run(request, { signal, caller: { draining: signal } });
       return status === 503 ? JSON.parse(body).error.mayHaveHappened : status;
     });
   const hang = (id) => nodes.healths.get(id).impair(`The disk of node ${id} hangs: a sync has not ended.`);

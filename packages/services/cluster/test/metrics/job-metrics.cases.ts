@@ -68,7 +68,7 @@ test("job metrics: every node measures all attempts, and a restarted node does n
   });
   t.like(
     seriesOf(nodes, "c"),
-    { queue_acknowledged: 3, 'raft_snapshot_index{group="queues"}': 0 },
+    { queue_acknowledged_total: 3, 'raft_snapshot_index{group="queues"}': 0 },
     "c has replayed",
   );
   t.deepEqual([jobsOf(nodes, "a").completed_total, jobsOf(nodes, "c").completed_total], [3, 1]);

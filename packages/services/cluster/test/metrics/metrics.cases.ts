@@ -4,6 +4,7 @@ import { temporaryFolder, until } from "@coterie/test-support";
 import test from "ava";
 import { defineWorkflow, openCluster } from "../../src/index.ts";
 import { counters, gauges } from "../../src/metrics/metric-descriptions.ts";
+import { clientOf, roles } from "../support/roles.ts";
 
 const page = readFileSync(new URL("../../../../../docs/reference/metrics.md", import.meta.url), "utf8");
 const keyOf = (name) => (name in counters ? name : name.replace(/_total$/, ""));
@@ -101,4 +102,13 @@ test("the metrics show how full the store and the queues are", async (t) => {
   );
   t.is(Math.floor(metrics.store_bytes / 1_000), 5);
   t.is(metrics.queue_fullest_ratio.toFixed(1), "0.5");
+});
+
+test("a client gives its counters the names that they have on a node", async (t) => {
+  const node = await roles["a node"](t);
+  for (const cluster of [node, await clientOf(t, node)]) {
+    await cluster.objects({ counter: { initial: 0, methods: {} } });
+    t.regex(cluster.prometheus(), /^# TYPE coterie_objects_calls_total counter$/m);
+    t.is(cluster.metrics().objects_calls, 0);
+  }
 });

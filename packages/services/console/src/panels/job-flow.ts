@@ -14,8 +14,7 @@ const levelsMax = 20;
 /** The highest id that is kept of those that were added together with this job; 0: unknown. */
 async function lastIdOfBatch({ history }: Queues, { putAt }: Job, signal: AbortSignal): Promise<number> {
   const page =
-    putAt &&
-    (await history?.search({ since: putAt, until: new Date(+putAt + 1), limit: 1, ...here(signal) }));
+    putAt && (await history.search({ since: putAt, until: new Date(+putAt + 1), limit: 1, ...here(signal) }));
   return page?.messages[0]?.id ?? 0;
 }
 

@@ -1,6 +1,6 @@
 // Reads jobs from the queues and their history, the newest first.
 import { sleep } from "@coterie/host";
-import type { History, LivesPage, MessageInfo, MessageLife, Queues, SearchOptions } from "@coterie/queue";
+import type { LivesPage, MessageInfo, MessageLife, Queues, SearchOptions } from "@coterie/queue";
 import { counted, durationText, numberIn } from "../format.ts";
 import type { Filter, Page, Row, RowsQuery } from "../panel.ts";
 import type { Scan, Scanned } from "../scans.ts";
@@ -44,14 +44,9 @@ const stepMs = 2_000;
 const turnMs = 10;
 const endStates: readonly JobState[] = ["done", "failed", "cancelled", "expired"];
 
-function historyOf({ history }: Queues): History {
-  if (history === undefined) throw new Error("These queues keep no history. Update @coterie/cluster.");
-  return history;
-}
-
 export async function readJob(queues: Queues, id: number, signal: AbortSignal): Promise<Job | undefined> {
   const [life, message] = await Promise.all([
-    historyOf(queues).get(id, here(signal)),
+    queues.history.get(id, here(signal)),
     queues.inspect(id, here(signal)),
   ]);
   return life ? { ...life, message: message ?? undefined } : undefined;
@@ -86,8 +81,8 @@ export async function readStep(
   const common = { ...filters, queue: name, after, limit, consistency: "stale", timeoutMs: stepMs } as const;
   const ended = endStates.filter((state) => hasEnded && (states?.includes(state) ?? true));
   const pages = await Promise.all([
-    historyOf(queues).search({ ...common, queuedIn, state: states }),
-    ...(ended.length > 0 ? [historyOf(queues).search({ ...common, state: ended })] : []),
+    queues.history.search({ ...common, queuedIn, state: states }),
+    ...(ended.length > 0 ? [queues.history.search({ ...common, state: ended })] : []),
   ]);
   // A cursor is the lowest id that its search has covered. The page ends where the first of the searches has stopped.
   const lowest = Math.max(...pages.map(({ next }) => Number(next ?? 0)));

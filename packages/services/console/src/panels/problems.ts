@@ -17,7 +17,7 @@ const listMs = 1_800;
 const inHistory: readonly string[] = ["backup", "damage", "repair", "refusal", "incident"];
 
 async function listOf(cluster: ConsoleCluster, signal: AbortSignal): Promise<readonly ListedProblem[]> {
-  let reason = "Pass createConsole the whole result of openCluster, and update @coterie/cluster.";
+  let reason = "Pass createConsole the whole result of openCluster.";
   try {
     if (cluster.inspector?.problems) return await cluster.inspector.problems({ signal, timeoutMs: listMs });
   } catch (error) {

@@ -72,7 +72,7 @@ export function clusterRoutes(cluster: ClusterHandle, access: Access): Routes {
             ? new Problem(409, "NOT_APPLICABLE", error.message)
             : error;
         });
-        return json(cluster.status().clusterVersion!);
+        return json(cluster.status().clusterVersion);
       }),
     },
     "/verification": { POST: needing("write", (request) => verify(cluster, request)) },

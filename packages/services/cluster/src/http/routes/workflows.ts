@@ -3,8 +3,7 @@ import type { Access } from "@coterie/client-protocol/internal/gateway";
 import type { Wait } from "@coterie/host";
 import { Deadline } from "@coterie/node-kit";
 import type { Objects } from "@coterie/objects";
-import { namedWorkflows, resultOf, streamOf } from "@coterie/objects/internal/remote";
-import type { RunRecord } from "@coterie/objects/workflows";
+import { type Inspection, namedWorkflows, resultOf, streamOf } from "@coterie/objects/internal/remote";
 import { type ApiAnswer, type ApiRequest, json, Problem } from "@coterie/server-shell/internal/http";
 import { continuing } from "@coterie/service-blocks/internal";
 import type { StoreNode } from "@coterie/store/internal";
@@ -118,8 +117,8 @@ export class HttpWorkflows {
     return json(plain({ ...run, output: result }));
   }
 
-  async #inspect(request: ApiRequest): Promise<RunRecord> {
-    const run = (await this.#call(request, "inspect", [])) as RunRecord | null;
+  async #inspect(request: ApiRequest): Promise<Inspection> {
+    const run = (await this.#call(request, "inspect", [])) as Inspection | null;
     if (run === null) throw new Problem(404, "WORKFLOW_NOT_FOUND", "This workflow has no run with this id.");
     return run;
   }
