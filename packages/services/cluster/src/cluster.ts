@@ -269,7 +269,3 @@ export interface ClusterHandle extends AsyncDisposable {
    */
   handle(request: IncomingMessage, response: ServerResponse): boolean;
 }
-
-export type Cluster = ClusterHandle;
-export type ClusterWithObjects = ClusterHandle;
-export type HandleServices = ClusterServices;

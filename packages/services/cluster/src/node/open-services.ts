@@ -172,7 +172,7 @@ export class OpenServices implements AsyncDisposable {
       this.#stops.get(group)?.();
       const stopHastening = hastenFirstElection(host, member);
       // Each service raises itself to its floor, which may take several steps.
-      const target = (): number => table[versions.current] ?? 0;
+      const target = (): number => (versions.isAboveFloor ? (table[versions.current] ?? 0) : 0);
       const raiser = raiseGroup(host.clock, member, target, replication.upgrade);
       const stopListening = versions.events.on("risen", raiser.attempt);
       this.#stops.set(group, () => {

@@ -1,5 +1,5 @@
 import { type Coordination, createCoordination } from "@coterie/coordination";
-import { coordinationMachine } from "@coterie/coordination/internal";
+import { coordinationFloor, coordinationMachine } from "@coterie/coordination/internal";
 import { coordinationMethods } from "@coterie/coordination/internal/remote";
 import { sleep } from "@coterie/host";
 import { floorVersion } from "../core/release.ts";
@@ -14,7 +14,7 @@ export const coordinationService: ServiceDescription<Coordination> = {
   ...coordinationOnClients,
   replication: {
     machines: () => new Map([["coordination", coordinationMachine(noListener) as ServiceMachine]]),
-    versions: () => ({ [floorVersion]: 5 }),
+    versions: () => ({ [floorVersion]: coordinationFloor }),
     upgrade: () => ({ type: "advance", revision: 0 }),
     jump: (to) => ({ type: "advance", revision: to }),
   },

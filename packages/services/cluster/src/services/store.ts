@@ -1,6 +1,7 @@
 import { objectKeysOf, objectsMethods } from "@coterie/objects/internal/remote";
 import { createStore, type Store } from "@coterie/store";
 import { storeMachines } from "@coterie/store/internal";
+import { storeFloor } from "@coterie/store/internal/face";
 import { storeMethods } from "@coterie/store/internal/remote";
 import { floorVersion } from "../core/release.ts";
 import type { ServiceDescription, ServiceMachine } from "./description.ts";
@@ -32,7 +33,7 @@ export const storeService: ServiceDescription<Store> = {
       return storeMachines(host, "store", { folder, ...layout }) as Map<string, ServiceMachine>;
     },
     // Odd versions mean shards.
-    versions: (hasShards) => ({ [floorVersion]: hasShards ? 7 : 6 }),
+    versions: (hasShards) => ({ [floorVersion]: storeFloor + Number(hasShards) }),
     upgrade: (version) => ({ type: "tick", version }),
     jump: (to) => ({ type: "advance", revision: jumpFactor * to }),
   },

@@ -81,18 +81,14 @@ test("a worker calls the onFailure of its definition, and warnings speak of the 
 
 test("an option that means something else for a workflow is refused", async (t) => {
   const warnings = [];
-  const listener = ({ message }) => warnings.push(message);
-  process.on("warning", listener);
-  t.teardown(() => process.off("warning", listener));
   await using cluster = await testCluster({ onWarning: (text) => warnings.push(text) });
   const tasks = await cluster.tasks();
   t.throws(() => defineTask("a", { retries: 2 }), { name: "OptionError", message: /"retries".*attemptsMax/ });
-  await tasks.configure("a", { timeoutMs: 60_000 });
+  await t.throwsAsync(tasks.configure("a", { timeoutMs: 60_000 }), { message: /configure waits.*holdMsMax/ });
   await tasks.configure("lone", { keyRateMax: 5 });
   await tasks.configure("paired", { keyRateMax: 5, keyConcurrencyMax: 1 });
   await tasks.configure("paired", { keyRateMax: 6 });
   await cluster.advance(0);
-  for (const text of [/configure waits.*holdMsMax/, /lone got keyRateMax/])
-    t.regex(warnings.join("\n"), text);
+  t.regex(warnings.join(), /lone got keyRateMax/);
   t.notRegex(warnings.join(), /paired got/);
 });

@@ -117,7 +117,7 @@ test.serial("a node keeps the folder and the cluster name under which it has dat
   enter("quoted");
   t.is(settingsOf({}, { COTERIE_DATA: "'volume'" }).directory, "volume");
   await t.throwsAsync(start({ cluster: '"shop"' }), { code: "CLUSTER_OPTION", message: /COTERIE_CLUSTER/ });
-  t.like(await start({ cluster: '"shop"', seeds: ["tcp://127.0.0.1:1"] }), { cluster: '"shop"' });
+  t.like(await start({ cluster: '"blog"', seeds: ["tcp://127.0.0.1:1"] }), { cluster: '"blog"' });
   await leaveData("'volume'", undefined, '"shop"');
   t.is(settingsOf({}, { COTERIE_DATA: "'volume'" }).directory, "'volume'");
   t.regex(said.at(-1)!, /COTERIE_DATA.*keeps using that folder/);

@@ -1,15 +1,8 @@
 import { dirname } from "node:path";
 import { realStateDisk } from "@coterie/disk-state/internal";
 import { type Host, sleep } from "@coterie/host";
-import {
-  type Entry,
-  EntryKind,
-  inPieces,
-  inTurns,
-  logStart,
-  type Position,
-  type StateCopy,
-} from "@coterie/log-engine";
+import { type Entry, EntryKind, inTurns, logStart, type Position, type StateCopy } from "@coterie/log-engine";
+import { inPieces } from "@coterie/log-engine/internal";
 import type { RaftGroupsHandle } from "@coterie/raft";
 import { fillLog } from "@coterie/raft/internal/leader";
 import { Replica } from "@coterie/state-machine";

@@ -1,3 +1,5 @@
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
 import { temporaryFolder } from "@coterie/test-support";
 import { realSyncs, syncsFolders } from "@coterie/test-support/real-syncs";
 import test from "ava";
@@ -28,6 +30,9 @@ withFolders("a node durably notes that it ignores the quotes around its secret",
     seeds: [],
     isFirstStart: true,
   };
-  const syncs = await syncsOf(t, (directory) => chooseSecret({ ...parts, directory }));
+  const syncs = await syncsOf(t, async (directory) => {
+    await mkdir(join(directory, "host"));
+    await (await chooseSecret({ ...parts, directory })).store();
+  });
   t.regex(syncs.at(-1), /^host: \S/);
 });
