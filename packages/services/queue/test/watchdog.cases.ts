@@ -121,6 +121,9 @@ function member({ leader = "n1", wallMs = 0 } = {}) {
   return { downtime, delays, lose, clock };
 }
 
+/** A delay without a wall-clock time keeps its length. */
+const undated = [4, 100_000, 100_000];
+
 test("only the leader shortens delays, by the downtime that it has measured, and never beyond their wall-clock time", async (t) => {
   for (const [options, lostMs, leftMs] of [
     [{}, 499, undefined],
@@ -128,11 +131,11 @@ test("only the leader shortens delays, by the downtime that it has measured, and
     [{ leader: "n2" }, 30_000, undefined],
     [{ wallMs: 60_000 }, 30_000, 70_000],
     [{ wallMs: -20_000 }, 30_000, 90_000],
-    [{ wallMs: -29_600 }, 30_000, undefined],
+    [{ wallMs: -29_600 }, 30_000, 99_600],
   ]) {
     const { delays, lose } = member(options);
     await lose(lostMs);
-    t.deepEqual(delays, leftMs ? [[1, 100_000, leftMs]] : [], JSON.stringify([options, lostMs]));
+    t.deepEqual(delays, leftMs ? [[1, 100_000, leftMs], undated] : [], JSON.stringify([options, lostMs]));
   }
   for (const [leader, count] of [
     ["n1", 1],
@@ -141,6 +144,6 @@ test("only the leader shortens delays, by the downtime that it has measured, and
   ]) {
     const { downtime, delays } = member({ leader, wallMs: 60_000 });
     await downtime.start().then(idle);
-    t.deepEqual(delays, Array(count).fill([1, 100_000, 40_000]));
+    t.deepEqual(delays, count ? [[1, 100_000, 40_000], undated] : []);
   }
 });

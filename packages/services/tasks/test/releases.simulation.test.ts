@@ -204,15 +204,24 @@ test("an override outlasts a rollback [slow]", async (t) => {
   t.regex(warnings.join(), /override of job applies again.*rateMax is now 50/);
 });
 
-for (const [what, before, after, expected] of [
-  ["stored progress", { progress: 1 }, undefined, 1],
+for (const [what, before, after, expected, isLateRefused] of [
+  ["stored progress", { progress: 1 }, undefined, 1, true],
+  ["a stored chunk", { chunks: [1] }, undefined, 1],
   ["lost progress", undefined, { progress: 1 }, 2],
   ["a lost chunk", undefined, { chunks: [1] }, 2],
-  ["a stream that has restarted", { chunks: [1] }, undefined, 2],
+  ["a stream that has restarted", { chunks: [1] }, undefined, 2, true],
 ])
   test(`late work with ${what} takes ${expected} attempts [slow]`, async (t) => {
     const { world, ask } = await start();
     let starts = 0;
+    // If the late acknowledgement fails, the message comes again, and its worker may remember the success.
+    const { log } = world.node("n1").queues;
+    const propose = log.propose.bind(log);
+    log.propose = (command, wait) =>
+      propose(
+        isLateRefused && command.type === "acknowledge-late" ? { ...command, endings: [] } : command,
+        wait,
+      );
     await ask("n2", async ({ queues, host }) => {
       const queue = await queues.open("plain");
       queue.notify(async ({ report }) => {

@@ -20,7 +20,7 @@ class Puts {
   constructor() {
     const { machine } = this.scene;
     const log = { openSession: (wait) => this.open(wait) };
-    const view = new LocalView(log, machine, this.clock, 1_000);
+    const view = new LocalView(log, machine, this.clock);
     this.producer = new Producer(log, view, this.clock, 1_000);
     machine.onChange = () => view.room.onChange();
   }
@@ -277,7 +277,10 @@ test("with plenty of room, the puts of a key do not wait for each other", async 
   puts.scene.open("q", { bytesMax: 100_000 });
   const answer = Promise.withResolvers<void>();
   let proposed = 0;
-  puts.onPropose = () => ++proposed && answer.promise;
+  puts.onPropose = (_options, _session, command) => {
+    proposed += (command.puts ?? command.messages).length;
+    return answer.promise;
+  };
   const all = ["a", "b", "c"].map((text) => puts.put(text, { key: "k" }));
   await idle();
   t.is(proposed, 3);

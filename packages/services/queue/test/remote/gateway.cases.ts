@@ -138,11 +138,17 @@ test("no request that a gateway accepts throws in the state machine, or sets wha
     accepted.add(type);
     if (type in queryFields) return void queries.answerOf(request);
     const { version = 0, supports = machine.version, at = clock.wall(), client = caller.id } = request;
-    const versionMax = ["cancel-id", "put", "publish", "put-batch"].includes(type)
-      ? 10
-      : type === "cancel-message" || type === "report"
-        ? 7
-        : 3;
+    const versions = {
+      declare: 11,
+      "acknowledge-late": 11,
+      "cancel-id": 10,
+      put: 10,
+      publish: 10,
+      "put-batch": 10,
+      "cancel-message": 7,
+      report: 7,
+    };
+    const versionMax = versions[type] ?? 3;
     if (version > versionMax || supports !== machine.version || at !== clock.wall() || client !== caller.id)
       throw new Error(`The gateway has passed on a field of ${type}.`);
     machine.apply(machine.commands.decode(machine.commands.encode(request)), { index: ++index, time: index });

@@ -84,7 +84,7 @@ test("each call keeps to its timeout over all its steps, and passes its signal t
       onUnserved() {},
       ...Object.fromEntries(steps.map((name) => [name, step(name)])),
     };
-    await createTasks({ clock, random: seededRandom(1) }, queues)[method](...args, {
+    await createTasks({ clock, random: seededRandom(1), measure() {} }, queues)[method](...args, {
       timeoutMs: 1_000,
       signal,
     });

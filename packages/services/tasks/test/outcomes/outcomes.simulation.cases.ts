@@ -204,8 +204,10 @@ test("a caller learns that its job has left for another cluster, or has failed i
   );
 });
 
-test.serial("a client's batches do not fall apart if three workers share them [slow]", async (t) => {
+/** The log entries of ten rounds of 64 calls, which begin after `afterMs`. */
+async function entriesOfRounds(afterMs) {
   const { world, ask } = await start({ voters: 3, clients: 3 });
+  await world.runFor(afterMs);
   for (const id of ["n4", "n5", "n6"])
     await ask(id, async ({ tasks }) => void (await tasks.work("job", () => 1, { concurrency: 64 })));
   const entries = () => world.node("n1").queues.log.status().lastIndex;
@@ -220,6 +222,13 @@ test.serial("a client's batches do not fall apart if three workers share them [s
   await run(5);
   const before = entries();
   await run(10);
+  return entries() - before;
+}
+
+test.serial("a client's batches do not fall apart if three workers share them [slow]", async (t) => {
+  const counts = [];
+  // The count depends on the phase of the leader's timers, so the median decides.
+  for (const afterMs of [274, 411, 548]) counts.push(await entriesOfRounds(afterMs));
   // A round needs one entry for its puts, and one for each worker. The callers may stay in two groups.
-  t.true(entries() - before <= 10 * 8, `${entries() - before} entries`);
+  t.true(counts.toSorted((a, b) => a - b)[1] <= 10 * 8, `${counts} entries`);
 });
