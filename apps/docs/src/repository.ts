@@ -45,7 +45,7 @@ export const pageFiles = (): string[] =>
   );
 
 export interface Entry {
-  /** What a program imports, such as `@coterie/raft/testing`. */
+  /** What a program imports, such as `@coterie/log-engine/testing`. */
   readonly name: string;
   readonly source: string;
 }

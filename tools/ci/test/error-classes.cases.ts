@@ -59,10 +59,7 @@ const ours = load();
 const distinct = [...new Map(Object.entries(ours).map(([key, Class]) => [Class, key])).values()];
 
 function errorOf(Class: ErrorClass): Error {
-  for (const value of [
-    Class.name === "EtcdError" ? 1 : "invalid",
-    Object.assign([], { cause: {}, asked: [], answered: [] }),
-  ])
+  for (const value of ["invalid", Object.assign([], { cause: {}, asked: [], answered: [] })])
     try {
       return new Class(...Array(6).fill(value));
     } catch {

@@ -63,8 +63,8 @@ test("a host's scrape has its transport, syncs and calls, and host.metrics() no 
   const keys = Object.keys(host.metrics());
   const scraped = (series) =>
     Number(prometheusMetrics(host).split(`\ncoterie_${series} `)[1]?.split("\n")[0]);
-  for (const key of keys) t.false(Number.isNaN(scraped(key)), key);
-  t.notRegex(prometheusMetrics(host), /untyped/);
+  for (const key of keys) t.false(Number.isNaN(scraped(key)) && Number.isNaN(scraped(`${key}_total`)), key);
+  t.notRegex(prometheusMetrics(host), /untyped|(?<!_total) counter$/m);
 
   const syncs = scraped("disk_sync_seconds_count");
   await using file = await host.disk.open("file", { create: true });

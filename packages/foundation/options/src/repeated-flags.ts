@@ -18,5 +18,3 @@ export function refuseRepeatedFlags(
   );
   if (dropped) throw new ErrorClass(`--${dropped.name} is given more than once. Give it only one value.`);
 }
-
-export const warnOfRepeatedFlags: typeof refuseRepeatedFlags = refuseRepeatedFlags;

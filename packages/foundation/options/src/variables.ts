@@ -47,8 +47,6 @@ export function refuseMisspelledVariables(
   }
 }
 
-export const warnOfUnknownVariables: typeof refuseMisspelledVariables = refuseMisspelledVariables;
-
 /** The name without its prefix, if it looks like one of Coterie's, and no package reads it. */
 function unknownPartOf(name: string, value: string, known: readonly string[]): string | undefined {
   const exact = /^COTERIE_(\w+)$/.exec(name)?.[1];

@@ -1,9 +1,9 @@
-import type { ClusterHandle, HandleServices } from "@coterie/cluster";
+import type { ClusterHandle, ClusterServices } from "@coterie/cluster";
 
 export type Role = "node" | "client";
 
 /** A new cluster of one node. `cluster` and the services belong to the node or to its client. */
-export interface Context extends Omit<HandleServices, "documents"> {
+export interface Context extends Omit<ClusterServices, "documents"> {
   readonly cluster: ClusterHandle;
   /** Connects another client. */
   connect(token: string): Promise<ClusterHandle>;
