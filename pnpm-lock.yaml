@@ -2427,7 +2427,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/state-machine
       '@coterie/transport':
         specifier: workspace:^

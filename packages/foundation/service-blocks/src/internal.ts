@@ -24,7 +24,6 @@ export { type OwningRun, ownerOption, owning } from "./jobs/job-owner.ts";
 export { checkTags } from "./jobs/job-tags.ts";
 export { NonRetryableError, retryDelayOf } from "./jobs/non-retryable.ts";
 export { LeaderDuty, type LeaderDutyOptions, type Task } from "./leader-duty.ts";
-export { eitherName } from "./legacy/older-names.ts";
 export { LogClock, type LogTime } from "./log-clock.ts";
 export { Marker } from "./marker.ts";
 export {

@@ -1,4 +1,4 @@
-import { reserveStartOf } from "@coterie/state-machine";
+import { reserveStartOf } from "@coterie/state-machine/internal";
 import { usesReserve } from "./capacity/reserve.ts";
 import type { Steps } from "./collections.ts";
 import type { Result } from "./commands.ts";

@@ -1,5 +1,5 @@
 // The room that running work has beyond the limits. Without it, a job that adds a job would wait for its own end.
-import { reserveOf } from "@coterie/state-machine";
+import { reserveOf } from "@coterie/state-machine/internal";
 import type { Queue } from "../queue.ts";
 import type { State } from "../state.ts";
 import { bytesMaxOf, isForReplies } from "./quota.ts";

@@ -1,5 +1,5 @@
 import { type Clock, type Wait, Waiting } from "@coterie/host";
-import { reserveOf } from "@coterie/state-machine";
+import { reserveOf } from "@coterie/state-machine/internal";
 import { bytesMaxOf, hasChosenLimit } from "../../core/capacity/quota.ts";
 import { fitsOwnReserve, fitsQueueReserve, fitsSharedReserve } from "../../core/capacity/reserve.ts";
 import type { QueuesMachine } from "../../core/machine.ts";
