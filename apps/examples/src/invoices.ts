@@ -8,8 +8,8 @@ await using host = await createHost({ id: "a", listen: "tcp://127.0.0.1:*", dire
 await using queues = await createQueues(host, { log: createRaft, voters: ["a"] });
 const invoices = await queues.open<{ to: string }>("invoices", { backoffMs: 10 });
 
-async function send({ body: { to }, attempt, refuse }: Delivery<{ to: string }>): Promise<void> {
-  if (to === "atlantis") return refuse({ reason: "no such address", retryAfterMs: Number.POSITIVE_INFINITY });
+async function send({ body: { to }, attempt, reject }: Delivery<{ to: string }>): Promise<void> {
+  if (to === "atlantis") return reject({ reason: "no such address", retryAfterMs: Number.POSITIVE_INFINITY });
   if (to === "bob" && attempt < 3) throw new Error("the mail server is busy");
   console.log(`${to} has the invoice, at attempt ${attempt}`);
 }

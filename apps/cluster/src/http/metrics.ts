@@ -1,4 +1,5 @@
 import type { Host } from "@coterie/host";
+import { healthDescription, transportDescription } from "@coterie/host/internal";
 import {
   addGroupMetrics,
   addRoundTrips,
@@ -12,16 +13,12 @@ import {
 import { type Counter, collectDefaultMetrics, Registry } from "prom-client";
 import type { ReplicatedStore } from "../node/replicated-store.ts";
 
-/** The transport's gauges. All other metrics of the transport are counters, although their names do not end in `_total`. */
-const transportGauges: readonly string[] = [
-  "transport_peers",
-  "transport_links",
-  "transport_reversed_links",
-  "transport_outbox_bytes",
-  "transport_outbox_records",
-  "transport_round_trip_min_seconds",
-  "transport_round_trip_max_seconds",
-];
+/** Whether a metric is one of the host's counters, whose keys do not end in `_total`. */
+const lacksSuffix = (name: string): boolean =>
+  !name.endsWith("_total") &&
+  [healthDescription, transportDescription].some(
+    ({ prefix, gauges = {} }) => name.startsWith(`${prefix}_`) && !Object.hasOwn(gauges, name.slice(prefix.length + 1)),
+  );
 
 const requestSeconds: readonly number[] = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];
 
@@ -81,12 +78,8 @@ export function createMetrics(): Metrics {
         "Duration of a disk sync. Every write to the cluster waits for the disks of a majority.";
       text.histogram("coterie_http_request_seconds", requests, ofRequests);
       text.histogram("coterie_disk_sync_seconds", syncs, ofSyncs);
-      const values: Record<string, number> = { ...store.metrics(), keys: store.size() };
-      // A counter is also set under its name without `_total`, because existing dashboards use this name.
-      for (const [name, value] of Object.entries(values))
-        if (name.startsWith("transport_") && !transportGauges.includes(name)) values[`${name}_total`] = value;
-      for (const [name, value] of Object.entries(values))
-        text.add(`coterie_${name}`, value, `${name} of this node.`);
+      for (const [name, value] of Object.entries({ ...store.metrics(), keys: store.size() }))
+        text.add(`coterie_${name}${lacksSuffix(name) ? "_total" : ""}`, value, `${name} of this node.`);
       addGroupMetrics(text, [...groups.values()].map(measureGroup));
       addRoundTrips(text, measureRoundTrips(host, groups.values()));
       ofProcess ??= measureProcess();

@@ -31,7 +31,7 @@ test("routes, statuses, headers and bodies are as documented", async (t) => {
   const metrics = (await ask("GET", "/metrics")).text;
   for (const name of [
     "raft_elections_total",
-    "transport_dropped_outbox_full",
+    "transport_dropped_outbox_full_total",
     "keys",
     "http_request_seconds_sum",
   ])
