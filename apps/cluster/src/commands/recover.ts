@@ -1,11 +1,9 @@
 import { folderOwner, lockFolder } from "@coterie/host";
-import { takeFolder } from "@coterie/host/internal";
 import { GroupStateError } from "@coterie/log-engine";
 import type { QuorumRecoveryReport } from "@coterie/raft";
 import { type RecoverOptions, recoveryWarning, table } from "@coterie/server/internal";
 import { recoverNode } from "@coterie/server-shell/internal";
 import { fileDisk } from "@coterie/storage";
-import type { ConsensusName } from "../consensus.ts";
 import { groupName, locksGroupName, placeOf, protocols, storedConsensus } from "../node/consensus.ts";
 
 /** `openCluster` keeps all groups in the shared journal. A node of the demo always has its first group in its own journal. */
@@ -20,29 +18,17 @@ async function recoverFolder(
 ): Promise<QuorumRecoveryReport> {
   // Refuses a folder with an unknown format.
   await folderOwner(directory);
+  await using _lock = await lockFolder(directory);
   const disk = fileDisk(directory);
-  const recovery = { id, voters, acceptLoss };
-  const consensusOf = async (): Promise<ConsensusName> => (await storedConsensus(disk)) ?? "raft";
-  const preview = async (): Promise<QuorumRecoveryReport> => {
-    say(recoveryWarning);
-    return protocols[await consensusOf()].recoverQuorum(disk, {
-      ...recovery,
-      group: groupName,
-      acceptLoss: false,
-    });
-  };
-  if (!acceptLoss) {
-    await using _lock = await lockFolder(directory);
-    return await preview();
-  }
-  let survivors = 0;
-  // Reports problems with the keys before anything is changed, even the folder's marker.
-  await using _lock = await takeFolder(directory, undefined, async () => {
-    survivors = (await preview()).voters.length;
-  });
-  const consensus = await consensusOf();
+  const stored = await storedConsensus(disk);
+  say(recoveryWarning);
+  const consensus = stored ?? "raft";
   const { recoverQuorum, recoverGroups } = protocols[consensus];
-  return await recoverNode(disk, survivors, async () => {
+  const recovery = { id, voters, acceptLoss };
+  // Reports problems with the keys before anything is changed.
+  const report = await recoverQuorum(disk, { ...recovery, group: groupName, acceptLoss: false });
+  if (!acceptLoss) return report;
+  return await recoverNode(disk, report.voters.length, async () => {
     // All groups that share the keys have the same members, so they are recovered with the same voters.
     if ((await disk.list(`${consensus}-groups/journal`)).length > 0) {
       const { refused } = await recoverGroups(disk, { id, survivors: voters, acceptLoss });

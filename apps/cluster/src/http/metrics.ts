@@ -17,7 +17,8 @@ import type { ReplicatedStore } from "../node/replicated-store.ts";
 const lacksSuffix = (name: string): boolean =>
   !name.endsWith("_total") &&
   [healthDescription, transportDescription].some(
-    ({ prefix, gauges = {} }) => name.startsWith(`${prefix}_`) && !Object.hasOwn(gauges, name.slice(prefix.length + 1)),
+    ({ prefix, gauges = {} }) =>
+      name.startsWith(`${prefix}_`) && !Object.hasOwn(gauges, name.slice(prefix.length + 1)),
   );
 
 const requestSeconds: readonly number[] = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];

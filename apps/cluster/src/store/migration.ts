@@ -1,3 +1,4 @@
+import { presumeVersion } from "@coterie/log-engine";
 import {
   type ByteCodec,
   type LogPosition,
@@ -14,6 +15,7 @@ import {
   type StateLimits,
   type Command as StoreCommand,
   stateLimits,
+  storeFloor,
 } from "@coterie/store/internal/face";
 import { Command, type Fill, Outcome } from "../gen/store.ts";
 import { readEntries, readHeader, type SnapshotState, writeSnapshot } from "./snapshot.ts";
@@ -69,6 +71,9 @@ export class StoreMigration implements StateMachine<Command | StoreCommand, Outc
     this.#store = store;
     this.#before.begin(0, []);
     this.version = versions.move + (store.version ?? 0);
+    // The log sees only this state machine, so the store's floor must be presumed again.
+    presumeVersion(this, versions.move + storeFloor);
+    if (machine.shard !== undefined) presumeVersion(this, () => versions.move + storeFloor + 1);
     this.commands = {
       encode: (command) => Command.encode(this.#stored(command)).finish(),
       decode: (bytes) => Command.decode(bytes),

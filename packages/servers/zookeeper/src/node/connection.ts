@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
-import { costOfCall } from "@coterie/log-engine";
+import { costOfCall } from "@coterie/log-engine/internal";
 import { allows, Perms } from "../core/acl.ts";
 import { code, op } from "../core/codes.ts";
 import type { ClientWrite, Operation, Reply } from "../core/commands.ts";

@@ -1,6 +1,5 @@
 import { type Host, nextOpening, type Opening, type Random, StoppedError, sleep } from "@coterie/host";
-import { costOfCall } from "@coterie/log-engine";
-import { SendWindow } from "@coterie/log-engine/internal";
+import { costOfCall, SendWindow } from "@coterie/log-engine/internal";
 import { Batcher, takeFitting } from "@coterie/service-blocks/internal";
 import { type Entry, type Operation, operationBytes, rulesEntry } from "../../core/entries.ts";
 import type { BrokerMachine } from "../../core/machine.ts";
