@@ -2476,7 +2476,7 @@ importers:
         specifier: workspace:*
         version: link:../../foundation/service-blocks
       '@coterie/state-machine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/state-machine
       sorted-btree:
         specifier: 'catalog:'

@@ -20,7 +20,7 @@ const flow = () =>
 async function indexed(objects) {
   const has = async (type: string) =>
     (await objects.store.get(`$objects/runs/${type}/mark`))?.value ===
-    String((await objects.store.get("$objects/reserve")).revision);
+    String((await objects.store.get("$objects/reserve"))?.revision ?? 0);
   while (!((await has("order")) && (await has("mail"))))
     await new Promise((resolve) => setTimeout(resolve, 5));
 }

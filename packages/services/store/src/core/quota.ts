@@ -1,4 +1,4 @@
-import { reserveOf } from "@coterie/state-machine";
+import { reserveOf } from "@coterie/state-machine/internal";
 import type { Operation, Refusal } from "./commands.ts";
 import type { Bytes } from "./key-range.ts";
 import type { Keyspace } from "./keyspace/keyspace.ts";

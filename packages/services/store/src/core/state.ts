@@ -1,4 +1,5 @@
-import { type LogPosition, reserveStartOf } from "@coterie/state-machine";
+import type { LogPosition } from "@coterie/state-machine";
+import { reserveStartOf } from "@coterie/state-machine/internal";
 import { type Batch, type BatchResult, resultFor, transactionFor, type WriteResult } from "./batch.ts";
 import {
   type Command,

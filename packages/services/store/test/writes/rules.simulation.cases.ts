@@ -3,7 +3,6 @@ import { deepEqual } from "node:assert/strict";
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import { asRunningWork } from "@coterie/node-kit";
 import test from "ava";
-import { batchVersion } from "../../src/core/commands.ts";
 import { run } from "../support/run.ts";
 import { clients } from "../support/stores.ts";
 
@@ -55,7 +54,6 @@ async function open(id, isBatched) {
   const onNode = (act) => run(world, act, "g1");
   await onNode(async (store) => {
     await store.base.propose({ type: "limit", bytesMax: 5_000 });
-    await store.base.propose({ type: "tick", version: isBatched ? batchVersion : batchVersion - 1 });
     for (const key of ["k/own", "k/read", "k/secret", "k/own"]) await store.put(key, key);
     await store.base.propose({ type: "grant", ttlMs: 3_600_000, lease: 7 });
   });

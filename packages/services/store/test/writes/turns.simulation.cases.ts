@@ -186,7 +186,6 @@ test("turns: a client reads alone what does not fit into the answer to its gets 
 
 test("turns: a client's first writes share a call", async (t) => {
   const world = await clients(6);
-  await propose(world, { type: "tick", version: batchVersion });
   await run(world, (store) => store.range({}));
   // The other entry opens the session.
   t.is((await counted(world, (store) => times(50, () => store.put("a", "")))).entries, 2);
@@ -218,7 +217,7 @@ test("turns: each shard gets its writes in one entry, and a migration loses none
   const start = (host, voters) => createStore(host, { log: createRaft, voters, groups: 2, replicas: 1 });
   const world = new World({ seed: 8, nodes: 3, start });
   await world.until(() => world.node("n1")?.status().leader != null, 10_000);
-  await ready(world, batchVersion + 1);
+  await ready(world);
   const puts = (store) => times(20, (i) => store.put(i % 2 ? "a" : "z", `${i}`));
   await turn(world, (store) => [store.base.migrate(0, { from: "m", to: null }, 1), ...puts(store)]);
   await world.runFor(1_000);
