@@ -49,7 +49,7 @@ export const planted: readonly PlantedBug[] = [
     "late-transfer-honoured",
     "lets the successor of an abandoned transfer pass the next leader's lease",
     "../../raft/src/core/election/leadership-transfer.ts",
-    { find: "return transferTerm >= s.term ? body :", replace: "return true ? body :" },
+    { find: "return !isLate ? body :", replace: "return true ? body :" },
     200,
     "paxos-handovers",
   ),
