@@ -49,7 +49,7 @@ export {
 export { nextInstant } from "./groups/failure-detector.ts";
 export { discardGroups } from "./groups/group-disk.ts";
 export type { GroupsStatus } from "./groups/groups.ts";
-export { inPieces, inTurns } from "./long-tasks.ts";
+export { inTurns } from "./long-tasks.ts";
 export type { Pause, StateCopy } from "./node/applying/apply-pause.ts";
 export { LogNode, type Ordering } from "./node/log-node.ts";
 export { type Opened, type OpenParts, openLog } from "./node/open.ts";
@@ -57,7 +57,6 @@ export { Session } from "./node/proposals/session.ts";
 export { presumeVersion } from "./node/repair/known-versions.ts";
 export * from "./options.ts";
 export { OutsiderError } from "./outsiders.ts";
-export { costOfCall } from "./overload/fair-queue.ts";
 export {
   type ConsensusErrors,
   type LogErrors,

@@ -12,7 +12,7 @@ export function groupsDescription(protocol: string): MetricsDescription {
       peers_lost: "Number of nodes that share a group with this node and are not responding.",
       timers: "Number of timers that the groups have scheduled.",
       journal_kept_bytes: "Size of the records that the journal currently retains, in bytes.",
-      journal_sync_ms_now: "How long the current write of the journal has been running, in milliseconds.",
+      journal_sync_now_seconds: "How long the current write of the journal has been running.",
       journal_segments: "Number of segment files in the journal.",
     },
     counters: {
