@@ -1,5 +1,5 @@
 import { decodeDocumentVersion, decodeVersion, Reader, type SyncSource, Writer } from "@coterie/crdt";
-import { type Content, countOf, sourceOf } from "./content.ts";
+import { type Content, countOf, epochIn, sourceOf } from "./content.ts";
 
 /** Fewer operations are cheap to replay, and a replica with the option `history` then has each of them. */
 export const SNAPSHOT_OPERATIONS_MIN = 1_024;
@@ -7,13 +7,13 @@ export const SNAPSHOT_OPERATIONS_MIN = 1_024;
 const LONG_BYTES = 1 << 20;
 /** A shorter update is not worth the time that it takes to encode the whole document. */
 const SHORT_BYTES = 1 << 14;
-/** No version has this many operations, so `since` ignores a summary that begins with it, also in release 0.4.0. */
+/** No version has this many operations, so `since` ignores a summary that begins with it. */
 const NO_COUNT = Number.MAX_SAFE_INTEGER;
 
 /** What a client or server has said about its copy of a document. */
 export interface OtherCopy {
   readonly version: Uint8Array;
-  /** Undefined if the other side is of a release up to 0.3.0. Empty if it has no summary. */
+  /** Undefined if the other side asks for the default encoding. Empty if it has no summary. */
   readonly summary?: Uint8Array | undefined;
 }
 
@@ -66,7 +66,7 @@ export function missingIn(other: OtherCopy, content: Content, isPage = false): U
   if ("root" in content && isEmptyCopy(other, content)) {
     const [own, compact] = [content.version(), readsCompact(source, other)];
     if (own.epoch > 0 || (compact && countOf(own) >= SNAPSHOT_OPERATIONS_MIN))
-      return content.encode({ compact, lengths: !compact, history: true });
+      return content.encode({ compact, history: true });
   }
   const update = source.since(version, summary);
   if (update === undefined || !readsCompact(source, other)) return update;
@@ -82,11 +82,9 @@ export function missedHistory(
 ): [from: number, to: number] {
   if (content === undefined || !("root" in content)) return [0, history.length];
   const { epoch } = decodeDocumentVersion(version);
-  // A document of release 0.4.0 or earlier lacks this method.
-  const document = content as { epochOf?(update: Uint8Array): number | undefined };
-  const from = history.findLastIndex((update) => (document.epochOf?.(update) ?? epoch) < epoch) + 1;
+  const from = history.findLastIndex((update) => (epochIn(content, update) ?? epoch) < epoch) + 1;
   // After an import, the copy's own epoch may be missing. If the next one does not fit, later ones would only fill its buffer.
-  const hasGap = from < history.length && (document.epochOf?.(history[from]!) ?? epoch) > epoch;
+  const hasGap = from < history.length && (epochIn(content, history[from]!) ?? epoch) > epoch;
   return [from, hasGap ? from + 1 : history.length];
 }
 

@@ -33,19 +33,25 @@ export function countOf(version: ContentVersion): number {
   return count;
 }
 
+/** The epoch of an update, or without one that of the content. Undefined for a text, and for an update that cannot be read. */
+export function epochIn(content: Content, update?: Uint8Array): number | undefined {
+  if (!("root" in content)) return undefined;
+  return (content as unknown as { epochOf(update?: Uint8Array): number | undefined }).epochOf(update);
+}
+
 /** The number of all operations, and that of the last writer. `rest` stands for the other fields of the version. */
 interface Tally {
   readonly total: number;
   readonly writer: string;
   readonly count: number;
   readonly rest?: string;
-  /** How often `apply` was called. Content of release 1.1.0 or earlier lacks this. */
-  readonly applies?: number;
+  /** How often `apply` was called. */
+  readonly applies: number;
 }
 
-/** Takes constant time, unlike `version()`. Content of an earlier release has no tally. */
+/** Takes constant time, unlike `version()`. Undefined for a text that has found a reused replica id. */
 export function tallyOf(content: Content): Tally | undefined {
-  return (content as { tally?(): Tally | undefined }).tally?.();
+  return (content as unknown as { tally(): Tally | undefined }).tally();
 }
 
 /** The number of operations in the content's version. */

@@ -144,7 +144,13 @@ export type RefusedCode =
    * - May have happened: not applicable
    * - What to do: Add the client's origin to the server's `origins` option.
    */
-  | "origin";
+  | "origin"
+  /**
+   * The client and the server run different major releases of Coterie. The message says which one is behind.
+   * - May have happened: not applicable
+   * - What to do: Upgrade that side, and reload an upgraded page. The client keeps trying to connect. With `keep`, unsent changes survive.
+   */
+  | "upgrade";
 
 /** The values of `SyncProblemError.code`. */
 export type SyncProblemCode =

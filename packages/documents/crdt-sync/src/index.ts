@@ -14,8 +14,4 @@ export type {
   ExportOptions,
 } from "./server/documents/inventory.ts";
 export type { SynchronizeOptions } from "./server/replication/copier.ts";
-export type {
-  ClientSelection,
-  /** @deprecated Use `ClientSelection`. */
-  ClientSelection as PageSelection,
-} from "./server/replication/peer-calls.ts";
+export type { ClientSelection } from "./server/replication/peer-calls.ts";

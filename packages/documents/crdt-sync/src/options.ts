@@ -65,8 +65,8 @@ export interface ServeOptions {
   /** Host ids of the servers that share these documents, or a function that returns the current ids. Default: none. */
   readonly peers?: readonly string[] | (() => readonly string[]);
   /**
-   * Replicates all documents from the peers in the background, including closed ones. If it is unset on a server with `peers`,
-   * the first change through `open` warns. Default: false.
+   * Replicates all documents from the peers in the background, including closed ones. With false, a new server gets only the
+   * documents that are opened, so replacing the servers one by one can lose all others. Default: true.
    */
   readonly keepAll?: boolean;
   /** How long a document stays open after the last client closes it. Default: 10,000. */
@@ -118,11 +118,12 @@ export const serveTable: OptionTable<ServeOptions> = {
   peers: {
     default: [],
     is: [
-      (value) => Array.isArray(value) || typeof value === "function",
+      (value) =>
+        Array.isArray(value) ? value.every((id) => typeof id === "string") : typeof value === "function",
       "be a list of host ids, or a function that returns such a list",
     ],
   },
-  keepAll: { default: false },
+  keepAll: { default: true },
   idleMs: { default: 10_000 },
   forgetAfter: { default: 0, min: 0, whole: true },
   onChange: { default: () => {} },
@@ -150,6 +151,7 @@ export function chooseServeOptions(options: ServeOptions): Chosen<ServeOptions> 
   chooseHistoryOptions(chosen.history);
   refuseAsync("content", chosen.content);
   refuseAsync("peers", chosen.peers);
+  refuseAsync("hasRoom", chosen.hasRoom);
   if (chosen.forgetAfter > 0 && (typeof chosen.peers === "function" || chosen.peers.length > 0))
     throw new OptionError(
       "forgetAfter cannot be used with peers: servers that discard history at the same time can never be merged again. Remove one of the two options.",
@@ -157,13 +159,13 @@ export function chooseServeOptions(options: ServeOptions): Chosen<ServeOptions> 
   return { ...chosen, hasRoom: checkedHasRoom(chosen.hasRoom) };
 }
 
-/** Only warns of a promise, because the server still works: it accepts everything. */
+/** A function without `async` can return a promise too. That shows only while a client writes, where no caller could get an error. */
 function checkedHasRoom(hasRoom: () => boolean): () => boolean {
   return () => {
     const result: unknown = hasRoom();
     if (result instanceof Promise) {
       result.catch(() => {});
-      warnOfSetting("hasRoom returns a promise, so the server never refuses a change. Remove async.");
+      warnOfSetting("hasRoom returns a promise, so the server never refuses a change. Return true or false.");
     }
     return result as boolean;
   };

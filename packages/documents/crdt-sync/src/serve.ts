@@ -66,8 +66,8 @@ export interface DocumentServer extends AsyncDisposable {
   list(options?: ListOptions): Promise<DocumentsPage>;
   /** Yields the current state of each document on this server. `timeoutMs` applies to each document. */
   export(options?: ExportOptions): AsyncIterable<ExportedDocument>;
-  /** Lists the documents that have changed since an earlier call, or all for 0. The result of `serveDocuments` always has this method. */
-  changes?(since: number): DocumentChanges;
+  /** Lists the documents that have changed since an earlier call, or all for 0. */
+  changes(since: number): DocumentChanges;
   /**
    * Merges an exported document into the document with its name, and resolves once the result is on disk. Throws `OptionError`,
    * disk errors, and a `CrdtError` if the bytes are damaged or do not match the option `content`.
@@ -118,7 +118,7 @@ export async function serveDocuments(
   const copier =
     documents.servers && new Copier(host, documents, documents.servers, chosen.keepAll, reauthorize);
   const inventory = new Inventory(host.clock, documents);
-  const handles = new Handles(host, documents, hasPeers && options.keepAll === undefined);
+  const handles = new Handles(host, documents);
 
   const server: DocumentServer & DocumentOpener & { [endWrites](): Promise<void> } = {
     open: (document, wait) => handles.open(document, wait),

@@ -1,6 +1,5 @@
-// What a board costs on the wire and on disk, and how it fares with several schemas and releases.
+// What a board costs on the wire and on disk, and how it fares with several schemas.
 import { createDocument, createText, documentSource, json, schema } from "@coterie/crdt";
-import { raiseFormat } from "@coterie/host";
 import test from "ava";
 import { summaryOf } from "../src/catch-up.ts";
 import { Histories } from "../src/history/server.ts";
@@ -198,39 +197,27 @@ test.serial("a drag takes at most 94 bytes, and a keystroke 48", async (t) => {
 });
 
 test.serial(
-  "earlier pages, the browser's copy and an unraised folder get no compact bytes [slow]",
+  "the browser's copy and the journal get no compact bytes, but a saved file does [slow]",
   async (t) => {
     using world = new Pages();
     const server = await new Server(world, "s", { content: board, idleMs: 10 }).start();
-    const arePortable = (all) => {
+    const arePortable = (all, base) => {
       const source = documentSource(fresh());
+      if (base) source.apply(base);
       return (
         all.length > 0 && all.every((bytes) => source.apply(bytes) >= 0 && source.portable(bytes) === bytes)
       );
     };
-    const [earlier, received] = [fresh(), []];
-    const apply = earlier.apply.bind(earlier);
-    earlier.apply = (bytes) => received.push(bytes) && apply(bytes);
-    world.isEarlier = true;
-    const pages = [await visit(world, earlier)];
-    world.isEarlier = false;
     const mine = fresh();
     mine.assign(cards(150, { done: true }));
-    pages.push(await visit(world, mine), await visit(world, fresh(), { keep: "k" }));
+    const pages = [await visit(world, mine), await visit(world, fresh(), { keep: "k" })];
     for (const { content } of pages) await cost(world, () => content.root.at(uuid(1)).title.insert(0, "a"));
-    const stored = async () => {
-      const { whole, updates } = await server.do(() => server.store.read("notes"));
-      return whole ? [whole, ...updates] : updates;
-    };
-    t.true(arePortable(await stored()));
+    const stored = () => server.do(() => server.store.read("notes"));
+    const { whole, updates } = await stored();
+    t.true(arePortable(updates, whole));
     t.true(arePortable(world.browser.kept.map(({ update }) => update)));
-    t.true(arePortable(received.toSpliced(1, 0, earlier.encode())));
     for (const page of pages) await cost(world, page.close);
-    t.true(arePortable(await stored()));
-    await server.do(() => raiseFormat(server.host));
-    mine.root.at(uuid(1)).x.set(9);
-    await cost(world, (await visit(world, mine)).close);
-    t.false(arePortable(await stored()));
+    t.false(arePortable([(await stored()).whole]));
     t.deepEqual((await visit(world)).content.value(), mine.value());
   },
 );
@@ -257,33 +244,31 @@ const after = {
   shape: boardWith({ color: lwwRegister(), body: text() }),
   own: { color: "blue", body: "new" },
 };
-for (const isRaised of [false, true])
-  test.serial(
-    `pages with two schemas keep their fields while the server changes its schema${isRaised ? ", with compact files" : ""} [slow]`,
-    async (t) => {
-      using world = new Pages();
-      const server = new Server(world, "s", { idleMs: 10 });
-      const writers = [before, after].map((one) => ({ ...one, content: fresh(one.shape) }));
-      writers[0].content.assign(cards(120, before.own));
-      for (const [round, content] of [before.shape, after.shape, boardWith({}), before.shape].entries()) {
-        await server.start({ content });
-        if (isRaised) await server.do(() => raiseFormat(server.host));
-        for (const writer of writers) {
-          const page = await visit(world, writer.content);
-          const card = { title: "T", x: round, y: 1, ...writer.own };
-          await cost(world, () => page.content.assignAt([`round ${round}`], card));
-          t.like(page.room.status, { isStored: true, problem: undefined, error: undefined });
-          await cost(world, page.close);
-          const visitor = await visit(world, fresh(writer.shape));
-          t.deepEqual(visitor.content.value(), page.content.value());
-          t.deepEqual(visitor.content.value()["round 0"], { ...card, x: 0 });
-          await cost(world, visitor.close);
-        }
-        await server.stop();
+test.serial(
+  "pages with two schemas keep their fields while the server changes its schema [slow]",
+  async (t) => {
+    using world = new Pages();
+    const server = new Server(world, "s", { idleMs: 10 });
+    const writers = [before, after].map((one) => ({ ...one, content: fresh(one.shape) }));
+    writers[0].content.assign(cards(120, before.own));
+    for (const [round, content] of [before.shape, after.shape, boardWith({}), before.shape].entries()) {
+      await server.start({ content });
+      for (const writer of writers) {
+        const page = await visit(world, writer.content);
+        const card = { title: "T", x: round, y: 1, ...writer.own };
+        await cost(world, () => page.content.assignAt([`round ${round}`], card));
+        t.like(page.room.status, { isStored: true, problem: undefined, error: undefined });
+        await cost(world, page.close);
+        const visitor = await visit(world, fresh(writer.shape));
+        t.deepEqual(visitor.content.value(), page.content.value());
+        t.deepEqual(visitor.content.value()["round 0"], { ...card, x: 0 });
+        await cost(world, visitor.close);
       }
-      t.deepEqual(server.warnings, []);
-    },
-  );
+      await server.stop();
+    }
+    t.deepEqual(server.warnings, []);
+  },
+);
 
 test.serial("a server warns of a stored field that it cannot decode, and not of a hidden one", async (t) => {
   const codec = { write: (writer, value) => writer.byte(value), read: (reader) => reader.byte() };

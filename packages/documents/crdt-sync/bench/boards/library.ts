@@ -38,5 +38,5 @@ export const titleOf = (key: string): string => `Card ${key.slice(0, 4)}`;
 /** Coterie without `forgetAfter`. */
 export const withHistory = "ours, history kept";
 
-/** Coterie with the encodings that release 0.3.0 can read. */
-export const oldFormats = "ours, 0.3.0 formats";
+/** Coterie without the compact encodings. */
+export const defaultFormats = "ours, default formats";

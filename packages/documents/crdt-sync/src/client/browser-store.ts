@@ -6,7 +6,7 @@ const OF_DOCUMENT = "document";
 /** The page's user, as named by the server: empty if the server gives no name, null if the server has no `authorize`. */
 export type User = string | null;
 
-/** Entries written by earlier versions have neither `server` nor `user`. */
+/** A stored entry may have neither `server` nor `user`. */
 interface Entry {
   readonly document: string;
   readonly update: Uint8Array;
@@ -47,7 +47,7 @@ export class BrowserStore {
   readonly #name: string;
   readonly #server: string;
   readonly #lost: StoreLost;
-  /** Tabs announce deletions here. Earlier releases take any message on the first channel for a deletion of all documents. */
+  /** Tabs announce deletions here. The names belong to the stored format: a sign-out must reach each tab that writes to the database. */
   readonly #channels: readonly [all: string, one: string];
   readonly #tabs: BroadcastChannel[] = [];
   /** Tells this store's announcements from those of other tabs. */

@@ -1,10 +1,5 @@
-import type { Content } from "../content.ts";
+import { type Content, epochIn } from "../content.ts";
 import type { StoredUpdate } from "./browser-store.ts";
-
-/** Texts, and documents of release 0.4.0 or earlier, lack this method. */
-interface WithEpochs {
-  epochOf?(update?: Uint8Array): number | undefined;
-}
 
 export interface EpochUpdate extends StoredUpdate {
   readonly epoch: number;
@@ -12,7 +7,7 @@ export interface EpochUpdate extends StoredUpdate {
 
 /** How often the content's history has been discarded. */
 export function epochOf(content: Content): number {
-  return "root" in content ? ((content as WithEpochs).epochOf?.() ?? content.version().epoch) : 0;
+  return epochIn(content) ?? 0;
 }
 
 /**
@@ -22,7 +17,7 @@ export function epochOf(content: Content): number {
 export function inEpochOrder(content: Content, updates: readonly StoredUpdate[]): EpochUpdate[] {
   let epoch = 0;
   const all = updates.map((found) => {
-    epoch = (content as WithEpochs).epochOf?.(found.update) ?? epoch;
+    epoch = epochIn(content, found.update) ?? epoch;
     return { ...found, epoch };
   });
   return all.sort((a, b) => a.epoch - b.epoch);

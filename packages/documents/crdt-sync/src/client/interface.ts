@@ -14,7 +14,7 @@ export interface Status {
   readonly isKept: boolean;
   /** False if the client may only read; undefined until the server has replied. */
   readonly mayWrite: boolean | undefined;
-  /** Why the server has closed the document. The client does not try again by itself, except after the code `origin`. */
+  /** Why the server has closed the document. The client does not try again by itself, except after the codes `origin` and `upgrade`. */
   readonly error: Error | undefined;
   /** What does not work at the moment, while the client keeps trying. Being offline is not reported here. */
   readonly problem?: SyncProblemError | undefined;
@@ -45,6 +45,6 @@ export interface KeptDocument {
   readonly name: string;
   /** The size of the stored updates. */
   readonly bytes: number;
-  /** False only if the server has confirmed all changes in the copy. True for copies that an earlier release has written to. */
+  /** False only if the server has confirmed all changes in the copy. */
   readonly hasUnsent: boolean;
 }

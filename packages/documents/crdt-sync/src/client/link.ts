@@ -1,7 +1,7 @@
 import { CrdtError } from "@coterie/crdt";
 import { type LinkProblem, later, WebSocketLink } from "@coterie/node-kit/web-client";
 import { RefusedError, SyncProblemError } from "../errors.ts";
-import { CHECKED_PROTOCOL, EARLIER_PROTOCOL, PROTOCOL, SUMMARY_PROTOCOL } from "../wire/handshake.ts";
+import { CHECKED_PROTOCOL, PROTOCOL, VERSION_PREFIX, WIRE_VERSION } from "../wire/handshake.ts";
 import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../wire/messages.ts";
 import { Inbox, Outbox, PART_BYTES } from "../wire/outbox.ts";
 
@@ -25,20 +25,17 @@ export interface LinkEvents {
 export class Link {
   readonly #link: WebSocketLink;
   readonly #events: LinkEvents;
-  #socket: WebSocket | undefined;
   #outbox: Outbox | undefined;
   #inbox: Inbox | undefined;
   /** Sends the next parts of a long message. */
   #continueSending: (() => void) | undefined;
-  /** The longest message on this connection that was sent in parts. */
-  #longest: { readonly room: number; readonly bytes: number } | undefined;
-  /** Why connections fail, if more is known than that the server cannot be reached. */
-  problem: RefusedError | SyncProblemError | undefined;
+  #diagnosis: RefusedError | SyncProblemError | undefined;
+  /** Set from a handshake with a server whose version does not fit, until one succeeds. */
+  #mismatch: RefusedError | undefined;
   /** The server's limit for a presence state; undefined if it is unknown. */
   presenceBytesMax: number | undefined;
-  /** Whether rooms can join. They wait for the first message of a server that sends its limits. */
+  /** Whether rooms can join. They wait for the server's `welcome`. */
   isOpen = false;
-  readsSummaries = false;
   /** Counts parts and pongs. They arrive every few seconds while a long message travels in either direction. */
   progress = 0;
 
@@ -49,7 +46,7 @@ export class Link {
     this.#events = events;
     this.#link = new WebSocketLink({
       urls: [url],
-      protocols: [EARLIER_PROTOCOL, PROTOCOL, CHECKED_PROTOCOL, SUMMARY_PROTOCOL],
+      protocols: [PROTOCOL, CHECKED_PROTOCOL, VERSION_PREFIX + WIRE_VERSION],
       checkedProtocol: CHECKED_PROTOCOL,
       upgradeName: "documents.upgrade",
       progressBytes: PART_BYTES / 16,
@@ -58,13 +55,21 @@ export class Link {
       opened: (socket) => this.#opened(socket),
       received: (data) => this.#receive(new Uint8Array(data as ArrayBuffer)),
       dropped: (wasOpen) => this.#dropped(wasOpen),
-      rejected: (reason) => this.#rejected(reason),
+      rejected: (reason) => {
+        this.#link.drop();
+        events.failed(reason);
+      },
       diagnosed: (problem) => {
-        this.problem = problem && errorOf(problem);
+        this.#diagnosis = problem && errorOf(problem);
         events.diagnosed?.();
       },
       woke: () => events.woke?.(),
     });
+  }
+
+  /** Why connections fail, if more is known than that the server cannot be reached. */
+  get problem(): RefusedError | SyncProblemError | undefined {
+    return this.#diagnosis ?? this.#mismatch;
   }
 
   /** Whether the last connection failed or was lost. False again once a new connection is open. */
@@ -72,23 +77,14 @@ export class Link {
     return this.#link.isUnreachable;
   }
 
-  /** Whether a long message is arriving. With an earlier server, short messages that depend on it may have overtaken it. */
+  /** Whether a long message is arriving. Another tab's updates may depend on it. */
   get isReceiving(): boolean {
     return this.#inbox?.isReceiving === true;
   }
 
-  /** Whether the server is of a release that closes the connection when it gets a request. */
-  get isServerEarlier(): boolean {
-    return this.#socket?.protocol === EARLIER_PROTOCOL;
-  }
-
   /** Sends a message. Drops it while disconnected, because rooms send missing changes when they join again. */
   send(message: ToServer): void {
-    if (this.#outbox === undefined) return;
-    const bytes = clientMessages.encode(message);
-    if ("room" in message && bytes.length > (this.#longest?.bytes ?? PART_BYTES))
-      this.#longest = { room: message.room, bytes: bytes.length };
-    this.#outbox.send(bytes, laneOf(message));
+    this.#outbox?.send(clientMessages.encode(message), laneOf(message));
   }
 
   /** Resets the backoff, after a successful reply from the server. */
@@ -102,7 +98,6 @@ export class Link {
   }
 
   #opened(socket: WebSocket): void {
-    this.#socket = socket;
     const end = {
       send: (bytes: Uint8Array) => {
         if (socket.readyState === WebSocket.OPEN) socket.send(bytes as Uint8Array<ArrayBuffer>);
@@ -119,13 +114,27 @@ export class Link {
         `The server has sent ${bytes} bytes at once. A page accepts at most ${MESSAGE_BYTES_MAX}.`,
       ),
     );
-    if (!socket.protocol?.startsWith(PROTOCOL)) this.#greeted();
   }
 
-  #greeted(): void {
-    if (this.isOpen) return;
+  /** Checks the server's first message. Rooms send nothing before that. The server may be upgraded, so the client keeps trying. */
+  #greeted(message: ToClient | undefined): void {
+    const welcome = message?.kind === "welcome" ? message : undefined;
+    if (welcome?.version !== WIRE_VERSION) {
+      this.#mismatch = new RefusedError(
+        "upgrade",
+        welcome
+          ? "The server no longer supports this page's version of @coterie/crdt-sync. Upgrade the page, and reload it."
+          : "The server runs Coterie 1.x, and this page runs 2.0 or later. Upgrade the server.",
+      );
+      this.#link.reconnect();
+      return this.#events.diagnosed?.();
+    }
+    const hadMismatch = this.#mismatch !== undefined;
+    this.#mismatch = undefined;
+    this.presenceBytesMax = welcome.presenceBytesMax;
     this.isOpen = true;
     this.#events.opened();
+    if (hadMismatch) this.#events.diagnosed?.();
   }
 
   /** Hidden pages run timers as rarely as once a minute, but receive messages at once. So a pong also ends the wait. */
@@ -151,26 +160,12 @@ export class Link {
       message = whole && serverMessages.decode(whole);
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
-      return this.#link.reconnect();
+      return this.isOpen ? this.#link.reconnect() : this.#greeted(undefined);
     }
+    if (!this.isOpen) return this.#greeted(message);
     if (message === undefined || message.kind === "pong") this.progress++;
     if (message?.kind === "pong") this.#continueSending?.();
-    else if (message?.kind === "limits" || message?.kind === "welcome") {
-      this.presenceBytesMax = message.presenceBytesMax;
-      this.readsSummaries = message.kind === "welcome";
-      this.#greeted();
-    } else if (message !== undefined) this.#events.received(message);
-  }
-
-  #rejected(reason: string): void {
-    const longest = this.isServerEarlier ? this.#longest : undefined;
-    if (longest === undefined) {
-      this.#link.drop();
-      return this.#events.failed(reason);
-    }
-    // Earlier servers close the whole connection when a message is too long.
-    this.#link.reconnect();
-    this.#tooLarge(longest.room, `A message of ${longest.bytes} bytes exceeds the server's messageBytesMax.`);
+    else if (message !== undefined && message.kind !== "welcome") this.#events.received(message);
   }
 
   #tooLarge(room: number, reason: string): void {
@@ -179,8 +174,8 @@ export class Link {
 
   #dropped(wasOpen: boolean): void {
     this.#outbox?.close();
-    this.#socket = this.#outbox = this.#inbox = this.#longest = this.presenceBytesMax = undefined;
-    this.isOpen = this.readsSummaries = false;
+    this.#outbox = this.#inbox = this.presenceBytesMax = undefined;
+    this.isOpen = false;
     if (wasOpen) this.#events.closed();
     else this.#events.unreachable();
   }

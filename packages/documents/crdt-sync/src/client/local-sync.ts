@@ -58,7 +58,13 @@ export class LocalSync {
     this.#copy = parts.copy;
     this.#hadChanges = !isEmpty(parts.content);
     this.writer = new LocalCopyWriter(parts.copy, parts.content, parts.changed);
-    this.#tabs = parts.channel && new Tabs(parts.channel, parts.receiveFromTab);
+    this.#tabs =
+      parts.channel &&
+      new Tabs(parts.channel, {
+        received: parts.receiveFromTab,
+        // The next page can apply that write only to the stored updates of its epoch. So this tab must not replace them.
+        foreignWrite: () => this.#copy.forgetKeys(),
+      });
     this.ready = Promise.race([this.#load(), new Promise((resolve) => setTimeout(resolve, COPY_TIMEOUT_MS))]);
   }
 

@@ -2,12 +2,12 @@
 import { type ApplyReport, decodeDocumentVersion, encodeDocumentVersion } from "@coterie/crdt";
 import { type Content, seenIn } from "../content.ts";
 
-/** Texts, and documents of `@coterie/crdt` 0.4.1 or earlier, lack this method. */
+/** Texts lack this method. */
 export interface Reloadable {
   reload(document: Uint8Array): ApplyReport;
 }
 
-/** Whether the whole document may help after a refusal. Servers of all releases quote the error in their reason. */
+/** Whether the whole document may help after a refusal. The server quotes the CRDT's error in its reason. */
 export function mayReload(content: Content, code: string, reason: string): boolean {
   return "reload" in content && code === "invalid" && reason.includes("lacks discarded history");
 }

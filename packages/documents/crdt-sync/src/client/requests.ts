@@ -1,5 +1,5 @@
 import { RequestError } from "../errors.ts";
-import type { ToClient, ToServer } from "../wire/messages.ts";
+import type { ToClient } from "../wire/messages.ts";
 import type { Room } from "./interface.ts";
 import type { OpenRoom } from "./room.ts";
 
@@ -104,7 +104,7 @@ export function requestIn(
       send() {
         call.sentAt = open.losses;
         call.wasInterrupted = false;
-        sendRequest(open, { id, method, body });
+        open.route.link.send({ kind: "request", room: open.route.number, id, method, body });
       },
       finish(result) {
         calls.byId.delete(id);
@@ -118,22 +118,4 @@ export function requestIn(
     calls.byId.set(id, call);
     calls.update();
   });
-}
-
-function sendRequest(
-  open: OpenRoom,
-  request: Omit<ToServer & { readonly kind: "request" }, "kind" | "room">,
-): void {
-  const { link, number: room } = open.route;
-  if (!link.isServerEarlier) return link.send({ kind: "request", room, ...request });
-  const reason = "The server is of an earlier release, which answers no requests. Update it.";
-  const reply = {
-    kind: "reply",
-    room,
-    id: request.id,
-    code: "invalid",
-    reason,
-    body: new Uint8Array(),
-  } as const;
-  queueMicrotask(() => open.onReply?.(reply));
 }

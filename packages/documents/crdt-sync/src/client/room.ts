@@ -183,7 +183,7 @@ export class OpenRoom implements RetryableRoom {
   receive(message: ToClient): void {
     if (this.#error !== undefined) return;
     if (message.kind === "joined") {
-      // An earlier server's refusal may have overtaken a long reply.
+      // The refusal of an earlier join has already scheduled the next one.
       if (this.#phase === "refused") return;
       if (this.#isAccessQuery) this.#accessGranted();
       else if (this.#outdated) this.#reload(message, this.#outdated);
@@ -284,8 +284,7 @@ export class OpenRoom implements RetryableRoom {
       : this.#outdated
         ? emptyVersion()
         : this.#source.version();
-    const summary =
-      link.readsSummaries && !this.#isAccessQuery && !this.#outdated ? summaryOf(content) : undefined;
+    const summary = !this.#isAccessQuery && !this.#outdated ? summaryOf(content) : undefined;
     try {
       link.send({
         kind: "join",
@@ -407,7 +406,7 @@ export class OpenRoom implements RetryableRoom {
     this.#write(update);
   }
 
-  /** Tabs of an earlier release share the browser's copy and the channel, so neither gets the compact encoding. */
+  /** The browser's copy and other tabs get the default encoding, because their readers may have another schema. */
   #portable(update: Uint8Array, lengths = false): Uint8Array {
     return this.#source.portable?.(update, lengths) ?? update;
   }
@@ -415,7 +414,7 @@ export class OpenRoom implements RetryableRoom {
   #write(changes: Uint8Array): void {
     // While the client joins again, its rights are unknown.
     if (this.#phase === "joined" && this.#mayWrite) {
-      // An earlier server needs lengths to skip a field that it lacks. Without them, it confirms what it has not applied.
+      // A server that cannot decode a field needs lengths to skip it.
       const update = this.#isCompact ? changes : this.#portable(changes, true);
       const number = this.#unstored.add(update);
       this.#parts.link.send({ kind: "update", room: this.#parts.number, number, update });
@@ -501,20 +500,15 @@ export class OpenRoom implements RetryableRoom {
   }
 
   #refused({ isFinal, code, reason }: ToClient & { readonly kind: "refused" }): void {
-    // Servers of earlier versions reject an access query.
-    if (this.#isAccessQuery && code === "invalid") return this.#accessGranted();
     if (!this.#outdated && mayReload(this.content, code, reason)) {
       this.#outdated = new RefusedError("invalid", reason);
       this.#suspend("joining");
       // Another tab's stored changes could not be read once the copy is replaced.
       return void Promise.resolve(this.local?.loadMore()).then(() => this.join());
     }
-    // Earlier servers also close the room because of a large presence state. The client joins again without that state.
-    const presenceMax = /presence state may have at most (\d+)/.exec(code === "too-large" ? reason : "")?.[1];
-    if (presenceMax !== undefined) this.#parts.link.presenceBytesMax = Number(presenceMax);
     const mayBeOwnJoin = code === "replaced" && this.#lostJoins > 0;
     if (mayBeOwnJoin) this.#lostJoins--;
-    if (!isFinal || presenceMax !== undefined || mayBeOwnJoin) {
+    if (!isFinal || mayBeOwnJoin) {
       // The browser's copy may lack the same changes as the server.
       if (code === "not-stored") this.local?.writer.writeAll();
       const isProblem = code === "unavailable" || code === "not-stored";

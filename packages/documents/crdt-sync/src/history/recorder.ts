@@ -109,7 +109,7 @@ export class Recorder {
     if (!("root" in content)) return undefined;
     const { seen } = decodeDocumentVersion(version);
     const isNeeded = seen.size === 0 && hasHistoryGap(content, seen);
-    return isNeeded ? content.encode({ lengths: true, history: true }) : undefined;
+    return isNeeded ? content.encode({ history: true }) : undefined;
   }
 
   /** Called before `forgetAfter` discards the document's operations, which then stay on disk for good. */

@@ -20,7 +20,7 @@ export function faultOfName(name: unknown): string | undefined {
     : undefined;
 }
 
-/** Returns a name, or throws `OptionError`. `mayBeOld`: also accepts the few other names that earlier releases could store. */
+/** Returns a name, or throws `OptionError`. `mayBeOld`: also accepts the few other names that a stored document may have. */
 export function checkedName(name: string, mayBeOld = false): string {
   const isOld = typeof name === "string" && !isCompanion(name) && Buffer.byteLength(name) < 128;
   const fault = mayBeOld && isOld ? undefined : faultOfName(name);

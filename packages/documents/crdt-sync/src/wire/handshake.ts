@@ -1,8 +1,9 @@
-/** A client offers this subprotocol first. Earlier servers select the first offer, whatever it is, and are recognized by that. */
-export const EARLIER_PROTOCOL = "coterie";
-/** The server sends `limits` first, and answers requests. */
+/** The subprotocol that the server selects. It says nothing about the version. */
 export const PROTOCOL = "coterie.2";
 /** Like `PROTOCOL`, but the page's first message is a text with the names of its origin cookies. */
 export const CHECKED_PROTOCOL = "coterie.2.check";
-/** Offered, but never selected. The server then sends `welcome` in place of `limits`. */
-export const SUMMARY_PROTOCOL = "coterie.3";
+
+/** The version of the messages. A client offers its highest one, and the server's `welcome` names the one that both use. */
+export const WIRE_VERSION = 1;
+/** With the version appended, a subprotocol that is offered, but never selected. Browsers can send no other header. */
+export const VERSION_PREFIX = "coterie.wire.";

@@ -4,7 +4,7 @@ import { CorruptBytesError, Reader, Writer } from "@coterie/crdt";
 export type ToServer =
   /**
    * Opens a document at the client's `version`. With an empty version, the client only asks for its rights and its user. The server
-   * replies with `joined`, and the room stays closed. Earlier servers reject an empty version as invalid.
+   * replies with `joined`, and the room stays closed.
    */
   | {
       readonly kind: "join";
@@ -13,7 +13,7 @@ export type ToServer =
       readonly replica: string;
       readonly token: string;
       readonly version: Uint8Array;
-      /** Sent after a `welcome`, even if it is empty. Both sides may then use the compact encoding in this room. */
+      /** With a summary, even an empty one, both sides may use the compact encoding in this room. */
       readonly summary?: Uint8Array | undefined;
     }
   | { readonly kind: "update"; readonly room: number; readonly number: number; readonly update: Uint8Array }
@@ -47,7 +47,7 @@ export type ToClient =
   | { readonly kind: "stored"; readonly room: number; readonly number: number }
   /**
    * The presence state of a client; empty when the client has left. A message with the receiver's own replica id names the
-   * receiver's user. An empty replica id means that the server has no `authorize`. Earlier clients ignore both.
+   * receiver's user. An empty replica id means that the server has no `authorize`.
    */
   | {
       readonly kind: "present";
@@ -66,10 +66,8 @@ export type ToClient =
       readonly reason: string;
     }
   | { readonly kind: "pong" }
-  /** The first message to a client that has offered a subprotocol. Earlier clients offer none, and cannot read it. */
-  | { readonly kind: "limits"; readonly presenceBytesMax: number }
-  /** Like `limits`, from a server that reads summaries. */
-  | { readonly kind: "welcome"; readonly presenceBytesMax: number }
+  /** The first message. `version` is the version of the messages on this connection. */
+  | { readonly kind: "welcome"; readonly version: number; readonly presenceBytesMax: number }
   /** The answer to a request. `code` and `reason` are empty unless the request has failed. */
   | {
       readonly kind: "reply";
@@ -136,8 +134,8 @@ const toClient: Shapes<ToClient> = {
   present: [4, { room: uint, replica: text, state: text, user: text }],
   refused: [5, { room: uint, isFinal: flag, code: text, reason: text }],
   pong: [6, {}],
-  limits: [20, { presenceBytesMax: uint }],
-  welcome: [21, { presenceBytesMax: uint }],
+  // A server of 1.x begins with 20 or 21. A client must refuse those, so they stay unused.
+  welcome: [22, { version: uint, presenceBytesMax: uint }],
   reply: [7, { room: uint, id: uint, code: text, reason: text, body: rest }],
 };
 

@@ -49,7 +49,11 @@ async function linked(t) {
   return { link, sockets, during };
 }
 
-const opens = (socket) => socket.onopen();
+function opens(socket) {
+  socket.onopen();
+  socket.onmessage({ data: serverMessages.encode({ kind: "welcome", version: 1, presenceBytesMax: 1 }) });
+}
+
 const ends = (socket) => socket.onclose({ code: 1006 });
 
 test.serial(

@@ -70,7 +70,7 @@ test.serial("a room does not clear the mark for an entry that it has not read or
   const page = world.open("page", account);
   write(page, "one");
   await world.runFor(10_000);
-  // A tab of an earlier release stores a change whose predecessor is missing.
+  // Another tab stores a change whose predecessor is missing.
   const text = createText({ replica: "old" });
   const [, update] = [..."ab"].map((letter) => text.insert(0, letter) ?? text.takeUpdate());
   const [database] = world.browser.databases.values();

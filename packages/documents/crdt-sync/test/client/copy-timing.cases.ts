@@ -128,7 +128,7 @@ test.serial("a tab stores and sends the updates of a closed tab that had to wait
   const page = world.open("page", { ...kept, account: "1" });
   t.true(await is(world, page, "isStored"));
   const tab = new BroadcastChannel(
-    JSON.stringify(["coterie", '["coterie","app","1"]', "ws://s/", "", "notes"]),
+    `updates ${JSON.stringify(["coterie", '["coterie","app","1"]', "ws://s/", "", "notes"])}`,
   );
   const text = createText({ replica: "tab" });
   const [a, b, c, d] = [..."abcd"].map((letter) => text.insert(text.length, letter) ?? text.takeUpdate());
@@ -160,26 +160,40 @@ test.serial("tabs exchange what they wrote before the server named their user", 
   t.true(await shows(world, second, "early"));
 });
 
-test.serial(
-  "a server that rejects a page's messages ends all its rooms, and an earlier one only the largest",
-  async (t) => {
-    for (const protocol of ["coterie.2", "coterie"]) {
-      using world = new Pages();
-      const server = await served(world);
-      const page = world.open("page");
-      const text = createText({ replica: "long" });
-      const long = page.do(() => page.client.open("long", text));
-      t.true(await world.until(() => long.status.isStored && page.room.status.isStored));
-      for (const socket of world.sockets) socket.protocol = protocol;
-      page.do(() => text.insert(0, "x".repeat(70_000)));
-      await world.runFor(0);
-      write(page, "short");
-      for (const connection of server.connections) connection.close(1008, "Invalid message.");
-      await world.runFor(10_000);
-      t.deepEqual(
-        [page.room, long].map(({ status }) => status.error?.code ?? status.isStored),
-        protocol === "coterie" ? [true, "too-large"] : ["invalid", "invalid"],
-      );
+test.serial("a server that rejects a page's messages ends all its rooms", async (t) => {
+  using world = new Pages();
+  const server = await served(world);
+  const page = world.open("page");
+  const other = page.do(() => page.client.open("other", createText({ replica: "other" })));
+  t.true(await world.until(() => other.status.isStored && page.room.status.isStored));
+  for (const connection of server.connections) connection.close(1008, "Invalid message.");
+  await world.runFor(10_000);
+  t.deepEqual([page.room.status.error?.code, other.status.error?.code], ["invalid", "invalid"]);
+});
+
+test.serial("a page refuses a server of 1.x, sends it nothing, and goes on after the upgrade", async (t) => {
+  for (const [greeting, message] of [
+    [Uint8Array.of(20, 100), /Upgrade the server/],
+    [Uint8Array.of(21, 100), /Upgrade the server/],
+    [Uint8Array.of(22, 99, 100), /Upgrade the page/],
+  ]) {
+    using world = new Pages();
+    const server = await served(world);
+    world.greeting = greeting;
+    const page = world.open("page", kept);
+    write(page, "unsent");
+    await world.runFor(5_000);
+    const late = page.do(() => page.client.open("late", createText({ replica: "late" })));
+    for (const { status } of [page.room, late]) {
+      t.like(status, { isConnected: false, error: { name: "RefusedError", code: "upgrade" } });
+      t.regex(status.error.message, message);
     }
-  },
-);
+    t.deepEqual([world.bytes.up, page.room.status.isKept], [0, true]);
+    world.greeting = undefined;
+    t.true(await is(world, page, "isStored"));
+    t.deepEqual(
+      [await server.read(), page.room.status.error, late.status.error],
+      ["unsent", undefined, undefined],
+    );
+  }
+});

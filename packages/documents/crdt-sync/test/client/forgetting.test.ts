@@ -96,6 +96,29 @@ for (const shortUpdates of [false, true])
     },
   );
 
+test.serial("the work of a tab of 1.x reaches no open tab, and the next page saves it", async (t) => {
+  for (const isSameEpoch of [false, true]) {
+    using world = new Pages();
+    const [ahead, old] = await splitTabs(world);
+    // Such a tab writes the same entries, but sends its updates on a channel with the bare name.
+    const { prototype } = BroadcastChannel;
+    prototype.postMessage = function (data) {
+      delete prototype.postMessage;
+      new BroadcastChannel(this.name.replace("updates ", "")).postMessage(data);
+    };
+    const writer = isSameEpoch ? open(world, "writer") : old;
+    await world.runFor(50);
+    writer.setOffline(true);
+    await write(world, writer, "b");
+    t.is(textOf(ahead), "a");
+    ahead.do(() => ahead.room.local.writer.writeAll());
+    await world.runFor(20);
+    const page = await reload(world, [ahead, old, writer]);
+    t.is(textOf(page), "ab");
+    t.like(page.room.status, { isStored: true, error: undefined, problem: undefined });
+  }
+});
+
 /** Like `splitTabs`, but the copy has only the later epoch. */
 async function combinedTabs(world) {
   const [ahead, behind] = await splitTabs(world);
@@ -145,7 +168,7 @@ test.serial(
   async (t) => {
     using world = new Pages();
     const [combining, behind] = await combinedTabs(world);
-    // A tab of release 0.4.0 stores only the update.
+    // This tab stores only the update, and not the whole document.
     const { writer } = behind.room.local;
     const add = writer.add.bind(writer);
     writer.add = (update) => add(update);

@@ -200,22 +200,6 @@ test.serial("a copy is written again after the browser has closed its database w
   t.true(await shows(world, world.open("again", kept), "one two"));
 });
 
-test.serial("a copy is shown although a server of an earlier version cannot say whose it is", async (t) => {
-  using world = new Pages();
-  const server = await served(world);
-  const first = world.open("first", kept);
-  write(first, "kept");
-  t.true(await world.until(() => first.room.status.isStored && first.room.status.isKept));
-  first.kill();
-  for (const entry of world.browser.kept) entry.user = "Ann";
-  server.answersQueries = false;
-  const again = world.open("again", kept);
-  t.true(await is(world, again, "isConnected"), `${again.room.status.error}`);
-  t.is(`${again.content}`, "kept");
-  write(again, "!");
-  t.true(await is(world, again, "isStored"));
-});
-
 test.serial(
   "a tab of a known user does not show what an unknown user writes in the same browser",
   async (t) => {

@@ -159,28 +159,6 @@ test.serial("a room sends its last change before it leaves, also if a listener c
 });
 
 test.serial(
-  "a room goes on with a server of an earlier release, without requests and large presences",
-  async (t) => {
-    using world = new Pages();
-    const { room, link, hear, said, sent, joined } = await connected(world);
-    link.isServerEarlier = true;
-    await t.throwsAsync(requestIn(room, "any", new Uint8Array()), { code: "invalid" });
-    room.others.set({ name: "long" });
-    hear("refused", {
-      isFinal: true,
-      code: "too-large",
-      reason: "A presence state may have at most 5 bytes.",
-    });
-    t.is(await said(1), "present,leave,join");
-    joined();
-    t.like(
-      [sent[0], room.status],
-      [{ state: "" }, { error: undefined, problem: { code: "presence-too-large" } }],
-    );
-  },
-);
-
-test.serial(
   "requests end by their time limit or with the room's error, and leave nothing behind",
   async (t) => {
     using world = new Pages();

@@ -1,8 +1,6 @@
 // `isStored` means that the next visitor sees the work, however it has entered the document.
-import { createDocument, createText, encodeVersion, schema } from "@coterie/crdt";
+import { createDocument, createText, schema } from "@coterie/crdt";
 import test from "ava";
-import { clientMessages, serverMessages } from "../../src/wire/messages.ts";
-import { Outbox } from "../../src/wire/outbox.ts";
 import { Pages, Server } from "../support/pages.ts";
 
 const note = schema.map({ body: schema.text(), done: schema.enableWinsFlag() });
@@ -133,32 +131,3 @@ test.serial(
     t.regex(server.warnings[0], /notes .* not stored/);
   },
 );
-
-test.serial("an update that overtakes a long one is confirmed after it", async (t) => {
-  using world = new Pages();
-  const server = await new Server(world).start();
-  const [heard, parts] = [[], []];
-  const socket = (send) => ({ bufferedBytes: 0, send, close() {} });
-  const connection = server.accept(socket((bytes) => heard.push(serverMessages.decode(bytes))));
-  const say = async (...messages) => {
-    for (const message of messages) connection.receive(message);
-    await world.runFor(100);
-    return heard.splice(0).map(({ kind, number }) => number ?? kind);
-  };
-  const text = createText({ replica: "page" });
-  const version = encodeVersion(text.version());
-  await say(
-    clientMessages.encode({ kind: "join", room: 0, document: "d", replica: "page", token: "", version }),
-  );
-  const [long, short] = ["x".repeat(150), "y"].map((words, number) => {
-    text.insert(0, words);
-    return clientMessages.encode({ kind: "update", room: 0, number, update: text.takeUpdate() });
-  });
-  new Outbox(
-    socket((part) => parts.push(part)),
-    () => {},
-    100,
-  ).send(long);
-  t.deepEqual(await say(parts.shift(), short), []);
-  t.deepEqual(await say(...parts), ["update", 0, 1]);
-});

@@ -7,7 +7,7 @@ import { connectDocuments } from "../../src/client.ts";
 import { Connection } from "../../src/server/connections/connection.ts";
 import { Documents } from "../../src/server/documents/documents.ts";
 import { DocumentStore } from "../../src/server/storage/document-store.ts";
-import { clientMessages, serverMessages } from "../../src/wire/messages.ts";
+import { WIRE_VERSION } from "../../src/wire/handshake.ts";
 
 /** The page or server whose code is running. Everything that a killed one has begun stops. */
 const owner = new AsyncLocalStorage();
@@ -22,8 +22,8 @@ export class Pages {
   /** Open sockets by page. */
   sockets = new Set();
   isOffline = false;
-  /** Whether new connections agree on nothing that is newer than release 0.3.0. */
-  isEarlier = false;
+  /** If set, new connections begin with these bytes in place of the server's `welcome`. */
+  greeting;
   /** The answer to plain HTTP requests; undefined if there is none. */
   httpStatus;
   /** The size of all messages to and from servers. */
@@ -200,7 +200,7 @@ class PageSocket {
       if (this.#process === undefined || world.isOffline || this.by?.isOffline) return this.#end(1006, "");
       this.readyState = 1;
       world.sockets.add(this);
-      this.#connection = this.#server.accept({
+      const socket = {
         bufferedBytes: 0,
         send: (bytes) => {
           world.bytes.down += bytes.length;
@@ -208,8 +208,10 @@ class PageSocket {
           world.later(1, () => this.readyState === 1 && this.onmessage?.({ data }), this.by);
         },
         close: (code = 1005, reason = "") => world.later(1, () => this.#end(code, reason), this.by),
-      });
-      this.#connection.sendLimits(!world.isEarlier);
+      };
+      this.#connection = this.#server.accept(socket);
+      if (world.greeting) socket.send(world.greeting);
+      else this.#connection.welcome(WIRE_VERSION);
       this.onopen?.();
     });
   }
@@ -435,8 +437,6 @@ export class Server {
   saveMs = 0.5;
   /** Whether writes fail. */
   isFull = false;
-  /** False for a server of an earlier version, which rejects questions about a page's rights. */
-  answersQueries = true;
   /** Whether reads fail. */
   isUnreadable = false;
   warnings = [];
@@ -506,7 +506,6 @@ export class Server {
         documents: this.documents,
       });
       this.connections.add(connection);
-      if (!this.answersQueries) rejectQueries(connection, socket);
       return connection;
     });
   }
@@ -585,20 +584,4 @@ export class Server {
     };
     return channel;
   }
-}
-
-function rejectQueries(connection, socket) {
-  const { receive } = connection;
-  connection.receive = (bytes) => {
-    const { kind, room, version } = clientMessages.decode(bytes);
-    if (kind !== "join" || version.length > 0) return receive.call(connection, bytes);
-    const refusal = {
-      kind: "refused",
-      room,
-      isFinal: true,
-      code: "invalid",
-      reason: "The bytes are invalid.",
-    };
-    return socket.send(serverMessages.encode(refusal));
-  };
 }

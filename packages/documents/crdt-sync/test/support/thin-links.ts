@@ -1,4 +1,5 @@
 // Slow connections between the pages and servers of pages.ts.
+import { WIRE_VERSION } from "../../src/wire/handshake.ts";
 
 const SEGMENT_BYTES = 1_400;
 
@@ -57,6 +58,7 @@ export function thinLink(world, server, { bytesPerMs = 1, hiddenBytes = Number.P
           ping: () => down.carry(2, () => up.carry(6, () => this.connection.markAlive())),
           close: () => world.later(1, () => this.onclose({ code: 1006 })),
         });
+        this.connection.welcome(WIRE_VERSION);
         this.onopen();
       });
     }

@@ -2,6 +2,7 @@ import { CrdtError, HistoryForgottenError, LimitExceededError } from "@coterie/c
 import { callAuthorize, Heartbeat, POLICY, RESTART } from "@coterie/node-kit/web-server";
 import { missedHistory } from "../../catch-up.ts";
 import { DocumentDeletedError } from "../../errors.ts";
+import { WIRE_VERSION } from "../../wire/handshake.ts";
 import { clientMessages, laneOf, serverMessages, type ToClient, type ToServer } from "../../wire/messages.ts";
 import { Inbox, type Later, Outbox, type Socket } from "../../wire/outbox.ts";
 import type { Documents } from "../documents/documents.ts";
@@ -66,8 +67,6 @@ export class Connection {
   readonly #latePresences = new Map<number, Map<string, ToClient>>();
   /** The length of the discarded history that each room was sent, until it has joined again. */
   readonly #sentHistory = new Map<number, number>();
-  /** Each room's last update that may wait for a long one. With clients of early releases, short messages overtake long ones. */
-  readonly #early = new Map<number, ToServer>();
   readonly #held: HeldMessages;
   readonly #heartbeat: Heartbeat;
   #bytesSincePong = 0;
@@ -87,12 +86,10 @@ export class Connection {
     );
   }
 
-  /** Only for clients that have offered a subprotocol. */
-  sendLimits(readsSummaries = false): void {
-    this.#send({
-      kind: readsSummaries ? "welcome" : "limits",
-      presenceBytesMax: this.#settings.presenceBytesMax,
-    });
+  /** Sends the first message. `offered` is the highest version of the messages that the client knows. */
+  welcome(offered: number): void {
+    const { presenceBytesMax } = this.#settings;
+    this.#send({ kind: "welcome", version: Math.min(offered, WIRE_VERSION), presenceBytesMax });
   }
 
   /** Called when the browser has answered a ping frame. A hidden page may run no timers, and so send no pings of its own. */
@@ -115,9 +112,6 @@ export class Connection {
     try {
       const whole = this.#inbox.receive(bytes);
       if (whole !== undefined) this.#handle(clientMessages.decode(whole));
-      if (this.#inbox.isReceiving || this.#early.size === 0) return;
-      for (const message of this.#early.values()) this.#handle(message);
-      this.#early.clear();
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
       this.close(POLICY, "Invalid message.");
@@ -363,9 +357,6 @@ export class Connection {
       if (!(error instanceof CrdtError)) throw error;
       return this.#refuse(room, true, "invalid", contentMismatch(error));
     }
-    // An acknowledgement would also cover the room's earlier updates.
-    if (this.#inbox.isReceiving && (stored === undefined || this.#early.has(room)))
-      return void this.#early.set(room, message);
     if (stored === undefined) return this.#refuse(room, false, "not-stored", NOT_APPLIED);
     // If storing fails, the document is closed for all clients. They join again, and send what the server lacks.
     await stored.then(
@@ -406,7 +397,6 @@ export class Connection {
     const found = this.#rooms.get(room);
     this.#rooms.delete(room);
     this.#behind.delete(room);
-    this.#early.delete(room);
     this.#latePresences.delete(room);
     found?.cancelExpiry?.();
     found?.cancelNewExpiry?.();

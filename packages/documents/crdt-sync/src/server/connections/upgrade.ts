@@ -4,11 +4,15 @@ import type { Chosen, Host } from "@coterie/node-kit";
 import { SILENCE_MS_MAX, WebSocketAcceptor } from "@coterie/node-kit/web-server";
 import type { WebSocket } from "ws";
 import type { ServeOptions } from "../../options.ts";
-import { CHECKED_PROTOCOL, PROTOCOL, SUMMARY_PROTOCOL } from "../../wire/handshake.ts";
+import { CHECKED_PROTOCOL, PROTOCOL, VERSION_PREFIX } from "../../wire/handshake.ts";
 import type { Socket } from "../../wire/outbox.ts";
 import type { Documents } from "../documents/documents.ts";
 import { type AccessRights, Connection, type ConnectionSettings } from "./connection.ts";
+import { RefusedConnection } from "./refused-connection.ts";
 import type { Handlers } from "./requests.ts";
+
+/** The log names at most this many addresses of refused clients. */
+const REFUSED_ADDRESSES_MAX = 100;
 
 /** Accepts the WebSockets of clients. */
 export class ClientSockets {
@@ -18,6 +22,8 @@ export class ClientSockets {
   readonly #settings: Omit<ConnectionSettings, "authorize">;
   readonly #acceptor: WebSocketAcceptor;
   readonly #host: Host;
+  readonly #refused = new Set<RefusedConnection>();
+  readonly #refusedAddresses = new Set<string>();
   #hasWarnedOfGrant = false;
 
   /** `isOpenToAll`: the server has no `authorize`. */
@@ -52,17 +58,18 @@ export class ClientSockets {
 
   close(): void {
     this.#acceptor.close();
-    for (const connection of this.connections) connection.restart();
+    for (const connection of [...this.connections, ...this.#refused]) connection.restart();
   }
 
   #open(socket: WebSocket, request: IncomingMessage): void {
+    const offered = offeredVersion(request);
+    if (offered === undefined) return this.#refuse(socket, request);
     const connection = new Connection(wrapSocket(socket), {
       ...this.#settings,
       authorize: (document, token) => this.#accessRights(document, token, request),
     });
     this.connections.add(connection);
-    const offered = request.headers["sec-websocket-protocol"]?.split(/, */);
-    if (this.#acceptor.offersProtocol(request)) connection.sendLimits(offered?.includes(SUMMARY_PROTOCOL));
+    connection.welcome(offered);
     socket.on("message", (data) => connection.receive(new Uint8Array(data as Buffer)));
     request.socket.on("data", ({ length }: Buffer) => connection.noticeBytes(length));
     socket.on("pong", () => connection.markAlive());
@@ -70,6 +77,33 @@ export class ClientSockets {
       this.connections.delete(connection);
       connection.close();
     });
+  }
+
+  #refuse(socket: WebSocket, request: IncomingMessage): void {
+    const { later, timeoutMs } = this.#settings;
+    const awaitsLimits = this.#acceptor.offersProtocol(request);
+    const connection = new RefusedConnection(wrapSocket(socket), later, timeoutMs, awaitsLimits);
+    this.#refused.add(connection);
+    socket.on("message", (data) => connection.receive(new Uint8Array(data as Buffer)));
+    socket.on("pong", () => connection.markAlive());
+    socket.on("close", () => {
+      this.#refused.delete(connection);
+      connection.close();
+    });
+    this.#warnOfRefusal(request.socket.remoteAddress ?? "an unknown address");
+  }
+
+  #warnOfRefusal(address: string): void {
+    const known = this.#refusedAddresses;
+    if (known.has(address) || known.size === REFUSED_ADDRESSES_MAX) return;
+    known.add(address);
+    const rest =
+      known.size === REFUSED_ADDRESSES_MAX
+        ? "Further refusals are not reported."
+        : "This is reported once for each address.";
+    this.#host.warn(
+      `A page or client of Coterie 1.x at ${address} was refused. Upgrade its @coterie/crdt-sync to 2.0, and reload it. ${rest}`,
+    );
   }
 
   async #accessRights(
@@ -98,6 +132,15 @@ export class ClientSockets {
       expiresInMs,
     };
   }
+}
+
+/** Undefined for a client of 1.x, which offers no version. */
+function offeredVersion({ headers }: IncomingMessage): number | undefined {
+  const offer = headers["sec-websocket-protocol"]
+    ?.split(/ *, */)
+    .find((name) => name.startsWith(VERSION_PREFIX));
+  const version = Number(offer?.slice(VERSION_PREFIX.length));
+  return Number.isSafeInteger(version) && version > 0 ? version : undefined;
 }
 
 function wrapSocket(socket: WebSocket): Socket {

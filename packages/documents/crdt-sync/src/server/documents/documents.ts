@@ -1,6 +1,5 @@
 import { InvalidUpdateError } from "@coterie/crdt";
 import { type Chosen, type Host, syncResult, warnOfSetting } from "@coterie/node-kit";
-import { formatOf } from "@coterie/node-kit/internal";
 import { isDamage, JournalFailedError } from "@coterie/storage";
 import { DocumentDeletedError, DocumentsFullError } from "../../errors.ts";
 import type { ServeOptions } from "../../options.ts";
@@ -20,8 +19,6 @@ import { Loader } from "./loader.ts";
 import { type DocumentHooks, SharedDocument } from "./shared-document.ts";
 import { Vacancies } from "./vacancies.ts";
 
-/** From this format of the folder on, snapshots have the compact encoding. */
-const COMPACT_FORMAT = 2;
 const CLOSING_SAVES_MS = 500;
 /** Beyond this number of open documents that are not in use, the oldest are closed before `idleMs` is over. */
 const IDLE_MAX = 1_000;
@@ -67,14 +64,11 @@ export class Documents {
   readonly repairs: Repairs;
   readonly #saverHooks: SaverHooks = {
     isDeleted: (name) => this.isDeleted(name),
-    // A cluster raises the format while it runs.
-    mayCompact: async () => (this.#mayCompact ||= (await formatOf(this.#host.disk)) >= COMPACT_FORMAT),
     admit: (bytes) => this.#bound.admit(bytes),
     isReportDue: (name) => this.#reports?.isDue(name) === true,
     failed: (shared, error) => this.#closeFailed(shared, error),
   };
   readonly #bound: JournalBound;
-  #mayCompact = false;
   #isClosed = false;
   #isWritable = true;
 
@@ -466,6 +460,7 @@ export class Documents {
 /** Returns a function that lists the other servers; undefined if there will never be any. */
 export function otherServers(id: string, peers: Settings["peers"]): (() => readonly string[]) | undefined {
   const others = (servers: readonly string[]): string[] => {
+    // A list was checked with the options. A function's result is needed in timers, where an error would end the process.
     if (servers.some((server) => typeof server !== "string"))
       warnOfSetting(
         "The option peers must give the ids of nodes, as in members.alive().map(({ id }) => id).",

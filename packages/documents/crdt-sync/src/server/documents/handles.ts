@@ -64,13 +64,10 @@ export class Handles {
   readonly #host: Host;
   readonly #documents: Documents;
   readonly #open = new Set<Handle>();
-  /** Whether the next change warns that the server has peers, but no `keepAll`. */
-  #warnsOfKeepAll: boolean;
 
-  constructor(host: Host, documents: Documents, warnsOfKeepAll = false) {
+  constructor(host: Host, documents: Documents) {
     this.#host = host;
     this.#documents = documents;
-    this.#warnsOfKeepAll = warnsOfKeepAll;
   }
 
   async open<C extends Content>(document: string, wait: Wait = {}): Promise<DocumentHandle<C>> {
@@ -90,10 +87,7 @@ export class Handles {
     return closable<Omit<DocumentHandle<C>, "close">>({
       read: (select) => handle.read(select),
       change: (edit, wait = {}) =>
-        timedCall(this.#host.clock, wait, `The change of ${name}`, () => {
-          this.#warnOfKeepAll();
-          return handle.change(edit);
-        }),
+        timedCall(this.#host.clock, wait, `The change of ${name}`, () => handle.change(edit)),
       onChange: (listener) => handle.onChange(listener),
       [Symbol.dispose]: close,
       [Symbol.asyncDispose]: async () => close(),
@@ -102,14 +96,6 @@ export class Handles {
 
   close(): void {
     for (const handle of this.#open) handle.end(new StoppedError("The document server was closed."));
-  }
-
-  #warnOfKeepAll(): void {
-    if (!this.#warnsOfKeepAll) return;
-    this.#warnsOfKeepAll = false;
-    this.#host.warn(
-      "serveDocuments has peers, but keepAll is not set. A new server then gets only the documents that are opened, so replacing the servers one by one loses all others. Set keepAll: true on every server, or keepAll: false if each should keep only some documents.",
-    );
   }
 }
 

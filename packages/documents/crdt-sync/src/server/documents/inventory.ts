@@ -96,9 +96,7 @@ export class Inventory {
     for (const name of this.#names(names)) {
       const bytes = await timedCall(this.#clock, wait, `The export of ${name}`, () =>
         this.#documents.visit(name, ({ content }) =>
-          "root" in content
-            ? content.encode({ lengths: true, history: true })
-            : content.updateSince(new Map()),
+          "root" in content ? content.encode({ history: true }) : content.updateSince(new Map()),
         ),
       ).catch((error: unknown) => {
         if (!(error instanceof DocumentDeletedError)) throw error;

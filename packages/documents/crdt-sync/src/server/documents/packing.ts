@@ -108,7 +108,7 @@ export class PackedContent {
       : this.#use().source.readsCompact?.(version) === true;
   }
 
-  /** Returns an update that was just applied or taken, in the encoding that all releases read. */
+  /** Returns an update that was just applied or taken, in the default encoding, which a replica with any schema reads. */
   portable(update: Uint8Array): Uint8Array {
     return this.#use().source.portable?.(update) ?? update;
   }

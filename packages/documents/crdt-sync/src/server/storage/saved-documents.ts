@@ -15,7 +15,7 @@ const FOLDER = "crdt-sync/documents";
 /** The metadata of a saved document, stored as JSON. */
 export interface Summary {
   readonly bytes: number;
-  /** The digest of the document's version. Earlier releases stored no metadata. */
+  /** The digest of the document's version. A snapshot without metadata has none. */
   readonly digest?: string;
 }
 
@@ -144,7 +144,7 @@ export class SavedDocuments {
       const digest = summaryOf(latest)?.digest;
       if (latest.sequence === expected?.sequence && digest !== expected.digest)
         throw corrupt("the file holds another version than the server has saved");
-      // An earlier release has saved the document, or the process has ended before it updated the index.
+      // The folder had no index when the document was saved, or the process has ended before it updated the index.
       if (this.#names.has(name) && latest.sequence > (this.#index.get(name)?.sequence ?? 0))
         this.#index.set({ name, sequence: latest.sequence, digest }).catch(() => {});
       return await act(snapshots, latest);

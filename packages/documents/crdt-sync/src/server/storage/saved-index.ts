@@ -9,7 +9,7 @@ export interface IndexEntry {
   readonly name: string;
   /** The number of the snapshot. 0 if the document was removed. */
   readonly sequence: number;
-  /** The digest of the document's version. Earlier releases stored none. */
+  /** The digest of the document's version. A snapshot without metadata has none. */
   readonly digest?: string | undefined;
 }
 

@@ -14,8 +14,6 @@ export interface SaverHooks {
   isReportDue(name: string): boolean;
   /** Throws if the journal must not grow by an update of this size. */
   admit?(bytes: number): void;
-  /** Whether the folder may contain the compact encoding. */
-  mayCompact?(): Promise<boolean>;
   failed(shared: SharedDocument, error: unknown): void;
 }
 
@@ -70,15 +68,13 @@ export class Saver {
   #save(shared: SharedDocument, mayKeepPlace: boolean, isRequired: boolean): Promise<boolean> {
     const { name, source, recorder } = shared;
     const saving = this.saving.then(async () => {
-      const compact = "root" in source.content && (await this.#hooks.mayCompact?.());
       if (this.#hasFailed) return false;
       if ((source.pendingBytes > 0 && !isRequired) || this.#hooks.isDeleted(name)) return false;
-      const bytes =
-        recorder?.encode() ?? source.content.encode(compact ? ({ compact } as DocumentEncodeOptions) : {});
+      const bytes = recorder?.encode() ?? source.content.encode({ compact: true } as DocumentEncodeOptions);
       this.#savedBytes = bytes.length;
       const keepsPlace = mayKeepPlace && this.#hooks.isReportDue(name);
       const digest = digestOfVersion(source.version());
-      // Earlier releases wrote pending updates to the journal, and encode() leaves them out.
+      // A stored journal may contain pending updates, and encode() leaves them out.
       if (source.pendingBytes > 0) await this.#store.saveAndKeepUpdates(name, bytes, digest);
       else await this.#store.save(name, bytes, digest, keepsPlace);
       return true;

@@ -178,7 +178,7 @@ test("open: an opening that times out leaves no document open", async (t) => {
 });
 
 test("open: the last change of a closed handle reaches a peer, and then the traffic ends", async (t) => {
-  const { world, ask, open, read, bytesTo } = await startNodes(2);
+  const { world, ask, open, read, bytesTo } = await startNodes(2, { keepAll: false });
   await ask("n1", async ({ server, pause }) => {
     await using site = await server.open("site");
     await pause(500);
@@ -226,23 +226,22 @@ for (const [call, winner] of [
       );
   });
 
-test("open: the first change warns, only with peers and without a value for keepAll", async (t) => {
-  for (const [options, count] of [
-    [{}, 1],
-    [{ keepAll: undefined, peers: () => ["n1", "n2"] }, 1],
-    [{ keepAll: true }, 0],
-    [{ keepAll: false }, 0],
-    [{ peers: ["n1"] }, 0],
+test("a server fetches the documents that were closed while it was down, unless keepAll is false", async (t) => {
+  for (const [keepAll, names] of [
+    [undefined, ["other"]],
+    [false, []],
   ]) {
-    const { world, ask, open, change } = await startNodes(2, options);
-    const warnings = (id) => world.node(id).warnings.filter((text) => text.includes("keepAll")).length;
-    for (const id of ["n1", "n2"]) await open(id);
+    const { world, ask } = await startNodes(2, { keepAll, idleMs: 10 });
+    world.crash("n2");
     await ask("n1", ({ server }) => server.use("other", ({ root }) => hit(root)));
-    t.is(warnings("n1"), 0);
-    await change("n1", hit);
-    await ask("n1", async ({ server }) => (await server.open("other")).change(hit));
-    await world.runFor(100);
-    t.deepEqual([warnings("n1"), warnings("n2")], [count, 0], JSON.stringify(options));
+    await world.runFor(10_000);
+    world.start("n2");
+    await world.runFor(20_000);
+    const { documents } = await ask("n2", ({ server }) => server.list());
+    t.deepEqual(
+      documents.map(({ name }) => name),
+      names,
+    );
   }
 });
 

@@ -4,12 +4,12 @@ import { SnapshotCorruptError } from "@coterie/storage";
 import test from "ava";
 import { assemble, follow, hold, startServers, upTo } from "../../support/servers.ts";
 
-/** Servers that are each other's peers while they are in `peers`. */
+/** Servers that are each other's peers while they are in `peers`. They copy nothing in the background. */
 async function start(nodes, options = {}, network = undefined) {
   const peers = new Set(upTo(nodes, 1).map((number) => `n${number}`));
   const servers = await startServers(
     nodes,
-    (host) => assemble(host, { peers: () => [...peers], ...options }),
+    (host) => assemble(host, { peers: () => [...peers], keepAll: false, ...options }),
     network,
   );
   const timed = (id, act) => {

@@ -10,7 +10,7 @@ import { startServers } from "../../support/servers.ts";
 /** Servers in virtual time. Only those in `cluster.peers` share their documents. */
 async function start(options = {}, nodes = 3) {
   const cluster = { peers: ["n1"] };
-  const all = { peers: () => cluster.peers, openMax: 20, ...options };
+  const all = { peers: () => cluster.peers, openMax: 20, keepAll: false, ...options };
   return Object.assign(cluster, await startServers(nodes, (host) => serveDocuments(host, all)));
 }
 
