@@ -7,7 +7,7 @@ import {
   type ViewUpdate,
   WidgetType,
 } from "@codemirror/view";
-import { colorOf, type EditableText, type Others, type Person, type Presence } from "@coterie/crdt";
+import { colorOf, type EditableText, type Person, type Presence, type PresenceChannel } from "@coterie/crdt";
 import { bindingOf, type EditorBinding } from "./editor-binding.ts";
 
 const redraw = StateEffect.define();
@@ -16,7 +16,7 @@ const redraw = StateEffect.define();
  * Shows the carets and selections of other users, and sends this user's selection to them. Requires the `replicated` extension
  * for the same text. Carets are hidden from screen readers.
  */
-export function carets(text: EditableText, others: Others, writer: Person): Extension {
+export function carets(text: EditableText, others: PresenceChannel, writer: Person): Extension {
   const plugin = ViewPlugin.define((view) => new Carets(view, text, others, writer), {
     decorations: ({ marks }) => marks,
   });
@@ -27,14 +27,14 @@ class Carets {
   marks: DecorationSet = Decoration.none;
   readonly #view: EditorView;
   readonly #text: EditableText;
-  readonly #others: Others;
+  readonly #others: PresenceChannel;
   readonly #writer: Person;
   readonly #stops: readonly (() => void)[];
   #isScheduled = false;
   #isDestroyed = false;
   #sent = "";
 
-  constructor(view: EditorView, text: EditableText, others: Others, writer: Person) {
+  constructor(view: EditorView, text: EditableText, others: PresenceChannel, writer: Person) {
     this.#view = view;
     this.#text = text;
     this.#others = others;

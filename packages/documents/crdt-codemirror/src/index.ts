@@ -1,9 +1,9 @@
 export {
   type EditableText,
-  type Others,
   type Person as Writer,
   type Place,
   type Presence,
+  type PresenceChannel as Others,
   textIn,
 } from "@coterie/crdt";
 export { carets } from "./carets.ts";

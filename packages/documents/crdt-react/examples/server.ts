@@ -4,13 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { servePage } from "@coterie/browser/page";
 import { serveDocuments } from "@coterie/crdt-sync";
-import { createHost, raiseFormat } from "@coterie/host";
+import { createHost } from "@coterie/host";
 import { todoList } from "./schema.ts";
 
 export async function serveExample(): Promise<{ readonly address: string; stop(): Promise<void> }> {
   const directory = await mkdtemp(join(tmpdir(), "coterie-example-"));
   const host = await createHost({ id: "s1", listen: "tcp://127.0.0.1:*", directory });
-  await raiseFormat(host);
   const documents = await serveDocuments(host, { content: todoList });
   const { server, address } = await servePage(new URL("./", import.meta.url), 0);
   server.on("upgrade", documents.upgrade);

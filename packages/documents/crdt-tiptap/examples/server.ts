@@ -6,13 +6,12 @@ import { servePage } from "@coterie/browser/page";
 import type { Document } from "@coterie/crdt";
 import { serveDocuments } from "@coterie/crdt-sync";
 import { assignContent, textIn } from "@coterie/crdt-tiptap";
-import { createHost, raiseFormat } from "@coterie/host";
+import { createHost } from "@coterie/host";
 import { article, extensions } from "./schema.ts";
 
 export async function serveExample(): Promise<{ readonly address: string; stop(): Promise<void> }> {
   const directory = await mkdtemp(join(tmpdir(), "coterie-example-"));
   const host = await createHost({ id: "s1", listen: "tcp://127.0.0.1:*", directory });
-  await raiseFormat(host);
   const documents = await serveDocuments(host, { content: article });
   await documents.use("article", (content) => {
     const shared = content as Document<typeof article>;

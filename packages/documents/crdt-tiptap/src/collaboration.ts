@@ -31,12 +31,12 @@ export const Collaboration: Extension<CollaborationOptions> = Extension.create<C
     const { editor } = this;
     const text = textOf(editor);
     if (editor.extensionManager.extensions.some(({ name }) => name === "undoRedo"))
-      console.warn(
+      throw new InvalidArgumentError(
         "Collaboration has its own undo history, which conflicts with UndoRedo. Use StarterKit.configure({ undoRedo: false }).",
       );
     if (editor.options.content)
-      console.warn(
-        "Collaboration ignores the editor's `content`, because each editor would add it again. Call assignContent once, where the document is created.",
+      throw new InvalidArgumentError(
+        "Collaboration cannot use the editor's `content`, because each editor would add it again. Remove it, and call assignContent once, where the document is created.",
       );
     // The editor has the shared content from the start, so `autofocus` and `getHTML` work before the first update.
     editor.options.content = documentOf(editor.schema, text).toJSON();

@@ -83,16 +83,14 @@ function endOf(editor: Editor, word: string): number {
   return end;
 }
 
-test.serial("`content` and UndoRedo get a warning, and `content` is not written", async (t) => {
-  const [warn, warnings] = [console.warn, [] as string[]];
-  console.warn = (message) => warnings.push(message);
-  t.teardown(() => Object.assign(console, { warn }));
-  const { ann, a, meet } = await pair(t, [block("paragraph", "shared")], [], { content: "<p>own</p>" });
-  await meet();
-  t.deepEqual([a.atStart, ann.getText()], ["shared", "shared"]);
-  t.regex(warnings.splice(0).join(), /ignores the editor's `content`/);
-  new Editor({ extensions: [StarterKit, Collaboration.configure({ text: a.text })] }).destroy();
-  t.regex(warnings.join(), /undoRedo: false/);
+test("`content` and UndoRedo are refused, and nothing is written", (t) => {
+  const shared = createDocument(article, { replica: "ann" });
+  const bound = Collaboration.configure({ text: textIn(shared, shared.root.body) });
+  t.throws(() => new Editor({ extensions: [...extensions, bound], content: "<p>own</p>" }), {
+    message: /cannot use the editor's `content`/,
+  });
+  t.throws(() => new Editor({ extensions: [StarterKit, bound] }), { message: /undoRedo: false/ });
+  t.is(shared.takeUpdate(), undefined);
 });
 
 test("missing options get an error that says what to do", (t) => {

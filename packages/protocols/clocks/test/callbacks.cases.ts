@@ -37,22 +37,25 @@ test("a rank may be a date that is invalid for some replicas", (t) => {
   t.deepEqual([...clocks.prune(set.join(), policy).vector], [{ id: "a", counter: 1 }]);
 });
 
-test("values that are promises and an order of NaN cause one warning each", (t) => {
-  const { emitWarning } = process;
-  const warnings = [];
+test("values that are promises and an order without a result are refused, but NaN is a tie", (t) => {
   const bytes = clocks.encodeDottedVersionVectorSet(set, (value) => Uint8Array.of(value));
-  process.emitWarning = (text) => warnings.push(text.split(" has ")[0]);
-  try {
-    t.is(set.map(async (value) => value).size, 2);
-    t.is(clocks.decodeDottedVersionVectorSet(bytes, async ([value]) => value).size, 2);
-    t.is(
-      set.last(() => Number.NaN),
-      1,
-    );
-  } finally {
-    process.emitWarning = emitWarning;
-  }
-  t.deepEqual(warnings, ["The function passed to map", "decodeValue", "order"]);
+  const instanceOf = clocks.InvalidArgumentError;
+  t.throws(() => set.map(async (value) => value), { instanceOf, message: /passed to map .* not a promise/ });
+  const { cause } = t.throws(() => clocks.decodeDottedVersionVectorSet(bytes, async ([value]) => value));
+  t.regex(cause.message, /^decodeValue .* not a promise/);
+  for (const call of [
+    () => set.last(() => {}),
+    () =>
+      clocks.prune(
+        set.join(),
+        clocks.keepHighest(1, () => {}),
+      ),
+  ])
+    t.throws(call, { instanceOf, message: /must return a number/ });
+  t.is(
+    set.last(() => Number.NaN),
+    1,
+  );
 });
 
 test("a timestamp that is still encoded gets advice", (t) => {
@@ -60,20 +63,12 @@ test("a timestamp that is still encoded gets advice", (t) => {
   t.throws(() => clocks.createVectorClock("b").receive(bytes), { message: /decodeVersionVector/ });
 });
 
-test("a misspelled option causes a warning", (t) => {
-  const { emitWarning } = process;
-  const warnings = [];
-  process.emitWarning = (text) => warnings.push(text.split(" and ")[0]);
-  try {
-    clocks.createHybridClock({ wall: () => 1 }, { driftMaxMs: 1, maxDrift: 1 });
-    clocks.createCausalDelivery("a", { heldMax: 1, maxHeld: 1, unset: undefined });
-    clocks.spaceTimeDiagram([], { title: "a", titel: "a" });
-  } finally {
-    process.emitWarning = emitWarning;
-  }
-  t.deepEqual(warnings, [
-    'createHybridClock has no option "maxDrift"',
-    'createCausalDelivery has no option "maxHeld"',
-    'spaceTimeDiagram has no option "titel"',
-  ]);
+test("a misspelled option is refused, but what a callback adds is not", (t) => {
+  for (const [call, name] of [
+    [() => clocks.createHybridClock({ wall: () => 1 }, { driftMaxMs: 1, maxDrift: 1 }), "maxDrift"],
+    [() => clocks.createCausalDelivery("a", { heldMax: 1, unset: undefined, maxHeld: 1 }), "maxHeld"],
+    [() => clocks.spaceTimeDiagram([], { title: "a", titel: "a" }), "titel"],
+  ])
+    t.throws(call, { instanceOf: clocks.InvalidArgumentError, message: new RegExp(`no option "${name}"`) });
+  for (const ids of [["ann"], new Set(["ann"])]) t.notThrows(() => ids.forEach(clocks.createCausalDelivery));
 });

@@ -61,30 +61,44 @@ export function checkOptions(options: unknown, names: readonly string[]): void {
       throw new InvalidArgumentError(`Unknown option ${describe(name)}. Valid options: ${names.join(", ")}.`);
 }
 
-/** Accepts the options of a document, because servers pass the same options to texts. */
-export const warnOfEncoding = (options: object): void =>
-  warnOfOptions("encode", options, ["history", "compression", "compact", "lengths"]);
+const ENCODE_OPTIONS = ["history", "compression", "compact"];
 
-/** Warns of unknown options. They are no error, because earlier releases ignored them. */
-export function warnOfOptions(call: string, options: object | undefined, names: readonly string[]): void {
-  for (const [name, value] of Object.entries(options ?? {}))
-    if (value !== undefined && !names.includes(name))
-      warnOnce(`${call}: Unknown option ${describe(name)}. Valid options: ${names.join(", ")}.`);
+/** Accepts the options of a document, because servers pass the same options to texts. */
+export function checkEncoding(options: object): void {
+  if ((options as { readonly lengths?: unknown } | null)?.lengths !== undefined)
+    throw new InvalidArgumentError(
+      "encode always includes the lengths of the parts. Remove the option lengths.",
+    );
+  refuseUnknown("encode", options, ENCODE_OPTIONS);
+}
+
+/** Throws for an unknown option. Only a plain object counts as options, because a callback gets an index or an event here. */
+export function refuseUnknown(call: string, options: object | undefined, names: readonly string[]): void {
+  for (const name in options)
+    if (!names.includes(name) && options[name as never] !== undefined && isPlain(options))
+      throw new InvalidArgumentError(
+        `${call}: Unknown option ${describe(name)}. Valid options: ${names.join(", ")}.`,
+      );
+}
+
+function isPlain(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 /**
- * Warns if a mutator without a replica id seems to have got one before its `key`. `forEach` and `reduce` also pass more
- * arguments, but those are an index, or end with the collection.
+ * Throws if a mutator without a replica id has got one before its `key`. `forEach` and `reduce` also pass more arguments, but
+ * those are an index, or are followed by the collection.
  */
-export function warnOfSurplus(
+export function refuseReplicaId(
   call: string,
   key: unknown,
   rest: unknown[],
   map?: Map<unknown, unknown>,
 ): void {
-  if (typeof key !== "string" || typeof rest[1] === "object") return;
+  if (typeof key !== "string" || rest[1] !== undefined) return;
   if (typeof rest[0] === "string" || map?.has(rest[0]))
-    warnOnce(`${call} takes no replica id. It uses its second argument, and ignores the third.`);
+    throw new InvalidArgumentError(`${call} takes no replica id. Remove the second argument.`);
 }
 
 export function checkBoolean(name: string, value: unknown): void {
@@ -100,15 +114,4 @@ export function describe(value: unknown): string {
   if (Array.isArray(value)) return "an array";
   const name = value.constructor?.name || "Object";
   return name === "Object" ? "an object" : `${/^[AEIO]/.test(name) ? "an" : "a"} ${name}`;
-}
-
-type Loggers = Partial<Record<symbol, { listener(text: string, name: string): void }[]>>;
-const warned: Set<string> = /* @__PURE__ */ new Set();
-
-function warnOnce(text: string): void {
-  if (warned.has(text) || warned.size >= 1_000) return;
-  warned.add(text);
-  // A host's logger gets the warnings of the process through this list of @coterie/options, which is no dependency.
-  const logger = (globalThis as Loggers)[Symbol.for("coterie.warningListeners")]?.at(-1);
-  (logger?.listener ?? globalThis.process?.emitWarning ?? console.warn)(text, "CoterieOptionWarning");
 }

@@ -9,7 +9,6 @@ export {
 } from "./awareness/awareness.ts";
 export {
   colorOf,
-  type Others,
   type Person,
   type Place,
   type Presence,

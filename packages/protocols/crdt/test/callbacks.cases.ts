@@ -101,19 +101,7 @@ test("anti-entropy needs an awaited host, and close sends the last changes", asy
   t.is(exchange.metrics().pushed, 1);
 });
 
-function warningsOf(act) {
-  const { emitWarning } = process;
-  const warnings = [];
-  process.emitWarning = (text) => warnings.push(text);
-  try {
-    act();
-  } finally {
-    process.emitWarning = emitWarning;
-  }
-  return warnings;
-}
-
-test("a replica id before an element warns, but the arguments of forEach and reduce do not", (t) => {
+test("a replica id before an element is refused, but the arguments of forEach and reduce are not", (t) => {
   const { orSet, orMap, gSet, twoPhaseSet, text, integer, causalCounter } = crdt;
   for (const [name, type, method] of [
     ["orSet", orSet(text), "remove"],
@@ -126,24 +114,23 @@ test("a replica id before an element warns, but the arguments of forEach and red
       ["a", "b"].reduce(type[method], type.bottom());
       for (const all of [["a"], new Set("a"), new Map([["k", "a"]]), ["a"].values()]) all.forEach(call);
     };
-    t.deepEqual(warningsOf(correct), []);
-    t.regex(
-      warningsOf(() => call("ann", "draft")).join(),
-      new RegExp(`^${name}.${method} takes no replica id`),
-    );
+    t.notThrows(correct);
+    const state = type.bottom();
+    t.throws(() => type[method](state, "ann", "draft"), {
+      instanceOf: crdt.InvalidArgumentError,
+      message: new RegExp(`^${name}.${method} takes no replica id`),
+    });
+    t.true(type.equals(state, type.bottom()));
   }
   const counts = orMap(integer, causalCounter);
   const state = counts.bottom();
   counts.update(state, 0, (count) => causalCounter.add(count, "ann", 1));
-  t.deepEqual(
-    warningsOf(() => Array.from([7], counts.remove.bind(counts, state))),
-    [],
-  );
-  t.regex(warningsOf(() => counts.remove(state, "ann", 0)).join(), /^orMap.remove takes no replica id/);
+  t.notThrows(() => Array.from([7], counts.remove.bind(counts, state)));
+  t.throws(() => counts.remove(state, "ann", 0), { message: /^orMap.remove takes no replica id/ });
   t.true(counts.has(state, 0));
 });
 
-test("a misspelled option warns once, and the options that editors and servers pass do not", (t) => {
+test("a misspelled option is refused, but not what editors, servers and callbacks pass", (t) => {
   const options = { replica: "a" };
   const document = documentOf();
   const contents = [
@@ -155,7 +142,7 @@ test("a misspelled option warns once, and the options that editors and servers p
     crdt.createMovableList(crdt.json, options),
   ];
   const calls = [
-    ...contents.map((one) => (more) => one.encode({ history: false, compact: true, lengths: true, ...more })),
+    ...contents.map((one) => (more) => one.encode({ history: false, compact: true, ...more })),
     ...[...contents, titleOf(document)].map(
       (one) => (more) => one.trackUndo({ isShown: () => true, ...more }),
     ),
@@ -164,9 +151,15 @@ test("a misspelled option warns once, and the options that editors and servers p
     (more) => authors(document, more),
     (more) => difference({ content: document }, { content: document }, more),
   ];
-  for (const [at, call] of calls.entries()) {
-    const warnings = warningsOf(() => [1, 2].map(() => call({ [`typo${at}`]: 1, unset: undefined })));
-    t.like(warnings, { length: 1 }, `${call}`);
-    t.regex(warnings[0], new RegExp(`Unknown option "typo${at}"`));
+  for (const call of calls) {
+    t.notThrows(() => call({ unset: undefined }), `${call}`);
+    t.throws(() => call({ typo: 1 }), {
+      instanceOf: crdt.InvalidArgumentError,
+      message: /Unknown option "typo"/,
+    });
   }
+  t.throws(() => document.encode({ lengths: true }), { message: /Remove the option lengths/ });
+  const click = Object.assign(new Event("click"), { clientX: 1 });
+  for (const added of [click, 0, "key"])
+    for (const one of contents) t.notThrows(() => [one.encode(added), one.takeUpdate(added)]);
 });

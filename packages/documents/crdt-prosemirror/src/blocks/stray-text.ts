@@ -60,7 +60,7 @@ export function withStrayText(block: Block, end: Attributes, offsetOf: (cursor: 
   return { ...block, parts, hidden };
 }
 
-/** Removes the hidden text of the cells that this replica has removed. Earlier releases would show that text in the next cell. */
+/** Removes the hidden text of the cells that this replica has removed. */
 export function eraseHiddenText(text: EditableRichText, blocks: readonly Block[]): void {
   const ranges: [index: number, length: number][] = [];
   let start = 0;

@@ -1,4 +1,10 @@
-import { colorOf, type EditableRichText, type Others, type Person, type Presence } from "@coterie/crdt";
+import {
+  colorOf,
+  type EditableRichText,
+  type Person,
+  type Presence,
+  type PresenceChannel,
+} from "@coterie/crdt";
 import { Plugin, PluginKey } from "prosemirror-state";
 import { Decoration, DecorationSet, type EditorView } from "prosemirror-view";
 import { bindingOf, type EditorBinding } from "../editor-binding.ts";
@@ -9,7 +15,7 @@ const key = new PluginKey<DecorationSet>("coterie carets");
  * Shows the carets and selections of other users, and sends this user's selection to them. Requires the `replicated` plugin for
  * the same text. Carets are hidden from screen readers.
  */
-export function carets(text: EditableRichText, others: Others, writer: Person): Plugin {
+export function carets(text: EditableRichText, others: PresenceChannel, writer: Person): Plugin {
   return new Plugin<DecorationSet>({
     key,
     state: {
@@ -27,13 +33,13 @@ export function carets(text: EditableRichText, others: Others, writer: Person): 
 class Carets {
   readonly #view: EditorView;
   readonly #text: EditableRichText;
-  readonly #others: Others;
+  readonly #others: PresenceChannel;
   readonly #writer: Person;
   readonly #stops: readonly (() => void)[];
   #isScheduled = false;
   #sent = "";
 
-  constructor(view: EditorView, text: EditableRichText, others: Others, writer: Person) {
+  constructor(view: EditorView, text: EditableRichText, others: PresenceChannel, writer: Person) {
     this.#view = view;
     this.#text = text;
     this.#others = others;

@@ -7,8 +7,8 @@ import { EditorView } from "prosemirror-view";
 import {
   carets,
   marksFor,
-  type Others,
   type Presence,
+  type PresenceChannel,
   redo,
   replicated,
   textIn,
@@ -23,7 +23,7 @@ const fields = parts.map({ notes: parts.richText(marksFor(schema)) });
 
 const states = new Map<string, Presence>();
 const listeners = new Set<() => void>();
-const othersOf = (replica: string): Others => ({
+const othersOf = (replica: string): PresenceChannel => ({
   states,
   set(presence) {
     states.set(replica, presence);

@@ -1,5 +1,5 @@
 import type { AllowUndefined } from "../allow-undefined.ts";
-import { warnOfOptions } from "../callbacks.ts";
+import { refuseUnknown } from "../callbacks.ts";
 import { causalContext, mutableCausalContext } from "../context/causal-context.ts";
 import { gapsMax } from "../context/intervals.ts";
 import type { DotRange, MutableCausalContext } from "../context/types.ts";
@@ -67,7 +67,7 @@ export function createCausalDelivery<Payload>(
   id: ReplicaId,
   options: AllowUndefined<CausalDeliveryOptions> = {},
 ): CausalDelivery<Payload> {
-  warnOfOptions("createCausalDelivery", options, ["heldMax", "delivered"]);
+  refuseUnknown("createCausalDelivery", options, ["heldMax", "delivered"]);
   return new Delivery(id, options as CausalDeliveryOptions);
 }
 

@@ -1,4 +1,4 @@
-import { warnOfOptions } from "../callbacks.ts";
+import { refuseUnknown } from "../callbacks.ts";
 import { historyOf, type LoggedEvent, type PlacedEvent } from "./history.ts";
 
 export interface DiagramOptions {
@@ -34,7 +34,7 @@ const style = `
  * Deterministic. Throws `InvalidHistoryError` for contradicting stamps, and `TooLargeError` for more than 10,000 events.
  */
 export function spaceTimeDiagram(log: readonly LoggedEvent[], options: DiagramOptions = {}): string {
-  warnOfOptions("spaceTimeDiagram", options, ["title"]);
+  refuseUnknown("spaceTimeDiagram", options, ["title"]);
   const { processes, events } = historyOf(log);
   const columns = new Map(processes.map((id, column) => [id, marginSide + column * columnWidth]));
   const x = (event: PlacedEvent): number => columns.get(event.process)!;

@@ -2,7 +2,7 @@ import { readIds, writeIds } from "../bytes/ids.ts";
 import { kind } from "../bytes/kind.ts";
 import { Reader } from "../bytes/reader.ts";
 import { Writer } from "../bytes/writer.ts";
-import { syncResult, valueResult } from "../callbacks.ts";
+import { syncResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { type DottedEntry, type DottedVersionVectorSet, dottedVersionVectorSet, entriesOf } from "./set.ts";
 
@@ -64,7 +64,7 @@ function readValue<Value>(reader: Reader, decodeValue: (bytes: Uint8Array) => Va
   // Not slice(), which for a Node.js Buffer returns a view of the message.
   const bytes = new Uint8Array(reader.chunk());
   try {
-    return valueResult("decodeValue", decodeValue(bytes));
+    return syncResult("decodeValue", decodeValue(bytes));
   } catch (cause) {
     return reader.fail("The decoder rejected a value", cause);
   }

@@ -1,4 +1,4 @@
-import { isPromise, numberResult, refuseAsync, syncResult, valueResult } from "../callbacks.ts";
+import { isPromise, numberResult, refuseAsync, syncResult } from "../callbacks.ts";
 import { InvalidArgumentError, TooLargeError } from "../errors.ts";
 import { type Comparable, type Ordering, orderingOf } from "../ordering.ts";
 import { assertCounter, assertReplicaId, type ReplicaId, replicasMax, show, successor } from "../replica.ts";
@@ -200,7 +200,7 @@ class DottedSet<Value> implements DottedVersionVectorSet<Value> {
     return make(
       this.entries.map((entry) => ({
         ...entry,
-        values: entry.values.map((value) => valueResult("The function passed to map", change(value))),
+        values: entry.values.map((value) => syncResult("The function passed to map", change(value))),
       })),
     );
   }

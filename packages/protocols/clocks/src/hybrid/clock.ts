@@ -1,5 +1,5 @@
 import type { AllowUndefined } from "../allow-undefined.ts";
-import { refuseAsync, syncResult, warnOfOptions } from "../callbacks.ts";
+import { refuseAsync, refuseUnknown, syncResult } from "../callbacks.ts";
 import { CeilingReachedError, ClockDriftError, InvalidArgumentError } from "../errors.ts";
 import { show } from "../replica.ts";
 import { type HybridStamp, hybridStamp, logicalMax, wallMsMax } from "./stamp.ts";
@@ -49,7 +49,7 @@ export function createHybridClock(
   wall: WallClock,
   options: AllowUndefined<HybridClockOptions> = {},
 ): HybridClock {
-  warnOfOptions("createHybridClock", options, ["driftMaxMs", "last", "ceiling"]);
+  refuseUnknown("createHybridClock", options, ["driftMaxMs", "last", "ceiling"]);
   return new Clock(wall, options as HybridClockOptions);
 }
 

@@ -207,9 +207,8 @@ class AwarenessReplica<T> implements Awareness<T> {
 const AGES = "\0ages";
 
 /**
- * The ages of all entries, encoded as an additional first entry. Releases without support for ages treat the additional entry
- * as a replica that has left. The clock of this entry is the sum of all other clocks. If an old release forwards the ages with
- * different entries, the sum no longer matches, and the ages are ignored.
+ * The ages of all entries, encoded as an additional first entry. The clock of this entry is the sum of all other clocks. If the
+ * sum does not match, the ages belong to other entries, and are ignored.
  */
 function agesEntry<T>(ages: readonly number[], entries: readonly [string, Entry<T>][]): [string, Entry<T>] {
   return [[AGES, ...ages].join(" "), { clock: clocksOf(entries), state: undefined, lastSeenMs: 0 }];

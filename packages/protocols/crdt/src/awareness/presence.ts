@@ -25,9 +25,6 @@ export interface PresenceChannel {
   onChange(listener: () => void): () => void;
 }
 
-/** @deprecated Use `PresenceChannel`. */
-export type Others = PresenceChannel;
-
 /** The writer's color; gray if the received color is not a valid CSS color. */
 export function colorOf({ color }: Presence): string {
   return /^[\w#(),.%/ -]{1,64}$/.test(String(color)) ? String(color) : "gray";

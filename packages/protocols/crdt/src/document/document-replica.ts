@@ -1,4 +1,4 @@
-import { checkFunction, checkReturned, warnOfEncoding, warnOfOptions } from "../arguments.ts";
+import { checkEncoding, checkFunction, checkReturned, refuseUnknown } from "../arguments.ts";
 import { isBytes } from "../bytes/is-bytes.ts";
 import { CrdtError, InvalidArgumentError } from "../errors.ts";
 import type { ApplyReport } from "../sequence/engine.ts";
@@ -46,9 +46,13 @@ export class DocumentReplica {
     this.root = viewOf(writing, contents.top);
   }
 
-  /** The internals of a document. `documentSource` also calls this method on documents of release 0.4.0, so it stays static. */
+  /** The internals of a document. */
   static stateOf(document: DocumentReplica): DocumentState {
     return document.#state;
+  }
+
+  get keepsHistory(): boolean {
+    return this.#state.options.history === true;
   }
 
   get pendingBytes(): number {
@@ -92,7 +96,7 @@ export class DocumentReplica {
   }
 
   takeUpdate(options?: { readonly compact?: boolean }): Uint8Array | undefined {
-    warnOfOptions("takeUpdate", options, ["compact"]);
+    refuseUnknown("takeUpdate", options, ["compact"]);
     this.#assertClosed();
     const state = this.#state;
     const { replica, history, epoch, taken: from, raw } = state;
@@ -210,7 +214,7 @@ export class DocumentReplica {
   }
 
   encode(options: DocumentEncodeOptions = {}): Uint8Array {
-    warnOfEncoding(options);
+    checkEncoding(options);
     this.#assertClosed();
     return this.#state.raw?.encode(DOCUMENT, options.compression) ?? encodeDocument(this.#state, options);
   }

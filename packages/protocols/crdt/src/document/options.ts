@@ -32,12 +32,10 @@ export interface DocumentOptions extends SequenceOptions {
 
 export interface DocumentEncodeOptions extends EncodeOptions {
   /**
-   * Use a format that is several times smaller and opens faster, but that versions up to 0.3.0 cannot read. It has no effect if
+   * Use a format that is several times smaller and opens faster. It has no effect if
    * history is included, or if a part has a custom codec. Default false.
    */
   readonly compact?: boolean;
-  /** Has no effect: the lengths of the parts are always included. */
-  readonly lengths?: boolean;
 }
 
 const OPTIONS = [...SEQUENCE_OPTIONS, "members", "nowMs", "historyBytesMax", "partsMax"];

@@ -28,7 +28,7 @@ const FORMAT = 1;
 const LENGTHS = "~lengths";
 const needingLengths = new WeakSet<DocumentVersion>();
 
-/** Marks a version as a request for lengths. Older releases treat it like any other version. */
+/** Marks a version as a request for lengths. */
 export function needsLengths(version: DocumentVersion): DocumentVersion {
   needingLengths.add(version);
   return version;

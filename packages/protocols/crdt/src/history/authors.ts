@@ -1,4 +1,4 @@
-import { warnOfOptions } from "../arguments.ts";
+import { refuseUnknown } from "../arguments.ts";
 import { syncResult } from "../callbacks.ts";
 import { firstIndex, getOrCreate } from "../collections.ts";
 import { idsOf, keysOf } from "../document/contents/reading.ts";
@@ -49,7 +49,7 @@ const byReplica: UserOf = (replica) => (replica.startsWith(`${BASE} `) ? undefin
  * like `at`.
  */
 export function authors<C extends Content>(content: C, options: AuthorsOptions<C> = {}): AuthoredText[] {
-  warnOfOptions("authors", options, ["version", "userOf"]);
+  refuseUnknown("authors", options, ["version", "userOf"]);
   return keyedAuthors(content, options).map(({ path, pieces }) => ({ path, pieces }));
 }
 

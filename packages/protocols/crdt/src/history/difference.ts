@@ -1,4 +1,4 @@
-import { warnOfOptions } from "../arguments.ts";
+import { refuseUnknown } from "../arguments.ts";
 import { hunksBetween } from "../diff/hunks.ts";
 import type { Schema } from "../document/schema/schema.ts";
 import { type AuthoredText, authors, type UserOf, type ValuePath } from "./authors.ts";
@@ -31,7 +31,7 @@ export function difference(
   after: Moment,
   options: { readonly userOf?: UserOf | undefined } = {},
 ): Difference[] {
-  warnOfOptions("difference", options, ["userOf"]);
+  refuseUnknown("difference", options, ["userOf"]);
   const [was, is] = [before, after].map(({ content, version }) => {
     const texts = authors(content, { version, userOf: options.userOf });
     return new Map(texts.map(({ path, pieces }) => [JSON.stringify(path), pieces]));

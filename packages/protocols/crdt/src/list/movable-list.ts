@@ -1,5 +1,5 @@
 import type { AllowUndefined } from "@coterie/clocks";
-import { checkVersion, describe, warnOfEncoding } from "../arguments.ts";
+import { checkEncoding, checkVersion, describe } from "../arguments.ts";
 import { Writer } from "../bytes/writer.ts";
 import { areEqual } from "../collections.ts";
 import { HistoryNotKeptError, InvalidArgumentError, InvalidUpdateError } from "../errors.ts";
@@ -150,7 +150,7 @@ class EngineMovableList<T> extends EngineReplica<readonly T[]> implements Movabl
 
   /** Hidden elements are always included, because they may contain the value of an item. */
   override encode(options: EncodeOptions = {}): Uint8Array {
-    warnOfEncoding(options);
+    checkEncoding(options);
     const { compression } = options;
     return this.engine.encode({ history: true, ...(compression && { compression }) });
   }

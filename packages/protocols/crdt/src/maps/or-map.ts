@@ -1,5 +1,5 @@
 import { type Dot, TooLargeError } from "@coterie/clocks";
-import { warnOfSurplus } from "../arguments.ts";
+import { refuseReplicaId } from "../arguments.ts";
 import { refuseAsync, syncResult } from "../callbacks.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { causal, Delta, eventsOf, replace } from "../kernel/causal.ts";
@@ -151,7 +151,7 @@ export function orMap<K extends Key, Store>(key: Codec<K>, values: CausalType<St
       return reported(state, joined(state, taken, value, deltas));
     },
     remove(state, name, ...rest: unknown[]) {
-      warnOfSurplus("orMap.remove", name, rest, state.store);
+      refuseReplicaId("orMap.remove", name, rest, state.store);
       const before = state.store.get(name);
       if (before === undefined) return replace(state, state.store, [], new Map());
       state.store.delete(name);

@@ -1,5 +1,5 @@
 import type { AllowUndefined } from "@coterie/clocks";
-import { warnOfEncoding } from "../arguments.ts";
+import { checkEncoding } from "../arguments.ts";
 import { InvalidArgumentError } from "../errors.ts";
 import { frozen } from "../kernel/codec.ts";
 import { TIME_MAX } from "../registers/lww-register.ts";
@@ -129,7 +129,7 @@ class EngineRichText extends EngineText implements RichText {
 
   /** Hidden elements are always included, because marks are hidden. */
   override encode(options: Pick<EncodeOptions, "compression"> = {}): Uint8Array {
-    warnOfEncoding(options);
+    checkEncoding(options);
     const { compression } = options;
     return this.engine.encode({ history: true, ...(compression && { compression }) });
   }

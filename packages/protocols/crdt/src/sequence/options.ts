@@ -16,7 +16,7 @@ export interface SequenceLimits {
   readonly pendingBytesMax: number;
   /**
    * Shorten the ids of writers in `takeUpdate` to six bytes if all recipients know them. If a writer's id is a UUID, each
-   * keystroke becomes 31 bytes shorter. Releases without this option cannot read such updates. Default false.
+   * keystroke becomes 31 bytes shorter. Default false.
    */
   readonly shortUpdates?: boolean;
 }

@@ -1,4 +1,4 @@
-import { checkFunction, checkReturned, checkVersion, rangeError, warnOfEncoding } from "../arguments.ts";
+import { checkEncoding, checkFunction, checkReturned, checkVersion, rangeError } from "../arguments.ts";
 import { type Cursor, type CursorSide, cursorAt, indexOfCursor } from "./cursor.ts";
 import type { ApplyReport, Engine } from "./engine.ts";
 import type { ChangeListener, Changes, Joinable, Step } from "./events/changes.ts";
@@ -157,7 +157,7 @@ export abstract class EngineReplica<Inserted extends Joinable> implements Replic
   }
 
   encode(options: EncodeOptions = {}): Uint8Array {
-    warnOfEncoding(options);
+    checkEncoding(options);
     return this.engine.encode(options);
   }
 

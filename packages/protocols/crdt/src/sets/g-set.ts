@@ -1,4 +1,4 @@
-import { warnOfSurplus } from "../arguments.ts";
+import { refuseReplicaId } from "../arguments.ts";
 import { type Codec, checkedCodec, type Key, readEach, writeEntries } from "../kernel/codec.ts";
 import { reported } from "../kernel/collect.ts";
 import type { Lattice } from "../kernel/lattice.ts";
@@ -38,7 +38,7 @@ export function gSet<T extends Key>(codec: Codec<T>): GSetType<T> {
       };
     },
     add(state, element, ...rest: unknown[]) {
-      warnOfSurplus("gSet.add", element, rest);
+      refuseReplicaId("gSet.add", element, rest);
       const taken = normalizeKey(codec, element);
       state.add(taken);
       return reported(state, new Set([taken]));

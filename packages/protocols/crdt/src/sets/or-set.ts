@@ -1,4 +1,4 @@
-import { warnOfSurplus } from "../arguments.ts";
+import { refuseReplicaId } from "../arguments.ts";
 import { causal, replace } from "../kernel/causal.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
 import { reported } from "../kernel/collect.ts";
@@ -43,7 +43,7 @@ export function orSet<T extends Key>(codec: Codec<T>): ORSetType<T> {
       return replaceDots(state, taken, [dot], before === undefined ? [dot] : [dot, ...before]);
     },
     remove(state, element, ...rest: unknown[]) {
-      warnOfSurplus("orSet.remove", element, rest);
+      refuseReplicaId("orSet.remove", element, rest);
       const taken = normalizeKey(codec, element);
       const before = state.store.get(taken) ?? [];
       noteRemoved(dots, state, before);

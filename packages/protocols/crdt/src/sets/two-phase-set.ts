@@ -1,4 +1,4 @@
-import { warnOfSurplus } from "../arguments.ts";
+import { refuseReplicaId } from "../arguments.ts";
 import type { Codec, Key } from "../kernel/codec.ts";
 import { reported } from "../kernel/collect.ts";
 import { type Lattice, productOf } from "../kernel/lattice.ts";
@@ -27,11 +27,11 @@ export function twoPhaseSet<T extends Key>(codec: Codec<T>): TwoPhaseSetType<T> 
   return {
     ...productOf<TwoPhaseSet<T>>("two-phase-set", { added: half, removed: half }),
     add(state, element, ...rest: unknown[]) {
-      warnOfSurplus("twoPhaseSet.add", element, rest);
+      refuseReplicaId("twoPhaseSet.add", element, rest);
       return reported(state, { added: half.add(state.added, element), removed: new Set() });
     },
     remove(state, element, ...rest: unknown[]) {
-      warnOfSurplus("twoPhaseSet.remove", element, rest);
+      refuseReplicaId("twoPhaseSet.remove", element, rest);
       return reported(state, { added: new Set(), removed: half.add(state.removed, element) });
     },
     has: (state, element) => state.added.has(element) && !state.removed.has(element),

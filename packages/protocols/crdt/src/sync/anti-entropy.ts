@@ -49,10 +49,7 @@ const TELL = 2;
 const UPDATE = 3;
 /** "I have discarded the history that you lack." */
 const FORGOTTEN = 4;
-/**
- * "I am online": a minimal reply while missing data is already arriving. With a body: "This is the digest of my version."
- * Earlier releases ignore the body.
- */
+/** "I am online": a minimal reply while missing data is already arriving. With a body: "This is the digest of my version." */
 const HERE = 5;
 /** Like ASK, with a digest instead of the version. It goes only to a peer that has just replied with the same digest. */
 const ASK_BRIEFLY = 6;
@@ -70,7 +67,7 @@ interface Peer {
   isReported?: boolean;
   /** Whether the host has warned that the peer has discarded history that this replica lacks. */
   isForgottenReported?: boolean;
-  /** The digest in the reply to the last request. Without a reply, the peer may have returned to an earlier release. */
+  /** The digest in the reply to the last request. Without a reply, the next request has the whole version. */
   digest?: Uint8Array | undefined;
   wasAskedBriefly?: boolean;
 }

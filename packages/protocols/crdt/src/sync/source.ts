@@ -1,4 +1,4 @@
-import { warnOfOptions } from "../arguments.ts";
+import { refuseUnknown } from "../arguments.ts";
 import type { Document } from "../document/document.ts";
 import type { DocumentReplica } from "../document/document-replica.ts";
 import type { Schema } from "../document/schema/schema.ts";
@@ -10,7 +10,7 @@ import { covers, decodeVersion, encodeVersion } from "../sequence/version.ts";
 export interface SyncSource {
   /** The local version. */
   version(): Uint8Array;
-  /** Local changes since the last call; undefined if there are none. Versions up to 0.3.0 cannot read a `compact` update. */
+  /** Local changes since the last call; undefined if there are none. `compact` is for peers that `readsCompact` accepts. */
   take(options?: { readonly compact?: boolean }): Uint8Array | undefined;
   /** The changes that a peer at a version lacks; undefined if there are none. Throws if any of these changes were discarded. */
   since(version: Uint8Array, summary?: Uint8Array): Uint8Array | undefined;
@@ -25,7 +25,7 @@ export interface SyncSource {
   readsCompact?(version: Uint8Array): boolean;
   /**
    * Converts compact bytes, which were just taken or applied, to the default format, and leaves others as they are. With
-   * `lengths`, version 0.3.0 can apply the result even if its schema lacks some parts.
+   * `lengths`, a peer can apply the result even if it cannot decode some parts.
    */
   portable?(bytes: Uint8Array, lengths?: boolean): Uint8Array;
   /** Whether a peer at a version has changes that this replica lacks. Throws if the version is invalid. */
@@ -46,9 +46,8 @@ export function documentSource<S extends Schema>(
   document: Document<S>,
   options: { readonly forget?: boolean | undefined } = {},
 ): SyncSource {
-  warnOfOptions("documentSource", options, ["forget"]);
+  refuseUnknown("documentSource", options, ["forget"]);
   const { forget = false } = options;
-  // A document of an earlier release lacks some of these methods.
   const replica = document as unknown as DocumentReplica;
   const observe = (peer: string, bytes: Uint8Array): void => {
     document.observe(peer, decodeDocumentVersion(bytes));
@@ -57,13 +56,10 @@ export function documentSource<S extends Schema>(
   return {
     version: () => encodeDocumentVersion(document.version()),
     take: (options) => replica.takeUpdate(options),
-    summary: () => replica.summary?.(),
-    keepsHistory() {
-      const state = (replica.constructor as typeof DocumentReplica).stateOf?.(replica);
-      return state && state.options.history === true;
-    },
-    readsCompact: (bytes) => "portable" in document && !isLengthsNeeded(decodeDocumentVersion(bytes)),
-    portable: (bytes, lengths) => replica.portable?.(bytes, lengths) ?? bytes,
+    summary: () => replica.summary(),
+    keepsHistory: () => replica.keepsHistory,
+    readsCompact: (bytes) => !isLengthsNeeded(decodeDocumentVersion(bytes)),
+    portable: (bytes, lengths) => replica.portable(bytes, lengths),
     since(bytes, summary) {
       const [theirs, here] = [decodeDocumentVersion(bytes), document.version()];
       if (theirs.epoch > here.epoch) return undefined;

@@ -7,7 +7,7 @@ import { TIME_MAX } from "../registers/lww-register.ts";
 import { compareMoves, type Move, MoveLog, treeRoot } from "./move-log.ts";
 import { readPosition, writePosition } from "./position.ts";
 
-/** The kinds of moves. Releases without positions refuse the last kind, so they never show a different order. */
+/** The kinds of moves. The last one has a position among the siblings. */
 const REMOVED = 0;
 const UNDER_PARENT = 1;
 const AT_POSITION = 2;

@@ -140,7 +140,7 @@ test("erasing the history at any time changes no content, and later versions can
         if (at === when % script.length) {
           const bare = encodeWithoutHistory(content);
           eraseHistory(content);
-          t.deepEqual(content.encode({ lengths: true }), bare);
+          t.deepEqual(content.encode(), bare);
           later = [];
         }
         // The others get the whole state from a replica that has erased its history, and may send it back with their changes.

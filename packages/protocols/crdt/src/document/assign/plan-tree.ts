@@ -17,7 +17,7 @@ export function planTree({ writing, entry, value, skipsRefused: isRestore }: Tar
   const [before, after] = [parentsOf(current), parentsOf(value)];
   const { ordered } = objectOf(value);
   checkBoolean("ordered", ordered);
-  // Older replicas refuse positions, so an unsorted array alone must not introduce them.
+  // Positions end the order by name for good, so an unsorted array alone must not introduce them.
   const keepsOrder = ordered === true || (entry.store as MoveLog | undefined)?.places.hasPositions() === true;
   const dropsOrder = keepsOrder && isRestore === true && ordered !== true;
   const nodes = [...before.keys()];

@@ -350,7 +350,7 @@ function isSameChange({ lattices }: Contents, mine: Run, theirs: Run): boolean {
   if (mine.part !== undefined) return mine.seq - mine.from === theirs.seq - theirs.from;
   if (mine.delta === undefined || theirs.delta === undefined) return true;
   if (areEqual(mine.delta.bytes, theirs.delta.bytes)) return true;
-  // Older releases did not sort the events of a change, so encode both changes again. This sorts the events.
+  // The events of a stored change may be unsorted, so encode both changes again. This sorts the events.
   const [known, received] = [mine.delta.deltasIn(lattices), theirs.delta.deltasIn(lattices)];
   // Parts that the schema lacks are not decoded, so both lists may be empty.
   return known.length + received.length === 0 || areEqual(Change.of(known).bytes, Change.of(received).bytes);

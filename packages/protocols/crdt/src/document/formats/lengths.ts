@@ -28,7 +28,7 @@ export function updateWithLengths(update: Uint8Array, all: readonly (readonly nu
   return writer.sealed();
 }
 
-/** The kinds follow the lengths after a 0, which no length is. Version 0.3.0 ignores these further numbers. */
+/** The kinds follow the lengths after a 0, which no length is. Stored bytes may end without them. */
 export function documentWithLengths(
   document: Uint8Array,
   lengths: readonly number[],

@@ -13,7 +13,7 @@ export const FORMAT = 3;
 /** The format of compact updates and documents. */
 export const COMPACT_FORMAT = 8;
 
-/** The kinds are written as a part with this key. No run refers to it, so version 0.3.0 ignores it. */
+/** The kinds are written as a part with this key. No run refers to it. */
 const KINDS = "[0]";
 
 const WITH_BASE = 1;

@@ -112,12 +112,7 @@ function undoOf<S extends Schema>(
   const editors = history.editors as Set<EditorUndoOptions & { readonly key: string }>;
   const own = { ...options, key };
   editors.add(own);
-  // A document from an earlier copy of this package neither asks its editors nor reverts a part of a step.
-  const isEarlier = history.run === undefined;
-  const any = (rule: "joins" | "ignores") => () =>
-    [...editors].filter((one) => syncResult(rule, one[rule]?.())).length > 0;
-  if (isEarlier) document.trackUndo({ stepsMax, joins: any("joins"), ignores: any("ignores") });
-  const isWhole = isEarlier || !isShown;
+  const isWhole = !isShown;
 
   /** For each step, the texts that this editor may revert. */
   const shownIn = (turn: Turn): SequencePart[][] => {

@@ -21,8 +21,6 @@ interface Snapshot {
 /**
  * Returns a function like `document.value()` that converts only the parts that have changed since its last call, and copies only
  * the objects above them. `reuse` chooses a part's value, given the earlier one.
- *
- * @internal
  */
 export function trackValue(
   document: object,

@@ -1,4 +1,4 @@
-import { checkBoolean, checkCount, checkFunction, warnOfOptions } from "../../arguments.ts";
+import { checkBoolean, checkCount, checkFunction, refuseUnknown } from "../../arguments.ts";
 import { refuseAsync, syncResult } from "../../callbacks.ts";
 import { firstIndex, getOrCreate } from "../../collections.ts";
 import type { Joinable, Recorder } from "../events/changes.ts";
@@ -60,7 +60,7 @@ export const never = (): boolean => false;
 export function undoOptions(options: UndoOptions): Required<UndoOptions> {
   const { stepsMax = 256, joins = never, ignores = never, removesInserted = false } = options;
   // Editors pass `isShown` to every kind of text.
-  warnOfOptions("trackUndo", options, ["stepsMax", "joins", "ignores", "removesInserted", "isShown"]);
+  refuseUnknown("trackUndo", options, ["stepsMax", "joins", "ignores", "removesInserted", "isShown"]);
   checkBoolean("removesInserted", removesInserted);
   checkFunction("joins", joins);
   checkFunction("ignores", ignores);

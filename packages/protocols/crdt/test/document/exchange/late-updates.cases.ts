@@ -109,7 +109,7 @@ test("an older program applies history discarded while it was offline, and whole
   server.apply(page.updateSince(server.version()));
   t.deepEqual(server.value(), { title: "mine", votes: { a: 1 } });
   const fresh = createDocument(older, { replica: "fresh" });
-  fresh.apply(server.encode({ lengths: true }));
+  fresh.apply(server.encode());
   t.deepEqual([fresh.value(), fresh.pendingBytes], [{ title: "mine" }, 0]);
 });
 
@@ -118,7 +118,7 @@ test("an older program that discards its own deltas does not remove parts it doe
   const server = createDocument(newer, { replica: "server" });
   server.root.votes.at("a").add(1);
   const options = { replica: "page", historyBytesMax: 150 };
-  const page = decodeDocument(older, server.encode({ lengths: true }), options);
+  const page = decodeDocument(older, server.encode(), options);
   for (let times = 0; times < 30; times++) page.root.likes.add(1);
   const whole = { likes: 30, votes: { a: 1 } };
   t.deepEqual(decodeDocument(newer, page.encode(), { replica: "new" }).value(), whole);

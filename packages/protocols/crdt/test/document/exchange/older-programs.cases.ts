@@ -111,7 +111,7 @@ test("an older program shows the parts it knows, and newer ones can read everyth
         [ann, bob, phone].map(({ pendingBytes }) => pendingBytes > 0),
         [false, false, false],
       );
-      const whole = ann.encode({ lengths: true });
+      const whole = ann.encode();
       t.deepEqual(
         shared(decodeDocument(older, whole, { replica: "new phone" }).value()),
         shared(ann.value()),

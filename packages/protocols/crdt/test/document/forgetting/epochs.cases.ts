@@ -95,7 +95,7 @@ test("a chain of older programs forwards everything, also compressed and after h
     for (const lengths of [false, true]) {
       const desk = written();
       if (forgets) desk.forgetForAll();
-      const stored = desk.encode({ compression, lengths: true });
+      const stored = desk.encode({ compression });
       const first = decodeDocument(older, stored, { replica: "first", compression });
       first.root.votes.add(1);
       const second = open("second", older, { compression });

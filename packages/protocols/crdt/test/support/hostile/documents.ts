@@ -179,7 +179,7 @@ function olderTargets(): Target[] {
   const targets: [string, Uint8Array][] = [
     ["what an older program lacks", told],
     ["the same with lengths", lengths],
-    ["a whole one with lengths", ann.encode({ lengths: true })],
+    ["a whole one with lengths", ann.encode()],
     ["one as it came", phone.encode()],
     ["an update as it came", phone.updateSince(make().version())],
   ];
