@@ -99,7 +99,10 @@ for (const shortUpdates of [false, true])
 test.serial("the work of a tab of 1.x reaches no open tab, and the next page saves it", async (t) => {
   for (const isSameEpoch of [false, true]) {
     using world = new Pages();
-    const [ahead, old] = await splitTabs(world);
+    const [first, old] = await splitTabs(world);
+    first.kill();
+    // This tab reads all stored entries, and so may replace them.
+    const ahead = open(world, "combining");
     // Such a tab writes the same entries, but sends its updates on a channel with the bare name.
     const { prototype } = BroadcastChannel;
     prototype.postMessage = function (data) {
