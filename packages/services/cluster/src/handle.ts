@@ -4,7 +4,7 @@ import type { CoordinationNode } from "@coterie/coordination/internal";
 import { type Clock, type Host, TimeoutError, type Wait } from "@coterie/host";
 import { Deadline, errorText } from "@coterie/node-kit";
 import type { BaseQueues } from "@coterie/queue/internal";
-import type { Tasks } from "@coterie/tasks";
+import type { TasksHandle } from "@coterie/tasks";
 import type { ClusterHandle, ClusterServices } from "./cluster.ts";
 import type { ClusterObjects } from "./cluster-objects.ts";
 import { ClusterOptionError } from "./errors.ts";
@@ -53,7 +53,7 @@ export function timeToClose(clock: Clock, { timeoutMs }: Wait, objects: ClusterO
 export const answerMsOf = ({ timeoutMs }: Deadline): number => Math.min(drainMs, timeoutMs / 2);
 
 export interface RunningWork {
-  readonly tasks: Tasks | undefined;
+  readonly tasks: TasksHandle | undefined;
   readonly objects: ClusterObjects;
   /** Returns a service if it is open. */
   opened?(name: string): unknown;

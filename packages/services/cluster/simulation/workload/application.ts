@@ -92,18 +92,18 @@ function definitionsOf(
         name,
         async (context) => {
           onWork?.({ type: "step", run: run.id });
-          await track({ name: `${name} ${id}`, key: context.key, signal: context.signal }, () =>
+          await track({ name: `${name} ${id}`, key: context.idempotencyKey, signal: context.signal }, () =>
             act(context),
           );
         },
         hasDefaultAttempts ? {} : patientStep,
       );
-    await step("append", ({ objects, key }) =>
+    await step("append", ({ objects, idempotencyKey: key }) =>
       objects.call("list", `${batchOf(id)}`, "append", [id], { id: key }),
     );
     await run.sleep("pause", 300);
     const doubled = await run.task<number>("app-double", id);
-    await step("finish", ({ key }) => finish(store, id, doubled, key));
+    await step("finish", ({ idempotencyKey: key }) => finish(store, id, doubled, key));
   }
   return { list, order: defineWorkflow({ run: order, ...(periodMs && { keepMs: periodMs }) }) };
 }

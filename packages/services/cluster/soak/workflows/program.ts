@@ -16,7 +16,7 @@ await tasks.work("mail", () => {});
 /** Each step notes that it has begun, takes its time, and then uses an object and the tasks. */
 async function order(run: WorkflowRun, durations: readonly number[]): Promise<void> {
   for (const [i, ms] of durations.entries())
-    await run.step(`step ${i}`, async ({ objects, key }) => {
+    await run.step(`step ${i}`, async ({ objects, idempotencyKey: key }) => {
       appendFileSync(stepsFile, `${run.id} ${i}\n`);
       await sleep(ms);
       await objects.call("stock", `${i}`, "take", [], { id: key });

@@ -12,6 +12,7 @@ export const documentsService: ServiceDescription<DocumentServer> = {
     return serveDocuments(host, {
       ...options.documents,
       peers,
+      keepAll: true,
       hasRoom: () => !quotas.disk.isFull,
     });
   },

@@ -81,6 +81,9 @@ test("a worker calls the onFailure of its definition, and warnings speak of the 
 
 test("an option that means something else for a workflow is refused", async (t) => {
   const warnings = [];
+  const listener = ({ message }) => warnings.push(message);
+  process.on("warning", listener);
+  t.teardown(() => process.off("warning", listener));
   await using cluster = await testCluster({ onWarning: (text) => warnings.push(text) });
   const tasks = await cluster.tasks();
   t.throws(() => defineTask("a", { retries: 2 }), { name: "OptionError", message: /"retries".*attemptsMax/ });

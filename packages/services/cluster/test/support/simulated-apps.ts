@@ -49,7 +49,7 @@ export const ordersOnce = (isIdempotent: boolean) => async (simulation: Simulati
     const { tasks, store, coordination } = await cluster.services(["tasks", "store", "coordination"]);
     const order = defineWorkflow({
       async run(run) {
-        await run.step("charge", ({ key }) => bank.charge(run.id, key));
+        await run.step("charge", ({ idempotencyKey: key }) => bank.charge(run.id, key));
         await run.sleep("pause", 2_000);
         await run.step("note", async () => {
           await coordination.withLock("orders", () => store.put(`orders/${run.id}`, "paid"));
