@@ -114,7 +114,7 @@ test("deleted items stay encoded only if the decoder accepts them and finds them
   for (const [round, steps] of fc.sample(edits, { numRuns: depth(40), seed: 1 }).entries()) {
     const options = { replica: "z", history: round % 2 === 1 };
     const deleted = new DeletedParts(options);
-    const bytes = deletedAfter(steps, options.history).encode(options);
+    const bytes = deletedAfter(steps, options.history).encode({ history: options.history });
     for (const part of partsOf(decodeDocument(board, bytes, options))) {
       const intact = part.encode(options);
       const variants = [...intact.subarray(2, -4)].map((byte, at) =>

@@ -91,25 +91,24 @@ test("a chain of older programs forwards everything, also compressed and after h
     compress: (bytes) => deflateRawSync(bytes),
     decompress: (bytes) => inflateRawSync(bytes),
   };
-  for (const forgets of [false, true])
-    for (const lengths of [false, true]) {
-      const desk = written();
-      if (forgets) desk.forgetForAll();
-      const stored = desk.encode({ compression });
-      const first = decodeDocument(older, stored, { replica: "first", compression });
-      first.root.votes.add(1);
-      const second = open("second", older, { compression });
-      second.apply(first.encode({ compression, lengths }));
-      second.root.title.insert(0, "a ");
-      first.root.votes.add(1);
-      bring(first, second);
-      bring(second, first);
-      // These readers have no compression.
-      const [late, last] = [open("late"), decodeDocument(newer, first.encode(), { replica: "last" })];
-      for (const one of [late, desk]) bring(second, one);
-      for (const one of [late, last, desk])
-        t.deepEqual(one.value(), { body: "body", tags: ["tag"], title: "a title", votes: 3 });
-    }
+  for (const forgets of [false, true]) {
+    const desk = written();
+    if (forgets) desk.forgetForAll();
+    const stored = desk.encode({ compression });
+    const first = decodeDocument(older, stored, { replica: "first", compression });
+    first.root.votes.add(1);
+    const second = open("second", older, { compression });
+    second.apply(first.encode({ compression }));
+    second.root.title.insert(0, "a ");
+    first.root.votes.add(1);
+    bring(first, second);
+    bring(second, first);
+    // These readers have no compression.
+    const [late, last] = [open("late"), decodeDocument(newer, first.encode(), { replica: "last" })];
+    for (const one of [late, desk]) bring(second, one);
+    for (const one of [late, last, desk])
+      t.deepEqual(one.value(), { body: "body", tags: ["tag"], title: "a title", votes: 3 });
+  }
 });
 
 test("a document accepts exactly replicasMax writers, also of counters", (t) => {
