@@ -157,7 +157,7 @@ const restoresVote = test.macro(async (t, options: object) => {
     },
   };
   const channel = { receive: (listener) => (receive = listener), send() {}, [Symbol.dispose]() {} };
-  const host = { id: "a", clock, transport: { open: () => channel } };
+  const host = { id: "a", clock, warn() {}, transport: { open: () => channel } };
   const keeper = VoteKeeper.open(host, member, { group: "g", ...options });
   const report = async (state, facts = {}, count = 6) => {
     Object.assign(group, facts);

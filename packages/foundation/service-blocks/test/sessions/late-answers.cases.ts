@@ -203,7 +203,7 @@ function voting(facts, wanted = ["a", "b", "c"]) {
     send: (to, state) => sent.push(`${to} ${state}`),
     [Symbol.dispose]: () => sent.push("closed"),
   };
-  const host = { id: "a", clock, transport: { open: () => channel } };
+  const host = { id: "a", clock, warn() {}, transport: { open: () => channel } };
   return Object.assign(scene, {
     keeper: VoteKeeper.open(host, member, { group: "g", voters: () => wanted }),
   });

@@ -57,9 +57,10 @@ export async function laggingNodes(queueOptions = {}, options = {}) {
   };
   const [a, b] = ["a", "b"].map((id) => {
     const [host, machine] = [hostOf(throughClients.isOn ? `${id}-node` : id), new Machine()];
-    const node = new QueuesNode(host, machine, log.open(host, machine), chosen);
+    const own = log.open(host, machine);
+    if (throughClients.isOn) addSessions(own, machine);
+    const node = new QueuesNode(host, machine, own, chosen);
     if (!throughClients.isOn) return node;
-    addSessions(node.log, machine);
     serve(host, node);
     return connect(hostOf(id), [host.id], { leaseMs: 3_000, ...options }, 3_600_000);
   });
