@@ -186,6 +186,8 @@ test("turns: a client reads alone what does not fit into the answer to its gets 
 
 test("turns: a client's first writes share a call", async (t) => {
   const world = await clients(6);
+  // The members raise the group to its floor.
+  await world.runFor(500);
   await run(world, (store) => store.range({}));
   // The other entry opens the session.
   t.is((await counted(world, (store) => times(50, () => store.put("a", "")))).entries, 2);
