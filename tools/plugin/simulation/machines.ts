@@ -103,7 +103,7 @@ export class Machines {
     const addresses = this.#addressesFor(simulated.id, founds ? founders : [simulated.id, ...this.ids]);
     const warn: Host["warn"] = (text, fields) => {
       if (node.failure && text.includes(node.failure.error.message)) node.failure.isLogged = true;
-      simulated.warn?.(text, fields);
+      simulated.warn(text, fields);
     };
     const host = withHost(withAddresses(simulated, addresses, this.addressOf), { warn });
     const added = Object.entries<readonly string[]>(Object.assign({}, ...releases.slice(0, release + 1)));
