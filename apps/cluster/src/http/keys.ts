@@ -24,24 +24,23 @@ function conditionOf(revision: number | "present"): Condition {
 
 function commandOf({ conditions, puts, removals, header }: Write): Command {
   const checks = conditions.map(([key, at]) => ({ key: checkKey(key), condition: conditionOf(at) }));
-  const keys = [...puts.map(([key]) => key), ...removals].map(checkKey);
-  // Members of the first release know only commands for a single key.
-  const isSingle = keys.length === 1 && checks.every(({ key }) => key === keys[0]);
-  const condition = isSingle ? checks[0]?.condition : undefined;
   const commands = [
     ...puts.map(([key, given]): Command => {
       const value = typeof given === "string" ? Buffer.from(given) : given;
       const contentType = header ? storedContent(header, value) : "text/plain; charset=utf-8";
-      return { kind: { $case: "put", value: { key, value, contentType, condition } } };
+      return {
+        kind: { $case: "put", value: { key: checkKey(key), value, contentType, condition: undefined } },
+      };
     }),
-    ...removals.map((key): Command => ({ kind: { $case: "remove", value: { key, condition } } })),
+    ...removals.map(
+      (key): Command => ({ kind: { $case: "remove", value: { key: checkKey(key), condition: undefined } } }),
+    ),
   ];
-  return isSingle ? commands[0]! : { kind: { $case: "together", value: { checks, commands } } };
+  return { kind: { $case: "together", value: { checks, commands } } };
 }
 
-function resultOf({ conditions }: Write, { kind }: Outcome): WriteResult {
+function resultOf({ kind }: Outcome): WriteResult {
   if (kind?.$case === "unmet") return { unmet: kind.value };
-  if (kind?.$case === "refused") return { unmet: { key: conditions[0]![0], revision: kind.value.revision } };
   const revisions: number[] = [];
   let hasRemoved = false;
   for (const { kind: one } of kind?.$case === "done" ? kind.value.outcomes : [{ kind }]) {
@@ -76,6 +75,6 @@ export function apiKeys(store: ReplicatedStore): ApiKeys {
         revision,
         valueBytes: value,
       })),
-    write: async (write, wait) => resultOf(write, await store.execute(commandOf(write), wait)),
+    write: async (write, wait) => resultOf(await store.execute(commandOf(write), wait)),
   };
 }

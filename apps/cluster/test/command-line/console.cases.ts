@@ -63,7 +63,7 @@ test.serial("the commands work through a console that gets only its exact path [
     "--",
     process.execPath,
     "-e",
-    "process.exit(process.env.COTERIE_TOKEN > 0 ? 7 : 8)",
+    "process.exit(process.env.COTERIE_FENCING_TOKEN > 0 ? 7 : 8)",
   );
   t.is(process.exitCode, 7);
   // A program that is a client keeps its access token.

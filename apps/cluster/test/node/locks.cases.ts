@@ -51,7 +51,7 @@ test.serial("a lock has one holder in the whole cluster, and goes to a waiting c
 
   // The command line runs a program while it holds the lock, and exits with the program's code.
   const nodes = ["--nodes", [second, third].map((node) => urlOf(node!)).join()];
-  const script = `process.exit(process.env.COTERIE_TOKEN > ${next.token} ? 7 : 8)`;
+  const script = `process.exit(process.env.COTERIE_FENCING_TOKEN > ${next.token} ? 7 : 8)`;
   await program.parseAsync(["lock", "jobs/a b", ...nodes, "--", process.execPath, "-e", script], {
     from: "user",
   });
