@@ -9,7 +9,7 @@ await using running = new AsyncDisposableStack();
 async function start(id: string) {
   const directory = `data/document/${id}`;
   const host = running.use(await createHost({ id, listen: "tcp://127.0.0.1:*", directory }));
-  const documents = await serveDocuments(host, { content, peers: ["ann", "bob"], keepAll: true });
+  const documents = await serveDocuments(host, { content, peers: ["ann", "bob"] });
   return { host, documents: running.use(documents) };
 }
 

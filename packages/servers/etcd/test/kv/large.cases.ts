@@ -87,7 +87,8 @@ test("requests for the remaining time share a tick, and see what other members h
   const left = async () => (await call("Lease/LeaseTimeToLive", { ID: "7" })).TTL;
   t.is(await left(), -1);
   await other.call("Lease/LeaseGrant", { ID: "7", TTL: 60 }, {});
-  t.deepEqual([await left(), server.backend.api.status().appliedIndex], [60, 2]);
+  // The first entry raises the store to its floor.
+  t.deepEqual([await left(), server.backend.api.status().appliedIndex], [60, 3]);
   cluster.pass(250);
   t.deepEqual(await Promise.all([left(), left()]), [59, 59]);
 });

@@ -113,7 +113,8 @@ test("the quota is that of the current leader, which writes it once", async (t) 
     for (const { backend } of [a, b]) await backend.catchUp();
     return [a.backend.api.bytesMax, a.backend.api.status().appliedIndex];
   };
-  t.deepEqual(await after(), [5_000, 1]);
+  // The first entry raises the store to its floor.
+  t.deepEqual(await after(), [5_000, 2]);
   state.leader = "b";
-  t.deepEqual(await after(), [1_000, 2]);
+  t.deepEqual(await after(), [1_000, 3]);
 });

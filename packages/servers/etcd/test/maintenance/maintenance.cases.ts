@@ -51,7 +51,8 @@ test("the status names the leader, or says that there is none", async (t) => {
   t.like(await call("Maintenance/Status"), {
     leader: memberIdOf("b"),
     raftTerm: 3,
-    raftIndex: 1,
+    // The first entry raises the store to its floor.
+    raftIndex: 2,
     dbSize: 152,
     errors: { length: 0 },
   });

@@ -13,7 +13,7 @@ interface SnapshotHeader {
   readonly format: 1;
   readonly time: number;
   readonly wall: number;
-  /** Missing in snapshots of the first releases. */
+  /** A snapshot without it has version 0 of the rules. */
   readonly rules?: number;
   /** Since version 2 of the rules. */
   readonly wallOffset?: number;
