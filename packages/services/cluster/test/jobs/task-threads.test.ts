@@ -48,7 +48,7 @@ for (const role of ["node", "client"]) {
       (await Array.fromAsync(tasks.stream(id))).map(({ value }) => value),
       ["a", "b"],
     );
-    t.like(await tasks.get(id), { state: "done", progress: 100_000 });
+    t.like(await tasks.get(id), { status: "completed", progress: 100_000 });
     t.like(await tasks.run(task, "postpone"), { attempt: 2 });
     const { cause } = await t.throwsAsync(tasks.run(task, "throw"), { code: "TASK_FAILED" });
     t.regex(cause.stack, /^RangeError: Too wide\n.*task-thread-handler\.ts/);

@@ -157,7 +157,7 @@ test("a test cluster streams, reports, postpones, limits and forgets tasks by it
   t.deepEqual(failed, ["bad"]);
   await cluster.advance(hour);
   t.deepEqual(times, [0, minute, hour]);
-  t.like(await tasks.get(id), { state: "done", progress: 3 });
+  t.like(await tasks.get(id), { status: "completed", progress: 3 });
   await cluster.advance(2 * day);
   t.is(await tasks.get(id), null);
 });
