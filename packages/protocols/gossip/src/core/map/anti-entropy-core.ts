@@ -219,9 +219,6 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
       this.#options.collector?.pushed(from, request, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;
     if (this.#options.collector?.isPartialFor(from)) answer.partial = true;
-    // Equal roots show a complete sync, even if the final request of a peer that only pulls is lost. Revision 0 earns no trust.
-    if (!request.push && request.syncState && answer.same.includes(0) && !this.#replica.syncState.hasSynced)
-      this.#replica.markSynced(from, request.syncState.store, 0);
     this.#send(from, { $case: "answer", value: answer });
   }
 
