@@ -111,7 +111,7 @@ export const planted: readonly PlantedBug[] = [
     "acknowledged-but-not-stored",
     "acknowledges a value without storing it",
     "kademlia/kademlia-core.ts",
-    { find: "this.replica.write(question.value.entries);", replace: "{ newer: [] };" },
+    { find: "this.replica.accept(question.value.entries);", replace: "{ newer: [], full: false };" },
     10,
     "dht-kademlia",
   ),

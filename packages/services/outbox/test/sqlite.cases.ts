@@ -86,14 +86,14 @@ test.serial("SQLite: an idle relay looks less and less often, until a row is wri
   await idle.close();
 });
 
-test.serial("SQLite: a table of the first release is delivered", async (t) => {
+test.serial("SQLite: a table without the optional columns is delivered", async (t) => {
   const { relay } = await begin(t, database);
   connection.exec(readFileSync(new URL("stored/first.sql", import.meta.url), "utf8"));
   const outbox = await database.open();
   relay({}, services, outbox);
   await until(async () => (await outbox.counts()).waiting === 0);
   t.like(await services.queues.existing("mails").peek(), [{ body: { to: "ada", at: new Date(5) } }]);
-  t.like(await services.tasks.list("greet", { state: "waiting" }), { tasks: [{ input: "Ada" }] });
+  t.like(await services.tasks.search({ name: "greet", status: "waiting" }), { tasks: [{ input: "Ada" }] });
 });
 
 /** An outbox in a file, whose connection has a busy timeout that outlasts the test, and a second connection. */
