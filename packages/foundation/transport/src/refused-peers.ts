@@ -28,6 +28,8 @@ const rememberedMax = 10_000;
 /** Reports each refused peer once, even if it retries. If both ends refuse each other, only the first reason is reported. */
 export class RefusedPeers {
   readonly #reported = new Map<NodeId, RefusedPeer>();
+  /** Kept apart, because such a refusal must not hide what the peer says after its upgrade. */
+  readonly #outdated = new Map<NodeId, RefusedPeer>();
   readonly #listener: RefusedListener;
 
   constructor(listener: RefusedListener = warnOfRefusal) {
@@ -35,11 +37,11 @@ export class RefusedPeers {
   }
 
   refuse(refused: RefusedPeer): void {
-    const last = this.#reported.get(refused.peer);
-    if (last?.reason === refused.reason) return;
-    if (last !== undefined && last.by !== refused.by && !refused.isOutdated) return;
-    if (last === undefined && this.#reported.size >= rememberedMax) return;
-    this.#reported.set(refused.peer, refused);
+    const reported = refused.isOutdated ? this.#outdated : this.#reported;
+    const last = reported.get(refused.peer);
+    if (last !== undefined && (last.by !== refused.by || last.reason === refused.reason)) return;
+    if (last === undefined && reported.size >= rememberedMax) return;
+    reported.set(refused.peer, refused);
     try {
       withoutContext(() => this.#listener(refused));
     } catch (error) {
@@ -49,6 +51,7 @@ export class RefusedPeers {
 
   /** The given end has admitted the peer, so a later refusal is reported again. */
   admit(peer: NodeId, by: RefusedPeer["by"]): void {
+    this.#outdated.delete(peer);
     if (this.#reported.get(peer)?.by === by) this.#reported.delete(peer);
   }
 }

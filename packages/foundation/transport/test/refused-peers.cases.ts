@@ -21,3 +21,17 @@ test("a refusal is reported once, and again after a new reason or after the refu
   t.deepEqual([isReported("last", "here", "key"), isReported("more", "here", "key")], [true, false]);
   t.true(isReported("a", "here", "key"), "known peers are reported also when the list is full");
 });
+
+test("the refusal of a peer of 1.x hides no other refusal, and ends when either end admits the peer", (t) => {
+  const reasons = [];
+  const peers = new RefusedPeers(({ reason }) => reasons.push(reason));
+  const outdated = { peer: "a", address: "", by: "here", reason: "1.x", isOutdated: true };
+  for (let i = 0; i < 2; i++) {
+    peers.refuse(outdated);
+    peers.refuse({ peer: "a", address: "", by: "there", reason: "cluster" });
+  }
+  t.deepEqual(reasons, ["1.x", "cluster"]);
+  peers.admit("a", "there");
+  peers.refuse(outdated);
+  t.is(reasons.length, 3);
+});
