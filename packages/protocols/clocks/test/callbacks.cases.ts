@@ -41,8 +41,10 @@ test("values that are promises and an order without a result are refused, but Na
   const bytes = clocks.encodeDottedVersionVectorSet(set, (value) => Uint8Array.of(value));
   const instanceOf = clocks.InvalidArgumentError;
   t.throws(() => set.map(async (value) => value), { instanceOf, message: /passed to map .* not a promise/ });
-  const { cause } = t.throws(() => clocks.decodeDottedVersionVectorSet(bytes, async ([value]) => value));
-  t.regex(cause.message, /^decodeValue .* not a promise/);
+  t.throws(() => clocks.decodeDottedVersionVectorSet(bytes, async ([value]) => value), {
+    instanceOf,
+    message: /^decodeValue .* not a promise/,
+  });
   for (const call of [
     () => set.last(() => {}),
     () =>

@@ -63,9 +63,11 @@ export function decodeDottedVersionVectorSet<Value>(
 function readValue<Value>(reader: Reader, decodeValue: (bytes: Uint8Array) => Value): Value {
   // Not slice(), which for a Node.js Buffer returns a view of the message.
   const bytes = new Uint8Array(reader.chunk());
+  let value: Value;
   try {
-    return syncResult("decodeValue", decodeValue(bytes));
+    value = decodeValue(bytes);
   } catch (cause) {
     return reader.fail("The decoder rejected a value", cause);
   }
+  return syncResult("decodeValue", value);
 }
