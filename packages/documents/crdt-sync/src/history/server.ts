@@ -204,7 +204,7 @@ async function bytesFor({ keeper, shared, recorder }: Call, reference: Reference
   const { id, timeMs = Number.POSITIVE_INFINITY, version } = reference;
   if (version !== undefined) {
     checkKept(content, reference);
-    return "root" in content ? content.encode({ history: true }) : content.encode({ history: true });
+    return content.encode({ history: true });
   }
   // No version has the latest changes yet.
   const isCurrent = timeMs >= (recorder.changedMs ?? keeper.nowMs);

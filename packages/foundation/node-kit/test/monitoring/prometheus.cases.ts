@@ -1,6 +1,6 @@
 import { ManualClock } from "@coterie/test-support";
 import test from "ava";
-import { MetricsRegistry, prometheusMetrics } from "../../src/index.ts";
+import { MetricsRegistry, OptionError, prometheusMetrics } from "../../src/index.ts";
 
 function measuredHost() {
   const registry = new MetricsRegistry();
@@ -68,4 +68,8 @@ test("prometheusMetrics: parts beyond the limit share their gauges", (t) => {
     'coterie_shelf_open_boxes{shelf="(other)"} 10',
     'coterie_shelf_leads{shelf="(other)"} 0',
   ]);
+});
+
+test("prometheusMetrics: a host that was not awaited is refused", (t) => {
+  t.throws(() => prometheusMetrics(Promise.resolve({})), { instanceOf: OptionError, message: /await/ });
 });
