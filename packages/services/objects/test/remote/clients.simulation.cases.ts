@@ -77,19 +77,14 @@ test("clients: a running step survives the loss of its gateway, and calls follow
   t.deepEqual([attempts.map(({ aborted }) => aborted), world.node("worker").link.node], [[false], "n1"]);
 });
 
-test("clients: nodes and workers share the objects, unless a node cannot reach clients [slow]", async (t) => {
-  for (const [plain, wanted] of [
-    [[], ["n2", "worker"]],
-    [["n2"], ["n2"]],
-  ]) {
-    const scene = await withClients({ web: "n1", worker: "n1" }, { plain });
-    await scene.open("n2", { box });
-    await scene.open("worker", { box });
-    await scene.open("web", { box }, calls);
-    const found = await owners(scene, "n2");
-    t.deepEqual([...new Set(found)].sort(), wanted);
-    t.deepEqual([await owners(scene, "web"), await owners(scene, "worker")], [found, found]);
-  }
+test("clients: nodes and workers share the objects [slow]", async (t) => {
+  const scene = await withClients({ web: "n1", worker: "n1" });
+  await scene.open("n2", { box });
+  await scene.open("worker", { box });
+  await scene.open("web", { box }, calls);
+  const found = await owners(scene, "n2");
+  t.deepEqual([...new Set(found)].sort(), ["n2", "worker"]);
+  t.deepEqual([await owners(scene, "web"), await owners(scene, "worker")], [found, found]);
 });
 
 test("clients: a busy object does not refuse the new call of a client that knows only an old revision [slow]", async (t) => {

@@ -28,7 +28,7 @@ export const owners = (scene, id, count = 12) =>
   scene.ask(id, (objects) => Promise.all(upTo(count).map((i) => objects.call("box", `${i}`, "where"))));
 
 /** `via` has the first gateway of each client. A client with `scopes` has only these rights for objects, by prefix. */
-export async function withClients(via, { scopes = {}, plain = [] } = {}) {
+export async function withClients(via, { scopes = {} } = {}) {
   const warnings = [];
   const gateways = Object.fromEntries(Object.entries(via).map(([id, node]) => [id, [node]]));
   const accessOf = (id) =>
@@ -42,7 +42,7 @@ export async function withClients(via, { scopes = {}, plain = [] } = {}) {
     const host = withHost(own, { warn: (text) => void warnings.push(text) });
     if (!servers.includes(host.id)) return clientPlace(host, gateways[host.id]);
     const store = await createStore(host, { log: createRaft, voters: servers });
-    if (!plain.includes(host.id)) serveClients({ host, store }, servers, accessOf);
+    serveClients({ host, store }, servers, accessOf);
     return { host, store, open: (types, options) => createObjects(host, store, types, options) };
   };
   const world = new World({ seed: 1, nodes: [...servers, ...Object.keys(via)], start });

@@ -258,7 +258,8 @@ test("a leader that finds damage hands over, and its watches and leases continue
   const { host, store } = trial.nodes.get(id)!;
   await using lease = await store.lease({ ttlMs: 600_000 });
   await using changes = store.watch({ prefix: "seen/" });
-  await Promise.all(Array.from({ length: 40 }, (_, i) => store.put(`seen/${i}`, "", { lease })));
+  // One batch would be too few entries for the member to write its file.
+  for (let i = 0; i < 40; i++) await store.put(`seen/${i}`, "", { lease });
   const path = join(trial.folderOf(id), "store.sqlite");
   t.true(existsSync(`${path}-wal`));
   writeFileSync(`${path}-wal`, "");
