@@ -36,7 +36,7 @@ export function refuseMisspelledVariables(
     // Nothing is lost if the right variable has the same value. On Windows, names are not case-sensitive.
     if (actual === value) continue;
     const visible = /^[\w.-]+$/.test(name) ? name : JSON.stringify(name).replace("\uFEFF", "\\uFEFF");
-    if (meant && !actual && isMisspelling(given, meant))
+    if (meant && !actual && /coterie/i.test(name) && isMisspelling(given, meant))
       throw new ErrorClass(
         `${reader} has no environment variable ${visible}. Did you mean COTERIE_${meant}? Rename the variable, or remove it.`,
       );

@@ -71,15 +71,7 @@ function warningsOf(env: Record<string, string>): string[] {
 }
 
 test("a misspelled variable is refused with the right name, and without its value", (t) => {
-  const names = [
-    "COTERIE_SEED",
-    "coterie_seeds",
-    "COTERI_SEEDS",
-    "COTTERIE_SEEDS",
-    "COTERIE-SEEDS",
-    "COTERIESEEDS",
-    "COTERIE_SEDES",
-  ];
+  const names = ["COTERIE_SEED", "coterie_seeds", "COTERIE-SEEDS", "COTERIESEEDS", "COTERIE_SEDES"];
   for (const name of names)
     t.throws(() => warningsOf({ [name]: "x" }), {
       name: "OptionError",
@@ -96,6 +88,8 @@ test("a variable that may belong to another program only causes a warning", (t) 
     warningsOf({ COTERIE_IP: "x", COTERIE_SECRET_ARN: "x", COTERIE_SEED: "1", COTERIE_SEEDS: "x" }).length,
     3,
   );
+  for (const name of ["COTERRA_DATA", "COTERI_DATA"])
+    t.regex(warningsOf({ [name]: "x" }).join(), /COTERIE_DATA/);
   t.regex(warningsOf({ COTERIE_DATA_DIR: "x" }).join(), /Did you mean COTERIE_DATA/);
   t.regex(warningsOf({ COTERIE_PORT: "7201" }).join(), /Its variables are COTERIE_ID, /);
 });
