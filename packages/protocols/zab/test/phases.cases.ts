@@ -146,7 +146,7 @@ test("a new group does not wait for an election timeout, and a member that has r
 function offerEpoch(cores: Cores, from: string, to: string, term: number, transfer = false) {
   cores.drop();
   const value = { transfer, lastIndex: 9, lastTerm: 9 };
-  cores.receive({ from, to, message: { term, body: { $case: "newEpoch", value } } });
+  cores.receive({ from, to, message: { term, transferTerm: 1, body: { $case: "newEpoch", value } } });
   const answer = cores.network.find((mail) => mail.to === from && kindOf(mail) === "ackEpoch")?.message;
   return answer?.body?.$case === "ackEpoch"
     ? { term: answer.term, granted: answer.body.value.granted }

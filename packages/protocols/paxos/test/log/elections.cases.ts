@@ -161,10 +161,11 @@ test("entries that are being read from the disk are lent once, and not after a l
   ]) {
     const cores = new Cores(ids, { logCacheBytes: 1 });
     cores.remember("b", [65_793, 65_793]);
-    tell(cores, "a", "b", 70_000, "prepare", { transfer: true });
     const b = cores.get("b");
     const hear = (from, term, $case, value) =>
-      b.core.receive(from, { term, body: { $case, value } }, cores.now);
+      b.core.receive(from, { term, transferTerm: term, body: { $case, value } }, cores.now);
+    hear("a", 70_000, "prepare", { transfer: true });
+    cores.drain("b");
     hear("a", 70_000, "borrow", { prevIndex: 0, prevTerm: 0 });
     const fetch = b.core.drain().find(({ type }) => type === "fetch");
     cores.drop();

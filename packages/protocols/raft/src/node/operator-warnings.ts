@@ -52,8 +52,7 @@ export class NoLeaderWarning {
     this.#cancel = undefined;
     this.#heard.clear();
     // A simulated `warn` has a clock whose timers do not change the run, so that saved plans replay.
-    const { clock } =
-      (this.#host.warn as { simulated?: Pick<Host, "clock"> } | undefined)?.simulated ?? this.#host;
+    const { clock } = (this.#host.warn as { simulated?: Pick<Host, "clock"> }).simulated ?? this.#host;
     if (!has) this.#cancel = clock.wake(clock.now() + this.#patienceMs, () => this.#warn());
   }
 

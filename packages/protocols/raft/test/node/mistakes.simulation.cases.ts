@@ -59,7 +59,10 @@ test("a simulated host warns of a missing leader, and the run has the same event
     await world.run(11_000);
     return world;
   };
-  const [warning, silent] = [await run({}), await run({ warn: () => {} })];
+  // A host whose warnings set no timer at all.
+  const clock = { now: () => 0, wake: () => () => {} };
+  const warn = Object.assign(() => {}, { simulated: { clock }, bind: () => warn });
+  const [warning, silent] = [await run({}), await run({ warn })];
   t.true(warning.warnings.some(({ text }) => text.includes("has had no leader for 10 s")));
   t.is(warning.digest, silent.digest);
 });
