@@ -63,9 +63,10 @@ test.serial(
       ["--bump-revision=0", /is not empty/],
       ["--bump-revision=-1", /whole number/],
       ["--cert=c", /given together/],
-      ["--to=nowhere", /must be a URL/],
+      ["--to=nowhere", /more than once/],
     ] as const)
       await t.throwsAsync(copy([...args, more]), { message });
+    await t.throwsAsync(copy(args.with(1, "--to=nowhere")), { message: /must be a URL/ });
 
     await client.call("Auth/UserChangePassword", AuthenticateRequest, Acknowledged, {
       name: "ann",
