@@ -60,7 +60,6 @@ export const transportDescription: MetricsDescription = {
       "Incoming connections whose handshake failed, for example because of a wrong or missing secret.",
     curve_fallbacks: "Incoming connections that were encrypted with CURVE, although this node has TLS.",
     unproven: "Frames received on connections whose node id had not been verified.",
-      "Identity challenges received for links that this node did not open. These challenges indicate that another process is using this node's id.",
   },
 };
 
