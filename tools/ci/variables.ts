@@ -11,6 +11,7 @@ export function variablesIn(sources: readonly string[]): Set<string> {
   const names = [
     ...all(/\benv\??\.((?:COTERIE|AWS)_\w+)/g),
     ...all(/"((?:COTERIE|AWS)_\w+)"/g),
+    ...all(/, (COTERIE_\w+): /g),
     ...listed.map((name) => `COTERIE_${name}`),
   ];
   return new Set(names.filter((name) => !errorCodes.includes(name)));

@@ -10,7 +10,7 @@ const ofAnyPackage: ReadonlySet<string> = new Set(
     "PREVIOUS_SECRET PEER_CERT PEER_KEY PEER_CA PEER_NAME",
     "DIRECTORY HTTP PEERS JOIN KEYS CONSENSUS GROUPS BEGIN_WITH_MAJORITY", // coterie node
     "URL VOTERS TLS_CERT TLS_KEY LOG_FORMAT", // clients and coterie serve
-    "NODES API_TOKEN TOKEN", // the command line's clients
+    "NODES API_TOKEN TOKEN FENCING_TOKEN", // the command line's clients
     "SOCKETS CURVE MPI_RANK MPI_SIZE MPI_PATH",
     "REPOSITORY TEST_RUN PLANT", // this repository's tools
   ].flatMap((names) => names.split(" ")),
