@@ -79,7 +79,9 @@ const shapeOf = (text: string): string => text.replaceAll(/[a-z\d]/gi, "x");
 /** Whether a text is surely made up. `readsLikeName` also holds for up to one in seven short random texts. */
 export function consistsOfWords(text: string): boolean {
   if (!readsLikeName(text)) return false;
-  if (/token|secret|password|changeme/i.test(text)) return true;
+  // Such a word may also be the label of a random text.
+  const rest = text.replaceAll(/token|secret|password|changeme/gi, "");
+  if (rest !== text && rest.length < 16) return true;
   const parts = text.split(/[\W_]|(?<=[a-z]{3})(?=[A-Z][a-z]{3})/);
   // More words than these are a passphrase.
   return (

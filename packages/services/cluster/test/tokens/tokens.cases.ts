@@ -330,4 +330,6 @@ test("a declared token that is made of words, or is only a comment, is refused",
   // These may be random, although they read like names.
   for (const text of ["wokemabatrulinas", "Kab7TelorUmaqZix", "correct-horse-battery-staple-lamp-river"])
     t.false(consistsOfWords(text), text);
+  for (const text of ["token_JBybrsyrvDy7ziohjVQYymnN", "token-63669112-c512-4143-8255-969592724da7"])
+    t.false(consistsOfWords(text), "A label does not weaken a random text.");
 });
