@@ -1,6 +1,6 @@
 import { type Host, type NodeId, OptionError, type Wait } from "@coterie/host";
 import type { FollowedLog, ReadOptions } from "@coterie/log-engine";
-import { chooseOptions, isDate, type OptionTable, refuseUnknown } from "@coterie/node-kit";
+import { chooseOptions, isDate, isError, type OptionTable, refuseUnknown } from "@coterie/node-kit";
 import type * as kit from "@coterie/service-blocks/internal";
 import { checkTags } from "@coterie/service-blocks/internal";
 import type { Answer, Command, Query, Result } from "./core/commands.ts";
@@ -424,8 +424,13 @@ export interface RequeueOptions extends Wait {
   readonly delayMs?: number | undefined;
 }
 
+/** For a method of a delivery. `promise.catch(requeue)` passes an error, whose fields are no mistakes. */
+export function checkSettling(call: string, options: Wait | undefined, names: readonly string[] = []): void {
+  if (!isError(options)) refuseUnknown(call, options, [...names, ...waitNames]);
+}
+
 export function checkRejection(options: RejectOptions & Wait): void {
-  refuseUnknown("reject", options, ["retryAfterMs", "reason", "cause", ...waitNames]);
+  checkSettling("reject", options, ["retryAfterMs", "reason", "cause"]);
   const { retryAfterMs, reason } = options;
   if (retryAfterMs !== undefined && !(typeof retryAfterMs === "number" && retryAfterMs >= 0))
     throw new OptionError(`retryAfterMs must be a number from 0 on, not ${shown(retryAfterMs)}.`);

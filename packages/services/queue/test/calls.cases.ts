@@ -69,6 +69,7 @@ test.serial("each argument is accepted at its limit, and refused beyond it witho
       [{ retryAfterMs: -1 }, { retryAfterMs: Number.NaN }, { reason: 5 }, { delayMs: 5 }],
     ],
     [(options) => message.requeue(options), [], [{ delay: 5 }]],
+    [(options) => message.interrupt(options), [], [{ timeout: 5 }]],
   ]) {
     for (const value of valid) await t.notThrowsAsync(until((async () => call(value))()), String(call));
     const { length } = log.proposed;
@@ -76,7 +77,16 @@ test.serial("each argument is accepted at its limit, and refused beyond it witho
       await t.throwsAsync(async () => call(value), { name: "OptionError" }, String(call));
     t.is(log.proposed.length, length);
   }
-  t.false(message.isSettled);
+  t.deepEqual([message.isSettled, message.signal.aborted], [false, false]);
+});
+
+test("reject, requeue and interrupt may serve as the handler of a promise's error", async (t) => {
+  const { queue, until } = await laggingNodes();
+  for (const method of ["reject", "requeue", "interrupt"]) {
+    const [, message] = await until(Promise.all([queue.put(0), queue.get()]));
+    await until(Promise.reject(Object.assign(new Error("gone"), { code: "ENOENT" })).catch(message[method]));
+    t.true(message.isSettled);
+  }
 });
 
 test("every way to read a message shows all that it was put with", async (t) => {

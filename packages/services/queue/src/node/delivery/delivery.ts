@@ -1,13 +1,19 @@
 import { createHash } from "node:crypto";
 import { StoppedError, type Wait, withoutContext } from "@coterie/host";
-import { type ErrorInfo, refuseUnknown } from "@coterie/node-kit";
+import type { ErrorInfo } from "@coterie/node-kit";
 import { values } from "@coterie/state-machine";
 import { bytesOf, pooledBytesOf } from "../../core/body.ts";
 import type { Ending } from "../../core/commands.ts";
 import { limits } from "../../core/limits.ts";
 import { customIdOf, type Death, type Declined, type Message, type Outcome } from "../../core/message.ts";
 import { DeliveryCancelledError, DeliveryLostError } from "../../errors.ts";
-import { checkDelay, checkRejection, type RejectOptions, type RequeueOptions } from "../../options.ts";
+import {
+  checkDelay,
+  checkRejection,
+  checkSettling,
+  type RejectOptions,
+  type RequeueOptions,
+} from "../../options.ts";
 import { Reports } from "../history/reports.ts";
 import type { ReportOptions } from "../history/types.ts";
 import { nounOf } from "../nouns.ts";
@@ -296,7 +302,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   readonly requeue = async (options: RequeueOptions = {}): Promise<void> => {
     const { delayMs = 0, ...wait } = options ?? {};
     checkDelay(delayMs);
-    refuseUnknown("requeue", options, ["delayMs", "signal", "timeoutMs"]);
+    checkSettling("requeue", options, ["delayMs"]);
     const postponed = {
       how: "refused",
       retryAfterMs: delayMs,
@@ -315,6 +321,7 @@ export class HeldMessage<Body> implements Delivery<Body> {
   };
 
   readonly interrupt = async (wait?: Wait): Promise<void> => {
+    checkSettling("interrupt", wait);
     if (this.isSettled) return;
     // First, so that a listener of the signal cannot reject the message.
     const requeued = this.requeue(wait);
