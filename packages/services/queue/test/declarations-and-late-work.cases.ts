@@ -92,6 +92,18 @@ for (const version of [11, 12])
     t.deepEqual(keptAfter(1), []);
   });
 
+test("declarations: settings of version 10 keep their origins after the upgrade", (t) => {
+  const scene = new Scene();
+  scene.do({ type: "upgrade", version: 10 });
+  scene.open("q", { backoffMs: 7, declared: { backoffMs: 7 } });
+  scene.open("q", { rateMax: 50 });
+  scene.do({ type: "upgrade", version: 12 });
+  const queue = scene.machine.state.queues.get("q");
+  t.like(queue.settings, { backoffMs: 7, rateMax: 50 });
+  scene.do({ type: "declare", version: 11, session: scene.session("worker"), queue: "q", definitions: [{}] });
+  t.like(queue.settings, { backoffMs: 1_000, rateMax: 50 });
+});
+
 test("declarations: a rate for keys holds nothing back after it has left the definition", (t) => {
   const { scene } = start();
   scene.open("q", { declared: { keyRateMax: 1, keyRateWindowMs: 1e7 } });

@@ -14,7 +14,7 @@ interface Named {
   readonly settings: QueueSettings;
 }
 
-/** The queues in which callers wait for the outputs of jobs. A full group must not keep workers from sending them. */
+/** Stored logs put the outputs of jobs into these queues, even if the group is full. */
 export function isForReplies(queue: string): boolean {
   return queue.startsWith("replies.") || queue === "coterie.replies";
 }

@@ -8,10 +8,10 @@ import { RecordQueue } from "./record-queue.ts";
 export interface LastRun {
   readonly schedule: string;
   readonly at: number;
-  /** The pattern and time zone of the process that wrote the record. Records of older code have neither. */
+  /** The pattern and time zone of the process that wrote the record. A stored record may lack both. */
   readonly pattern?: string;
   readonly timeZone?: string | undefined;
-  /** The clock's time when the schedule was declared, or when it last caught up after a gap. Records of older code lack it. */
+  /** The clock's time when the schedule was declared, or when it last caught up after a gap. A stored record may lack it. */
   readonly steadySince?: number;
 }
 
