@@ -2295,9 +2295,6 @@ importers:
       '@coterie/service-blocks':
         specifier: workspace:*
         version: link:../../foundation/service-blocks
-      '@coterie/storage':
-        specifier: workspace:^
-        version: link:../../foundation/storage
       '@coterie/store':
         specifier: workspace:*
         version: link:../store
@@ -2320,6 +2317,9 @@ importers:
       '@coterie/simulation':
         specifier: workspace:^
         version: link:../../testing/simulation
+      '@coterie/storage':
+        specifier: workspace:^
+        version: link:../../foundation/storage
       '@coterie/tasks':
         specifier: workspace:^
         version: link:../tasks
