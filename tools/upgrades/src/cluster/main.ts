@@ -94,7 +94,12 @@ await running.a.call("ready", true);
 const lastVersion = await phase("the last release");
 
 const filesBefore = filesOfHost("a");
-const empty = (id: string): ClusterOptions => ({ id, directory: join(folder, id), secret });
+const empty = (id: string): ClusterOptions => ({
+  id,
+  directory: join(folder, id),
+  listen: "tcp://127.0.0.1:*",
+  secret,
+});
 await Promise.all([
   refused("today", "new-client", client, namesUpgrade),
   refused("today", "new-process-on-a-held-folder", optionsOf("a"), namesUpgrade, 120_000),
