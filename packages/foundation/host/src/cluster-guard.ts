@@ -166,10 +166,11 @@ export class ClusterGuard implements Greeting {
     this.#settle();
   }
 
-  /** Fixes the identity of a cluster that this node begins alone. Returns false if it is already fixed with other founders. */
+  /** Fixes the identity of a cluster that this node begins alone. Returns false if it has other founders, or an obstacle. */
   begin(): boolean {
     const { settled, founders, mark } = this.#identity;
     if (settled) return founders.every((founder) => founder === mark);
+    if (this.foundingObstacle() !== undefined) return false;
     this.#learn({ ...this.#identity, settled: true });
     return true;
   }

@@ -359,6 +359,8 @@ class RealHost implements Host, Closable {
   }
 
   async beginCluster(): Promise<boolean> {
+    const obstacle = this.foundingObstacle();
+    if (obstacle !== undefined) this.warn(obstacle);
     const isFounder = this.#guard.begin();
     await this.#storing;
     return isFounder;

@@ -142,6 +142,7 @@ test("a peer of 1.x keeps a new node from founding, until that peer is upgraded 
   };
   const waiting = afterMeeting();
   waiting.judge("c", guardOf("c", newIdentity("c", "3")).say(), "comes");
+  t.false(waiting.begin());
   t.regex(waiting.foundingObstacle(), /has met b at tcp.*From 1\.x/);
   waiting.judge("b", guardOf("b", newIdentity("b", "2")).say(), "comes");
   t.is(waiting.foundingObstacle(), undefined);

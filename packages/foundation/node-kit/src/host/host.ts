@@ -40,7 +40,8 @@ export interface Host extends AsyncDisposable {
   /**
    * Call this on a node that bootstraps a cluster. It fixes the cluster's identity at once, so that the node still admits new
    * nodes but refuses every other cluster. Resolves with true once the identity is on disk, and with false if the node has
-   * already become part of a cluster with other founders. Throws the disk's errors. Simulated hosts do not have this method.
+   * already become part of a cluster with other founders, or has a `foundingObstacle`. Throws the disk's errors. Simulated hosts
+   * do not have this method.
    */
   beginCluster?(): Promise<boolean>;
   /**
