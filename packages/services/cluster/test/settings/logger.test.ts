@@ -28,6 +28,14 @@ function capture() {
   return { entries, logger, find };
 }
 
+/** Causes one warning, before there is a node. */
+function openWithWarning(variable, options) {
+  process.env[`COTERIE_${variable}`] = "foreign";
+  const opening = openCluster(options);
+  delete process.env[`COTERIE_${variable}`];
+  return opening;
+}
+
 const fail = () => Promise.reject(new Error("no such customer"));
 
 for (const thread of [false, true])
@@ -38,11 +46,16 @@ for (const thread of [false, true])
       const { entries, logger, find } = capture();
       const lines = [];
       const log = (...args) => lines.push(args);
-      const misspelt = { [`sedes${thread}`]: [] };
-      const cluster = await openCluster({ id: "a", directory, thread, logger, log, ...misspelt });
+      const cluster = await openWithWarning(`SHOP_${Number(thread)}`, {
+        id: "a",
+        directory,
+        thread,
+        logger,
+        log,
+      });
       const sender = thread ? { client: cluster.host.id } : { node: "a" };
       t.like(await find(/new data folder/), { level: "info", node: "a" });
-      t.like(await find(/has no option "sedes/), { level: "warn", warning: "CoterieOptionWarning" });
+      t.like(await find(/COTERIE_SHOP_/), { level: "warn", warning: "CoterieOptionWarning" });
 
       const tasks = await cluster.tasks();
       const worker = await tasks.work("mail", fail);
@@ -59,8 +72,8 @@ for (const thread of [false, true])
       t.is(new Set(entries.map(({ msg }) => msg)).size, entries.length);
       t.deepEqual(lines[0], [entries.find(({ level }) => level === "info").msg]);
       t.deepEqual(printed, []);
-      await (await openCluster({ inMemory: true, log() {}, [`later${thread}`]: 1 })).close();
-      t.regex(printed.join(), /has no option "later/, "a closed logger gets no warnings");
+      await (await openWithWarning(`LATER_${Number(thread)}`, { inMemory: true, log() {} })).close();
+      t.regex(printed.join(), /COTERIE_LATER_/, "a closed logger gets no warnings");
     },
   );
 

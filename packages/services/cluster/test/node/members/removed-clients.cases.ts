@@ -1,7 +1,6 @@
 import { Access } from "@coterie/client-protocol/internal/gateway";
 import { acceptSimulated, simulatedLink } from "@coterie/client-protocol/internal/testing";
 import test from "ava";
-import { hashOf } from "../../../src/tokens/tokens.ts";
 import { began, codeOf, sleep } from "../../support/nodes.ts";
 
 for (const remover of ["another node", "a client that knows only this node"])
@@ -39,7 +38,7 @@ test("a removed node answers a forwarded removal that outlasts its regular check
   await nodes.ask("b", () => other.call("cluster.barrier", null));
   // The answer lists the members, and so waits for those that are silent.
   node.on("removed", () => (node.reports = () => sleep(node, 3_000).then(() => new Map())));
-  const head = { method: "DELETE", target: "/members/c?timeoutMs=20000", headers: {}, hash: hashOf(token) };
+  const head = { method: "DELETE", target: "/members/c?timeoutMs=20000", headers: {}, token };
   const options = { isPoll: true, isChange: true, isOnce: true, timeoutMs: 20_000 };
   const answer = await nodes.ask("a", () =>
     link.call("http.request", { ...head, body: new Uint8Array() }, options),

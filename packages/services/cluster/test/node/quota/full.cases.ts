@@ -182,7 +182,7 @@ test("full: runs that together outgrow the reserve end after a restart, with the
         .get("order", id)
         .send("paid")
         .then(() => runsOf(objects).result("order", id, { timeoutMs: 90_000 }));
-    t.deepEqual(await Promise.all(ids.map(end)), Array(15).fill(2));
+    t.deepEqual(await Promise.all(ids.map(end)), Array(16).fill(2));
   });
 });
 
