@@ -19,7 +19,7 @@ import {
   syncResult,
 } from "@coterie/node-kit";
 import { bytes as raw } from "@coterie/state-machine";
-import { openAtomicFile } from "@coterie/storage";
+import { type Disk, openAtomicFile } from "@coterie/storage";
 import { type ChosenEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
 import { OptionError, StoppedError, TimeoutError, ValueTooLargeError } from "../errors.ts";
 import { SynodMessage, SynodRecord } from "../gen/paxos.ts";
@@ -98,14 +98,42 @@ export async function createSynod<Value>(
   }
 }
 
-/** An empty acceptor helps to choose no value while a refused peer may know the chosen one. It can still learn that value. */
+/**
+ * An acceptor with an empty folder helps to choose no value while a refused peer may know the chosen one. It can still learn that
+ * value. A host that runs only agreements never settles, so it names an obstacle for a used folder too.
+ */
 function holdBackWhileObstructed(host: Host, channel: Channel<SynodMessage>): void {
   const receive = channel.receive.bind(channel);
+  let isUsed: boolean | undefined;
   channel.receive = (receiver) =>
     receive((from, message) => {
       const isVote = message.body?.$case === "prepare" || message.body?.$case === "accept";
-      if (!isVote || host.foundingObstacle?.() === undefined) receiver(from, message);
+      if (!isVote || isUsed || host.foundingObstacle?.() === undefined) return receiver(from, message);
+      if (isUsed !== undefined) return;
+      isUsed = false;
+      // The proposer repeats its request.
+      void hasAcceptedAny(host.disk).then((has) => {
+        isUsed = has;
+      });
     });
+}
+
+/** Whether this folder has accepted a value in any agreement. A file that cannot be read proves nothing. */
+async function hasAcceptedAny(disk: Disk): Promise<boolean> {
+  // Another agreement may have the file open, so opening it again must change nothing.
+  const skip = async (): Promise<void> => {};
+  const readOnly: Disk = {
+    open: (path) => disk.open(path),
+    list: (folder) => disk.list(folder),
+    ...{ createFolder: skip, syncFolder: skip, remove: skip, rename: skip },
+  };
+  for (const name of await disk.list("synod").catch(() => [])) {
+    const record = await openAtomicFile(readOnly, `synod/${name}`)
+      .then(({ value }) => value && SynodRecord.decode(value))
+      .catch(() => undefined);
+    if (record?.accepted) return true;
+  }
+  return false;
 }
 
 /** A record contains a value twice, as the accepted and as the chosen value, and must fit into an atomic file. */
@@ -199,6 +227,7 @@ class SynodNode<Value> implements Synod<Value> {
         acceptors,
         mayCommit,
         acceptors.filter(lacksAddress),
+        this.#host.foundingObstacle?.(),
       );
     ask(this.#host.clock.now());
     this.#driver.touch();
@@ -234,11 +263,13 @@ class UndecidedError extends TimeoutError {
     acceptors: readonly string[],
     mayCommit: boolean,
     missing: readonly string[],
+    obstacle: string | undefined,
   ) {
     super(what, timeoutMs, null, mayCommit);
     const retry = mayCommit ? " The value may still be chosen: propose again to learn which one is." : "";
     this.message = `${what} was not answered within ${Math.round(timeoutMs)} ms: are most of the acceptors up, ${acceptors.join(", ")}?${retry}`;
     if (missing.length > 0)
       this.message += ` This host has no address for ${missing.join(", ")}: pass peers to createHost.`;
+    if (obstacle !== undefined) this.message += ` ${obstacle}`;
   }
 }
