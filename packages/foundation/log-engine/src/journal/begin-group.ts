@@ -15,8 +15,11 @@ export async function storeFirstSnapshot(
   { index, term, time, version, chunks }: StateCopy,
   { signal, timeoutMs = Number.POSITIVE_INFINITY }: Wait = {},
 ): Promise<void> {
-  const obstacle = host.foundingObstacle?.();
-  if (obstacle !== undefined) throw new protocol.errors.GroupStateError(obstacle);
+  const checkObstacle = (): void => {
+    const obstacle = host.foundingObstacle?.();
+    if (obstacle !== undefined) throw new protocol.errors.GroupStateError(obstacle);
+  };
+  checkObstacle();
   const deadline = host.clock.now() + timeoutMs;
   const { configuration } = bootstrap(host.id, { group, voters: [host.id] }, drawGroupId(host, group));
   const snapshots = await GroupSnapshots.open(host, protocol, group, false);
@@ -24,6 +27,7 @@ export async function storeFirstSnapshot(
   const meta = { index, term, time, version, configuration, configurationIndex: 0 };
   await snapshots.write(meta, chunks, () => {
     signal?.throwIfAborted();
+    checkObstacle();
     if (host.clock.now() > deadline)
       throw new TimeoutError(`The snapshot of group "${group}" was not stored within ${timeoutMs} ms.`, {
         mayCommit: false,

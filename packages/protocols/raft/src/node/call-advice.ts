@@ -96,3 +96,9 @@ export function noteMissingAddresses(
   const text = ` This host has no address for ${missing.join(", ")}: pass peers to createHost.`;
   if (missing.length > 0 && !error.message.endsWith(text)) error.message += text;
 }
+
+/** Adds to the message of a timeout why the host lets no group begin. */
+export function noteObstacle(error: unknown, obstacle: string | undefined): void {
+  if (error instanceof TimeoutError && obstacle !== undefined && !error.message.includes(obstacle))
+    error.message += ` ${obstacle}`;
+}

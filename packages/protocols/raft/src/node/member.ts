@@ -25,7 +25,7 @@ import type { LeaderCore } from "../core/leader-core.ts";
 import { waitsForAllTimeouts } from "../core/lost-disks/disk-identity.ts";
 import { reasonOf, type StrangerEffect } from "../core/lost-disks/stranger-reason.ts";
 import type { LeaderEffect, LeaderMessage } from "../core/replication-state.ts";
-import { CallOptions, eventNames, noteMissingAddresses, rejecting } from "./call-advice.ts";
+import { CallOptions, eventNames, noteMissingAddresses, noteObstacle, rejecting } from "./call-advice.ts";
 import { ChangeReports } from "./change-reports.ts";
 import type { ConsensusOptions } from "./consensus-options.ts";
 import { coreOptionsOf, isSoleFounder, type SharedParts } from "./core-options.ts";
@@ -189,7 +189,7 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
         group,
         electionTimeoutMs,
         () => this.inspect().members.voters,
-        () => this.#removal.text,
+        () => this.#removal.text ?? this.#obstacle(),
       );
     const channel = this.#removal.overhear(this.#noLeaderWarning?.overhear(opened.channel) ?? opened.channel);
     const stopHints = host.transport.onUnreachable?.((peer) => {
@@ -235,8 +235,13 @@ export class ConsensusNode<Body extends MessageBody, Command, Result, Query, Ans
     this.#removeMetrics = host.measure(`${name}_${group}`, () => this.metrics(), description);
   }
 
+  #obstacle(): string | undefined {
+    return this.inspect().log.lastIndex === 0 ? this.#host.foundingObstacle?.() : undefined;
+  }
+
   readonly #explain = (error: unknown): never => {
     noteMissingAddresses(error, this.#host, this.inspect().members.voters);
+    noteObstacle(error, this.#obstacle());
     return this.#removal.explain(error);
   };
 

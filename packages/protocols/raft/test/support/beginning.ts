@@ -78,7 +78,11 @@ export function testBeginning(name, create, beginFrom) {
       });
       g.world.crash("n3");
       const leaders = () => ["n1", "n2"].flatMap((id) => g.world.node(id).status().leader ?? []);
-      await g.world.runFor(10_000);
+      await t.throwsAsync(
+        g.world.call("n1", (member) => member.barrier({ timeoutMs: 11_000 })),
+        { name: "TimeoutError", message: /n3 is refused/ },
+      );
+      t.regex(g.warnings.join(), /n3 is refused/);
       obstacle = undefined;
       await g.world.runFor(2_000);
       t.deepEqual(leaders(), []);
@@ -97,6 +101,15 @@ export function testBeginning(name, create, beginFrom) {
     await t.throwsAsync(
       g.world.call("n2", () => beginFrom(hosts.n2, "other", copy)),
       { name: "GroupStateError", message: "A peer is refused." },
+    );
+    async function* meetsPeer() {
+      yield* copy.slice(0, -2);
+      hosts.n1.foundingObstacle = () => "A peer was refused during the copy.";
+      yield* copy.slice(-2);
+    }
+    await t.throwsAsync(
+      g.world.call("n1", () => beginFrom(hosts.n1, "other", meetsPeer())),
+      { name: "GroupStateError", message: /during the copy/ },
     );
   });
 
