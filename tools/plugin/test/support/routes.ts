@@ -1,4 +1,4 @@
-// Takes the place of a generated app's routes.ts, as a user's own code does. It works in every release, including 1.0.0.
+// Takes the place of a generated app's routes.ts, as a user's own code does.
 import { once } from "node:events";
 
 export async function route(stack, request, response, stopping): Promise<void> {
