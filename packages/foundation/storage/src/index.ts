@@ -2,7 +2,12 @@ export type { Disk, DiskFile } from "@coterie/ports";
 export { fileDisk } from "#node/disk/file-disk";
 export { lockFolder } from "#node/disk/folder-lock";
 export { crc32 } from "#node/journal/checksum";
-export { type AtomicFile, type AtomicFileOptions, openAtomicFile } from "./atomic-file/atomic-file.ts";
+export {
+  type AtomicFile,
+  type AtomicFileOptions,
+  openAtomicFile,
+  readAtomicFile,
+} from "./atomic-file/atomic-file.ts";
 export { type MirroredFile, openMirroredFile, readMirroredFile } from "./atomic-file/mirrored-file.ts";
 export { type DiskRoom, diskRoomOf, type RoomHost } from "./disk/disk-room.ts";
 export type { FileDiskOptions } from "./disk/file-disk.ts";

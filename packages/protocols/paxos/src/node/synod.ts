@@ -19,7 +19,7 @@ import {
   syncResult,
 } from "@coterie/node-kit";
 import { bytes as raw } from "@coterie/state-machine";
-import { type Disk, openAtomicFile } from "@coterie/storage";
+import { type Disk, openAtomicFile, readAtomicFile } from "@coterie/storage";
 import { type ChosenEffect, quorumsText, SynodCore } from "../core/synod/synod-core.ts";
 import { OptionError, StoppedError, TimeoutError, ValueTooLargeError } from "../errors.ts";
 import { SynodMessage, SynodRecord } from "../gen/paxos.ts";
@@ -120,16 +120,9 @@ function holdBackWhileObstructed(host: Host, channel: Channel<SynodMessage>): vo
 
 /** Whether this folder has accepted a value in any agreement. A file that cannot be read proves nothing. */
 async function hasAcceptedAny(disk: Disk): Promise<boolean> {
-  // Another agreement may have the file open, so opening it again must change nothing.
-  const skip = async (): Promise<void> => {};
-  const readOnly: Disk = {
-    open: (path) => disk.open(path),
-    list: (folder) => disk.list(folder),
-    ...{ createFolder: skip, syncFolder: skip, remove: skip, rename: skip },
-  };
   for (const name of await disk.list("synod").catch(() => [])) {
-    const record = await openAtomicFile(readOnly, `synod/${name}`)
-      .then(({ value }) => value && SynodRecord.decode(value))
+    const record = await readAtomicFile(disk, `synod/${name}`)
+      .then((value) => value && SynodRecord.decode(value))
       .catch(() => undefined);
     if (record?.accepted) return true;
   }

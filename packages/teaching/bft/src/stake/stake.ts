@@ -66,7 +66,9 @@ export function stake(
   const { chain, validators, balances = {}, validatorsMax = 100 } = options;
   refuseUnknown("stake", options, optionNames, OptionError);
   if (balances instanceof Map)
-    throw new OptionError("The balances of stake must be a plain object. Pass Object.fromEntries(balances).");
+    throw new OptionError(
+      "The balances of stake must be a plain object. Pass Object.fromEntries(balances) to a new chain. A chain that began with a Map has no first balances, so omit them there.",
+    );
   if (options.punishment! > 1)
     throw new OptionError("The punishment of stake is a fraction. For 5 %, write 0.05.");
   const amounts = [...Object.values(balances), ...validators.map(({ power = 1 }) => power)];
