@@ -74,8 +74,8 @@ export const isReplayed = (object: RunObject): boolean => object.memory.has(Exec
 interface Next {
   readonly cause: Cause;
   readonly take?: () => void;
-  /** Stores what only this process knows of the cause. */
-  readonly keep?: () => void;
+  /** All steps that can end now. */
+  readonly ended?: readonly Ready[];
 }
 
 class Advance {
@@ -228,7 +228,7 @@ class Advance {
       execution.nextNumber = firstNumber ?? execution.nextNumber;
       const commands = await execution.turn(cause, now);
       if (execution.mistake) {
-        next.keep?.();
+        await this.#keep(next.ended ?? []);
         return execution.mistake;
       }
       next.take?.();
@@ -275,6 +275,18 @@ class Advance {
     this.#parkIfExhausted();
     this.#object.memory.set(Execution, { execution, digest: run.digest });
     if (this.#hasMore) this.#continueInNextCall();
+  }
+
+  /** Stores the outcomes of attempts that the function cannot take. Only this process knows them. */
+  async #keep(ended: readonly Ready[]): Promise<void> {
+    let [count, bytes] = [0, 0];
+    for (const { step, at, read } of ended) {
+      if (step.kind !== "step" || step.report) continue;
+      if (count++ >= turnsPerCallMax || bytes >= bytesPerCallMax) return this.#continueInNextCall();
+      const outcome = await read();
+      step.report = { item: this.#object.items.add(outcome), at };
+      bytes += Buffer.byteLength(encode(outcome, "The history"));
+    }
   }
 
   #continueInNextCall(): void {
@@ -325,17 +337,18 @@ class Advance {
     const run = this.#run;
     if (run.turns === 0) return { cause: { type: "start" } };
     let first: Ready | undefined;
+    const ended: Ready[] = [];
     const isWindingDown = this.#isWindingDown(execution);
     for (const step of run.open) {
       // Work that has ended is recorded before a cancellation, so that the function can compensate for it.
       if (step.stop || (isWindingDown && isWait(step))) continue;
       const ready = this.#steps.check(step, execution.open.get(step.number)!);
+      if (ready !== undefined) ended.push(ready);
       if (ready !== undefined && (first === undefined || ready.at < first.at)) first = ready;
     }
     if (first === undefined) return isWindingDown ? this.#windDown(execution) : undefined;
-    const outcome = await first.read();
-    const { value, error } = outcome;
-    const { step, at } = first;
+    const { value, error } = await first.read();
+    const { step } = first;
     const command = execution.open.get(step.number)!;
     const status = error === undefined ? "completed" : "failed";
     const info = { ...describeStep(run, step), error: error ?? step.error, endedAt: this.#steps.now };
@@ -356,9 +369,7 @@ class Advance {
         if (isWait(step)) recordWait(this.#object, command, error);
         this.#steps.remove(step);
       },
-      keep: () => {
-        if (step.kind === "step") step.report ??= { item: this.#object.items.add(outcome), at };
-      },
+      ended,
     };
   }
 

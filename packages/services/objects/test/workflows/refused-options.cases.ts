@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { until } from "@coterie/test-support";
 import test from "ava";
 import { defineWorkflow, runsOf } from "../../src/workflows/index.ts";
 import { testObjects } from "../support/test-objects.ts";
@@ -111,6 +112,36 @@ test("refused options: the event, failure or timeout before the mistake is kept"
     await correct();
     t.like(await get(), { status: "completed", output: [expected, "done"] });
   }
+});
+
+test("refused options: the outcomes of parallel steps that end behind the mistake are kept", async (t) => {
+  const log: string[] = [];
+  const gate = Promise.withResolvers<void>();
+  const late = (name: string) => async () => {
+    await gate.promise;
+    log.push(name);
+    if (name === "decline") throw new Error("Declined");
+  };
+  const definitions = (options) => ({
+    flow: defineWorkflow({
+      async run(run) {
+        const ends = await Promise.allSettled([
+          run.step("first", done).then(() => run.step("x", done, options)),
+          ...["charge", "decline"].map((name) => run.step(name, late(name), { attemptsMax: 1 })),
+        ]);
+        return ends.map(({ status }) => status);
+      },
+    }),
+  });
+  await using objects = await testObjects(definitions({ retries: 0 }), { workWaitMs: 60_000 });
+  await objects.get("flow", "1").start();
+  await until(() => objects.warnings.some((text) => text.includes("is blocked")));
+  gate.resolve();
+  await objects.advance(20_000);
+  await objects.restart(definitions({}));
+  await objects.advance(hour);
+  t.deepEqual(await runsOf(objects).result("flow", "1"), ["fulfilled", "fulfilled", "rejected"]);
+  t.deepEqual(log, ["charge", "decline"]);
 });
 
 test("refused options: a mistake in the cleanup delays a cancellation, and force ends the run", async (t) => {
