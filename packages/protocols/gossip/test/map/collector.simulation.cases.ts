@@ -107,6 +107,16 @@ test("a node that is only pulled from keeps no tombstones", async (t) => {
   t.like(world.node("a").metrics(), { dormant: 0, forgotten_total: 1 });
 });
 
+test("a node that is only pulled from keeps no tombstones after it has lost its folder", async (t) => {
+  const { world, expire } = maps({ a: "", b: "a" }, { b: { mode: "pull" } });
+  await expire("a", "x");
+  world.crash("a");
+  world.wipe("a");
+  world.start("a");
+  await expire("a", "y");
+  t.like(world.node("a").metrics(), { dormant: 0, forgotten_total: 1 });
+});
+
 test("a busy node that is only pulled from collects tombstones, unless it lacks its peer's values", async (t) => {
   for (const own of ["", "y"]) {
     const lists = { a: "", b: "" };

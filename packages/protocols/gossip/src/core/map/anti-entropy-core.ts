@@ -219,6 +219,10 @@ export class AntiEntropyCore implements Core<SyncMessage, never, SlowPeer | Disc
       this.#options.collector?.pushed(from, request, now);
     if (this.#session?.isCatchingUp) answer.catchingUp = true;
     if (this.#options.collector?.isPartialFor(from)) answer.partial = true;
+    // A peer that only pulls sends no final request while it does not trust this node. Equal roots then show a complete sync,
+    // without which this node would keep its tombstones. Revision 0 earns no trust.
+    if (!request.push && request.syncState && answer.same.includes(0) && !this.#replica.syncState.hasSynced)
+      this.#replica.markSynced(from, request.syncState.store, 0);
     this.#send(from, { $case: "answer", value: answer });
   }
 
