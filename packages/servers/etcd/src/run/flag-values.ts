@@ -51,6 +51,11 @@ export class FlagValues {
     );
   }
 
+  /** Whether the flag was given, even with an empty value. */
+  has(name: string): boolean {
+    return this.#values.has(name);
+  }
+
   text(name: string): string | undefined {
     return this.#values.get(name) || undefined;
   }

@@ -31,13 +31,21 @@ function membersOf(
   flags: FlagValues,
 ): { readonly name: string; readonly at: string; readonly url: string }[] {
   const flag = flags.text("members") === undefined ? "initial-cluster" : "members";
-  return flags.list(flag).map((entry) => {
+  const members = flags.list(flag).map((entry) => {
     const [, name, scheme = "http://", at] = /^([\w.-]+)=(https?:\/\/)?(.+:\d+)\/?$/.exec(entry) ?? [];
     if (name !== undefined && at !== undefined) return { name, at, url: scheme + at };
     throw new EtcdOptionError(
       `--${flag} must be a comma-separated list of NAME=HOST:PORT, and ${JSON.stringify(entry)} is not.`,
     );
   });
+  if (members.length === 0 && flags.has("members"))
+    throw new EtcdOptionError("--members is empty. To run a single server, leave it out.");
+  // In etcd's --initial-cluster, a member may have several URLs.
+  const repeats = (key: "name" | "at"): boolean =>
+    new Set(members.map((one) => one[key])).size < members.length;
+  if (flag === "members" && (repeats("name") || repeats("at")))
+    throw new EtcdOptionError("--members repeats a name or an address. Each member needs its own.");
+  return members;
 }
 
 /** The server has one port for members. For several addresses, it listens on all interfaces. */
