@@ -12,7 +12,7 @@ export function serve(host: Host, queues: Queues, accessOf?: (client: NodeId) =>
   const scheduler = new Scheduler(host, queues);
   const services = {
     queues: async (gateway: Gateway) => queuesMethods(gateway, queues),
-    tasks: async (gateway: Gateway) => tasksMethods(gateway, queues, scheduler),
+    tasks: async () => tasksMethods(queues, scheduler),
   };
   serveSimulated(new Gateway(host, { services }), accessOf);
   return scheduler;

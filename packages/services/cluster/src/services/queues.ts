@@ -37,7 +37,7 @@ export const queuesService: ServiceDescription<Queues> = {
   beforeLastUpload: (queues) => (queues as BaseQueues).whenSettled(),
   methods: {
     queues: (gateway, queues) => queuesMethods(gateway, queues, { guard: guardReservedQueues }),
-    tasks: (gateway, queues) => tasksMethods(gateway, queues, schedulerOf(queues)),
+    tasks: (_, queues) => tasksMethods(queues, schedulerOf(queues)),
   },
   endSessions: (queues, { host, ids }) => endFormerSessions(host, queues, ids),
 };

@@ -3,7 +3,6 @@ import {
   type Check,
   fieldsOf,
   flag,
-  type Gateway,
   listOf,
   type Methods,
   oneOf,
@@ -67,7 +66,7 @@ const changeFields = {
 const scopeOf = (queue: string): string => (/^(coterie|replies)\./.test(queue) ? "" : queue);
 
 /** What `remoteTasks` calls in addition to the queues: the stored schedules. The service's name is `tasks`. */
-export function tasksMethods(_gateway: Gateway, queues: Queues, scheduler: Scheduler): Methods {
+export function tasksMethods(queues: Queues, scheduler: Scheduler): Methods {
   const clients = new WeakMap<Caller, { readonly store: ScheduleStore; declared: number }>();
   const clientOf = (caller: Caller): { readonly store: ScheduleStore; declared: number } => {
     const { id, access } = caller;
