@@ -83,6 +83,8 @@ export async function openNode(options: ClusterOptions, mode: NodeMode): Promise
     stack.defer(() => log.close());
     const early: string[] = [];
     let report = (text: string): void => void early.push(text);
+    // If `createHost` fails, the next start may not be the first.
+    if (settings.isFirstStart) await settings.store();
     const real: Host = await createHost({
       id,
       cluster,

@@ -67,7 +67,7 @@ interface SecretParts extends GivenSecrets {
 
 interface ChosenSecret {
   readonly secret: string | undefined;
-  /** Notes the choice in the folder, for the next start. The caller must hold the folder. */
+  /** Notes the choice in the folder, for the next start. The caller must hold a folder that has data. */
   readonly store: () => Promise<void>;
 }
 
@@ -88,6 +88,7 @@ export async function chooseSecret(parts: SecretParts): Promise<ChosenSecret> {
   const chosen = parts.previousSecret === undefined ? await ofCluster() : trimmed;
   const store = async (): Promise<void> => {
     if (disk === undefined) return;
+    await disk.createFolder("host");
     if (chosen === secret) await disk.remove(`host/${marker}`);
     else await (await disk.open(`host/${marker}`, { create: true }))[Symbol.asyncDispose]();
     await disk.syncFolder("host");

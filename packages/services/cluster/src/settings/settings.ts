@@ -205,7 +205,7 @@ export interface SettingsAtStart extends NodeSettings {
   readonly id: NodeId;
   readonly secrets: readonly string[];
   readonly isFirstStart: boolean;
-  /** Call this once the node holds its folder. */
+  /** Call this once the node holds its folder, and also before a first start creates it. */
   readonly store: () => Promise<void>;
 }
 

@@ -42,7 +42,6 @@ const check = (options: NodeOptions) => settingsAtStart({ ...options, log: (line
 
 async function start(options: NodeOptions) {
   const settings = await check(options);
-  if (options.secret !== undefined) mkdirSync(join(settings.directory, "host"), { recursive: true });
   await settings.store();
   return settings;
 }
@@ -180,6 +179,16 @@ test.serial(
 );
 
 const trimmed = "6f1c0d9e8b7a65432f1e0d9c8b7a6543";
+
+test.serial("a first start that finds its port in use does not change the form of the secret", async (t) => {
+  enter("busy");
+  const secret = `${trimmed}\n`;
+  await using other = await literalNode("other");
+  await t.throwsAsync(openCluster({ secret, listen: other.transport.address, log() {} }), {
+    name: "AddressInUseError",
+  });
+  t.like(await check({ secret }), { secret: trimmed, isFirstStart: false });
+});
 
 test.serial("a new node ignores the line break after its secret, also when it starts again", async (t) => {
   enter("trimmed");
