@@ -1,5 +1,5 @@
 import { systemClock } from "@coterie/host";
-import { errorText, warnOfSetting, withTimeLimit } from "@coterie/node-kit";
+import { errorText, refuseUnknown, warnOfSetting, withTimeLimit } from "@coterie/node-kit";
 import type { GroupsRecoveryReport } from "@coterie/raft";
 import { inStoppedNode } from "@coterie/server-shell/internal";
 import { Archive } from "./backup/format/archive.ts";
@@ -7,6 +7,7 @@ import { openBranches } from "./backup/format/branches.ts";
 import { timeText } from "./backup/format/times.ts";
 import { defaultBranch } from "./backup/ownership/policy.ts";
 import { archiveSettings, hasBackup } from "./backup/settings.ts";
+import { optionNames } from "./cluster-options.ts";
 import { ClusterOptionError } from "./errors.ts";
 import { recoverOn } from "./recovery/recovery.ts";
 import { settingsOf } from "./settings/settings.ts";
@@ -24,11 +25,13 @@ export interface RecoverOptions {
  * until they start with empty folders. If the call is interrupted, the node does not start until you repeat the call.
  * Warns if the backup at `COTERIE_BACKUP_URL` has writes that the node lacks, and sets `isBehindBackup`.
  *
- * Throws `ClusterOptionError` if no node has used the folder, `FolderInUseError` if the node is running, and `NewerDataError`.
+ * Throws `ClusterOptionError` for an unknown option or if no node has used the folder, `FolderInUseError` if the node is running, and `NewerDataError`.
  */
 export async function recoverCluster(
   options: RecoverOptions = {},
 ): Promise<GroupsRecoveryReport & { readonly isBehindBackup?: boolean }> {
+  // A program may pass the options of its node.
+  refuseUnknown("recoverCluster", options, { ...optionNames, acceptLoss: true }, ClusterOptionError);
   const { directory } = settingsOf(options);
   const acceptLoss = options.acceptLoss === true;
   const report = await inStoppedNode(

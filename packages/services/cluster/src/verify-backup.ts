@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock, type Wait } from "@coterie/host";
-import { checkNode, errorText, withTimeLimit } from "@coterie/node-kit";
+import { checkNode, errorText, refuseUnknown, withTimeLimit } from "@coterie/node-kit";
 import { SnapshotFormatError } from "@coterie/state-machine";
 import { Archive, type ArchiveSettings, BucketError, foreignSegment } from "./backup/format/archive.ts";
 import { checkBackup } from "./backup/format/backup-file.ts";
@@ -17,12 +17,13 @@ import { type BackupRange, findRanges, noBase } from "./backup/restore/points.ts
 import {
   archiveSettings,
   type BackupLocation,
+  backupNames,
   branchOf,
   type RestoreOptions,
   type RestoreSettings,
   timeOf,
 } from "./backup/settings.ts";
-import { ClusterBackupError } from "./errors.ts";
+import { ClusterBackupError, ClusterOptionError } from "./errors.ts";
 import { openNode } from "./node/open-node.ts";
 import type { ServicesOptions } from "./services/options.ts";
 
@@ -53,9 +54,15 @@ export interface BackupReport {
 }
 
 const problemsMax = 100;
+/** A program may pass one object to both functions, and as the option `backup`. */
+const optionNames: Readonly<Record<keyof VerifyOptions, unknown>> = {
+  ...backupNames,
+  ...{ at: true, branch: true, documents: true, log: true, signal: true, timeoutMs: true },
+};
 
 /** Lists the time spans that a continuous backup can restore. Throws `ClusterOptionError`, `ClusterBackupError`, or the signal's reason. */
 export async function listBackup(options: ListOptions = {}): Promise<readonly BackupRange[]> {
+  refuseUnknown("listBackup", options, optionNames, ClusterOptionError);
   return limited(options, async (signal) => {
     const archive = openArchive(archiveSettings(options), options, signal);
     const ranges = await findRanges(archive);
@@ -70,6 +77,7 @@ export async function listBackup(options: ListOptions = {}): Promise<readonly Ba
  * machine cannot run the trial.
  */
 export async function verifyBackup(options: VerifyOptions = {}): Promise<BackupReport> {
+  refuseUnknown("verifyBackup", options, optionNames, ClusterOptionError);
   return limited(options, (signal) => verify(options, signal));
 }
 
@@ -203,6 +211,7 @@ async function tryRestore(
       secret: "",
       previousSecret: "",
       certificates: false as const,
+      restore: restore.bucket.url,
     };
     let time = 0;
     const onRestored = (takenAt: number): void => {

@@ -88,6 +88,10 @@ const locationNames: Readonly<Record<keyof BackupLocation, true>> = {
   ...{ url: true, key: true, endpoint: true, region: true },
   ...{ accessKeyId: true, secretAccessKey: true, sessionToken: true, credentials: true },
 };
+export const backupNames: Readonly<Record<keyof BackupOptions, unknown>> = {
+  ...locationNames,
+  ...limitsTable,
+};
 export const keyLengthMin = 32;
 /** The time to restore may come from a machine whose clock is ahead. */
 const clockSkewMs = 60_000;
@@ -124,7 +128,7 @@ export function backupSettings(
   if (options !== undefined && (typeof options !== "object" || options === null))
     throw new ClusterOptionError("backup must be an object such as { url, key }, or false.");
   const given = options ?? {};
-  refuseUnknown("backup", given, { ...locationNames, ...limitsTable }, ClusterOptionError);
+  refuseUnknown("backup", given, backupNames, ClusterOptionError);
   const { retentionMs = retentionIn(env), intervalMs = intervalIn(env), backlogBytesMax } = given;
   const limits = { retentionMs, intervalMs, backlogBytesMax } as BackupLimits;
   const { bucket, key } = archiveSettings(given, env);

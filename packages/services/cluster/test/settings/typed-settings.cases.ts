@@ -8,7 +8,7 @@ import { Archive } from "../../src/backup/format/archive.ts";
 import { Encryption, WrongKeyError } from "../../src/backup/format/encryption.ts";
 import { backupSettings, restoreSettings } from "../../src/backup/settings.ts";
 import { checkKey } from "../../src/backup/weak-key.ts";
-import { openCluster } from "../../src/index.ts";
+import { listBackup, openCluster, recoverCluster, verifyBackup } from "../../src/index.ts";
 import { settingsOf } from "../../src/settings/settings.ts";
 import { gatewaySettings } from "../../src/tokens/token-options.ts";
 
@@ -140,8 +140,27 @@ test.serial(
     await warns(/local folder .*off/, () =>
       t.truthy(backupWith({ COTERIE_BACKUP_URL: "off" }), "an existing backup goes on"),
     );
+    mkdirSync("restored/branches", { recursive: true });
+    t.truthy(backupWith({ COTERIE_BACKUP_URL: "restored" }), "also once its first branch is pruned");
   },
 );
+
+test("the functions for operators refuse unknown options", async (t) => {
+  for (const call of [listBackup, verifyBackup, recoverCluster])
+    await t.throwsAsync(call({ folder: "data" }), { code, message: /has no option "folder"/ });
+});
+
+test.serial("a backup can be verified where the cluster's name has quotes [slow]", async (t) => {
+  const root = mkdtempSync(join(tmpdir(), "settings-"));
+  t.teardown(() => rmSync(root, { recursive: true }));
+  const backup = { url: join(root, "backup"), key, intervalMs: 100 };
+  const node = await openCluster({ directory: join(root, "data"), backup, log() {} });
+  await (await node.store()).put("key", "value");
+  await node.close();
+  process.env.COTERIE_CLUSTER = '"shop"';
+  t.teardown(() => delete process.env.COTERIE_CLUSTER);
+  t.like(await verifyBackup(backup), { problems: [], restored: { keys: 1 } });
+});
 
 test("each form of a key opens the objects of the other forms", (t) => {
   const forms = [key, `${key}\n`, `\uFEFF${key} \r\n`, `"${key}"\n`].map((form) => new Encryption(form));

@@ -19,7 +19,7 @@ const temporaryFileSystems: ReadonlyMap<number, string> = new Map([
 /** Throws `ClusterOptionError` for a relative path, which may be a bucket without `s3://`. Only warns if a backup is there already. */
 export function checkRelativeFolder(path: string): void {
   if (isAbsolute(path)) return;
-  if (!existsSync(join(path, folders.bases)) && !existsSync(join(path, folders.log))) {
+  if (![folders.bases, folders.log, folders.branches].some((name) => existsSync(join(path, name)))) {
     // An address may contain a password, so the message does not quote it.
     const mistake = mistakeIn(path) ?? "A relative path depends on the working directory.";
     throw new ClusterOptionError(`${setting} must be ${advice}. ${mistake}`);
