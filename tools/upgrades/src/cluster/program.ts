@@ -87,7 +87,7 @@ export async function load(duties: readonly Duty[], ledger: string, release: Rel
   if (duties.includes("edit")) {
     const documents = await cluster.documents(wait);
     const handle = await documents.open("list");
-    loops.push(repeat("document", (id) => handle.change((text: Text) => text.insert(0, `${id}\n`))));
+    loops.push(repeat("document", (id) => handle.change((text) => (text as Text).insert(0, `${id}\n`))));
   }
   if (duties.every((duty) => duty === "edit")) return;
 
