@@ -44,6 +44,7 @@ import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.t
 import type { ClientDescription } from "../services/description.ts";
 import { clientServices } from "../services/on-clients.ts";
 import type { ServicesOptions } from "../services/options.ts";
+import { checkOpening, checkReady } from "../services/options.ts";
 import { remoteTokens, type Tokens } from "../tokens/tokens.ts";
 import { onlyOnNodes } from "./client-host.ts";
 import { clusterErrors, type LocalNode, type NodeView, remoteBackup } from "./node-view.ts";
@@ -127,6 +128,7 @@ export class ClusterClient implements ClusterHandle {
 
   /** The gateway opens a service at the first call of a method. That may take longer than a call may, so the client waits here. */
   async #service<Service extends AsyncDisposable>(name: string, wait: Wait): Promise<Service> {
+    checkOpening(name, wait);
     const description = this.#serviceList.find((one) => one.name === name);
     // Running work may ask for an open service during its grace period.
     const deadline = this.#begin(wait, defaultWaitMs, description && this.#services.has(description));
@@ -189,6 +191,7 @@ export class ClusterClient implements ClusterHandle {
   }
 
   async ready({ allVoters = false, ...wait }: ReadyOptions = {}): Promise<void> {
+    checkReady(wait);
     const deadline = this.#begin(wait);
     if (this.#local?.isRemoved) throw new StoppedError("The node has left the cluster. Stop its processes.");
     // A client with a URL may use any node, so it is ready if the cluster works.
@@ -221,6 +224,7 @@ export class ClusterClient implements ClusterHandle {
   }
 
   async documents(wait: Wait = {}): Promise<DocumentServer & DocumentOpener> {
+    checkOpening("documents", wait);
     return this.#node("documents").documents(this.#begin(wait).rest());
   }
 

@@ -32,6 +32,7 @@ import { prometheusText } from "../metrics/prometheus.ts";
 import type { MetricsHistory, MetricsHistoryOptions } from "../metrics-history.ts";
 import { awaitsVote } from "../peers/groups.ts";
 import { moveLeader } from "../peers/move-leader.ts";
+import { checkReady } from "../services/options.ts";
 import { schedulerOf } from "../services/queues.ts";
 import type { TokenKeeper } from "../tokens/token-keeper.ts";
 import { hashOf, type Tokens } from "../tokens/tokens.ts";
@@ -185,6 +186,7 @@ export class ClusterNode implements ClusterHandle {
   }
 
   async #ready({ allVoters = false, ...wait }: ReadyOptions): Promise<void> {
+    checkReady(wait);
     const { life, groups, problems, used, readiness } = this.#parts;
     const deadline = life.begin(wait);
     const { id } = this.host;

@@ -5,7 +5,8 @@ import { join, resolve } from "node:path";
 import { createMembership, withSeedLookup } from "@coterie/gossip";
 import { createHost, type Host, OutdatedFolderError } from "@coterie/host";
 import { PartStack, useMiddleware } from "@coterie/host/internal";
-import { errorText, openLog } from "@coterie/node-kit";
+import { errorText, openLog, refuseUnknown } from "@coterie/node-kit";
+import { consensusOptionNames } from "@coterie/raft/internal/leader";
 import { memoryDisk } from "@coterie/storage";
 import { InsecureAddressError, keysFromSecrets } from "@coterie/transport";
 import { autoSettings, isAuto } from "../backup/restore/auto-restore.ts";
@@ -19,7 +20,7 @@ import {
 } from "../backup/settings.ts";
 import { checkKey } from "../backup/weak-key.ts";
 import { type ClusterOptions, informing, logOf } from "../cluster-options.ts";
-import { ClusterBackupError } from "../errors.ts";
+import { ClusterBackupError, ClusterOptionError } from "../errors.ts";
 import { LocalClients } from "../local/local-clients.ts";
 import type { Endpoint } from "../local/local-socket.ts";
 import { sharedSettings } from "../local/shared-settings.ts";
@@ -55,8 +56,15 @@ export interface NodeMode {
   readonly trial?: { readonly restore: RestoreSettings; readonly onRestored: (time: number) => void };
 }
 
+/** The log would refuse the others only after the store was founded, for example without its shards. */
+const storeOptionNames: readonly string[] = [
+  ...["inMemory", "folder", "shards", "replicas", "historyMs", "colocatesLeaders"],
+  ...Object.keys(consensusOptionNames),
+];
+
 /** Starts a node in this thread. Unless it is exclusive or in memory, it serves the other processes of its folder. Throws like `openCluster`. */
 export async function openNode(options: ClusterOptions, mode: NodeMode): Promise<ClusterNode> {
+  refuseUnknown("The option store", options.store, storeOptionNames, ClusterOptionError);
   const gateway = withTokenVariable(options.gateway);
   // Only the process that gets the folder tells about it.
   const lines: string[] = [];

@@ -8,6 +8,7 @@ import { type ClusterRecord, founding, type RecordLog } from "../core/record.ts"
 import type { ShardCounts } from "../core/shard-nodes.ts";
 import { problemsOf } from "../problems/problem-watch.ts";
 import { demandKnownServices, type ServiceList } from "../services/list.ts";
+import { checkOpening } from "../services/options.ts";
 import { patienceMs, warnOfNoLeader } from "./founding/first-start.ts";
 import type { Origin } from "./founding/origin.ts";
 import type { NodeLife } from "./node-life.ts";
@@ -86,6 +87,7 @@ export class UsedServices {
 
   /** Resolves with a service once this node has caught up with it. */
   async use<Service extends AsyncDisposable>(name: string, wait: Wait): Promise<Service> {
+    checkOpening(name, wait);
     const { host, record, life, counts } = this.#parts;
     const deadline = life.begin(wait);
     life.demandMember();

@@ -1,5 +1,6 @@
 import type { CoordinationOptions } from "@coterie/coordination";
 import type { ServeOptions } from "@coterie/crdt-sync";
+import type { Wait } from "@coterie/host";
 import { refuseUnknown } from "@coterie/node-kit";
 import type { QueuesOptions } from "@coterie/queue";
 import type { StoreOptions } from "@coterie/store";
@@ -43,7 +44,7 @@ export interface ServicesOptions {
 
 type Checked = Exclude<keyof ServicesOptions, "store">;
 
-/** The store passes other options to its log, which checks them. */
+/** A node checks the store's options, because they include those of its log. */
 const optionNames: { readonly [Name in Checked]: Record<keyof NonNullable<ServicesOptions[Name]>, true> } = {
   coordination: { leaseMs: true, clockDriftMax: true, timeoutMs: true },
   queues: { cluster: true, clusters: true, leaseMs: true, timeoutMs: true, inMemory: true },
@@ -61,6 +62,21 @@ export function checkServicesOptions(options: ServicesOptions): void {
   for (const [name, known] of Object.entries(optionNames))
     refuseUnknown(`The option ${name}`, options[name as Checked], known, ClusterOptionError);
 }
+
+/** The call that opens a service takes none of its options. Ignoring one, such as `authorize`, could open it to everyone. */
+export function checkOpening(service: string, wait: Wait): void {
+  const [name] =
+    Object.entries(wait ?? {}).find(([key, value]) => value !== undefined && !waitNames.includes(key)) ?? [];
+  if (name !== undefined)
+    throw new ClusterOptionError(
+      `${service}() has no option "${name}", only signal and timeoutMs. Pass the options of a service to openCluster, as in { ${service}: { ... } }.`,
+    );
+}
+
+const waitNames: readonly string[] = ["signal", "timeoutMs"];
+
+export const checkReady = (wait: Wait): void =>
+  refuseUnknown("ready", wait, ["allVoters", ...waitNames], ClusterOptionError);
 
 export interface SnapshotOptions {
   readonly snapshotEntries: number;

@@ -145,6 +145,20 @@ test.serial(
   },
 );
 
+test("a node refuses an unknown option of the store before it founds anything", async (t) => {
+  await t.throwsAsync(openCluster({ inMemory: true, store: { shard: 3 } }), {
+    code,
+    message: /Did you mean shards/,
+  });
+});
+
+test("the calls that open a service refuse its options, and ready a misspelled one", async (t) => {
+  await using cluster = await openCluster({ inMemory: true, log() {} });
+  await t.throwsAsync(cluster.documents({ authorize: () => "read" }), { code, message: /to openCluster/ });
+  await t.throwsAsync(cluster.store({ shards: 3 }), { code });
+  await t.throwsAsync(cluster.ready({ allVoter: true }), { code, message: /Did you mean allVoters/ });
+});
+
 test("the functions for operators refuse unknown options", async (t) => {
   for (const call of [listBackup, verifyBackup, recoverCluster])
     await t.throwsAsync(call({ folder: "data" }), { code, message: /has no option "folder"/ });
