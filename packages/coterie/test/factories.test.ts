@@ -190,8 +190,8 @@ const others: readonly string[] = [
   ],
   ...["openFollowed", "readmitVoters", "requireHost", "withHost", "withSeedLookup"],
   // These are parts for the authors of protocols and services, whose own factories check the host.
-  ...["beginGroup", "drawGroupId", "drive", "openFollowChannels", "openGroups", "openLog", "openRoads"],
-  ...["HoldingChannel", "LogClient", "SharedJournal"],
+  ...["drive", "openFollowChannels", "openLog"],
+  ...["HoldingChannel", "LogClient"],
 ];
 
 /** The outbox's factory is a method. */
@@ -260,6 +260,9 @@ async function prepare(t: ExecutionContext, name: string, manual?: ManualClock) 
     failed: failure.signal,
     fail: (error) => failure.abort(error),
     warn: (text) => void warnings.push(text),
+    metrics: () => ({}),
+    measure: () => () => {},
+    measured: () => [],
     reach() {},
     async [Symbol.asyncDispose]() {},
   };
@@ -360,12 +363,11 @@ for (const name of Object.keys(factories)) {
       }
     });
 
-  test.serial(`the handle of ${name} has no events, or warns of an unknown one${mark}`, async (t) => {
-    const { warnings, open } = await prepare(t, name);
+  test.serial(`the handle of ${name} has no events, or refuses an unknown one${mark}`, async (t) => {
+    const { open } = await prepare(t, name);
     const handle = await open();
-    // A process gets each text only once.
-    handle.on?.(`${name}Typo`, () => {});
-    t.is(warnings.join("\n").includes(`no event "${name}Typo"`), handle.on !== undefined);
+    if (handle.on === undefined) t.false("on" in handle);
+    else t.throws(() => handle.on("typo", () => {}), { message: /no event "typo"/ });
   });
 
   for (const [callback, changes] of Object.entries(callbacks))

@@ -116,7 +116,7 @@ test("deleted items stay encoded only if the decoder accepts them and finds them
     const deleted = new DeletedParts(options);
     const bytes = deletedAfter(steps, options.history).encode({ history: options.history });
     for (const part of partsOf(decodeDocument(board, bytes, options))) {
-      const intact = part.encode(options);
+      const intact = part.encode({ history: options.history });
       const variants = [...intact.subarray(2, -4)].map((byte, at) =>
         resealed(intact, [[at + 2, byte + offsets[(at + round) % offsets.length]!, "set"]]),
       );

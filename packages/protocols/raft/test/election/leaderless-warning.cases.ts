@@ -10,7 +10,7 @@ test("a stopped member does not warn, even if it learns only afterwards that it 
       return () => waiting.delete(act);
     },
   };
-  const warning = new NoLeaderWarning({ id: "a", clock } as never, "g", 100, () => ["a", "b"]);
+  const warning = new NoLeaderWarning({ id: "a", clock, warn() {} } as never, "g", 100, () => ["a", "b"]);
   t.is(waiting.size, 1);
   warning.stop();
   warning.hasLeader(false);
