@@ -18,6 +18,12 @@ const callOf = (number, method, argument = null) => ({
   value: encode([`test.${method}`, argument]),
 });
 
+/** A local client gets no pieces or probes, which `raw` does not know. */
+const localHello = {
+  ...hello,
+  value: encode(["hello", { version: protocolVersion, name: "raw", isLocal: true }]),
+};
+
 /** A client without a link, which sends whatever the test wants. */
 function raw({ near }) {
   const writer = new FrameWriter((frame) => near.send(frame));
@@ -159,7 +165,7 @@ test("large results are made only as fast as the client reads them [slow]", asyn
   const [slow, deaf] = [raw(connect()), raw(connect())];
   const ask = async (one) => {
     one.near.pause(true);
-    one.send(hello, ...Array.from({ length: 15 }, (_, i) => callOf(i + 2, "large")));
+    one.send(localHello, ...Array.from({ length: 15 }, (_, i) => callOf(i + 2, "large")));
     await clock.pass(2_000);
   };
   await ask(slow);
@@ -226,12 +232,12 @@ test("a client has a limited number of calls and polls, and silent clients are d
     echo,
   });
   const [calls, polls, mute] = [raw(connect()), raw(connect()), raw(connect())];
-  calls.send(hello, callOf(2, "echo"));
+  calls.send(localHello, callOf(2, "echo"));
   await clock.pass(10);
   calls.send(...Array.from({ length: 2_049 }, (_, i) => callOf(i + 3, "never")));
   const text = "x".repeat(15 * 2 ** 20);
   polls.send(
-    hello,
+    localHello,
     ...[2, 3, 4, 5, 6].map((number) => callOf(number, "poll", text)),
     callOf(7, "echo", "alive"),
   );
