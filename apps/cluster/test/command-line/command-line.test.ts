@@ -264,14 +264,14 @@ test.serial("put, get, delete, status and load against a node [slow]", async (t)
   t.regex(await run("get", "key"), /^1 coterie: there is no key key/);
   t.regex(await run("status"), /n1.*leader/);
   t.like(JSON.parse(await run("status", "--json")), [{ http: nodes[1], id: "n1", role: "leader" }]);
-  t.is(await run("txn", "--put", "a=1", "--put", "b==2", "--if", "a=0"), "a: revision 4\nb: revision 5\n");
+  t.is(await run("txn", "--put", "a=1", "--put", "b==2", "--if", "a=0"), "a: revision 4\nb: revision 4\n");
   t.regex(
     await run("txn", "--if", "a=7", "--delete", "b"),
     /^1 coterie: a is at revision 4: nothing was changed/,
   );
   t.is(await run("get", "b"), "=2");
   t.is(await run("list"), "a\nb\n");
-  t.is(await run("get", "b", "--json"), '{"key":"b","revision":5,"value":"=2"}\n');
+  t.is(await run("get", "b", "--json"), '{"key":"b","revision":4,"value":"=2"}\n');
   const measured = JSON.parse(await run("bench", "--clients", "2", "--seconds", "1", "--json"));
   t.deepEqual(
     measured.map(({ what, failed }: { what: string; failed: number }) => [what, failed]),
