@@ -3,6 +3,7 @@ import type { Health } from "../monitoring/health.ts";
 import type { LogFields } from "../monitoring/log.ts";
 import type { MeasuredPart, MetricsDescription, MetricsSource } from "../monitoring/metrics.ts";
 import type { Random } from "../random.ts";
+import type { GroupRegister } from "./group-register.ts";
 
 /**
  * Everything that a protocol may use on its machine. The real host provides ZeroMQ, files and the monotonic clock. A simulated
@@ -19,6 +20,10 @@ export interface Host extends AsyncDisposable {
    * lacks everything that the node wrote after the copy was made. 0 or undefined: the folder is the original.
    */
   readonly restoredAt?: number;
+  /** Whether `adoptFolder` has led to `restoredAt`. The operator then accepts the loss of what the folder lacks. */
+  readonly isAdopted?: boolean;
+  /** For protocols with voters. Without it, a group asks no peers, and each new group needs all its voters. */
+  readonly register?: GroupRegister;
   readonly clock: Clock;
   readonly random: Random;
   readonly transport: Transport;

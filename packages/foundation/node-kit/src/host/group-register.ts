@@ -1,0 +1,47 @@
+import type { NodeId } from "@coterie/ports";
+
+/**
+ * What a host's folder knows about its groups, apart from their data: their names, and the founders' records. It answers for the
+ * host when another one is about to begin a group, also while no group is open.
+ *
+ * A name is the group's folder on the disk, such as `raft/sum`, or `raft-groups/sum` for a group in a shared journal.
+ */
+export interface GroupRegister {
+  /**
+   * Resolves once the name is durable. Call it before the group sends anything. Calls that are made together share their writes.
+   * Throws the disk's errors.
+   */
+  enter(name: string, group: EnteringGroup): Promise<Registration>;
+  /** Names all groups that the shared journal in this folder has, because some may be older than the register. */
+  list(folder: string, groups: readonly string[]): Promise<void>;
+  /** Called once a group's data is destroyed. The host no longer objects to that group, but keeps its name. */
+  release(name: string): Promise<void>;
+}
+
+export interface EnteringGroup {
+  /** The founders and members, as far as the group knows them. */
+  readonly ids: readonly NodeId[];
+  /** The voters with which the group would begin. */
+  readonly voters: readonly NodeId[];
+  /** Whether the group has entries here. Without any, the host does not object while the group is open. */
+  readonly hasHistory: () => boolean;
+}
+
+/** An open group's entry in the register. Disposing of it ends its questions. */
+export interface Registration extends Disposable {
+  /** The mark of the host's folder, if the name was new to that folder. */
+  readonly mark: number | undefined;
+  /** The voters' marks, if `mark` is set, and a founders' record has that mark, lists all voters, and lacks the name. */
+  readonly recorded: ReadonlyMap<NodeId, number> | undefined;
+  /** The hosts that `askPeers` waits for: those that have not answered, and those that have this group. */
+  readonly awaited: { readonly silent: readonly NodeId[]; readonly objecting: readonly NodeId[] };
+  /** Adds to the group's `ids`. */
+  noteMembers(ids: readonly NodeId[]): void;
+  /**
+   * Asks all peers that are not among `voters` anew, until none has a group of this name with this host among its `ids`. Calls
+   * `done` once that holds and a founders' record lists the voters. A further call replaces this one.
+   */
+  askPeers(voters: readonly NodeId[], done: () => void): void;
+  /** Writes a founders' record in the background, unless one lists these voters and this folder's mark. */
+  keepRecord(voters: readonly NodeId[], how: { readonly asksPeers: boolean }): void;
+}
