@@ -15,6 +15,7 @@ import { type Session, Sessions } from "./sessions.ts";
 import { readSnapshot, type State, writeSnapshot } from "./snapshot.ts";
 import { type Change, Tree, type WriteContext } from "./tree.ts";
 import { multi, write } from "./writes.ts";
+import { firstZxidOf } from "./zxid.ts";
 
 /** Called while an entry is applied, to notify this server's clients of the changes. */
 export interface Listener {
@@ -27,7 +28,6 @@ export interface Listener {
 
 const emptyRecord = new Uint8Array(0);
 const sweepEveryMs = 60_000;
-const epoch = 2 ** 32;
 /** This node exists while an import is running. */
 const importMarker = "/zookeeper/import";
 
@@ -68,8 +68,7 @@ export class ZooKeeperMachine implements StateMachine<Command, Result, null, nul
   }
 
   #apply(command: Command, { time, term = 0 }: LogPosition): Result {
-    // As in ZooKeeper, a zxid consists of the leader's epoch and a counter. A full counter overflows into the epoch.
-    if (this.#hasEpochs) this.state.zxid = Math.max(this.state.zxid, term * epoch);
+    if (this.#hasEpochs) this.state.zxid = Math.max(this.state.zxid, firstZxidOf(term));
     for (const session of this.state.sessions.expired(time)) this.#close(session);
     switch (command.type) {
       case "connect":

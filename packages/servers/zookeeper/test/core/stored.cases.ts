@@ -20,6 +20,28 @@ test("with the option epochs, zxids have an epoch and a counter, and a full coun
   t.is(numbered.state.zxid, 5 * 2 ** 32 + 3);
 });
 
+test("zxids keep rising one by one, however many terms adoptions and recoveries skip", (t) => {
+  const numbered = new ZooKeeperMachine({ changed: () => {}, sessionChanged: () => {} }, false, true);
+  const zxidIn = (term) => {
+    numbered.apply(history[1]!, { index: 2, time: 1, term });
+    return numbered.state.zxid;
+  };
+  numbered.apply(history[0]!, { index: 1, time: 0, term: 1 });
+  const [adoption, recovery] = [2 ** 14, 2 ** 20 + 2 ** 18];
+  t.is(zxidIn(recovery), recovery * 2 ** 32 + 2);
+  let term = recovery;
+  for (const skipped of Array.from({ length: 600 }, (_, i) => (i % 2 ? recovery : adoption))) {
+    const abandoned = zxidIn(term + 1_000);
+    term += skipped;
+    t.true(zxidIn(term) >= abandoned + 2 ** 31);
+  }
+  for (const late of [term, 2 ** 31, 2 ** 52]) {
+    const before = zxidIn(late);
+    t.true(Number.isSafeInteger(before + 2 ** 47));
+    t.is(zxidIn(late) - before, 2);
+  }
+});
+
 test("a combined entry has the same effect as separate ones", (t) => {
   const alone = machine();
   apply(alone, history);
