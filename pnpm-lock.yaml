@@ -3409,6 +3409,9 @@ importers:
       '@coterie/dht':
         specifier: workspace:*
         version: link:../../packages/protocols/dht
+      '@coterie/gossip':
+        specifier: workspace:*
+        version: link:../../packages/protocols/gossip
       '@coterie/host':
         specifier: workspace:*
         version: link:../../packages/foundation/host
@@ -3424,6 +3427,9 @@ importers:
       '@coterie/state-machine':
         specifier: workspace:*
         version: link:../../packages/foundation/state-machine
+      '@coterie/zab':
+        specifier: workspace:*
+        version: link:../../packages/protocols/zab
     devDependencies:
       '@coterie/test-support':
         specifier: workspace:*
