@@ -64,7 +64,7 @@ const contents: readonly Item[] = [
     group(
       lookUp,
       within("operations", "security networks kubernetes monitoring tracing"),
-      within("operations", "outages membership nodes troubleshooting known-issues"),
+      within("operations", "outages folders membership nodes troubleshooting known-issues"),
     ),
   ),
   group(

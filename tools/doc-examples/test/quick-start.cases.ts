@@ -39,7 +39,7 @@ test("quick start: three processes find each other, share a count, and survive t
   for (const [index, command] of commands.entries()) {
     await nodes[index]!.stop("SIGKILL");
     await countOn(nodes.toSpliced(index, 1));
-    nodes[index] = guide.run(command.replace(/ first$/, ""));
+    nodes[index] = guide.run(command);
     all.push(nodes[index]);
     await countOn([nodes[index]]);
   }

@@ -27,7 +27,7 @@ test("sharded bank: it answers as printed while nodes are killed and a shard mov
   await nodes[0]!.stop("SIGKILL");
   await curl(second!);
   await curl(move!);
-  await guide.run(commands[0]!.replace(" first", "")).prints("is listening");
+  await guide.run(commands[0]!).prints("is listening");
   await nodes[1]!.stop("SIGKILL");
   for (const line of rest) await curl(line);
 });
