@@ -2723,7 +2723,7 @@ importers:
         specifier: workspace:^
         version: link:../../foundation/host
       '@coterie/node-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../foundation/node-kit
       '@coterie/storage':
         specifier: workspace:^

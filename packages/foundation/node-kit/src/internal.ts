@@ -13,4 +13,5 @@ export * from "./monitoring/host-metrics.ts";
 export * from "./monitoring/metrics-text.ts";
 export { LastAnswers } from "./network/dns-fallback.ts";
 export { sendWhenRoom, waitForRoom } from "./network/outbox-room.ts";
+export { HostRegister, type RegisterParts } from "./register/host-register.ts";
 export { backoffOf } from "./retries/backoff.ts";

@@ -52,6 +52,10 @@ export class Machine {
   wiped = 0;
   /** The first process on a disk that was restored to an earlier state. 0: none. */
   restored = 0;
+  /** The value of `restored` if that disk was adopted, or 0. */
+  adopted = 0;
+  /** Whether a process has got as far as its `start`. */
+  hasRun = false;
   /** The installed release. */
   release: Release = 1;
   up = false;

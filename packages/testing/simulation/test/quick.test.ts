@@ -9,6 +9,7 @@ import "./world/machines.cases.ts";
 import "./network/network.cases.ts";
 import "./world/nodes.cases.ts";
 import "./parts.model.cases.ts";
+import "./world/register.cases.ts";
 import "./world/releases.cases.ts";
 import "./plan/simulate.cases.ts";
 import "./world/warnings.cases.ts";

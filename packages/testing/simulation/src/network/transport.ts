@@ -169,6 +169,10 @@ export class SimulatedTransport implements Transport {
     if (target && this.#alive) this.#parts.network.disconnect(this.#machine, target);
   }
 
+  isDisconnected(peer: NodeId): boolean {
+    return this.#forgotten.has(peer);
+  }
+
   link(peer: NodeId): LinkStatus | undefined {
     const target = this.#parts.machine(peer);
     if (target === undefined || peer === this.id || this.#forgotten.has(peer)) return undefined;

@@ -9,6 +9,8 @@ import type {
   Random,
 } from "@coterie/host";
 import { MetricsRegistry, NodeHealth } from "@coterie/node-kit";
+import { type GroupRegister, HostRegister } from "@coterie/node-kit/internal";
+import { diskRoomOf, openCompactingJournal } from "@coterie/storage";
 import { SimulatedDisk } from "../disk/disk.ts";
 import { SimulatedStateDisk } from "../disk/state-disk.ts";
 import type { Fate, Machine } from "../machine.ts";
@@ -23,6 +25,7 @@ export interface HostParts extends TransportParts {
   readonly random: Random;
   readonly model: MachineModel;
   readonly trace: Trace | undefined;
+  peersOf(machine: Machine): readonly NodeId[];
   /** The process has stopped itself. */
   failed(machine: Machine, error: Error): void;
   /** The process has reached a named point. */
@@ -36,6 +39,8 @@ export class SimulatedHost implements Host {
   readonly id: NodeId;
   readonly epoch: number;
   readonly restoredAt: number;
+  readonly isAdopted: boolean;
+  readonly register: GroupRegister & AsyncDisposable;
   readonly clock: Clock;
   readonly random: Random;
   readonly transport: SimulatedTransport;
@@ -57,6 +62,7 @@ export class SimulatedHost implements Host {
     this.id = machine.id;
     this.epoch = machine.incarnation - machine.wiped;
     this.restoredAt = Math.max(0, machine.restored - machine.wiped);
+    this.isAdopted = this.restoredAt > 0 && machine.adopted === machine.restored;
     this.random = parts.random.fork(`host/${machine.id}/${machine.incarnation}`);
     this.clock = new ProcessClock(parts.timeline, machine, this.random.fork("clock").between(0, 1_000_000));
     this.transport = new SimulatedTransport(parts, machine);
@@ -64,6 +70,11 @@ export class SimulatedHost implements Host {
     this.#registry.add("transport", () => this.transport.metrics());
     this.#warningClock = new WarningClock(this.clock);
     this.warn = simulatedWarn((text) => this.#warn(text), this.#warningClock);
+    this.register = new HostRegister(this, {
+      peers: () => parts.peersOf(machine).filter((peer) => !this.transport.isDisconnected(peer)),
+      openJournal: openCompactingJournal,
+      roomOf: diskRoomOf,
+    });
     const { stateFiles, health } = parts.model;
     if (stateFiles)
       this.stateDisk = new SimulatedStateDisk(this.disk, this.clock, this.random.fork("state"), stateFiles);
@@ -118,7 +129,7 @@ export class SimulatedHost implements Host {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.health?.[Symbol.dispose]();
-    await this.transport[Symbol.asyncDispose]();
+    await Promise.all([this.register[Symbol.asyncDispose](), this.transport[Symbol.asyncDispose]()]);
   }
 }
 

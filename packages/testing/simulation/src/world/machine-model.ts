@@ -1,3 +1,4 @@
+import type { NodeId } from "@coterie/host";
 import type { StateFilesModel } from "../disk/state-disk.ts";
 import { WorldOptionsError } from "../errors.ts";
 
@@ -14,6 +15,11 @@ export interface MachineModel {
   readonly health?: boolean | undefined;
   /** What the wall clocks show when the world begins, in milliseconds since 1970. Default: the start of 2020. */
   readonly beginsAt?: number | undefined;
+  /**
+   * The ids in a host's option `peers`, which it asks before it begins a group. `() => []`: hosts have no peers. Default: all
+   * nodes, except those that were crashed before they first ran.
+   */
+  readonly peers?: ((id: NodeId, nodes: readonly NodeId[]) => readonly NodeId[]) | undefined;
 }
 
 /** Throws `WorldOptionsError`. */

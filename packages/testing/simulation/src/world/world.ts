@@ -111,6 +111,9 @@ export class World<Node> {
       trace: this.trace,
       describe: this.trace && (options.describe ?? describeMessage),
       machine: (id) => this.#byId.get(id),
+      peersOf: ({ id }) =>
+        model.peers?.(id, this.ids) ??
+        this.#machines.filter(({ up, hasRun }) => up || hasRun).map((one) => one.id),
       failed: (machine, error) => this.#fail(machine, "failed", error),
       reached: (machine, point) => this.#reached(machine, point),
       warned: (machine, text) => this.#warnings.add(text, machine.id, this.now),
@@ -283,6 +286,7 @@ export class World<Node> {
 
   async #boot(machine: Machine, host: SimulatedHost): Promise<void> {
     const { incarnation } = machine;
+    machine.hasRun = true;
     try {
       const running = await this.#options[machine.release === 1 ? "start" : "nextRelease"]!(host, this.ids);
       if (machine.leads(incarnation)) machine.running = running ?? {};
@@ -324,6 +328,7 @@ export class World<Node> {
     if (machine.up) throw new WorldOptionsError(`Node ${id} is up: crash it before you replace its disk.`);
     machine.platter.replace();
     machine.wiped = machine.incarnation;
+    machine.adopted = 0;
     this.trace?.add({ what: "note", node: id, text: "disk replaced by an empty one" });
   }
 
@@ -339,7 +344,17 @@ export class World<Node> {
     if (machine.up) throw new WorldOptionsError(`Node ${id} is up: crash it before you restore its disk.`);
     machine.platter.restore(copy);
     machine.restored = machine.incarnation + 1;
+    machine.adopted = 0;
     this.trace?.add({ what: "note", node: id, text: "disk restored from a copy" });
+  }
+
+  /** Does what `adoptFolder` does, on a node that is down. `restore` and `wipe` cancel it. */
+  adopt(id: NodeId): void {
+    const machine = this.#machine(id);
+    if (machine.up) throw new WorldOptionsError(`Node ${id} is up: crash it before you adopt its disk.`);
+    machine.restored = machine.incarnation + 1;
+    machine.adopted = machine.restored;
+    this.trace?.add({ what: "note", node: id, text: "disk adopted" });
   }
 
   /** Holds back a node's events, like a garbage collection, a blocked event loop or a stopped virtual machine. */

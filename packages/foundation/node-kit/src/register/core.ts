@@ -1,0 +1,242 @@
+import type { NodeId } from "@coterie/ports";
+import type { Effect } from "../core.ts";
+import type { EnteringGroup, Registration } from "../host/group-register.ts";
+import type { Random } from "../random.ts";
+import type { Answer, Question, RegisterMessage } from "./messages.ts";
+import { type Inquiry, Objections } from "./objections.ts";
+import { Questions } from "./questions.ts";
+import { type Need, Recorder } from "./recorder.ts";
+import { type Change, folderOf, hashOf, type Stored } from "./stored.ts";
+
+const namesPerPage = 4_096;
+/** A group that has had more members than this counts as one with unknown members. */
+const idsMax = 1_024;
+
+export interface RegisterCoreParts {
+  readonly id: NodeId;
+  readonly epoch: number;
+  readonly random: Random;
+  readonly stored: Stored;
+  readonly peers: () => readonly NodeId[];
+  /** With more destroyed names, the register forgets them and draws a new mark. */
+  readonly destroyedMax: number;
+}
+
+export interface Call {
+  readonly type: "call";
+  readonly act: () => void;
+}
+
+/** An open group. */
+export interface Entry extends Pick<Registration, "mark" | "recorded"> {
+  readonly name: string;
+  readonly hasHistory: () => boolean;
+  kept?: Need | undefined;
+  asking?: { readonly inquiry: Inquiry; readonly need: Need } | undefined;
+}
+
+type RegisterEffect = Effect<RegisterMessage, Change, Call>;
+
+/** The register without I/O. Its messages and calls wait until all earlier changes are durable. */
+export class RegisterCore {
+  readonly #parts: RegisterCoreParts;
+  readonly #stored: Stored;
+  readonly #questions: Questions;
+  readonly #objections: Objections;
+  readonly #recorder: Recorder;
+  readonly #entries: Map<string, Entry> = new Map();
+  /** The number of groups that wait in `askPeers`. */
+  #asking = 0;
+  #peers = "";
+  #changes: Change[] = [];
+  #effects: RegisterEffect[] = [];
+
+  constructor(parts: RegisterCoreParts) {
+    const { id, stored, peers, random } = parts;
+    this.#parts = parts;
+    this.#stored = stored;
+    const questions = new Questions(drawMark(random));
+    this.#questions = questions;
+    this.#objections = new Objections(questions);
+    this.#recorder = new Recorder({ id, stored, peers, questions, change: (one) => this.#change(one) });
+  }
+
+  /** Call this on an empty or copied folder, with the groups on its disk. The mark comes last, so a crash repeats the search. */
+  begin(found: readonly Change[], restoredAt: number): void {
+    for (const change of found) this.#change(change);
+    this.#change({ type: "mark", mark: drawMark(this.#parts.random), restoredAt });
+  }
+
+  enter(name: string, { ids, voters, hasHistory }: EnteringGroup): Entry {
+    const stored = this.#stored;
+    const isNew = !stored.knows(hashOf(name)) && !stored.unlisted.has(folderOf(name));
+    const marks = isNew && voters.length > 0 ? stored.marksOf(voters, name) : undefined;
+    const recorded = marks && new Map(voters.map((id) => [id, marks.get(id)!]));
+    const entry: Entry = { name, hasHistory, mark: isNew ? stored.mark : undefined, recorded };
+    this.#entries.set(name, entry);
+    if (stored.groups.get(name) === undefined) this.#setIds(name, new Set(ids));
+    else this.noteMembers(entry, ids);
+    return entry;
+  }
+
+  noteMembers({ name }: Entry, ids: readonly NodeId[]): void {
+    const known = this.#stored.groups.get(name);
+    if (known && !ids.every((id) => known.includes(id))) this.#setIds(name, new Set([...known, ...ids]));
+  }
+
+  #setIds(name: string, ids: ReadonlySet<NodeId>): void {
+    this.#change({ type: "group", name, ids: ids.size > idsMax ? undefined : [...ids] });
+  }
+
+  leave(entry: Entry): void {
+    this.#stopAsking(entry);
+    if (entry.kept) this.#recorder.drop(entry.kept);
+    entry.kept = undefined;
+    if (this.#entries.get(entry.name) === entry) this.#entries.delete(entry.name);
+  }
+
+  list(folder: string, groups: readonly string[]): void {
+    for (const group of groups) {
+      const name = `${folder}/${group}`;
+      if (!this.#stored.knows(hashOf(name))) this.#change({ type: "group", name });
+    }
+    if (!this.#stored.unlisted.has(folder)) return;
+    // Records with the old mark may exclude the whole folder. A new mark makes their hosts renew them.
+    this.#renewMark({ type: "listed", folder });
+  }
+
+  release(name: string): void {
+    if (this.#stored.groups.has(name) || !this.#stored.knows(hashOf(name)))
+      this.#change({ type: "released", name });
+    if (this.#stored.destroyedCount <= this.#parts.destroyedMax) return;
+    this.#renewMark({ type: "forget" });
+  }
+
+  keepRecord(entry: Entry, voters: readonly NodeId[], asksPeers: boolean): void {
+    const earlier = entry.kept;
+    entry.kept = this.#recorder.hold([...voters], asksPeers);
+    if (earlier) this.#recorder.drop(earlier);
+  }
+
+  askPeers(entry: Entry, voters: readonly NodeId[], done: () => void): void {
+    const need = this.#recorder.hold([...voters], true);
+    this.#stopAsking(entry);
+    const asked = new Set([this.#parts.id, ...voters]);
+    const check = (): void => {
+      // The program may have connected further peers in the meantime.
+      for (const peer of this.#parts.peers()) {
+        if (!asked.has(peer)) this.#objections.add(inquiry, peer);
+        asked.add(peer);
+      }
+      if (inquiry.awaited.size > 0 || !need.isListed) return;
+      this.whenDurable(() => {
+        if (entry.asking?.inquiry !== inquiry) return;
+        this.#stopAsking(entry);
+        done();
+      });
+    };
+    const inquiry: Inquiry = { name: entry.name, awaited: new Map(), consented: check };
+    entry.asking = { inquiry, need };
+    this.#questions.isUrgent = ++this.#asking > 0;
+    if (!need.isListed) need.waiting.add(check);
+    check();
+  }
+
+  #stopAsking(entry: Entry): void {
+    if (entry.asking === undefined) return;
+    const { inquiry, need } = entry.asking;
+    entry.asking = undefined;
+    this.#questions.isUrgent = --this.#asking > 0;
+    this.#objections.remove(inquiry);
+    need.waiting.delete(inquiry.consented);
+    this.#recorder.drop(need);
+  }
+
+  awaited({ asking }: Entry): Registration["awaited"] {
+    if (asking === undefined) return { silent: [], objecting: [] };
+    const { inquiry, need } = asking;
+    const objecting = [...inquiry.awaited].filter(([, objects]) => objects).map(([id]) => id);
+    const all = new Set([
+      ...inquiry.awaited.keys(),
+      ...(need.isListed ? [] : (need.work?.survey.awaited ?? [])),
+    ]);
+    return { silent: [...all].filter((id) => !objecting.includes(id)).sort(), objecting: objecting.sort() };
+  }
+
+  whenDurable(act: () => void): void {
+    this.#effects.push({ type: "call", act });
+  }
+
+  receive(from: NodeId, message: RegisterMessage): void {
+    this.#recorder.hear(from, message.mark);
+    if (message.type === "answer") {
+      this.#questions.receive(from, message);
+      return;
+    }
+    this.#questions.hurry(from);
+    this.#send(from, message.id, { type: "answer", ...this.#answer(from, message) });
+  }
+
+  #answer(asker: NodeId, { groups, namesFrom }: Question): Answer {
+    if (groups) return { objects: [...groups.keys()].filter((i) => this.#objectsTo(asker, groups[i]!)) };
+    if (namesFrom === undefined) return {};
+    const { names, unlisted } = this.#stored;
+    const end = namesFrom + namesPerPage;
+    return { names: names.slice(namesFrom, end), hasMore: end < names.length, unlisted: [...unlisted] };
+  }
+
+  #objectsTo(asker: NodeId, name: string): boolean {
+    const { groups, unlisted } = this.#stored;
+    if (this.#entries.get(name)?.hasHistory() === false) return false;
+    if (!groups.has(name)) return unlisted.has(folderOf(name));
+    return groups.get(name)?.includes(asker) ?? true;
+  }
+
+  get deadline(): number {
+    return Math.min(this.#questions.deadline, this.#objections.deadline);
+  }
+
+  advance(): void {
+    // Only a question that is repeated can be waiting for a host that is no longer a peer.
+    const peers = this.#parts.peers();
+    this.#objections.keepOnly(peers);
+    if (peers.join() !== this.#peers) this.#recorder.replan();
+    this.#peers = peers.join();
+  }
+
+  /** All inputs since the last call share their questions, and one write. */
+  drain(now: number): readonly RegisterEffect[] {
+    this.#objections.flush(now);
+    for (const [to, id, question] of this.#questions.due(now))
+      this.#send(to, id, { type: "question", ...question });
+    const [records, whenDurable] = [this.#changes, this.#effects];
+    if (records.length + whenDurable.length === 0) return [];
+    [this.#changes, this.#effects] = [[], []];
+    return [{ type: "persist", records, whenDurable }];
+  }
+
+  #renewMark(reason: Change): void {
+    this.begin([], this.#stored.restoredAt);
+    this.#change(reason);
+    this.#recorder.restart();
+  }
+
+  #change(change: Change): void {
+    this.#stored.apply(change);
+    this.#changes.push(change);
+  }
+
+  #send(
+    to: NodeId,
+    id: number,
+    body: ({ type: "question" } & Question) | ({ type: "answer" } & Answer),
+  ): void {
+    const message = { ...body, id, mark: this.#stored.mark, epoch: this.#parts.epoch };
+    this.#effects.push({ type: "send", to, message });
+  }
+}
+
+/** From 1 to 2^48. */
+function drawMark(random: Random): number {
+  return 1 + random.uint32() * 2 ** 16 + (random.uint32() >>> 16);
+}

@@ -1,0 +1,170 @@
+import type { NodeId } from "@coterie/ports";
+
+/** The marks of some hosts, at a time when none of them knew a name other than the excluded ones. */
+export interface FoundersRecord {
+  /** Later records of this folder have higher numbers. */
+  readonly number: number;
+  readonly marks: readonly (readonly [NodeId, number])[];
+  /** The shared journals whose names a host could not give. The record excludes all names in them. */
+  readonly unlisted: readonly string[];
+  /** What the record was written for, and is renewed for. */
+  readonly voters: readonly NodeId[];
+  readonly asksPeers: boolean;
+}
+
+/** A record of the register's journal. A compaction repeats changes, so applying one twice must be harmless. */
+export type Change =
+  | { readonly type: "mark"; readonly mark: number; readonly restoredAt: number }
+  /** Without `ids`, the members are unknown. */
+  | { readonly type: "group"; readonly name: string; readonly ids?: readonly NodeId[] | undefined }
+  | { readonly type: "released"; readonly name: string }
+  | { readonly type: "destroyed" | "excluded"; readonly hashes: readonly number[] }
+  | { readonly type: "unlisted" | "listed"; readonly folder: string }
+  | { readonly type: "record"; readonly record: FoundersRecord }
+  /** Drops all records, and the names that they exclude. */
+  | { readonly type: "unrecorded" }
+  /** Drops the destroyed names. It must follow a new mark. */
+  | { readonly type: "forget" };
+
+const recordsMax = 256;
+const hashesPerChange = 4_096;
+const changesPerPart = 256;
+
+/** What the register keeps on the disk. */
+export class Stored {
+  /** 0 in an empty register. */
+  mark = 0;
+  restoredAt = 0;
+  readonly groups: Map<string, readonly NodeId[] | undefined> = new Map();
+  readonly unlisted: Set<string> = new Set();
+  /** The hashes of names that other hosts knew. All records share them. */
+  readonly excluded: Set<number> = new Set();
+  /** The hashes of all names that this folder knows. While the mark stays, the list only grows, so peers can read it in pages. */
+  names: number[] = [];
+  #known: Set<number> = new Set();
+  readonly #destroyed: Set<number> = new Set();
+  /** The latest first. */
+  #records: { readonly record: FoundersRecord; readonly marks: ReadonlyMap<NodeId, number> }[] = [];
+
+  get destroyedCount(): number {
+    return this.#destroyed.size;
+  }
+
+  get records(): readonly FoundersRecord[] {
+    return this.#records.map(({ record }) => record);
+  }
+
+  knows(hash: number): boolean {
+    return this.#known.has(hash);
+  }
+
+  /** All marks of the latest record that lists these voters. With `name`, the record must also lack that name. */
+  marksOf(voters: readonly NodeId[], name?: string): ReadonlyMap<NodeId, number> | undefined {
+    const found = this.#records.find(({ marks }) => voters.every((id) => marks.has(id)));
+    if (found === undefined || name === undefined) return found?.marks;
+    const isExcluded = this.excluded.has(hashOf(name)) || found.record.unlisted.includes(folderOf(name));
+    return isExcluded ? undefined : found.marks;
+  }
+
+  apply(change: Change): void {
+    switch (change.type) {
+      case "mark":
+        if (change.mark !== this.mark) this.#records = [];
+        this.mark = change.mark;
+        this.restoredAt = change.restoredAt;
+        return;
+      case "group":
+        this.groups.set(change.name, change.ids);
+        this.#know(hashOf(change.name));
+        return;
+      case "released":
+        this.groups.delete(change.name);
+        this.apply({ type: "destroyed", hashes: [hashOf(change.name)] });
+        return;
+      case "destroyed":
+        for (const hash of change.hashes) {
+          this.#destroyed.add(hash);
+          this.#know(hash);
+        }
+        return;
+      case "excluded":
+        for (const hash of change.hashes) this.excluded.add(hash);
+        return;
+      case "unlisted":
+        this.unlisted.add(change.folder);
+        return;
+      case "listed":
+        this.unlisted.delete(change.folder);
+        return;
+      case "record":
+        this.#add(change.record);
+        return;
+      case "unrecorded":
+        this.#records = [];
+        this.excluded.clear();
+        return;
+      case "forget":
+        this.#destroyed.clear();
+        this.#known = new Set([...this.groups.keys()].map(hashOf));
+        this.names = [...this.#known];
+    }
+  }
+
+  #know(hash: number): void {
+    if (this.#known.has(hash)) return;
+    this.#known.add(hash);
+    this.names.push(hash);
+  }
+
+  #add(record: FoundersRecord): void {
+    const marks = new Map(record.marks);
+    const others = this.#records.filter(
+      (old) => old.record.number > record.number || !old.record.marks.every(([id]) => marks.has(id)),
+    );
+    this.#records = [{ record, marks }, ...others]
+      .sort((one, other) => other.record.number - one.record.number)
+      .slice(0, recordsMax);
+  }
+
+  /** The approximate number of changes in `parts`. */
+  get size(): number {
+    return this.groups.size + this.#records.length + (this.#destroyed.size + this.excluded.size) / 64;
+  }
+
+  /** The whole state. Each part is read when it is requested. */
+  *parts(): Iterable<readonly Change[]> {
+    yield [
+      { type: "mark", mark: this.mark, restoredAt: this.restoredAt },
+      ...[...this.unlisted].map((folder): Change => ({ type: "unlisted", folder })),
+      ...hashChanges("destroyed", this.#destroyed),
+      ...hashChanges("excluded", this.excluded),
+      ...this.records.map((record): Change => ({ type: "record", record })),
+    ];
+    const part: Change[] = [];
+    for (const [name, ids] of this.groups)
+      if (part.push({ type: "group", name, ids }) === changesPerPart) yield part.splice(0);
+    if (part.length > 0) yield part;
+  }
+}
+
+export function* hashChanges(type: "destroyed" | "excluded", given: Iterable<number>): Iterable<Change> {
+  const hashes = [...given];
+  for (let at = 0; at < hashes.length; at += hashesPerChange)
+    yield { type, hashes: hashes.slice(at, at + hashesPerChange) };
+}
+
+export function folderOf(name: string): string {
+  return name.slice(0, Math.max(0, name.indexOf("/")));
+}
+
+/** 53 bits (cyrb53). Hashes are stored, so they must never change. A collision only makes a group need all its voters. */
+export function hashOf(name: string): number {
+  let [a, b] = [0xdeadbeef, 0x41c6ce57];
+  for (let i = 0; i < name.length; i++) {
+    a = Math.imul(a ^ name.charCodeAt(i), 2654435761);
+    b = Math.imul(b ^ name.charCodeAt(i), 1597334677);
+  }
+  a = Math.imul(a ^ (a >>> 16), 2246822507) ^ Math.imul(b ^ (b >>> 13), 3266489909);
+  b = Math.imul(b ^ (b >>> 16), 2246822507) ^ Math.imul(a ^ (a >>> 13), 3266489909);
+  return 2 ** 32 * (b & 0x1fffff) + (a >>> 0);
+}
