@@ -2,7 +2,6 @@
 import { type NodeId, sleep, type Wait } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
 import { MembershipError, NotBegunError } from "./errors.ts";
-import { quickCall } from "./methods.ts";
 import type { Hook, OpeningPart } from "./parts.ts";
 import type { Pieces } from "./pieces.ts";
 import type { Copy } from "./roster/copy.ts";
@@ -60,7 +59,6 @@ async function joinOnce(pieces: Pieces, wait: Wait): Promise<void> {
   const sources = await sourcesAmong(pieces, copies, wait);
   await parts.settled(wait);
   if (!roster.hasData) checkNothingHasBegun(pieces, sources.isInformed);
-  await checkEnoughFounders(pieces, copies, wait);
   await groups.join(sources.ids, wait);
   // A part that waits for a group catches up once it opens. Only an empty folder cannot put off the rest of that part's data.
   for (const part of parts.running)
@@ -158,41 +156,6 @@ export function catchUpLate(pieces: Pieces, part: OpeningPart): Promise<void> {
   });
 }
 
-/** Whether this folder has founded groups with the cluster, and none has ever had a leader. */
-export function awaitsFirstLeader({ roster, founding, groups }: Pieces): boolean {
-  return (
-    roster.isFounder && groups.names.some((name) => founding.isOfFirstStart(name)) && !groups.mayHaveVoted
-  );
-}
-
-/**
- * The first groups begin only if a majority of the founders' folders have founded the cluster. Founding again would harm a cluster
- * that has ever worked, so each other member must have no data, or must say that it has never voted.
- */
-export async function checkEnoughFounders(
-  pieces: Pieces,
-  copies: ReadonlyMap<NodeId, Copy>,
-  wait: Wait,
-): Promise<void> {
-  const { link, roster } = pieces;
-  const { host, rpc, methods, closed } = link;
-  const { founders } = roster;
-  const isEmpty = (id: NodeId): boolean => copies.get(id)?.hasData === false;
-  const empty = founders.filter(isEmpty);
-  if (2 * empty.length < founders.length || !awaitsFirstLeader(pieces)) return;
-  if (founders.some((id) => roster.stateOf(id) !== "member")) return;
-  const hasNeverVoted = (peer: NodeId): Promise<boolean> =>
-    rpc.call(peer, methods.begun, null, { signal: wait.signal ?? closed, ...quickCall }).then(
-      ({ mayHaveVoted }) => !mayHaveVoted,
-      () => false,
-    );
-  const others = roster.members().filter((id) => id !== host.id && !isEmpty(id));
-  if ((await Promise.all(others.map(hasNeverVoted))).includes(false)) return;
-  throw new MembershipError(
-    `Too few folders are founders: a majority of ${founders.join(", ")} must start with founds: true, but ${empty.join(", ")} did not. If this cluster is new, stop all nodes. Then start each with an empty folder and founds: true.`,
-  );
-}
-
 /** A group that has begun without this folder may need its vote before the operator replaces the next one. */
 async function checkNoOldGroupHasFailed(
   { link, founding, census, parts }: Pieces,
@@ -266,20 +229,18 @@ export async function remove(pieces: Pieces, id: NodeId, wait: Wait): Promise<vo
   if (copies.has(id)) roster.exchange(id).catch(() => {});
 }
 
-/** A list that may have been chosen never changes, so its group can begin only while most of its folders remain. */
+/** A list that may have been chosen never changes, and its group may need all of its nodes to begin. */
 async function checkFoundersRemain(
-  { roster, census, parts }: Pieces,
+  { census, parts }: Pieces,
   leaving: NodeId,
   peers: readonly NodeId[],
   wait: Wait,
 ): Promise<void> {
   await census.ask(peers, wait.signal);
   await parts.settled(wait);
-  for (const [group, list] of census.undecided()) {
-    const remaining = list.filter(({ id }) => id !== leaving && roster.stays(id));
-    if (2 * remaining.length <= list.length && list.some(({ id }) => id === leaving))
+  for (const [group, list] of census.undecided())
+    if (list.some(({ id }) => id === leaving))
       throw new MembershipError(
-        `Group "${group}" needs ${leaving} to begin. Run the release with that group on all nodes, and then repeat the removal.`,
+        `Group "${group}" needs ${leaving} to begin. Run the release with that group on all nodes, if need be with an empty folder, and then repeat the removal.`,
       );
-  }
 }

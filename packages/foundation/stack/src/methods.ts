@@ -7,8 +7,6 @@ import type { Copy } from "./roster/copy.ts";
 export interface Begun extends Pick<Facts, "founders" | "chosen"> {
   /** Whether the folder has data, and knows the outcome of each list that it has accepted. */
   readonly isComplete: boolean;
-  /** False only if the node has opened its parts, and none of its groups has ever had a leader. */
-  readonly mayHaveVoted: boolean;
 }
 
 export interface Methods {

@@ -11,7 +11,7 @@ export interface StackOptions<Parts = Record<string, unknown>> {
   readonly rpc: Rpc;
   /** The addresses of nodes by their ids, including this one. Only an empty folder takes ids from them. */
   readonly addresses: Readonly<Record<NodeId, string>>;
-  /** Whether an empty folder founds a new cluster of the nodes in `addresses`. Otherwise, it joins theirs. */
+  /** Whether an empty folder may found a cluster, if all nodes in `addresses` are new. Otherwise, it joins theirs. */
   readonly founds: boolean;
   /** A function that opens each part. The parts open in this order. Keep their names in later releases. */
   readonly parts: { readonly [Name in keyof Parts]: (part: Part) => Parts[Name] | Promise<Parts[Name]> };

@@ -4,7 +4,7 @@ import { MembershipError } from "./errors.ts";
 import type { Founders, Founding } from "./groups/founding.ts";
 import type { Group } from "./groups/open-groups.ts";
 import type { Link } from "./link.ts";
-import type { Roster } from "./roster/roster.ts";
+import type { Roster, StoredRoster } from "./roster/roster.ts";
 
 /**
  * What the function of a part gets from the stack. The function must not wait for other nodes or for its own group, because a new
@@ -38,7 +38,7 @@ export interface Part {
 
 export interface PartsContext {
   readonly link: Link;
-  readonly roster: Roster;
+  readonly roster: StoredRoster;
   readonly founding: Founding;
   readonly runsPart: (peer: NodeId, part: string) => boolean | undefined;
   readonly opened: (name: string, group: Group) => void;
@@ -231,11 +231,17 @@ export class Parts implements AsyncDisposable {
   }
 
   awaitedBy({ awaited }: OpeningPart): string[] {
-    return [...awaited].filter((group) => this.#context.founding.standingOf(group).chosen === undefined);
+    return [...awaited].filter((group) => this.#lacksList(group));
   }
 
+  /** The groups of this release that have no list here. A folder whose claim has failed may have opened one. */
   get awaited(): string[] {
-    return this.running.flatMap((part) => this.awaitedBy(part));
+    return this.groups.filter((group) => this.#lacksList(group));
+  }
+
+  #lacksList(group: string): boolean {
+    const { roster, founding } = this.#context;
+    return roster.isClaiming || founding.standingOf(group).chosen === undefined;
   }
 
   #viewOf(part: OpeningPart): Part {
@@ -248,6 +254,7 @@ export class Parts implements AsyncDisposable {
       founders: (name) =>
         this.#call(part, name, async () => {
           if (await founding.isInherited(name)) await founding.inherit(name);
+          await founding.noteFirstStart(name);
           return this.#foundersOf(part, name);
         }),
       group: (name, open) =>
@@ -291,10 +298,16 @@ export class Parts implements AsyncDisposable {
     );
   }
 
-  /** With empty `voters`, a node waits for the group, and never begins a second one, even if it has lost the group's files. */
+  /**
+   * A folder whose claim is open passes the founders, because the protocol itself begins a group only once all of them are empty.
+   * Any other folder that has not founded the group, or has voted in it, only needs to wait for it.
+   */
   async #votersOf(part: OpeningPart, name: string): Promise<readonly NodeId[]> {
+    const { founding, roster } = this.#context;
+    await founding.noteFirstStart(name);
+    if (roster.isClaiming && founding.standingOf(name).isOfFirstStart) return roster.founders;
     const { ids, isFounder } = await this.#foundersOf(part, name);
-    return isFounder && !this.#context.founding.standingOf(name).hasVoted ? ids : [];
+    return isFounder && !founding.standingOf(name).hasVoted ? ids : [];
   }
 
   async #foundersOf(part: OpeningPart, name: string): Promise<Founders> {

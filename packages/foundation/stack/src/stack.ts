@@ -5,14 +5,7 @@ import { Census } from "./groups/census.ts";
 import { Founding } from "./groups/founding.ts";
 import { type Groups, OpenGroups } from "./groups/open-groups.ts";
 import type { Link } from "./link.ts";
-import {
-  awaitsFirstLeader,
-  catchUpLate,
-  checkEnoughFounders,
-  checkNotRemoved,
-  join,
-  remove,
-} from "./membership.ts";
+import { catchUpLate, checkNotRemoved, join, remove } from "./membership.ts";
 import { type Begun, methodsOf } from "./methods.ts";
 import { checkOptions, type StackOptions } from "./options.ts";
 import { type OpeningPart, Parts } from "./parts.ts";
@@ -48,7 +41,7 @@ export interface Stack<Parts> extends AsyncDisposable, Closable {
 }
 
 /**
- * Opens the parts of one node. Only an empty folder waits: a founder for at most a second, and any other for one peer. Disposing
+ * Opens the parts of one node. Only an empty folder waits: with `founds`, for at most three seconds, and otherwise for one peer. Disposing
  * of the stack closes the parts. Throws `OptionError`, `MembershipError`, the disk's errors, the errors of the parts, or the signal's reason.
  */
 export async function createStack<Parts>(host: Host, options: StackOptions<Parts>): Promise<Stack<Parts>> {
@@ -72,9 +65,10 @@ export async function createStack<Parts>(host: Host, options: StackOptions<Parts
     const { upkeep, opened, ...rest } = await assemble(link, roster);
     pieces = rest;
     served.push(roster.serve(), ...serve(pieces, upkeep, opened.promise));
+    const signal = AbortSignal.any([closing.signal, options.signal ?? closing.signal]);
+    await roster.meet(signal);
     // Otherwise, an empty folder would take each old group for a new one.
-    if (!roster.hasData)
-      await pieces.census.fetchLists(AbortSignal.any([closing.signal, options.signal ?? closing.signal]));
+    if (!roster.hasData && !roster.isClaiming) await pieces.census.fetchLists(signal);
     await pieces.parts.start(options.parts as StackOptions["parts"]);
     opened.resolve();
     upkeep.run().catch(() => {});
@@ -131,7 +125,7 @@ async function assemble(link: Link, roster: StoredRoster): Promise<Assembled> {
 
 /** A node answers only once it has opened its parts. Until then, it would seem to lack the later ones. */
 function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposable[] {
-  const { link, roster, census, founding, groups, parts } = pieces;
+  const { link, roster, census, founding, groups } = pieces;
   const { rpc, methods } = link;
   return [
     // Stored lists do not depend on the parts, so an empty folder need not wait for a slow start.
@@ -139,7 +133,7 @@ function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposabl
       if (roster.isFounding) await opened;
       const { founders, chosen, accepted } = census.facts;
       const isComplete = roster.hasData && accepted.length === 0;
-      return { founders, chosen, isComplete, mayHaveVoted: !parts.hasStarted || groups.mayHaveVoted };
+      return { founders, chosen, isComplete };
     }),
     rpc.serve(methods.compare, (digest, { from }) => opened.then(() => digest === upkeep.digestFor(from))),
     rpc.serve(methods.facts, async (facts, { from }) => {
@@ -151,15 +145,14 @@ function serve(pieces: Pieces, upkeep: Upkeep, opened: Promise<void>): Disposabl
     rpc.serve(methods.found, async (proposal, { from }) => {
       await opened;
       census.checkSender(from);
+      // The group may yet turn out to have begun with the cluster.
+      await roster.decided({});
       return founding.answer(proposal);
     }),
     rpc.serve(
       methods.admit,
       async (names, { from, signal }) => {
         await opened;
-        // Only a founder can tell why the groups never begin, so the caller learns it here.
-        if (awaitsFirstLeader(pieces))
-          await checkEnoughFounders(pieces, await roster.confirm({ signal }), { signal });
         await groups.admit(from, names, { signal });
       },
       { once: true },

@@ -19,6 +19,8 @@ function oneAtATime(task: () => Promise<unknown>): () => void {
 
 export class Upkeep {
   readonly #pieces: Pieces;
+  /** The removed nodes that this process has disconnected. */
+  readonly #dropped: Set<NodeId> = new Set();
   /** Exchanges facts with all peers. */
   readonly announce: () => void = oneAtATime(async () => {
     await this.#pieces.census.ask(this.#pieces.roster.peers());
@@ -49,6 +51,12 @@ export class Upkeep {
       const peers = roster.peers();
       if (peers.length > 0) this.#compare(peers[round % peers.length]!).catch(() => {});
       if (parts.awaited.length > 0) this.announce();
+      // A new group waits for all of the host's peers, and the program may still list a removed node there.
+      for (const id of roster.idsOf("removed"))
+        if (id !== host.id && !this.#dropped.has(id)) {
+          this.#dropped.add(id);
+          host.transport.disconnect(id);
+        }
       this.#reconcile();
     }
   }

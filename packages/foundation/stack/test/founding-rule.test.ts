@@ -5,7 +5,6 @@ import {
   hasAgreed,
   isListed,
   listToPropose,
-  shouldLearn,
 } from "../src/groups/founding-rule.ts";
 
 // The count orders ballots, and the proposer breaks a tie.
@@ -72,19 +71,6 @@ test("a proposer repeats the latest accepted list, or else lists the folders tha
     ["only a leaving node has accepted", [a(), b(later, false)], list],
   ])
     t.deepEqual(listToPropose(promises), expected, what);
-});
-
-test("a folder learns one list, and no list of the first start once it has accepted another", (t) => {
-  for (const [what, standing, told, expected] of [
-    ["an empty folder", {}, list, true],
-    ["an empty folder and the first start", {}, first, true],
-    ["a promise and the first start", promised, first, true],
-    ["another accepted list", accepted, other, true],
-    ["an accepted list and the first start", accepted, first, false],
-    ["the same list again", { chosen: list }, list, false],
-    ["a second list", { chosen: first }, list, false],
-  ])
-    t.is(shouldLearn(standing, told), expected, what);
 });
 
 test("a list names folders, not ids", (t) => {

@@ -63,37 +63,28 @@ test("a new group names the nodes that lack it, and begins with the members of t
   for (const id of world.ids) t.deepEqual(world.node(id).parts.second, { ids: world.ids, isFounder: true });
 });
 
-test("a founder that meets a refused peer founds nothing, and joins once that peer is admitted", async (t) => {
-  let obstacle: string | undefined;
+test("a founder that meets a refused peer founds nothing until that has ended", async (t) => {
+  let obstacle: string | undefined = "n9 is refused.";
   const world = new World({
     seed: 1,
-    nodes: 2,
+    nodes: 1,
     start: (host) =>
-      createStack(withHost(host, { foundingObstacle: () => (host.id === "n1" ? obstacle : undefined) }), {
+      createStack(withHost(host, { foundingObstacle: () => obstacle }), {
         name: "app",
         rpc: createRpc(host),
-        addresses: { n1: simulatedAddress("n1"), n2: simulatedAddress("n2") },
+        addresses: { n1: simulatedAddress("n1") },
         founds: true,
         parts: { first: (part) => part.founders("first") },
       }),
   });
-  const heal = world.partition(["n1"], ["n2"]);
-  await world.runFor(200);
-  obstacle = "n2 is refused.";
   await world.runFor(10_000);
-  t.falsy(world.node("n1"));
-  t.regex(world.warnings.map(({ text }) => text).join(), /n1 has not joined yet.*n2 is refused/);
+  const join = (wait) => world.call("n1", (stack) => stack.join(wait));
+  await t.throwsAsync(join({ timeoutMs: 100 }), { message: obstacle });
+  t.throws(() => world.node("n1").parts.first, { instanceOf: NotBegunError });
   obstacle = undefined;
-  heal();
-  await world.runFor(10_000);
-  t.deepEqual(
-    world.ids.map((id) => world.node(id).parts.first.isFounder),
-    [false, true],
-  );
-  await t.throwsAsync(
-    world.call("n1", (stack) => stack.join({ timeout: 1 })),
-    { instanceOf: OptionError },
-  );
+  await join();
+  t.true(world.node("n1").parts.first.isFounder);
+  await t.throwsAsync(join({ timeout: 1 }), { instanceOf: OptionError });
 });
 
 test("a node warns if it joins while a group is rolled back", async (t) => {
@@ -162,7 +153,6 @@ test("wrong options and a repeated name of a group are refused", async (t) => {
 test("a founder passes no voters once it has voted, and a join obeys its timeout", async (t) => {
   const given = [];
   const group = {
-    on() {},
     addVoter: async () => {},
     status: () => ({ leader: "n1", voters: ["n1"], learners: [] }),
   };
@@ -197,8 +187,7 @@ test("a group without a stored list of founders opens without voters, and is ref
   const open = (name, voters) =>
     world.call("n1", async ({ host, rpc }) => {
       await (await openAtomicFile(host.disk, `raft/${name}/journal`)).replace(new Uint8Array(1));
-      const part = (one) =>
-        one.group(name, async (given) => ({ given, on() {}, status: () => ({ voters }) }));
+      const part = (one) => one.group(name, async (given) => ({ given, status: () => ({ voters }) }));
       await using stack = await createStack(host, {
         name: "app",
         rpc,
@@ -227,7 +216,6 @@ function fakeGroup(status = {}) {
   };
   const group = {
     closings: 0,
-    on() {},
     addVoter: call,
     removeVoter: call,
     barrier: call,
@@ -456,16 +444,6 @@ test("a join without a time limit gives a hook that has timed out more time", as
     limits.map((ms) => Math.round(ms / 1_000)),
     [10, 30],
   );
-});
-
-test("all nodes say that too few folders are founders, unless a group has had a leader", async (t) => {
-  const status = { leader: null, lastIndex: 0 };
-  const { world, join } = await program(() => ({ first: withGroup("first", fakeGroup(status)) }), ["n1"]);
-  await world.runFor(3_000);
-  for (const id of ["n1", "n2"])
-    await t.throwsAsync(join(id), { message: /Too few folders are founders.*but n2, n3 did not/ });
-  status.lastIndex = 1;
-  await t.notThrowsAsync(join("n1"));
 });
 
 test("a group that begins while an empty folder joins still gets its voters after a restart", async (t) => {

@@ -31,7 +31,7 @@ export class Census {
 
   get facts(): Facts {
     const [chosen, accepted] = [this.#founding.lists("chosen"), this.#founding.lists("accepted")];
-    return { founders: this.#roster.founders, ...this.#own(), chosen, accepted };
+    return { founders: this.#roster.founders, ...this.#own(), chosen, accepted, voted: this.#founding.voted };
   }
 
   /** Throws unless the node belongs to this cluster. A removed node may claim groups that it has founded by itself. */
@@ -90,15 +90,24 @@ export class Census {
     return this.#peers.get(peer)?.groups.includes(group);
   }
 
+  /** Whether this folder or a peer has voted in the group. */
+  hasBegun(group: string): boolean {
+    const all = [this.#founding, ...this.#peers.values()];
+    return all.some(({ voted }) => voted.includes(group));
+  }
+
   /** The peers that keep a group from beginning. */
   missingFor(group: string): NodeId[] {
-    return this.#roster.peers().filter((peer) => this.#silent.has(peer) || !this.runsGroup(peer, group));
+    return (
+      this.#roster.awaited ??
+      this.#roster.peers().filter((peer) => this.#silent.has(peer) || !this.runsGroup(peer, group))
+    );
   }
 
   /** An empty folder may not know yet that the group has begun, so it blames no peer before its first call to that peer has ended. */
   notBegun(group: string): NotBegunError {
     const isKnown = (peer: NodeId): boolean =>
-      this.#roster.hasData || this.#peers.has(peer) || this.#silent.has(peer);
+      this.#roster.hasData || this.#roster.isClaiming || this.#peers.has(peer) || this.#silent.has(peer);
     return new NotBegunError(group, this.missingFor(group).filter(isKnown));
   }
 

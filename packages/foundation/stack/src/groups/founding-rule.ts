@@ -12,7 +12,7 @@ export const isFirst = (list: List): boolean => list[0]!.mark === undefined;
 
 /** What a folder knows of the cluster's first start. */
 export interface Start {
-  /** Whether this process has founded the cluster. */
+  /** Whether this process has founded the cluster, or claims to. */
   readonly isFounding: boolean;
   readonly founders: readonly NodeId[];
   readonly nodes: readonly Pick<Entry, "id" | "state">[];
@@ -54,12 +54,6 @@ export function listToPropose(promises: readonly Promised[]): List | undefined {
     .sort((one, other) => compare(other.ballot, one.ballot));
   const fresh = promises.flatMap(({ id, standing, stays }) => (stays ? [{ id, mark: standing.mark! }] : []));
   return latest?.list ?? (fresh.length > 0 ? fresh : undefined);
-}
-
-/** The learner's rule: whether a folder stores a list that another node calls chosen. */
-export function shouldLearn({ chosen, accepted }: Standing, list: List): boolean {
-  // An emptied node that founds the cluster again by mistake claims every group for the first start.
-  return chosen === undefined && (accepted === undefined || !isFirst(list));
 }
 
 export interface Folder {

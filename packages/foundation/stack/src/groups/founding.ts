@@ -12,7 +12,6 @@ import {
   isFirst,
   isListed,
   listToPropose,
-  shouldLearn,
 } from "./founding-rule.ts";
 import type { List, Proposal, Standing } from "./records.ts";
 
@@ -47,15 +46,21 @@ export class Founding {
   }
 
   standingOf(group: string): Standing {
-    return this.#standings.get(group) ?? {};
+    const stored = this.#standings.get(group) ?? {};
+    return stored.isOfFirstStart && this.#roster.isFounder ? { chosen: this.#firstList, ...stored } : stored;
   }
 
   /** The lists that this folder knows to be chosen, or has only accepted. */
   lists(kind: "chosen" | "accepted"): [group: string, List][] {
-    return [...this.#standings].flatMap(([group, { chosen, accepted }]) => {
+    return [...this.#standings.keys()].flatMap((group) => {
+      const { chosen, accepted } = this.standingOf(group);
       const list = kind === "chosen" ? chosen : chosen ? undefined : accepted?.list;
       return list === undefined ? [] : [[group, list]];
     });
+  }
+
+  get voted(): string[] {
+    return [...this.#standings].flatMap(([group, { hasVoted }]) => (hasVoted ? [group] : []));
   }
 
   isOfFirstStart(group: string): boolean {
@@ -81,7 +86,7 @@ export class Founding {
   /** Whether this folder has opened the group or synod, but has stored no list of founders for it. */
   async isInherited(group: string): Promise<boolean> {
     const isOpened = await hasOpened(this.#link.host.disk, group);
-    return isOpened && this.#roster.hasData && !this.#standings.has(group);
+    return isOpened && (this.#roster.hasData || this.#roster.isClaiming) && !this.#standings.has(group);
   }
 
   /** Stores that the group has begun with the cluster, and that this folder must not found it again. */
@@ -89,21 +94,26 @@ export class Founding {
     await this.update(group, { chosen: this.#firstList, hasVoted: true });
   }
 
+  /** Stores that a group begins with the cluster, if it does. */
+  async noteFirstStart(group: string): Promise<void> {
+    const { founders, isFounding } = this.#roster;
+    if (beginsWithCluster(this.#standings.get(group), { isFounding, founders, nodes: this.#roster.nodes() }))
+      await this.update(group, { isOfFirstStart: true });
+  }
+
   /** Returns the founders once their list is durable here. Undefined if this folder knows no chosen list. */
   async foundersOf(group: string): Promise<Founders | undefined> {
-    const { founders, isFounding, isFounder: hasFoundedCluster } = this.#roster;
-    const start = { isFounding, founders, nodes: this.#roster.nodes() };
-    if (beginsWithCluster(this.#standings.get(group), start)) await this.learn(group, this.#firstList);
+    const { isFounder: hasFoundedCluster, isClaiming } = this.#roster;
     const { chosen, mark } = this.standingOf(group);
-    if (chosen === undefined) return undefined;
-    await this.#whenDurable();
+    if (chosen === undefined || isClaiming) return undefined;
+    await Promise.all([this.#whenDurable(), this.#roster.whenDurable()]);
     const isFounder = isListed(chosen, { id: this.#link.host.id, mark, hasFoundedCluster });
     return { ids: chosen.map(({ id }) => id), isFounder };
   }
 
   /** Stores a list that another node knows to be chosen. */
   async learn(group: string, list: List): Promise<void> {
-    if (!shouldLearn(this.standingOf(group), list)) return;
+    if (this.standingOf(group).chosen !== undefined) return;
     await this.update(group, { chosen: list });
     this.#onChosen();
   }

@@ -10,13 +10,11 @@ export interface Group {
   addVoter(id: NodeId, address?: string, wait?: Wait): Promise<void>;
   removeVoter(id: NodeId, wait?: Wait): Promise<void>;
   barrier(wait?: Wait): Promise<void>;
-  on(event: "lost-disk", listener: () => void): unknown;
   status(): {
     readonly leader: NodeId | null;
     readonly voters: readonly NodeId[];
     readonly learners: readonly NodeId[];
     readonly lostDiskSeenBy?: readonly NodeId[];
-    readonly isRestoring?: boolean;
   };
 }
 
@@ -54,10 +52,6 @@ export class OpenGroups implements Groups {
   }
 
   add(name: string, group: Group): void {
-    // The protocol's own warning would ask the operator to call `addVoter`.
-    group.on("lost-disk", () =>
-      this.#link.host.warn(`This node has lost its data of group "${name}". Joining restores its vote.`),
-    );
     this.#open.set(name, group);
   }
 
@@ -65,26 +59,12 @@ export class OpenGroups implements Groups {
     for (const name of names) this.#open.delete(name);
   }
 
-  /** A new group does not count until it has worked here, and none counts during a rollout or a rollback. */
+  /** A new group does not count until it has begun, and none counts during a rollout or a rollback. */
   #required(): Group[] {
     const counts = (name: string): boolean =>
-      (this.#founding.isOfFirstStart(name) || this.#founding.standingOf(name).hasVoted === true) &&
+      (this.#founding.isOfFirstStart(name) || this.#census.hasBegun(name)) &&
       this.#roster.peers().every((peer) => this.#census.runsGroup(peer, name) !== false);
     return [...this.#open].flatMap(([name, group]) => (counts(name) ? [group] : []));
-  }
-
-  /** Whether any group may have had a leader here. `hasVoted` is stored up to a round late, so the logs count too. */
-  get mayHaveVoted(): boolean {
-    const hasWorked = (group: Group): boolean => {
-      const { leader, lastIndex = 0 } = group.status() as ReturnType<Group["status"]> & {
-        lastIndex?: number;
-      };
-      return leader !== null || lastIndex > 0;
-    };
-    return (
-      this.all.some(hasWorked) ||
-      this.#founding.lists("chosen").some(([name]) => this.#founding.standingOf(name).hasVoted)
-    );
   }
 
   #votes(group: Group): boolean {
@@ -95,15 +75,16 @@ export class OpenGroups implements Groups {
   async checkReady(wait: Wait = {}): Promise<void> {
     const required = this.#required();
     await Promise.all(required.map((group) => group.barrier(wait)));
-    if (required.some((group) => !this.#votes(group) || group.status().isRestoring))
-      throw new MembershipError(`${this.#link.host.id} has no vote yet.`);
+    for (const [name, group] of this.#open)
+      if (required.includes(group) && !this.#votes(group))
+        throw new MembershipError(`${this.#link.host.id} has no vote yet in group "${name}".`);
   }
 
   /** Resolves once this node's vote counts, also after a new address. An empty folder first asks `sources` to add it. */
   async join(sources: readonly NodeId[], wait: Wait): Promise<void> {
     const isEmpty = !this.#roster.hasData;
     // A group may begin during these calls. This node has not voted there, and `reconcile` takes care of it.
-    const { names } = this;
+    const names = this.names.filter((name) => this.#founding.standingOf(name).chosen !== undefined);
     if (isEmpty) await this.#askForVotes(names, sources, wait);
     const groups = isEmpty ? names.flatMap((name) => this.#open.get(name) ?? []) : this.#required();
     await Promise.all(groups.map((group) => group.addVoter(this.#link.host.id, undefined, wait)));
@@ -124,7 +105,7 @@ export class OpenGroups implements Groups {
     await Promise.all(names.map(async (name) => ask(name)));
   }
 
-  /** Serves `admit`. Also brings back a voter with an empty folder, which has no vote until then. */
+  /** Serves `admit`. */
   async admit(id: NodeId, names: readonly string[], wait: Wait): Promise<void> {
     this.#roster.checkStays(id);
     const groups = names.map((name) => {
@@ -149,10 +130,8 @@ export class OpenGroups implements Groups {
     const voteless: string[] = [];
     for (const [name, group] of this.#open) {
       const { leader, voters, learners } = group.status();
-      // A member applies only durable entries. Until it has one, its protocol demands the voters of its first start.
-      const hasEntry = (group.status() as { appliedIndex?: number }).appliedIndex !== 0;
-      if (!this.#votes(group)) voteless.push(name);
-      else if (leader !== null && hasEntry) await this.#founding.update(name, { hasVoted: true });
+      if (!voters.includes(host.id)) voteless.push(name);
+      else if (leader !== null && this.#votes(group)) await this.#founding.update(name, { hasVoted: true });
       const removed = [...voters, ...learners].find((id) => this.#roster.stateOf(id) === "removed");
       if (leader === host.id && removed !== undefined) await group.removeVoter(removed, { signal });
     }

@@ -24,6 +24,8 @@ export interface Standing {
   readonly promised?: Ballot;
   readonly accepted?: { readonly ballot: Ballot; readonly list: List };
   readonly chosen?: List;
+  /** Set if this folder has opened the group at its first start. If it is a founder, the cluster's founders are the chosen list. */
+  readonly isOfFirstStart?: true;
   /** Whether this folder has been a voter of the group under a leader. */
   readonly hasVoted?: true;
 }
@@ -36,4 +38,6 @@ export interface Facts {
   readonly groups: readonly string[];
   readonly chosen: readonly (readonly [group: string, List])[];
   readonly accepted: readonly (readonly [group: string, List])[];
+  /** The groups in which the folder has voted. */
+  readonly voted: readonly string[];
 }

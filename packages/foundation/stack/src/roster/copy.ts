@@ -15,17 +15,15 @@ export interface Copy {
   readonly founders: readonly NodeId[];
   readonly nodes: Entry[];
   /** Whether this folder has founded the cluster. A replacement has only the founder's id. */
-  readonly isFounder: boolean;
+  isFounder: boolean;
   /** Whether this folder has founded the cluster, or has received its data. */
   hasData: boolean;
+  /** Set if this folder has founded the cluster, or claims to. Old stored rosters lack it. */
+  mark?: number;
+  /** The first folder that this one has met under each id, with its mark. */
+  met?: readonly (readonly [NodeId, mark: number | null])[];
   /** For each node, a count that rises with each new address. Old stored rosters lack it. */
   moves?: readonly (readonly [NodeId, count: number])[];
-}
-
-export function foundingCopy(addresses: Readonly<Record<NodeId, string>>): Copy {
-  const founders = Object.keys(addresses).sort();
-  const nodes = founders.map((id): Entry => ({ id, address: addresses[id]!, state: "member" }));
-  return { founders, nodes, isFounder: true, hasData: true };
 }
 
 /** What a merge takes from another copy. */

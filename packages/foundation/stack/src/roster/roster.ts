@@ -1,10 +1,11 @@
-import { type NodeId, sleep, type Wait } from "@coterie/host";
+import { type NodeId, processIdOf, sleep, type Wait } from "@coterie/host";
 import { errorText, guarded } from "@coterie/node-kit";
 import { MembershipError } from "../errors.ts";
 import { type JsonFile, openJsonFile } from "../json-file.ts";
 import type { Link } from "../link.ts";
 import { quickCall } from "../methods.ts";
-import { type Copy, type Entry, foundingCopy, mergeEntries, type NodeState, type Sent } from "./copy.ts";
+import { Claim, claimingCopy, isClaiming, noteFolder } from "./claim.ts";
+import { type Copy, type Entry, mergeEntries, type NodeState, type Sent } from "./copy.ts";
 
 export interface RosterNode {
   readonly id: NodeId;
@@ -39,17 +40,19 @@ interface Options {
 
 /** How long a node waits for the first answer of a peer. */
 const firstAnswerMs = 5_000;
-/** How long a founder gives its peers to connect, or to be refused. */
-const meetMs = 1_000;
+/** How long a new folder waits for the outcome of its claim, before it opens its parts without one. */
+const meetMs = 3_000;
 
 /** Each node stores a copy of the roster, and merges it with the copies of its peers. */
 export class StoredRoster implements Roster {
-  /** Whether this process has founded the cluster. */
-  readonly isFounding: boolean;
   readonly #link: Link;
   readonly #options: Options;
   readonly #file: JsonFile<Copy>;
-  readonly #own: Copy;
+  #own: Copy;
+  /** Set if this process has begun with an open claim. */
+  readonly #claim: Claim | undefined;
+  /** Set once the parts may have read the founders. */
+  #isInUse = false;
   readonly #listeners: Set<() => void> = new Set();
   /** The copy that the listeners have last been told of. */
   #announced = "";
@@ -57,29 +60,79 @@ export class StoredRoster implements Roster {
 
   /** An empty folder that joins waits here until a peer answers. */
   static async open(link: Link, options: Options): Promise<StoredRoster> {
-    const { id } = link.host;
     const file = await openJsonFile<Copy>(link.host, "stack/roster");
-    const founds = file.found === undefined && options.founds && (await mayFound(link, options));
-    const own = file.found ?? (founds ? foundingCopy(options.addresses) : await firstCopy(link, options));
+    const own =
+      file.found ??
+      (options.founds
+        ? claimingCopy(options.addresses, processIdOf(link.host))
+        : await firstCopy(link, options));
     const roster = new StoredRoster(link, options, file, own);
-    await roster.#merge(id, { ...own, nodes: [{ id, address: options.addresses[id]!, state: "joining" }] });
+    await roster.#enter();
     options.signal?.throwIfAborted();
     return roster;
   }
 
   private constructor(link: Link, options: Options, file: JsonFile<Copy>, own: Copy) {
-    this.isFounding = file.found === undefined && own.isFounder;
     this.#link = link;
     this.#options = options;
     this.#file = file;
     this.#own = own;
+    if (!isClaiming(own)) return;
+    const ask = (peer: NodeId): Promise<Copy> => this.exchange(peer);
+    this.#claim = new Claim(link, { peers: this.peers, ask, end: (refusal) => this.#endClaim(refusal) });
   }
 
   serve(): Disposable {
     return this.#link.rpc.serve(this.#link.methods.roster, async (copy, { from }) => {
-      await (copy ? this.#merge(from, copy) : this.#save());
+      await (copy === null || this.#isWrongGuess(copy, this.#own) ? this.#save() : this.#receive(from, copy));
       return this.#own;
     });
+  }
+
+  /** Starts to ask for the outcome of an open claim. Waits for it only briefly, because the other founders may start much later. */
+  async meet(signal: AbortSignal): Promise<void> {
+    this.#claim?.run(this.#own.mark!).catch(() => {});
+    await this.decided({ signal, timeoutMs: meetMs }).catch(() => {});
+    signal.throwIfAborted();
+    this.#isInUse = true;
+  }
+
+  /** Resolves once this folder knows whether it is a founder. */
+  async decided(wait: Wait): Promise<void> {
+    if (this.isClaiming) await this.#claim!.outcome(wait);
+  }
+
+  /** The peers that an open claim waits for. */
+  get awaited(): NodeId[] | undefined {
+    return this.isClaiming ? this.#claim!.missing : undefined;
+  }
+
+  async #endClaim(refusal: Copy | undefined): Promise<void> {
+    const { host } = this.#link;
+    if (refusal === undefined) this.#own.isFounder = this.#own.hasData = true;
+    else delete this.#own.mark;
+    if (refusal === undefined || this.#hasFounders(refusal)) return this.#save();
+    this.#own = joiningCopy(refusal);
+    await this.#enter();
+    if (!this.#isInUse) return;
+    const text = `${host.id} has opened its parts for a new cluster, but has now met its cluster, whose founders are ${refusal.founders.join(", ")}. Restart this node.`;
+    host.fail(new MembershipError(text));
+  }
+
+  /** Stores this node's present address. */
+  #enter(): Promise<void> {
+    const { id } = this.#link.host;
+    const address = this.#options.addresses[id]!;
+    return this.#merge(id, { ...this.#own, nodes: [{ id, address, state: "joining" }] });
+  }
+
+  get isClaiming(): boolean {
+    return isClaiming(this.#own);
+  }
+
+  /** Whether this process has founded the cluster, or claims to. */
+  get isFounding(): boolean {
+    return this.#claim !== undefined && this.#own.mark !== undefined;
   }
 
   get founders(): readonly NodeId[] {
@@ -137,7 +190,13 @@ export class StoredRoster implements Roster {
     return this.#merge(this.#link.host.id, { ...this.#own, nodes: [{ ...this.#entryOf(id)!, state }] });
   }
 
+  whenDurable(): Promise<void> {
+    return this.#file.store(this.#own);
+  }
+
   setHasData(): Promise<void> {
+    // Such a folder does not know which folders have founded the cluster, so it supports no claim.
+    if (!this.hasData) delete this.#own.met;
     this.#own.hasData = true;
     return this.#save();
   }
@@ -157,8 +216,19 @@ export class StoredRoster implements Roster {
   async exchange(peer: NodeId, signal: AbortSignal | undefined = this.#link.closed): Promise<Copy> {
     const { rpc, methods } = this.#link;
     const copy = await rpc.call(peer, methods.roster, this.#own, { signal, ...quickCall });
-    await this.#merge(peer, copy);
+    if (!this.#isWrongGuess(this.#own, copy)) await this.#receive(peer, copy);
     return copy;
+  }
+
+  /** Such copies do not merge, but the answer ends the claim. */
+  #isWrongGuess(claiming: Copy, other: Copy): boolean {
+    return isClaiming(claiming) && other.hasData && claiming.founders.join() !== other.founders.join();
+  }
+
+  #receive(from: NodeId, copy: Copy): Promise<void> {
+    this.checkFounders(from, copy.founders);
+    noteFolder(this.#own, from, copy);
+    return this.#merge(from, copy);
   }
 
   /**
@@ -166,6 +236,7 @@ export class StoredRoster implements Roster {
    * misses no removal.
    */
   async confirm(wait: Wait, except?: NodeId): Promise<ReadonlyMap<NodeId, Copy>> {
+    await this.decided(wait);
     const copies = new Map<NodeId, Copy>();
     const errors = new Map<NodeId, unknown>();
     const ask = (peer: NodeId): Promise<unknown> =>
@@ -184,24 +255,27 @@ export class StoredRoster implements Roster {
   }
 
   #merge(from: NodeId, sent: Sent): Promise<void> {
-    this.checkFounders(from, sent.founders);
     mergeEntries(this.#own, this.#link.host.id, from, sent);
     return this.#save();
   }
 
+  #hasFounders({ founders }: Pick<Copy, "founders">): boolean {
+    return founders.join() === this.founders.join();
+  }
+
   /** Throws if another node belongs to another cluster. */
   checkFounders(from: NodeId, founders: readonly NodeId[]): void {
-    if (founders.join() === this.founders.join()) return;
+    if (this.#hasFounders({ founders })) return;
     throw new MembershipError(
-      `${from} has the founders ${founders}, but ${this.#link.host.id} has ${this.founders}. Start the wrong node with an empty folder, and let it join.`,
+      `${from} has the founders ${founders}, but ${this.#link.host.id} has ${this.founders}. Correct the addresses of the wrong node, and start it with an empty folder.`,
     );
   }
 
   /** Resolves once the copy is on disk. */
   async #save(): Promise<void> {
     const { host } = this.#link;
-    const written = this.#file.store(this.#own);
-    const visible = JSON.stringify({ ...this.#own, moves: undefined });
+    const written = this.whenDurable();
+    const visible = JSON.stringify({ ...this.#own, moves: undefined, met: undefined });
     if (visible === this.#announced) return written;
     this.#announced = visible;
     // A configured address wins over a suggested one.
@@ -215,32 +289,24 @@ export class StoredRoster implements Roster {
   }
 }
 
-/** A peer that the host refuses may hold the cluster's data. This node then joins, once that peer is admitted. */
-async function mayFound({ host, rpc, methods }: Link, { addresses, signal }: Options): Promise<boolean> {
-  if (host.foundingObstacle === undefined) return true;
-  const meet = (peer: NodeId): Promise<unknown> => {
-    host.transport.suggest?.(peer, addresses[peer]!);
-    return rpc.call(peer, methods.roster, null, { signal, ...quickCall, timeoutMs: meetMs });
-  };
-  await Promise.allSettled(Object.keys(addresses).flatMap((id) => (id === host.id ? [] : meet(id))));
-  signal?.throwIfAborted();
-  return host.foundingObstacle() === undefined;
+function joiningCopy({ founders, nodes, moves = [] }: Copy): Copy {
+  return { founders, nodes, moves, isFounder: false, hasData: false };
 }
 
 async function firstCopy(link: Link, { addresses, signal }: Options): Promise<Copy> {
   const { host, rpc, methods } = link;
   const peers = Object.keys(addresses).filter((id) => id !== host.id);
+  const fetch = (peer: NodeId): Promise<Copy> =>
+    rpc.call(peer, methods.roster, null, { signal, ...quickCall, timeoutMs: firstAnswerMs });
   for (let logged = ""; ; await sleep(host.clock, 1_000, signal)) {
-    const options = { signal, ...quickCall, timeoutMs: firstAnswerMs };
     try {
-      const copy = await Promise.any(peers.map((peer) => rpc.call(peer, methods.roster, null, options)));
-      return { ...copy, isFounder: false, hasData: false };
+      return joiningCopy(await Promise.any(peers.map(fetch)));
     } catch (error) {
       signal?.throwIfAborted();
       const reasons = textOf((error as AggregateError).errors);
       const cause = peers.length === 0 ? "`addresses` names no peer" : `none of ${peers.join(", ")} answers`;
       const advice =
-        host.foundingObstacle?.() ?? "If this cluster is new, start all its nodes with founds: true.";
+        host.foundingObstacle?.() ?? "If this cluster is new, start its nodes with founds: true.";
       const text = `${host.id} has not joined yet: ${cause}. ${advice} ${reasons}`;
       if (text !== logged) host.warn(text.trimEnd());
       logged = text;
