@@ -24,7 +24,7 @@ test("an app has the named protocols and the transport, and depends on exactly w
   for (const named of [all, ["transport"], ["raft", "gossip", "raft"], ...all.map((one) => [one])]) {
     const tree = await generate(...named);
     const protocols = [...new Set(["transport", ...named])];
-    const common = ["examples", "node", "remove", "routes", "settings", "stack", "start"];
+    const common = ["adopt", "examples", "node", "remove", "routes", "settings", "stack", "start"];
     const files = [...protocols, ...common].map((name) => `${name}.ts`);
     t.deepEqual(tree.children("apps/my-app/src").sort(), files.sort());
     const read = (file: string): string => tree.read(`apps/my-app/${file}`, "utf8")!;

@@ -192,8 +192,9 @@ async function growShrinkAndRestore(t: ExecutionContext, cluster: Deployment, gr
   t.is((await nodes[leader].ask("status")).role, "leader");
   for (const id of [leader, dead, dead]) t.like(await cluster.remove(id, leader), { status: 0 });
   t.is(await nodes[leader].ended, 2);
-  for (const COTERIE_START of ["found", "join"]) {
-    const node = cluster.start(dead, { COTERIE_START });
+  for (const isEmptied of [false, true]) {
+    if (isEmptied) await cluster.newMachine(dead);
+    const node = cluster.start(dead);
     t.is(await node.ended, 2);
     t.regex(node.output, /^COTERIE_ID names a node that was removed/m);
   }
@@ -515,10 +516,13 @@ test("a replacement is found by nodes that have restarted with its old address",
   t.deepEqual(await nodes.n1.ask("balances"), [100, 100, 100]);
 });
 
-test("joining nodes with empty folders begin no second cluster, and are not ready", async (t) => {
+test("two emptied nodes begin no second cluster, are not ready, and name the third", async (t) => {
   const cluster = await Deployment.create(t, ["raft"]);
-  const nodes = cluster.ids.map((id) => cluster.start(id, { COTERIE_START: "join" }));
-  for (const node of nodes) await until(() => node.output.includes("has not joined yet"));
+  await cluster.found();
+  for (const id of cluster.ids) await cluster.nodes[id].stop();
+  for (const id of ["n2", "n3"]) await cluster.newMachine(id);
+  const nodes = ["n2", "n3"].map((id) => cluster.start(id));
+  for (const node of nodes) await until(() => /has not joined yet.*waits for n1\./.test(node.output), 60_000);
   for (const node of nodes) for (const path of ["/ready", "/nodes"]) t.is((await node.get(path)).status, 503);
   for (const node of nodes) t.is(await node.stop(), 0, node.output);
 });
@@ -593,7 +597,6 @@ test("values work as people save them, and a node may listen elsewhere than it a
     }),
     cluster.start("n2", {
       COTERIE_LISTEN: `${listen} `,
-      COTERIE_START: "found\n",
       COTERIE_CLUSTER: "production\n",
     }),
     cluster.start("n3"),
@@ -630,15 +633,14 @@ test("the log names a wrong secret or cluster name on a first start and on a res
   await cluster.start("n3").ready();
   await nodes.n3.stop();
 
-  for (const COTERIE_START of ["join", "found"])
-    for (const [wrong, cause] of [
-      [wrongSecret, namesSecret],
-      [wrongName, namesClusters],
-    ] as const) {
-      await cluster.newMachine("n3");
-      // The second start finds the folder that the first one has left.
-      for (const _ of ["first start", "restart"]) await logs({ ...wrong, COTERIE_START }, cause);
-    }
+  for (const [wrong, cause] of [
+    [wrongSecret, namesSecret],
+    [wrongName, namesClusters],
+  ] as const) {
+    await cluster.newMachine("n3");
+    // The second start finds the folder that the first one has left.
+    for (const _ of ["first start", "restart"]) await logs(wrong, cause);
+  }
   for (const secret of [cluster.secret, wrongSecret.COTERIE_SECRET]) t.false(cluster.output.includes(secret));
 });
 
@@ -663,7 +665,6 @@ test("a bad value is refused by its variable's name, and the secret is never pri
       "n2=tcp://localhost:1,n3=tcp://localhost:2",
     ],
     COTERIE_DATA: ["", "data", join(app, "node.mjs"), machines.n2.data, machines.n3.data],
-    COTERIE_START: ["", "true"],
     COTERIE_SECRET: ["short", `"${secret}"`, /COTERIE_SECRET=(.*)/.exec(guide)[1]],
     COTERIE_LISTEN: ["7601", "tcp://127.0.0.1:0", machines.n2.address],
     COTERIE_HTTP: ["7600", "http://127.0.0.1:7600", machines.n2.http],

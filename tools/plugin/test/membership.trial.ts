@@ -148,10 +148,13 @@ for (const protocols of choices) {
     await cluster.consistsOf(["n1", "n2", "n4"]);
     const joins = [];
     world.node("n1").members?.on("joined", ({ id }) => joins.push(id));
-    for (const founds of [true, false, "empty"]) {
-      if (founds === "empty") world.wipe("n3");
+    for (const [founds, isEmpty] of [true, false].flatMap((one) => [
+      [one, false],
+      [one, true],
+    ])) {
+      if (isEmpty) world.wipe("n3");
       else world.restore("n3", old);
-      cluster.restart("n3", founders, founds === true);
+      cluster.restart("n3", founders, founds);
       await t.throwsAsync(cluster.join("n3"), { message: "n3 was removed." });
       t.true(cluster.removed.has("n3"));
       await cluster.consistsOf(["n1", "n2", "n4"]);
@@ -186,14 +189,11 @@ for (const protocols of choices) {
     await cluster.consistsOf(founders);
   });
 
-  test(`${title}: a new node that founds by mistake stays out`, async (t) => {
+  test(`${title}: a new node with founds: true joins`, async (t) => {
     const cluster = await found(t, protocols);
-    const { world } = cluster;
     cluster.restart("n4", [...founders, "n4"], true);
-    // Raft may stop the node first.
-    const error = await t.throwsAsync(cluster.join("n4"));
-    t.regex(`${error.message} ${world.failures.splice(0).map(({ error }) => error)}`, /empty folder/);
-    await cluster.consistsOf(founders);
+    await cluster.join("n4");
+    await cluster.consistsOf([...founders, "n4"]);
   });
 }
 

@@ -132,7 +132,6 @@ export class Deployment {
   readonly nodes: Record<string, Node> = {};
   readonly machines: Record<string, { address: string; http: string; data: string }> = {};
   readonly #processes: Node[] = [];
-  #isFounded = false;
   #builds = 0;
   folder: string;
   /** The copy of the latest built folder. */
@@ -188,7 +187,6 @@ export class Deployment {
       COTERIE_PEERS: this.ids.map((peer) => `${peer}=${this.machines[peer].address}`).join(),
       COTERIE_DATA: this.machines[id].data,
       COTERIE_SECRET: this.secret,
-      COTERIE_START: this.#isFounded ? "join" : "found",
       COTERIE_HTTP: this.machines[id].http,
     };
   }
@@ -234,6 +232,7 @@ export class Deployment {
       mkdirSync(this.machines[id].data);
       const [program, ...args] = this.#command(id, /^tar -x.*/m);
       await execute(program, args);
+      await execute(process.execPath, this.#command(id, /^node .*adopt\.mjs/m).slice(1), { env: {} });
     }
     await Promise.all(this.ids.map((id) => this.start(id).ready()));
   }
@@ -247,7 +246,6 @@ export class Deployment {
 
   async found(): Promise<void> {
     await Promise.all(this.ids.map((id) => this.start(id).ready()));
-    this.#isFounded = true;
   }
 
   /** `inherit` runs once the old address is free, and before the other nodes can learn the new one. */
