@@ -1,18 +1,16 @@
 import { deleteOldest, errorText } from "@coterie/node-kit";
 import type { Encounter, Greeting, NodeId } from "@coterie/transport";
 import {
-  areNamesakes,
   type ClusterIdentity,
   founderIds,
   includesMajority,
-  isBound,
+  isCopyOf,
+  isGuestOf,
   isSameCluster,
-  mayHaveReplaced,
+  isUndecided,
   meet,
   refusalAfterRecovery,
 } from "./cluster-identity.ts";
-import type { ClusterNames } from "./cluster-names.ts";
-import type { Namesakes } from "./namesakes.ts";
 
 /** What a node tells the peer about itself on each new link, as JSON. */
 interface Introduction {
@@ -21,8 +19,6 @@ interface Introduction {
   readonly lineage: ClusterIdentity;
   /** A random text that tells apart two starts with the same epoch. */
   readonly start?: string | undefined;
-  /** Set while the node has neither begun to found a cluster nor met one. */
-  readonly undecided?: true;
 }
 
 export interface ClusterGuardParts {
@@ -33,19 +29,15 @@ export interface ClusterGuardParts {
   readonly start?: string | undefined;
   /** The identity that is stored in the node's folder. */
   readonly lineage: ClusterIdentity;
-  /** Whether the node may be undecided. See the option of `createHost`. Default: false. */
-  readonly undecided?: boolean | undefined;
-  /** Whether peers with another cluster name, or with none, are refused. Default: false. */
+  /** See the option of `createHost`. */
   readonly sameClusterOnly?: boolean | undefined;
-  /** Learns the cluster name of each peer that is not refused. */
-  readonly names?: Pick<ClusterNames, "note" | "whyReused">;
-  /** Learns which peers take this node for a namesake. */
-  readonly namesakes?: Pick<Namesakes, "found" | "admitted">;
   /** Called when the identity has changed, to store it for the node's next start. */
   readonly learned: (lineage: ClusterIdentity) => void;
   /** Called when a peer was admitted. */
   readonly met: () => void;
-  /** Called when the identity is settled, or the node founds a cluster, to send `said` to peers that may not know yet. */
+  /** Called when a copy has refused a node of its original cluster. It must now dial that node, to be admitted there. */
+  readonly dialBack?: (peer: NodeId, address: string) => void;
+  /** Sends `said` to peers that may not know this node's identity yet. */
   readonly announce: (peers: readonly NodeId[], said: string) => void;
 }
 
@@ -54,10 +46,9 @@ interface Met {
   /** The epoch of its last known start. */
   readonly epoch: number;
   readonly start: string | undefined;
-  /** The mark of the folder that it ran on. */
-  readonly mark: string;
-  /** Whether it had merged marks with other nodes, or was settled. */
-  readonly isBound: boolean;
+  /** Undefined for a peer without a host. */
+  readonly lineage: Pick<ClusterIdentity, "mark" | "copied"> | undefined;
+  readonly isUndecided: boolean;
 }
 
 /** The maximum number of peers whose last start is remembered. */
@@ -71,24 +62,30 @@ const outdatedText = (id: NodeId, epoch: number): string =>
 export class ClusterGuard implements Greeting {
   readonly #parts: ClusterGuardParts;
   #identity: ClusterIdentity;
-  /** Two undecided nodes do not merge their marks, because they would then look like a cluster of their own. */
-  #isUndecided: boolean;
+  /** The founders of the copy that this undecided node has met last. */
+  #hostingFounders: readonly string[] | undefined;
   readonly #met = new Map<NodeId, Met>();
   /** Peers that this node was configured to connect to. */
   readonly #configured = new Set<NodeId>();
   #electors: readonly NodeId[] = [];
+  /** The other electors of all groups since this start. */
+  readonly #voters = new Set<NodeId>();
   /** The addresses of the refused peers that run Coterie 1.x. The transport limits their number. */
   readonly #oldReleases = new Map<NodeId, string>();
 
   constructor(parts: ClusterGuardParts) {
     this.#parts = parts;
     this.#identity = parts.lineage;
-    this.#isUndecided = parts.undecided === true && !isBound(parts.lineage);
   }
 
   /** What the node currently knows about its cluster. */
   get lineage(): ClusterIdentity {
     return this.#identity;
+  }
+
+  /** The founders of the cluster in which this node works. */
+  get founders(): readonly string[] {
+    return (isUndecided(this.#identity) && this.#hostingFounders) || this.#identity.founders;
   }
 
   say(): Uint8Array {
@@ -97,8 +94,8 @@ export class ClusterGuard implements Greeting {
 
   #introduction(): string {
     const { cluster, epoch, start } = this.#parts;
-    const said: Introduction = { cluster, epoch, start, lineage: this.#identity };
-    return JSON.stringify(this.#isUndecided ? ({ ...said, undecided: true } satisfies Introduction) : said);
+    const lineage = { ...this.#identity, voters: undefined };
+    return JSON.stringify({ cluster, epoch, start, lineage } satisfies Introduction);
   }
 
   /** Handles an announcement that a peer has sent over an existing link. */
@@ -115,18 +112,16 @@ export class ClusterGuard implements Greeting {
     }
     const refusal =
       this.#otherName(peer, said?.cluster) ??
-      (how === "admits" ? this.#parts.names?.whyReused(peer, address, said?.cluster) : undefined) ??
       (said && (this.#outdated(peer, said) ?? this.#foreign(peer, said, how, address)));
     if (refusal !== undefined) return refusal;
-    this.#parts.names?.note(peer, address, said?.cluster, how !== "found");
     // A peer that `discover` found has not decided yet whether to admit this node, so the two have not met.
     if (how === "found") return undefined;
     this.#oldReleases.delete(peer);
-    // If the peer runs on a copy of a folder, its epoch is not remembered. The transport may still refuse this peer because the
-    // original node is running, and the original must not be refused later because its epoch is lower than the copy's.
-    const areUndecided = this.#isUndecided && said?.undecided && !said.lineage.copied;
-    if (said === undefined || areUndecided || isSameCluster(this.#identity, said.lineage))
+    // The transport may still refuse a copy or a new folder because the original node is running, so that must stay known.
+    const own = this.#identity;
+    if (said === undefined || isSameCluster(own, said.lineage) || isGuestOf(said.lineage, own))
       this.#remember(peer, said);
+    if (said?.lineage.copied && isSameCluster(own, said.lineage)) this.#separateIfAllCopied();
     this.#parts.met();
     this.#settle();
     return undefined;
@@ -150,10 +145,9 @@ export class ClusterGuard implements Greeting {
     else this.#configured.delete(peer);
   }
 
-  /** Introduces this node to the configured peers that it has not met. The new link ends their pause before reconnecting. */
-  contactPeers(): void {
-    const unmet = [...this.#configured].filter((peer) => !this.#met.has(peer));
-    this.#parts.announce(unmet, this.#introduction());
+  /** Introduces this node to these peers, for which the transport dials them. */
+  contact(peers: readonly NodeId[]): void {
+    this.#parts.announce(peers, this.#introduction());
   }
 
   /**
@@ -161,8 +155,12 @@ export class ClusterGuard implements Greeting {
    * once this node has also met all its configured peers: other groups in the cluster may also make decisions.
    */
   settle(electors: readonly NodeId[]): void {
-    this.#isUndecided = false;
     this.#electors = electors;
+    // Every new node may run a group of its own, so a single elector says nothing about the cluster.
+    if (electors.length < 2) return;
+    for (const id of electors)
+      if (id !== this.#parts.id && this.#voters.size < rememberedMax) this.#voters.add(id);
+    this.#learn({ ...this.#identity, undecided: undefined, copied: false, voters: [...this.#voters].sort() });
     this.#settle();
   }
 
@@ -170,25 +168,35 @@ export class ClusterGuard implements Greeting {
   begin(): boolean {
     const { settled, founders, mark } = this.#identity;
     if (settled) return founders.every((founder) => founder === mark);
-    if (this.foundingObstacle() !== undefined) return false;
-    this.#learn({ ...this.#identity, settled: true });
+    if (this.foundingObstacle() !== undefined || this.#hostingFounders !== undefined) return false;
+    // Nodes that it has only met may begin clusters of their own. A copied or adopted folder lacks its own mark.
+    const isNew = isUndecided(this.#identity) && founders.includes(mark);
+    this.#learn({
+      ...this.#identity,
+      founders: isNew ? [mark] : founders,
+      settled: true,
+      undecided: undefined,
+    });
     return true;
   }
 
-  /**
-   * Makes this node decided, and tells the other founders, which then merge their marks with its own. Returns whether all of
-   * them have reported that they are bound to this node's cluster.
-   */
+  /** Makes this node decided, and tells the other founders. Returns whether all of them have reported the same. */
   found(founders: readonly NodeId[]): boolean {
-    if (!this.#parts.undecided) return true;
-    this.#isUndecided = false;
+    this.#learn({ ...this.#identity, undecided: undefined });
     const others = founders.filter((id) => id !== this.#parts.id);
-    this.#parts.announce(others, this.#introduction());
-    return others.every((id) => this.#met.get(id)?.isBound);
+    this.contact(others);
+    return others.every((id) => this.#met.get(id)?.isUndecided === false);
+  }
+
+  /** Copies of only some voters must be able to return to the others. Copies of all voters must not disturb the originals. */
+  #separateIfAllCopied(): void {
+    const identity = this.#identity;
+    const voters = identity.voters ?? (identity.settled ? founderIds(identity) : []);
+    if (voters.every((id) => id === this.#parts.id || this.#met.get(id)?.lineage?.copied))
+      this.#learn({ ...identity, copied: false });
   }
 
   #settle(): void {
-    // A node that is the only elector may belong to a new cluster whose nodes have not met yet.
     if (this.#identity.settled || this.#electors.length < 2) return;
     for (const peer of this.#configured) if (!this.#met.has(peer)) return;
     if (includesMajority(this.#identity, this.#electors)) this.#learn({ ...this.#identity, settled: true });
@@ -196,15 +204,21 @@ export class ClusterGuard implements Greeting {
 
   #otherName(peer: NodeId, name: string | undefined): string | undefined {
     const { id, cluster, sameClusterOnly } = this.#parts;
-    if (!sameClusterOnly || name === cluster) return undefined;
-    return `${id} belongs to cluster ${cluster} and has the option sameClusterOnly, but ${peer} belongs to ${name === undefined ? "none" : `cluster ${name}`}. If an address was reused, there is nothing to do. Otherwise, correct the address or the cluster name`;
+    if (name === cluster || sameClusterOnly === false) return undefined;
+    if (name !== undefined)
+      return `${id} belongs to cluster ${cluster}, but ${peer} to cluster ${name}. If an address was reused, there is nothing to do. Otherwise, correct the address, or give both hosts the same cluster name. A client or a bridge can keep its own name if both hosts have sameClusterOnly: false`;
+    if (!sameClusterOnly) return undefined;
+    return `${id} belongs to cluster ${cluster} and has sameClusterOnly: true, but ${peer} belongs to none. Correct the address, or remove that option`;
   }
 
   /** The reason for refusing a peer whose folder was reset to an earlier state, so that its later promises are lost. */
   #outdated(peer: NodeId, { epoch, start, lineage }: Introduction): string | undefined {
     const last = this.#met.get(peer);
-    if (last?.mark !== lineage.mark || epoch > last.epoch) return undefined;
+    // A copy has skipped epochs, and the original may still be running.
+    if (last?.lineage?.mark !== lineage.mark || last.lineage.copied || epoch > last.epoch) return undefined;
     if (epoch === last.epoch && start === last.start) return undefined;
+    // If this cluster consists of copies, the peer may be the original of one of them.
+    if (meet(this.#identity, lineage, false, this.#parts.cluster).same !== true) return undefined;
     return `${outdatedText(peer, epoch)} and start ${last.epoch} was heard before. It has forgotten what it promised since. It catches up at its next start, which openCluster makes by itself. If it is still refused, start it with an empty folder`;
   }
 
@@ -215,52 +229,42 @@ export class ClusterGuard implements Greeting {
 
   #foreign(
     peer: NodeId,
-    { cluster, lineage, undecided }: Introduction,
+    { cluster, lineage }: Introduction,
     how: Encounter,
     address: string,
   ): string | undefined {
     const { id, cluster: own } = this.#parts;
-    const verdict = meet(this.#identity, lineage, how !== "comes");
+    const identity = this.#identity;
+    const verdict = meet(identity, lineage, how !== "comes", own);
     if (cluster !== own) {
       // A node with its own cluster name is a client: it may connect to clusters but belongs to none of them.
-      if (!this.#identity.settled || !lineage.settled) return undefined;
-    } else if (verdict.same === "unknown")
-      return `${id} runs on a copy of its folder, and accepts connections from its cluster only after a node of it has admitted this one. If ${id} was moved or restored from a backup, this ends once it has dialed a running node, so check its peers or seeds. Until then, a copy that was its group's only voter answers from its old data`;
-    else if (verdict.same) {
-      if (how !== "found" && !(undecided && this.#isUndecided)) this.#learn(verdict.identity);
-      if (how !== "found") this.#parts.namesakes?.admitted(peer);
+      if (!identity.settled || !lineage.settled) return undefined;
+    } else if (verdict.same === "unknown") {
+      this.#parts.dialBack?.(peer, address);
+      return `${id} runs on a copy of its folder, and accepts connections from its cluster only after a node of it has admitted this one. It now dials ${peer}. If the refusal lasts, check that ${id} can reach its peers or seeds, and that the original ${id} has stopped`;
+    } else if (verdict.same) {
+      if (how === "found") return undefined;
+      if (isGuestOf(identity, lineage) && !isCopyOf(lineage, identity))
+        this.#hostingFounders = lineage.founders;
+      this.#learn(verdict.identity);
       return undefined;
     }
-    const identity = this.#identity;
-    if (
-      cluster === own &&
-      areNamesakes(identity, lineage) &&
-      mayHaveReplaced(identity, peer) &&
-      !((identity.recoveries ?? 0) > (lineage.recoveries ?? 0))
-    )
-      this.#parts.namesakes?.found(peer, address);
-    const recovery = cluster === own ? refusalAfterRecovery(this.#identity, lineage) : undefined;
+    const recovery = cluster === own ? refusalAfterRecovery(identity, lineage) : undefined;
     if (recovery !== undefined) return recovery;
     const why = "why" in verdict ? verdict.why : "they have different names";
-    const newer = founderIds(lineage.settled ? this.#identity : lineage);
-    const steps =
-      areNamesakes(identity, lineage) !== areNamesakes(lineage, identity)
-        ? `if ${newer} have lost their folders and should join again, stop them all, empty their folders once more, and start them one at a time, each after the one before has connected to the cluster`
-        : `if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;
+    const [here, there] = [identity, lineage].map((side) => founderIds(side).join(", "));
     // Both nodes report this text, each from its own point of view.
-    return `${id} belongs to cluster ${own} of ${founderIds(this.#identity)}, and ${peer} to another, cluster ${cluster} of ${founderIds(lineage)}: ${why}. Correct the address; or, ${steps}`;
+    return `${id} belongs to cluster ${own} of ${here}, and ${peer} to another, cluster ${cluster} of ${there}: ${why}. Correct the address; or, if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;
   }
 
   #learn(identity: ClusterIdentity): void {
     const before = this.#identity;
     if (JSON.stringify(before) === JSON.stringify(identity)) return;
     this.#identity = identity;
-    this.#isUndecided = false;
     this.#parts.learned(identity);
-    // Peers that this node met while both were undecided have not merged marks with it yet.
-    const isNewlyBound = this.#parts.undecided && !isBound(before);
-    if ((identity.settled && !before.settled) || isNewlyBound)
-      this.#parts.announce([...this.#met.keys()], this.#introduction());
+    // Peers with a link get no further greeting.
+    const stateOf = (one: ClusterIdentity): string => [one.settled, one.copied, isUndecided(one)].join();
+    if (stateOf(identity) !== stateOf(before)) this.contact([...this.#met.keys()]);
   }
 
   #remember(peer: NodeId, said: Introduction | undefined): void {
@@ -269,8 +273,8 @@ export class ClusterGuard implements Greeting {
     this.#met.set(peer, {
       epoch: said?.epoch ?? 0,
       start: said?.start,
-      mark: said?.lineage.mark ?? "",
-      isBound: said === undefined || isBound(said.lineage),
+      lineage: said && { mark: said.lineage.mark, copied: said.lineage.copied },
+      isUndecided: said !== undefined && isUndecided(said.lineage),
     });
   }
 }

@@ -15,6 +15,8 @@ export interface ClusterIdentity {
   readonly founders: readonly string[];
   /** Whether the identity is fixed: the cluster still admits new nodes, but refuses every other settled cluster. */
   readonly settled: boolean;
+  /** Set until the nodes have decided something together. Until then, they join any settled cluster, and drop their founders. */
+  readonly undecided?: true | undefined;
   /**
    * Whether the folder is a copy, and it is still unknown whether its node has moved or belongs to a second cluster. The
    * founders are those of the original cluster, with each mark replaced by its hash, so that all copies agree.
@@ -22,6 +24,8 @@ export interface ClusterIdentity {
   readonly copied: boolean;
   /** How often the cluster was recovered from one survivor. Used only to explain a refusal. */
   readonly recoveries?: number;
+  /** The other voters of this node's groups. They are not sent to peers. */
+  readonly voters?: readonly NodeId[] | undefined;
 }
 
 /** The result of `meet`: whether a peer belongs to the same cluster. */
@@ -44,7 +48,7 @@ const generationsMax = 4;
 /** The identity of a folder that is used for the first time. `random`: about 11 random characters. */
 export function newIdentity(id: NodeId, random: string): ClusterIdentity {
   const mark = `${id}/${random}`;
-  return { mark, founders: [mark], settled: false, copied: false };
+  return { mark, founders: [mark], settled: false, undecided: true, copied: false };
 }
 
 /** The identity of a copy of the folder. */
@@ -52,14 +56,27 @@ export function identityOfCopy(identity: ClusterIdentity): ClusterIdentity {
   return { ...identity, founders: hashed(identity.founders), copied: true };
 }
 
-/** The identity of a copy that founds its own cluster. It is the same on all folders with the same `seed`. */
-export function identityOfBranch(identity: ClusterIdentity, seed: string): ClusterIdentity {
-  return { ...identity, founders: hashed(identity.founders, seed), settled: true, copied: false };
+/**
+ * The identity of an adopted folder. Some folders of a cluster may have started as copies before their adoption, and others not.
+ * So it derives from both forms of the founders. An undecided folder stays so, because it may have replaced a lost one.
+ */
+export function identityOfAdoption(identity: ClusterIdentity, cluster: string): ClusterIdentity {
+  const { founders } = identity;
+  const undecided = isUndecided(identity) || undefined;
+  const branch = limited(hashed([...founders, ...hashed(founders)], cluster));
+  return { ...identity, founders: branch, settled: !undecided, undecided, copied: false };
 }
 
 /** The identity of the only survivor of a cluster. `random` makes it differ from that of any other survivor or copy. */
 export function identityOfRecovery(identity: ClusterIdentity, random: string): ClusterIdentity {
-  return { ...identityOfBranch(identity, random), recoveries: (identity.recoveries ?? 0) + 1 };
+  const { mark, founders, recoveries = 0 } = identity;
+  return {
+    mark,
+    founders: hashed(founders, random),
+    settled: true,
+    copied: false,
+    recoveries: recoveries + 1,
+  };
 }
 
 /** Explains why two nodes of different clusters refuse each other, if a recovery is the likely reason. */
@@ -86,50 +103,47 @@ export function isSameCluster(own: ClusterIdentity, theirs: ClusterIdentity): bo
   return haveCommon(own.founders, theirs.founders);
 }
 
-/** Whether the identity is more than that of a new folder, which every cluster admits. */
-export function isBound({ founders, settled }: ClusterIdentity): boolean {
-  return settled || founders.length > 1;
-}
-
-/** Compares two identities. `admitted`: the peer accepts this node, so no other node with a copy of its folder is running. */
-export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: boolean): Verdict {
-  if (isSameCluster(own, theirs)) {
-    const settled = own.settled || theirs.settled;
-    return same({ ...own, founders: merged(own, theirs), settled, copied: false });
-  }
-  if (isCopyOf(theirs, own))
-    return theirs.copied
-      ? same(own)
-      : other("one is a copy of the other that has become a cluster of its own");
-  if (isCopyOf(own, theirs)) {
-    if (!own.copied) return other("one is a copy of the other that has become a cluster of its own");
-    const { founders, settled } = theirs;
-    return admitted ? same({ ...own, founders, settled, copied: false }) : { same: "unknown" };
-  }
-  if (own.settled && theirs.settled) return other("both have decided things on their own");
-  if (areNamesakes(own, theirs) || areNamesakes(theirs, own))
-    return other("they have nodes of the same names");
-  // A node that joins a recovered cluster explains refusals in the same way.
-  const recoveries = theirs.settled && theirs.recoveries && { recoveries: theirs.recoveries };
-  return same({
-    ...own,
-    founders: merged(own, theirs),
-    settled: own.settled || theirs.settled,
-    ...recoveries,
-  });
+/** Whether every cluster admits the node. A single mark proves nothing, and a stored one may lack the flag. */
+export function isUndecided({ founders, settled, undecided }: ClusterIdentity): boolean {
+  return !settled && (undecided === true || founders.length === 1);
 }
 
 /**
- * Whether this node may be one of several that have lost their folders, while the peer has the cluster's data. They can have
- * settled through a group of their own, but then without the peer's id among their founders.
+ * Compares two identities with the name `cluster`. `admitted`: the peer accepts this node, so no other node with a copy of its
+ * folder is running.
  */
-export function mayHaveReplaced(own: ClusterIdentity, peer: NodeId): boolean {
-  return isBound(own) && !(own.settled && own.founders.some((mark) => nodeOf(mark) === peer));
+export function meet(
+  own: ClusterIdentity,
+  theirs: ClusterIdentity,
+  admitted: boolean,
+  cluster: string,
+): Verdict {
+  if (isSameCluster(own, theirs)) return same(joined(own, theirs));
+  if (isCopyOf(theirs, own)) return theirs.copied ? same(own) : other(separateCopy);
+  if (isCopyOf(own, theirs)) {
+    if (!own.copied) return other(separateCopy);
+    const { founders, settled, undecided } = theirs;
+    return admitted ? same({ ...own, founders, settled, undecided, copied: false }) : { same: "unknown" };
+  }
+  if (isAdoptionOf(own, theirs, cluster) || isAdoptionOf(theirs, own, cluster))
+    return other("adoptFolder was called for only one of them");
+  if (own.settled && theirs.settled) return other("both have decided things on their own");
+  if (areNamesakes(own, theirs) || areNamesakes(theirs, own))
+    return other("they have nodes of the same names");
+  if (isGuestOf(own, theirs) || isGuestOf(theirs, own)) return same(own);
+  // A node that joins a recovered cluster explains refusals in the same way.
+  const recoveries = theirs.settled && theirs.recoveries && { recoveries: theirs.recoveries };
+  return same({ ...joined(own, theirs), ...recoveries });
 }
 
-/** Whether a settled cluster knows other marks for several of this side's founders. */
-export function areNamesakes(own: ClusterIdentity, theirs: ClusterIdentity): boolean {
-  return theirs.settled && commonNodes(own.founders, theirs.founders) > 1;
+/** A new folder and a copy talk without learning from each other, because both may yet return to the original cluster. */
+export function isGuestOf(guest: ClusterIdentity, copy: ClusterIdentity): boolean {
+  return copy.copied && !guest.copied && isUndecided(guest);
+}
+
+/** Whether a settled cluster knows other marks for several founders of a side that has decided something, too. */
+function areNamesakes(own: ClusterIdentity, theirs: ClusterIdentity): boolean {
+  return theirs.settled && !isUndecided(own) && commonNodes(own.founders, theirs.founders) > 1;
 }
 
 /** Whether the identity includes the marks of more than half of these nodes. */
@@ -138,19 +152,33 @@ export function includesMajority({ founders }: ClusterIdentity, nodes: readonly 
   return nodes.filter((id) => known.has(id)).length * 2 > nodes.length;
 }
 
-/** The ids of the founders, for messages. */
-export function founderIds({ founders }: ClusterIdentity): string {
-  return [...new Set(founders.map(nodeOf))].sort().join(", ");
+export function founderIds({ founders }: ClusterIdentity): NodeId[] {
+  return [...new Set(founders.map(nodeOf))].sort();
 }
 
+const separateCopy = "one is a copy of the other that has become a cluster of its own";
 const same = (identity: ClusterIdentity): Verdict => ({ same: true, identity });
 const other = (why: string): Verdict => ({ same: false, why });
 
-/** A single node that joins a settled cluster is not a founder. In all other cases, both sides' founders are merged. */
+function joined(own: ClusterIdentity, theirs: ClusterIdentity): ClusterIdentity {
+  return {
+    ...own,
+    founders: merged(own, theirs),
+    settled: own.settled || theirs.settled,
+    undecided: (isUndecided(own) && isUndecided(theirs)) || undefined,
+    copied: own.copied && theirs.copied,
+  };
+}
+
+/** An undecided node that joins a settled cluster is not a founder. In all other cases, both sides' founders are merged. */
 function merged(own: ClusterIdentity, theirs: ClusterIdentity): readonly string[] {
-  if (theirs.settled && own.founders.length === 1) return theirs.founders;
-  if (own.settled && theirs.founders.length === 1) return own.founders;
-  const all = [...new Set([...own.founders, ...theirs.founders])];
+  if (theirs.settled && isUndecided(own)) return theirs.founders;
+  if (own.settled && isUndecided(theirs)) return own.founders;
+  return limited([...own.founders, ...theirs.founders]);
+}
+
+function limited(founders: readonly string[]): readonly string[] {
+  const all = [...new Set(founders)];
   // Ordered by their random part, so that all nodes omit the same marks if there are too many.
   all.sort((a, b) => (randomOf(a) < randomOf(b) ? -1 : 1));
   const marks: string[] = [];
@@ -162,13 +190,17 @@ function merged(own: ClusterIdentity, theirs: ClusterIdentity): readonly string[
   return marks;
 }
 
-function isCopyOf(copy: ClusterIdentity, original: ClusterIdentity): boolean {
+export function isCopyOf(copy: ClusterIdentity, original: ClusterIdentity): boolean {
   let marks = original.founders;
   for (let generation = 0; generation < generationsMax; generation++) {
     marks = hashed(marks);
     if (haveCommon(copy.founders, marks)) return true;
   }
   return false;
+}
+
+function isAdoptionOf(adopted: ClusterIdentity, original: ClusterIdentity, cluster: string): boolean {
+  return haveCommon(adopted.founders, hashed(original.founders, cluster));
 }
 
 function haveCommon(some: readonly string[], others: readonly string[]): boolean {

@@ -39,13 +39,11 @@ import {
 } from "@coterie/transport";
 import { ChangeLog } from "./change-log.ts";
 import { ClusterGuard, type ClusterGuardParts } from "./cluster-guard.ts";
-import { mayHaveReplaced } from "./cluster-identity.ts";
-import { ClusterNames } from "./cluster-names.ts";
 import { HostOptionError, OutdatedFolderError } from "./errors.ts";
-import { birthOf, type Claim, claim, demandOwner } from "./folder.ts";
-import { Namesakes } from "./namesakes.ts";
+import { type Claim, claim, demandOwner } from "./folder.ts";
 import { RememberedAddresses, watchPeers } from "./remembered-addresses.ts";
 import { withReserve } from "./reserve.ts";
+import { birthsIn, closeStamp } from "./stamp.ts";
 import { measureSyncs } from "./sync-times.ts";
 import { takeFolder } from "./take-folder.ts";
 import { WriteFence } from "./write-fence.ts";
@@ -57,20 +55,17 @@ export interface HostOptions {
   readonly listen: string;
   /** The folder for all durable data of this node. Created if it does not exist; nothing else may use it. */
   readonly directory: string;
-  /** The name of the cluster. A folder that belongs to another cluster is rejected. Default: `coterie`. */
+  /** The name of the cluster. A folder or a peer with another name is refused. Default: `coterie`. */
   readonly cluster?: string;
   /**
-   * Refuses all peers that have another cluster name or none, including clients and bridges with a name of their own. Set it where
-   * addresses are reused. Default: false.
+   * `false` admits peers with another cluster name, such as clients and bridges, if they pass `false` too. `true` also refuses
+   * peers without a name. Default: only peers with another name are refused.
    */
   readonly sameClusterOnly?: boolean;
-  /** The addresses of peers. More can be added later with `host.transport.connect`. */
+  /** The addresses of peers. More can be added later with `host.transport.connect`. A new group begins only once all have answered. */
   readonly peers?: Readonly<Record<NodeId, string>>;
-  /**
-   * Set this if a node with a new folder first finds out whether to found a cluster or to join one. Such nodes do not count as
-   * a cluster of their own when they meet each other. Founders must then call `foundCluster` or `beginCluster`. Default: false.
-   */
-  readonly undecided?: boolean;
+  /** @deprecated Every node with a new folder is undecided. */
+  readonly undecided?: true;
   /**
    * Returns the disk that protocols use instead of the files of the folder, usually a layer on top of them: `(files) =>
    * encrypted(files)`. The node's identity and lock are always stored directly in the folder.
@@ -118,6 +113,10 @@ function checkOptions(options: HostOptions): void {
     throw new HostOptionError(
       `sameClusterOnly must be true or false, not ${JSON.stringify(sameClusterOnly)}.`,
     );
+  if ((options.undecided ?? true) !== true)
+    throw new HostOptionError(
+      "undecided cannot be turned off: every node with a new folder is undecided. Remove the option.",
+    );
   if (typeof peers !== "object" || peers === null || Array.isArray(peers))
     throw new HostOptionError('peers must map node ids to addresses: { b: "tcp://10.0.0.2:7101" }.');
   refuseAsync("disk", options.disk, HostOptionError);
@@ -154,11 +153,12 @@ export async function createHost(
 }
 
 async function openHost(options: HostOptions, log: Log): Promise<HostHandle> {
-  const { id, directory, cluster = "coterie", peers = {}, undecided, sameClusterOnly, logger } = options;
+  const { id, directory, cluster = "coterie", sameClusterOnly, logger } = options;
   const warn = (text: string): void => log.write("warn", text);
   const health = new NodeHealth({ clock: systemClock({ keepAlive: false }), warn });
   const onStall = (text: string): (() => void) => health.impair(`The disk of node ${id} hangs: ${text}.`);
-  const fence = new WriteFence(fileDisk(directory, { onStall }), directory);
+  const unfenced = fileDisk(directory, { onStall });
+  const fence = new WriteFence(unfenced, directory);
   const files = fence.disk;
   const syncs = measureSyncs(files);
   await files.createFolder("host");
@@ -170,26 +170,31 @@ async function openHost(options: HostOptions, log: Log): Promise<HostHandle> {
   );
   try {
     const drawn = randomBytes(8).toString("base64url");
-    const claimant = { cluster, id, born: await birthOf(directory), drawn };
+    const claimant = { cluster, id, birthOf: birthsIn(directory), drawn };
     const folder = await withReserve(files, () =>
       claim(files, directory, claimant, reportRepair(id, health)),
     );
+    if (folder.isNewlyUntimed)
+      warn(
+        `Node ${id} cannot tell ${directory} from a copy of it, because the file system reports no creation times. After restoring a backup, call adoptFolder on all folders of the cluster, or empty the restored one.`,
+      );
+    const release = async (): Promise<void> => {
+      // If this fails, the stamp stays valid, as after a crash.
+      await closeStamp(unfenced, folder.stamp).catch(() => {});
+      await lock[Symbol.asyncDispose]();
+    };
     host = new RealHost(
-      { id, cluster, undecided, sameClusterOnly, logger },
+      { id, cluster, sameClusterOnly, logger },
       systemClock({ keepAlive: options.keepAlive ?? true }),
       folder,
       diskOf(options, files),
       fence,
-      lock,
+      release,
       health,
       log,
     );
     host.measure("host:syncs", () => ({}), syncs);
     await host.listen(options);
-    for (const [peer, address] of Object.entries(peers))
-      if (peer !== id) host.transport.connect(peer, address);
-    // A copy accepts no connection until a peer has admitted it, and its protocols may have no reason to dial one.
-    if (folder.lineage.copied) host.contactPeers();
     return host;
   } catch (error) {
     await (host ?? lock)[Symbol.asyncDispose]();
@@ -201,25 +206,29 @@ class RealHost implements Host, Closable {
   readonly id: NodeId;
   readonly epoch: number;
   readonly restoredAt: number;
+  readonly isAdopted: boolean;
   readonly clock: Clock;
   readonly random: Random = seededRandom(randomBytes(16).toString("hex"));
   readonly disk: Disk;
   readonly health: NodeHealth;
   readonly info?: (text: string, fields?: LogFields) => void;
-  readonly clusterNames: ClusterNames;
-  readonly #namesakes: Namesakes;
   readonly #changes: ChangeLog;
   readonly #failure: AbortController = new AbortController();
   readonly #fence: WriteFence;
   #hasWarnedOfRefusal = false;
   readonly #holds: Set<object> = new Set();
   #isClosed = false;
-  readonly #lock: AsyncDisposable;
+  readonly #unlock: () => Promise<void>;
+  #unlocked: Promise<void> | undefined;
   readonly #log: Log;
   readonly #folder: Claim;
   readonly #guard: ClusterGuard;
   readonly #remembered: RememberedAddresses;
   #transport: Transport | undefined;
+  /** The transport's own `suggest`, which is not delayed on a copy. */
+  #suggest: Transport["suggest"];
+  /** The nodes that the program has named. */
+  readonly #peers: Set<NodeId> = new Set();
   /** The last write of the cluster's identity. */
   #storing: Promise<void> = Promise.resolve();
   #announcements: Channel<string> | undefined;
@@ -229,16 +238,14 @@ class RealHost implements Host, Closable {
     {
       id,
       cluster,
-      undecided,
       sameClusterOnly,
       logger,
-    }: Pick<ClusterGuardParts, "id" | "cluster" | "undecided" | "sameClusterOnly"> &
-      Pick<HostOptions, "logger">,
+    }: Pick<ClusterGuardParts, "id" | "cluster" | "sameClusterOnly"> & Pick<HostOptions, "logger">,
     clock: Clock,
     folder: Claim,
     disk: Disk,
     fence: WriteFence,
-    lock: AsyncDisposable,
+    unlock: () => Promise<void>,
     health: NodeHealth,
     log: Log,
   ) {
@@ -246,9 +253,10 @@ class RealHost implements Host, Closable {
     this.clock = clock;
     this.epoch = folder.epoch;
     this.restoredAt = folder.restoredAt;
+    this.isAdopted = folder.isAdopted;
     this.disk = disk;
     this.#fence = fence;
-    this.#lock = lock;
+    this.#unlock = unlock;
     this.#log = log;
     this.#changes = new ChangeLog(log, systemClock({ keepAlive: false }));
     if (logger) this.info = (text, fields) => this.#changes.write(text, fields);
@@ -259,24 +267,14 @@ class RealHost implements Host, Closable {
       yield await folder.verify();
     });
     this.#remembered = new RememberedAddresses(this.clock, folder.moved);
-    const warn = (text: string, fields?: LogFields): void => this.warn(text, fields);
-    this.clusterNames = new ClusterNames(id, cluster, warn);
-    this.#namesakes = new Namesakes({
-      id,
-      clock,
-      warn,
-      discover: (address) => this.transport.discover(address),
-    });
     this.#guard = new ClusterGuard({
       id,
       cluster,
       epoch: folder.epoch,
       start: randomBytes(6).toString("base64url"),
       lineage: folder.lineage,
-      undecided,
       sameClusterOnly,
-      names: this.clusterNames,
-      namesakes: this.#namesakes,
+      dialBack: (peer, address) => this.#dialBack(peer, address),
       met: () => this.#remembered.met(),
       // If the write fails, the node learns the identity again from its peers after the next start.
       learned: (lineage) => {
@@ -298,15 +296,13 @@ class RealHost implements Host, Closable {
     return this.#transport!;
   }
 
-  async listen({ listen, transport, directory, keepAlive = true }: HostOptions): Promise<void> {
+  async listen({ listen, transport, directory, peers = {}, keepAlive = true }: HostOptions): Promise<void> {
     const { id } = this;
     const guard = this.#guard;
     const onRefused = (refused: RefusedPeer): void => {
       if (refused.isOutdated) guard.metOldRelease(refused.peer, refused.address);
       if (refused.by === "there" && guard.provesOutdated(refused.reason))
         this.#stopAsOutdated(new OutdatedFolderError(directory, refused.peer));
-      if (refused.by === "there" && mayHaveReplaced(guard.lineage, refused.peer))
-        this.#namesakes.refusedBy(refused.peer, refused.address);
       (transport?.onRefused ?? warnOfRefusal)(refused);
     };
     this.#transport = await createZmqTransport({
@@ -318,9 +314,23 @@ class RealHost implements Host, Closable {
       onRefused,
     });
     this.#metrics.add("transport", () => this.transport.metrics());
-    watchPeers(this.#transport, guard, this.#remembered);
+    this.#suggest = this.#transport.suggest!.bind(this.#transport);
+    watchPeers(this.#transport, guard, this.#remembered, this.#peers);
     this.#announcements = this.#transport.open("host/lineage", jsonCodec<string>());
     this.#announcements.receive((peer, said) => guard.onAnnouncement(peer, said));
+    for (const [peer, address] of Object.entries(peers))
+      if (peer !== id) this.#transport.connect(peer, address);
+    // A copy accepts no connection until a peer has admitted it, and its protocols may have no reason to dial one.
+    if (guard.lineage.copied) guard.contact([...this.#peers]);
+  }
+
+  #dialBack(peer: NodeId, address: string): void {
+    try {
+      this.#suggest?.(peer, address);
+    } catch {
+      // The peer has announced an address that cannot be dialed. Another one may be known.
+    }
+    this.#guard.contact([peer]);
   }
 
   /** The ids that this start has used may repeat earlier ones, so only a new start with a higher epoch can go on. */
@@ -374,16 +384,6 @@ class RealHost implements Host, Closable {
     return this.#guard.foundingObstacle();
   }
 
-  /** For a founder that listens for its former group. It is not part of the public `Host`. */
-  contactPeers(): void {
-    this.#guard.contactPeers();
-  }
-
-  /** For a founder that would begin a group without this voter. It is not part of the public `Host`. */
-  isRefusedAsNamesakeBy(voter: NodeId): boolean {
-    return this.#namesakes.holdsBack(voter);
-  }
-
   /**
    * Keeps the folder locked, even after the host has closed, until the result is called. It is for SQLite files, whose writes do
    * not pass the fence, and is not part of the public `Host`.
@@ -397,11 +397,12 @@ class RealHost implements Host, Closable {
   }
 
   async #unlockIfUnused(): Promise<void> {
-    if (this.#isClosed && this.#holds.size === 0) await this.#lock[Symbol.asyncDispose]();
+    if (this.#isClosed && this.#holds.size === 0) this.#unlocked ??= this.#unlock();
+    await this.#unlocked;
   }
 
   founderMarks(): readonly string[] {
-    return this.#guard.lineage.founders;
+    return this.#guard.founders;
   }
 
   recall(): Promise<void> {

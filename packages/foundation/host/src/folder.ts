@@ -1,31 +1,32 @@
 import { randomBytes } from "node:crypto";
-import { statSync } from "node:fs";
-import { join } from "node:path";
 import { isNodeId, type NodeId } from "@coterie/ports";
 import { type Disk, fileDisk, type MirroredFile, openMirroredFile, readMirroredFile } from "@coterie/storage";
 import {
   type ClusterIdentity,
-  identityOfBranch,
+  identityOfAdoption,
   identityOfCopy,
   identityOfRecovery,
   newIdentity,
 } from "./cluster-identity.ts";
 import { demandKnownFormat } from "./data-format.ts";
 import { ForeignFolderError, HostOptionError, WornFolderError } from "./errors.ts";
+import { isUnstampedCopy, type UnstampedOwner, wasAdoptedUnstamped } from "./legacy/unstamped-folder.ts";
+import { type BirthOf, birthsIn, contradicts, nextStamp, removeOtherStamps, type Stamp } from "./stamp.ts";
 import { takeFolder } from "./take-folder.ts";
 
 /** Which node the folder belongs to, and how often it has started. A stored record may lack each optional member. */
-interface FolderOwner {
+interface FolderOwner extends UnstampedOwner {
   readonly cluster: string;
   readonly id: NodeId;
   readonly epoch: number;
   readonly lineage?: ClusterIdentity;
-  /** The creation time of the lock file, in nanoseconds. It differs in every copy of the folder. */
-  readonly born?: string | undefined;
+  readonly stamp?: Stamp;
   /** Whether `adoptFolder` was called since the last start. */
   readonly adopted?: boolean;
   /** The epoch in which the folder was last found to be a copy. */
   readonly restoredAt?: number | undefined;
+  /** Whether `adoptFolder` has led to `restoredAt`. */
+  readonly restoredByAdoption?: boolean | undefined;
   /** Whether `noteRecovery` was called since the last start. */
   readonly recovered?: boolean;
   /** Whether a peer has known a later start, so that the folder must have gone back to an earlier state. */
@@ -33,6 +34,8 @@ interface FolderOwner {
 }
 
 const path = "host/identity";
+/** With this file, a cluster starts although it is behind its backup. */
+const adoptedPath = "host/adopted";
 /** Ids of proposals, reads and transfers combine the epoch with 32 more bits, and must stay exact integers. */
 const epochMax = 2 ** 21;
 /** The assumed maximum number of starts after a copy of the folder was made. The copy does not know about these starts. */
@@ -42,8 +45,8 @@ const forgottenStartsMax = 1_000;
 export interface Claimant {
   readonly cluster: string;
   readonly id: NodeId;
-  /** Distinguishes this folder from copies of it; undefined if the file system does not support that. */
-  readonly born: string | undefined;
+  /** Default: the disk has no creation times. */
+  readonly birthOf?: BirthOf;
   /** About ten random characters. */
   readonly drawn: string;
 }
@@ -53,6 +56,11 @@ export interface Claim {
   readonly epoch: number;
   /** The epoch in which the folder was last found to be a copy; 0 if it never was. */
   readonly restoredAt: number;
+  /** Whether `adoptFolder` has led to `restoredAt`. */
+  readonly isAdopted: boolean;
+  readonly stamp: Stamp;
+  /** Whether this start is the first to find that the file system has no creation times. */
+  readonly isNewlyUntimed: boolean;
   readonly lineage: ClusterIdentity;
   /** Whether addresses that are stored in the folder may be those of another cluster. */
   readonly moved: boolean;
@@ -96,33 +104,51 @@ export async function claim(
   claimant: Claimant,
   repaired?: (damage: string) => void,
 ): Promise<Claim> {
-  const { cluster, id, born, drawn } = claimant;
+  const { cluster, id, birthOf = async () => undefined, drawn } = claimant;
   const file = await open(disk, repaired);
   const found = valid(file.value);
   refuseForeign(directory, found, claimant);
-  const isCopy =
-    found?.outdated === true || (born !== undefined && found?.born !== undefined && found.born !== born);
+  const stamp = await nextStamp(disk, found?.stamp, birthOf);
+  const isCopy = found !== undefined && (await isCopied(disk, found, birthOf));
   const moved = isCopy || found?.adopted === true;
   const epoch = (found?.epoch ?? 0) + 1 + (moved ? forgottenStartsMax : 0);
   if (epoch > epochMax) throw new WornFolderError(directory, epochMax);
   const restoredAt = moved ? epoch : (found?.restoredAt ?? 0);
+  // The operator has accepted what the adopted folder lacks, but not what a copy of it lacks.
+  const isAdopted = found !== undefined && restoredAt > 0 && !isCopy && (await wasAdopted(disk, found));
+  if (isCopy) await disk.remove(adoptedPath);
   const known = found?.lineage ?? newIdentity(id, drawn);
   const lineage = isCopy ? identityOfCopy(known) : known;
-  let owner: FolderOwner = { cluster, id, epoch, lineage, born, restoredAt: restoredAt || undefined };
+  let owner: FolderOwner = { cluster, id, epoch, lineage, stamp };
   const update = (changed: Partial<FolderOwner>): Promise<void> => {
     owner = { ...owner, ...changed };
     return file.replace(owner);
   };
-  await update({});
+  await update({ restoredAt: restoredAt || undefined, restoredByAdoption: isAdopted || undefined });
+  await removeOtherStamps(disk, stamp);
   return {
     epoch,
     restoredAt,
+    isAdopted,
+    stamp,
+    isNewlyUntimed:
+      stamp.born === undefined && (found?.stamp === undefined || found.stamp.born !== undefined),
     lineage,
     moved,
     learn: (learned) => update({ lineage: learned }),
     markOutdated: () => update({ outdated: true }),
     verify: () => file.verify(),
   };
+}
+
+async function isCopied(disk: Disk, found: FolderOwner, birthOf: BirthOf): Promise<boolean> {
+  if (found.outdated || (await isUnstampedCopy(found, birthOf))) return true;
+  return contradicts(disk, found.stamp, birthOf);
+}
+
+async function wasAdopted(disk: Disk, found: FolderOwner): Promise<boolean> {
+  if (found.adopted || found.restoredByAdoption) return true;
+  return found.stamp === undefined && wasAdoptedUnstamped(found, disk);
 }
 
 /** The node and the cluster that a folder belongs to; undefined if no node has started on it. Throws disk errors. */
@@ -136,16 +162,10 @@ export async function folderOwner(
   return found && { cluster: found.cluster, id: found.id };
 }
 
-/** The creation time of the lock file, which differs in each copy. Undefined if the file system does not store it. */
-export async function birthOf(directory: string): Promise<string | undefined> {
-  const { birthtimeNs } = statSync(join(directory, "host/lock"), { bigint: true });
-  return birthtimeNs > 0n ? String(birthtimeNs) : undefined;
-}
-
 /**
- * Assigns a copied or restored folder to a node of another cluster. `createHost` then accepts the folder under the new names,
- * and the new cluster and the original cluster refuse connections from each other. Folders of one cluster that are adopted into
- * the same new cluster still belong together. The data is not changed.
+ * Accepts the loss of everything that a copied or restored folder lacks, so that its groups can continue once all their voters'
+ * folders are adopted or empty. It can also give the folder new names. Folders that are adopted under the same cluster name still
+ * belong together, and refuse the original cluster. The data is not changed. Copying the folder afterwards cancels the adoption.
  *
  * Throws `FolderInUseError`, `HostOptionError` if no node has ever started on the folder, and disk errors.
  */
@@ -159,24 +179,25 @@ export async function adoptFolder(
         `${directory} is not the folder of a node: host/identity is missing. Give the folder that a node has run on.`,
       );
   });
-  const file = await open(fileDisk(directory));
+  const disk = fileDisk(directory);
+  const file = await open(disk);
   const found = file.value!;
   const { epoch, cluster: former } = found;
   const { cluster = former, id = found.id } = names;
   // A stored record may have no marks. All folders of one cluster must get the same mark.
-  const lineage = found.lineage ?? { ...newIdentity(id, "unknown"), founders: [`${former}/unknown`] };
-  const born = await birthOf(directory);
-  // With this file, a cluster starts although it is behind its backup.
-  await using marker = await fileDisk(directory).open("host/adopted", { create: true });
+  const known = found.lineage ?? {
+    mark: `${id}/unknown`,
+    founders: [`${former}/unknown`],
+    settled: true,
+    copied: false,
+  };
+  // A script that adopts all folders may have failed halfway, and run again.
+  const lineage = found.adopted && cluster === former ? known : identityOfAdoption(known, cluster);
+  const stamp = await nextStamp(disk, found.stamp, birthsIn(directory));
+  await using marker = await disk.open(adoptedPath, { create: true });
   await marker.sync();
-  await file.replace({
-    cluster,
-    id,
-    epoch,
-    lineage: identityOfBranch(lineage, cluster),
-    born,
-    adopted: true,
-  });
+  await file.replace({ cluster, id, epoch, lineage, stamp, adopted: true });
+  await removeOtherStamps(disk, stamp);
 }
 
 /**

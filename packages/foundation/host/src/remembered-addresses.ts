@@ -42,16 +42,26 @@ export class RememberedAddresses implements Disposable {
   }
 }
 
-/** Tells the guard which peers the transport is configured with, and delays suggested addresses. */
-export function watchPeers(transport: Transport, guard: ClusterGuard, remembered: RememberedAddresses): void {
+/** Tells the guard which nodes the transport expects, keeps the program's own in `peers`, and delays suggested addresses. */
+export function watchPeers(
+  transport: Transport,
+  guard: ClusterGuard,
+  remembered: RememberedAddresses,
+  peers: Set<NodeId>,
+): void {
   const { connect, disconnect, suggest = connect } = transport;
-  transport.connect = (peer: NodeId, address: string) => {
+  transport.connect = (peer, address, options) => {
     connect.call(transport, peer, address);
-    if (peer !== transport.id) guard.told(peer);
+    if (peer === transport.id) return;
+    guard.told(peer);
+    if (!options?.isDiscovered) peers.add(peer);
   };
-  transport.disconnect = (peer: NodeId) => {
+  transport.disconnect = (peer, options) => {
+    // A protocol only knows that the peer is silent. The peer may still have a group's data.
+    if (options?.isDiscovered && peers.has(peer)) return;
     disconnect.call(transport, peer);
     guard.told(peer, false);
+    peers.delete(peer);
   };
   if (!remembered.isDelayed) return;
   transport.suggest = (peer: NodeId, address: string) => {

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { ClusterGuard } from "../src/cluster-guard.ts";
 import {
   type ClusterIdentity,
-  identityOfBranch,
+  identityOfAdoption,
   identityOfCopy,
   newIdentity,
 } from "../src/cluster-identity.ts";
@@ -18,7 +18,7 @@ class Node {
   /** Its announcement to its peers. */
   readonly announced: [peer: string, said: string][] = [];
 
-  constructor(id: string, lineage: ClusterIdentity, epoch = 1, cluster = "shop", undecided = false) {
+  constructor(id: string, lineage: ClusterIdentity, epoch = 1, cluster = "shop", sameClusterOnly?: boolean) {
     this.id = id;
     this.epoch = epoch;
     this.lineage = lineage;
@@ -27,7 +27,7 @@ class Node {
       cluster,
       epoch,
       lineage,
-      undecided,
+      sameClusterOnly,
       met: () => {},
       learned: (learned) => {
         this.lineage = learned;
@@ -46,8 +46,6 @@ class Node {
 let drawn = 0;
 const fresh = (id: string): Node => new Node(id, newIdentity(id, `drawn${drawn++}`));
 
-const undecided = (id: string): Node => new Node(id, fresh(id).lineage, 1, "shop", true);
-
 /** Connects one node to another: each judges the greeting of the other. Returns the reason if one refuses. */
 function link(from: Node, to: Node): string | undefined {
   return (
@@ -64,6 +62,15 @@ function spread(nodes: readonly Node[]): void {
         nodes.find(({ id }) => id === peer)?.guard.onAnnouncement(node.id, text);
       }
   }
+}
+
+/** Returns the reasons of all refusals. */
+function linkAll(nodes: readonly Node[]): string[] {
+  const refusals = nodes.flatMap((node) =>
+    nodes.flatMap((peer) => (node !== peer && link(node, peer)) || []),
+  );
+  spread(nodes);
+  return refusals;
 }
 
 /** A cluster that has made a decision. Its first node leads and is connected to all others. */
@@ -105,7 +112,7 @@ test("two clusters that were founded separately refuse each other, whatever the 
 
 test("undecided nodes that meet each other first can still join a cluster that knows their ids", (t) => {
   const [a, , , d] = cluster("a", "b", "c", "d", "e");
-  const [b, c] = ["b", "c"].map(undecided) as [Node, Node];
+  const [b, c] = ["b", "c"].map(fresh) as [Node, Node];
   t.is(link(b, c) ?? link(c, b), undefined);
   t.is(link(b, a!), undefined);
   spread([b, c]);
@@ -116,13 +123,13 @@ test("undecided nodes that meet each other first can still join a cluster that k
 test("undecided nodes refuse a cluster with the same ids as soon as one of them may found its own", (t) => {
   const ids = ["a", "b", "c"];
   const [other] = cluster(...ids);
-  const nodes = ids.map(undecided);
+  const nodes = ids.map(fresh);
   for (const node of nodes) for (const peer of nodes) if (node !== peer) link(node, peer);
   t.false(nodes[0]!.guard.found(ids), "the others have not heard of it");
   spread(nodes);
   t.true(nodes[0]!.guard.found(ids));
   for (const node of nodes) {
-    const restarted = new Node(node.id, node.lineage, 2, "shop", true);
+    const restarted = new Node(node.id, node.lineage, 2);
     for (const one of [node, restarted]) t.regex(link(one, other!) ?? "", /same names/);
   }
 });
@@ -130,7 +137,7 @@ test("undecided nodes refuse a cluster with the same ids as soon as one of them 
 test("founders do not begin if a cluster has admitted one of them in the meantime", (t) => {
   const ids = ["a", "b", "c"];
   const [other] = cluster(...ids);
-  const nodes = ids.map(undecided);
+  const nodes = ids.map(fresh);
   const [a, b, c] = nodes as [Node, Node, Node];
   for (const node of nodes) for (const peer of nodes) if (node !== peer) link(node, peer);
   a.guard.found(ids);
@@ -142,13 +149,24 @@ test("founders do not begin if a cluster has admitted one of them in the meantim
   }
 });
 
-test("clusters with different names refuse each other; a node without a cluster may talk to both", (t) => {
-  const [a] = cluster("a", "b");
-  const stranger = new Node("x", { ...newIdentity("x", "1"), settled: true }, 1, "blog");
-  t.regex(link(stranger, a!) ?? "", /cluster blog/);
-  const client = new Node("x", newIdentity("x", "1"), 1, "client");
-  t.is(link(client, a!), undefined);
-  t.is(link(client, cluster("c", "d")[0]!), undefined);
+test("with sameClusterOnly: false, two clusters still refuse each other, but a client may talk to both", (t) => {
+  const [a, c] = [cluster("a", "b"), cluster("c", "d")].map(
+    ([{ id, lineage }]) => new Node(id, lineage, 2, "shop", false),
+  );
+  const stranger = new Node("x", { ...newIdentity("x", "1"), settled: true }, 1, "blog", false);
+  t.regex(link(stranger, a!) ?? "", /cluster blog of x/);
+  const client = new Node("x", newIdentity("x", "1"), 1, "client", false);
+  t.is(link(client, a!) ?? link(client, c!), undefined);
+  t.regex(link(client, fresh("e")) ?? "", /x to cluster client/);
+});
+
+test("nodes that have met before they each begin a cluster alone stay apart", (t) => {
+  const nodes = ["a", "x", "b"].map(fresh);
+  const [a, x, b] = nodes as [Node, Node, Node];
+  linkAll(nodes);
+  t.deepEqual([a.guard.begin(), x.guard.begin()], [true, true]);
+  t.is(link(b, a), undefined);
+  t.truthy(link(b, x) && link(a, x));
 });
 
 test("groups with only some of the nodes do not split a cluster whose nodes know each other", (t) => {
@@ -165,11 +183,56 @@ test("groups with only some of the nodes do not split a cluster whose nodes know
 
 test("a copy of a cluster becomes a cluster of its own, and the original refuses it", (t) => {
   const original = cluster("a", "b", "c");
-  const [a, b] = copied(original);
-  t.is(link(a!, b!), undefined);
+  const [a, b, c] = copied(original);
+  t.is(link(a!, b!) ?? link(c!, a!), undefined);
+  spread([a!, b!, c!]);
   for (const node of original) t.truthy(link(a!, node));
   for (const node of original) t.truthy(link(node, b!));
+  t.is(link(b!, a!), undefined);
+  t.false(original[1]!.guard.provesOutdated(link(original[1]!, a!)!), "the original must not stop");
   t.is(link(a!.restart(), b!), undefined);
+});
+
+test("copies of only some voters and a new folder hear each other, and still return to the original cluster", (t) => {
+  const [a, b, c, d] = cluster("a", "b", "c", "d", "e");
+  const others = [...copied([b!, c!, d!]), fresh("e")];
+  t.deepEqual([...linkAll(others), ...linkAll(others)], []);
+  t.deepEqual([others[3]!.guard.founders, others[3]!.guard.begin()], [others[0]!.guard.founders, false]);
+  t.is(link(others[0]!, a!), undefined);
+  spread(others);
+  t.deepEqual(linkAll([a!, ...others]), []);
+  for (const { guard } of others) t.deepEqual(guard.founders, a!.lineage.founders);
+});
+
+test("originals, copies that have started, and new folders belong together once all are adopted", (t) => {
+  const [a, b, c] = cluster("a", "b", "c", "d", "e");
+  const others = [...copied([b!, c!]), fresh("d"), fresh("e")];
+  linkAll(others);
+  const adopted = [a!, ...others].map((node) => node.restart(identityOfAdoption(node.lineage, "shop")));
+  t.regex(link(adopted[1]!, others[1]!) ?? "", /adoptFolder was called for only one/);
+  t.deepEqual(linkAll(adopted), []);
+});
+
+test("nodes without consensus refuse their copies and their adopted folders, which belong together", (t) => {
+  const original = ["a", "b", "c"].map(fresh);
+  linkAll(original);
+  const adopted = original.map((node) => node.restart(identityOfAdoption(node.lineage, "shop")));
+  for (const others of [copied(original.slice(1)), adopted]) {
+    t.deepEqual(linkAll(others), []);
+    t.truthy(link(others[1]!, original[0]!) && link(original[0]!, others[1]!));
+  }
+});
+
+test("the copy of a sole voter stays open to its old peers, until it has grown without them", (t) => {
+  const [a, old, b] = ["a", "old", "b"].map(fresh) as [Node, Node, Node];
+  link(old, a);
+  const [copy] = copied([a]) as [Node];
+  copy.guard.settle(["a"]);
+  t.deepEqual(linkAll([copy, b]), []);
+  t.is(link(copy.restart(), old.restart()), undefined);
+  copy.guard.settle(["a", "b"]);
+  spread([copy, b]);
+  t.truthy(link(copy, old) && link(b, old));
 });
 
 test("a node that has moved is admitted again, although its folder was copied twice", (t) => {
@@ -183,10 +246,10 @@ test("a node that has moved is admitted again, although its folder was copied tw
 
 test("a copy that meets a node of the original cluster first waits until it is admitted", (t) => {
   const [a, b, c] = cluster("a", "b", "c");
-  const [copyOfB, copyOfC] = copied([b!, c!]);
+  const [copyOfA, copyOfB, copyOfC] = copied([a!, b!, c!]);
   t.regex(link(a!, copyOfB!) ?? "", /b runs on a copy of its folder/);
   t.is(copyOfB!.guard.judge("a", a!.guard.say(), "found"), undefined);
-  t.is(link(copyOfB!, copyOfC!), undefined);
+  t.is(link(copyOfB!, copyOfC!) ?? link(copyOfB!, copyOfA!), undefined);
   t.truthy(link(a!, copyOfB!));
   t.truthy(copyOfB!.guard.judge("a", a!.guard.say(), "found"));
 });
@@ -212,7 +275,7 @@ test("a restored folder is refused, with advice; a new disk is not", (t) => {
 test("folders adopted into one cluster belong to that cluster only", (t) => {
   const original = cluster("a", "b", "c");
   const adopt = (seed: string) =>
-    original.map((node) => new Node(node.id, identityOfBranch(node.lineage, seed), 9, seed));
+    original.map((node) => new Node(node.id, identityOfAdoption(node.lineage, seed), 9, seed));
   const [a, b] = adopt("staging");
   t.is(link(a!, b!), undefined);
   t.truthy(link(a!, adopt("test")[1]!));
@@ -275,6 +338,7 @@ test("a cluster settles once all configured peers were met, and a disconnected o
   a.guard.settle(["a", "b"]);
   t.false(a.lineage.settled, "one peer was never met");
   a.guard.told("gone", false);
+  a.announced.length = 0;
   t.is(link(a, b), undefined);
   t.true(a.lineage.settled);
   t.deepEqual(
@@ -288,7 +352,7 @@ test("a cluster settles once all configured peers were met, and a disconnected o
 });
 
 test("a client that belongs to no cluster may return with an older folder", (t) => {
-  const { guard } = fresh("a");
+  const { guard } = new Node("a", newIdentity("a", "1"), 1, "shop", false);
   const greeting = (epoch: number): Uint8Array =>
     new TextEncoder().encode(JSON.stringify({ cluster: "client", epoch, lineage: newIdentity("x", "1") }));
   t.is(guard.judge("x", greeting(5), "comes"), undefined);

@@ -1,7 +1,7 @@
 import test from "ava";
 import {
   founderIds,
-  identityOfBranch,
+  identityOfAdoption,
   identityOfCopy,
   includesMajority,
   isSameCluster,
@@ -43,10 +43,10 @@ test("a single node that joins a settled cluster is not one of its founders", (t
 
 test("a settled cluster refuses nodes of another one that have the names of its own, but not a node with a new disk", (t) => {
   const cluster = settled(fresh("a"), "a/1", "b/2", "c/3");
-  const others = { ...fresh("a"), founders: ["a/7", "b/8"] };
+  const others = { ...fresh("a"), founders: ["a/7", "b/8"], undecided: undefined };
   t.deepEqual(meet(cluster, others, false), { same: false, why: "they have nodes of the same names" });
   t.deepEqual(meet(others, cluster, false), { same: false, why: "they have nodes of the same names" });
-  t.true(meet(cluster, { ...fresh("a"), founders: ["a/7", "d/8"] }, false).same);
+  t.true(meet(cluster, { ...fresh("a"), founders: ["a/7", "d/8"], undecided: undefined }, false).same);
   t.true(meet({ ...cluster, settled: false }, others, false).same);
   t.deepEqual(meet(cluster, settled(fresh("x"), "x/1"), false), {
     same: false,
@@ -75,11 +75,11 @@ test("all copies of a cluster agree on their founders, and each branch has its o
   t.true(isSameCluster(copyOfA, copyOfB));
   t.false(isSameCluster(copyOfA, a));
   t.is(new Set(copyOfA.founders).size, 2);
-  t.is(founderIds(copyOfA), "a, b");
+  t.deepEqual(founderIds(copyOfA), ["a", "b"]);
   t.true(copyOfA.copied && copyOfA.settled);
   t.false(identityOfCopy(fresh("a")).settled);
-  const [test1, test2] = ["test", "staging"].map((seed) => identityOfBranch(a, seed));
-  t.true(isSameCluster(test1, identityOfBranch(b, "test")));
+  const [test1, test2] = ["test", "staging"].map((seed) => identityOfAdoption(a, seed));
+  t.true(isSameCluster(test1, identityOfAdoption(b, "test")));
   t.false(isSameCluster(test1, test2) || isSameCluster(test1, a) || isSameCluster(test1, copyOfA));
   t.deepEqual([test1.settled, test1.copied], [true, false]);
 });

@@ -4,6 +4,7 @@ import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { fileDisk, openMirroredFile } from "@coterie/storage";
 import { temporaryFolder, until } from "@coterie/test-support";
 import { createZmqTransport, jsonCodec, type RefusedPeer } from "@coterie/transport";
 import test from "ava";
@@ -63,15 +64,23 @@ async function startCluster(directory: string, cluster?: string): Promise<[Node,
   return nodes;
 }
 
-test("sameClusterOnly admits its own cluster, and refuses a transport without a name", async (t) => {
+test("another cluster name is refused unless both sides allow it, and a missing name only on request", async (t) => {
   const options = { listen: "tcp://127.0.0.1:*", transport: { onRefused() {} } };
   const open = (id, more) => createHost({ id, directory: temporaryFolder(t), ...options, ...more });
-  await t.throwsAsync(open("a", { sameClusterOnly: "false" }), { name: "HostOptionError" });
-  await using strict = await open("a", { sameClusterOnly: true });
-  await using peer = await open("b");
+  for (const wrong of [{ sameClusterOnly: "false" }, { undecided: false }])
+    await t.throwsAsync(open("a", wrong), { name: "HostOptionError" });
+  await using strict = await open("a", { sameClusterOnly: true, undecided: true });
+  await using usual = await open("b");
   await using bare = await createZmqTransport({ id: "c", listen: options.listen });
-  t.is(await strict.transport.discover(peer.transport.address), "b");
+  await using bridge = await open("d", { cluster: "bridge", sameClusterOnly: false });
+  await using tolerant = await open("e", { sameClusterOnly: false });
+  t.is(await strict.transport.discover(usual.transport.address), "b");
+  t.is(await usual.transport.discover(bare.address), "c");
   await t.throwsAsync(strict.transport.discover(bare.address), { message: /c belongs to none/ });
+  await t.throwsAsync(usual.transport.discover(bridge.transport.address), {
+    message: /b belongs to cluster coterie, but d to cluster bridge.*sameClusterOnly: false/,
+  });
+  t.true(await new Node(bridge, []).reaches(new Node(tolerant, [])));
 });
 
 const stop = (nodes: readonly Node[]): Promise<unknown> => Promise.all(nodes.map((node) => node.stop()));
@@ -134,6 +143,18 @@ test("a copy that has run alone dials the peers of a later start, which can then
     await stop([n1, n2, moved]);
   }));
 
+test("a copy without peers dials the nodes that dial it, and is then admitted", (t) =>
+  folder(async (directory) => {
+    const [a, client] = await Promise.all([start(directory, "a"), start(directory, "client")]);
+    t.true(await client.reaches(a));
+    await a.stop();
+    cpSync(join(directory, "a"), join(directory, "moved/a"), { recursive: true });
+    const moved = await start(join(directory, "moved"), "a");
+    await until(() => client.reaches(moved));
+    t.deepEqual(moved.host.founderMarks(), client.host.founderMarks());
+    await stop([moved, client]);
+  }));
+
 test("a copy of all nodes becomes a cluster of its own, and so does an adopted backup [slow]", (t) =>
   folder(async (directory) => {
     const [original, copy, backup] = ["original", "copy", "backup"].map((name) => join(directory, name));
@@ -148,6 +169,7 @@ test("a copy of all nodes becomes a cluster of its own, and so does an adopted b
     t.false(await one[0].reaches(two[2]));
     t.false(await three[0].reaches(one[1]));
     t.true(await one[0].reaches(one[1]));
+    t.false(one[0].host.failed.aborted);
     await stop([...one, ...two, ...three]);
   }));
 
@@ -176,12 +198,12 @@ test("a node whose disk has gone back stops, and its next start counts as a rest
     const [a, first] = await Promise.all([start(directory, "a"), start(directory, "b")]);
     t.true(await first.reaches(a));
     await first.stop();
-    const identity = (path: string): boolean => !path.endsWith("lock");
-    await cp(join(directory, "b"), join(directory, "snapshot"), { recursive: true, filter: identity });
     const second = await start(directory, "b");
     t.true(await second.reaches(a));
     await second.stop();
-    await cp(join(directory, "snapshot"), join(directory, "b"), { recursive: true });
+    // A snapshot of the disk takes the stamp back, too.
+    const identity = await openMirroredFile(fileDisk(join(directory, "b")), "host/identity", () => {});
+    await identity.replace({ ...identity.value, epoch: 1 });
 
     const back = await start(directory, "b");
     t.false(await back.reaches(a));

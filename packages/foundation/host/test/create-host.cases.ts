@@ -224,7 +224,7 @@ test("only a folder that a node has used is adopted, and folders of earlier vers
       const file = await openAtomicFile(fileDisk(directory), "host/identity");
       await file.replace(new TextEncoder().encode(JSON.stringify({ cluster, id, epoch: 3 })));
       await adoptFolder(directory, { cluster: "staging" });
-      await using host = await createHost({ id, listen, directory, cluster: "staging", undecided: true });
+      await using host = await createHost({ id, listen, directory, cluster: "staging" });
       t.deepEqual([host.epoch, host.foundCluster!([id, "x"])], [1_004, false]);
       marks.push(host.founderMarks!().join());
       await t.throwsAsync(adoptFolder(directory), { instanceOf: FolderInUseError });

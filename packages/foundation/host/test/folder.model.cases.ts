@@ -1,5 +1,6 @@
 // A node starts again and again on a folder that is copied, adopted, found to be outdated, recovered and damaged in between.
 import assert from "node:assert/strict";
+import { statSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
@@ -8,8 +9,8 @@ import { memoryDisk } from "@coterie/storage";
 import { temporaryFolder } from "@coterie/test-support";
 import { Situations } from "@coterie/test-support/situations";
 import test from "ava";
-import { identityOfBranch, identityOfCopy, isSameCluster, newIdentity } from "../src/cluster-identity.ts";
-import { birthOf, claim, noteRecovery } from "../src/folder.ts";
+import { identityOfAdoption, identityOfCopy, isSameCluster, newIdentity } from "../src/cluster-identity.ts";
+import { claim, noteRecovery } from "../src/folder.ts";
 import { adoptFolder, createHost, folderOwner } from "../src/index.ts";
 
 test("each start finds the epoch, the last restore and the cluster that the earlier starts have left", async (t) => {
@@ -39,14 +40,14 @@ test("each start finds the epoch, the last restore and the cluster that the earl
       const isRecovered = start > 0 && sometimes();
       // A recovery that was interrupted is repeated.
       if (isRecovered) for (let i = 0; i < 2; i++) await noteRecovery(disk);
-      const claimant = { cluster: "c", id: "a", born, drawn: `drawn${start}` };
+      const claimant = { cluster: "c", id: "a", birthOf: async () => born, drawn: `drawn${start}` };
       const folder = await claim(disk, "data", claimant, () => repairs++);
       if (isRecovered) {
         assert.ok(!isSameCluster(folder.lineage, lineage));
         situations.reach("a second recovery", lineage.recoveries > 0);
         const { founders } = folder.lineage;
         const recoveries = (lineage.recoveries ?? 0) + 1;
-        lineage = { ...lineage, founders, settled: true, copied: moved, recoveries };
+        lineage = { mark: lineage.mark, founders, settled: true, copied: moved, recoveries };
       }
       assert.deepEqual(
         [folder.epoch, folder.restoredAt, folder.moved, folder.lineage],
@@ -92,7 +93,7 @@ test("only the first start after a copy or an adoption skips epochs and delays t
   const root = temporaryFolder(t);
   let directory = join(root, "original");
   let names = { cluster: "c", id: "a" };
-  let [epoch, restoredAt, lineage, born] = [0, 0, undefined, undefined];
+  let [epoch, restoredAt, lineage] = [0, 0, undefined];
   for (const [start, events] of interludes.entries()) {
     for (const event of events)
       if (event === "copy") {
@@ -103,13 +104,13 @@ test("only the first start after a copy or an adoption skips epochs and delays t
         await adoptFolder(directory, changed);
         names = { ...names, ...changed };
         t.deepEqual(await folderOwner(directory), names);
-        [lineage, born] = [identityOfBranch(lineage, names.cluster), await birthOf(directory)];
+        // A repeated adoption under the same cluster name keeps the identity.
+        if (!Array.isArray(events[0]) || event === events[0])
+          lineage = identityOfAdoption(lineage, names.cluster);
       }
     await using host = await createHost({ ...names, directory, listen: "tcp://127.0.0.1:*" });
-    const before = born;
-    born = await birthOf(directory);
     // Some file systems store no creation times. There, a copy looks like the original.
-    const isCopy = start > 0 && before !== born;
+    const isCopy = events.at(-1) === "copy" && statSync(directory).birthtimeMs > 0;
     const moved = isCopy || events.some(Array.isArray);
     epoch += moved ? 1_001 : 1;
     if (moved) restoredAt = epoch;

@@ -10,7 +10,7 @@ import {
 } from "../src/cluster-identity.ts";
 
 const founders = ["a/1", "b/1", "c/1"];
-const founder = (id) => ({ ...newIdentity(id, "1"), founders, settled: true });
+const founder = (id) => ({ ...newIdentity(id, "1"), founders, settled: true, undecided: undefined });
 
 function guardOf(id, lineage, more = {}) {
   const events = [];
@@ -70,33 +70,42 @@ test("of very many peers, the one that was not met for the longest time is forgo
 });
 
 test("a node learns nothing from a peer that it has only found, and undecided nodes remember each other's starts", (t) => {
-  const fresh = (id, epoch) => guardOf(id, newIdentity(id, "2"), { undecided: true, epoch });
+  const fresh = (id, epoch) => guardOf(id, newIdentity(id, "2"), { epoch });
   const d = fresh("d", 1);
   d.judge("a", guardOf("a", founder("a")).say(), "found");
   d.judge("e", fresh("e", 2).say(), "comes");
-  t.deepEqual([d.events.splice(0), d.lineage.founders], [["met"], ["d/2"]]);
+  t.deepEqual(
+    [d.events.splice(0), d.lineage.founders.toSorted()],
+    [
+      ["learned", "met"],
+      ["d/2", "e/2"],
+    ],
+  );
   t.truthy(d.judge("e", fresh("e", 1).say(), "comes"));
   d.judge("a", guardOf("a", founder("a")).say(), "admits");
   t.deepEqual(d.events, ["learned", "announced to e", "met"]);
-  for (const one of [d, guardOf("d", d.lineage, { undecided: true })])
-    t.false(Buffer.from(one.say()).includes("undecided"));
+  for (const one of [d, guardOf("d", d.lineage)]) t.false(Buffer.from(one.say()).includes("undecided"));
 });
 
-test("a node is no longer undecided once it founds a cluster, or a group has decided with it", (t) => {
-  for (const decide of [(a) => a.found(["a", "b"]), (a) => a.settle(["a"]), (a) => a.begin()]) {
-    const [a, b] = ["a", "b"].map((id) => guardOf(id, newIdentity(id, "1"), { undecided: true }));
+test("a node is no longer undecided once it founds a cluster, or a group with other voters has decided with it", (t) => {
+  for (const [decide, isAdmitted] of [
+    [(a) => a.found(["a", "b"]), false],
+    [(a) => a.settle(["a", "b", "c", "d"]), false],
+    [(a) => a.begin(), false],
+    [(a) => a.settle(["a"]), true],
+  ]) {
+    const [a, b] = ["a", "b"].map((id) => guardOf(id, newIdentity(id, "2")));
+    a.judge("b", b.say(), "comes");
     decide(a);
-    b.judge("a", a.say(), "comes");
-    t.true(b.lineage.founders.includes("a/1"), String(decide));
+    t.is(guardOf("c", founder("c")).judge("a", a.say(), "comes") === undefined, isAdmitted, String(decide));
   }
 });
 
-test("founders need not wait for a peer without a greeting, or without the option", (t) => {
-  const a = guardOf("a", newIdentity("a", "1"), { undecided: true });
+test("founders need not wait for a peer without a greeting", (t) => {
+  const a = guardOf("a", newIdentity("a", "1"));
   t.false(a.found(["a", "b"]));
   a.judge("b", undefined, "comes");
   t.deepEqual([a.found(["a", "b"]), a.found(["a", "b", "c"])], [true, false]);
-  t.true(guardOf("a", newIdentity("a", "1")).found(["a", "b"]));
 });
 
 test("a node begins a cluster alone only if no other cluster has admitted it, also after a restart", (t) => {

@@ -85,7 +85,12 @@ test("suggested addresses of a copied folder wait, configured ones do not, and t
       },
     };
     const told = [];
-    watchPeers(transport, { told: (peer, isPeer = true) => told.push([peer, isPeer]) }, remembered);
+    watchPeers(
+      transport,
+      { told: (peer, isPeer = true) => told.push([peer, isPeer]) },
+      remembered,
+      new Set(),
+    );
     transport.connect("a", "own");
     transport.connect("b", "1");
     if (isDelayed) transport.suggest("d", "wrong");
@@ -100,4 +105,16 @@ test("suggested addresses of a copied folder wait, configured ones do not, and t
     await clock.pass(10_000);
     t.deepEqual(calls.sort(), [...now, "suggest c 2"].sort());
   }
+});
+
+test("only the program adds and removes the host's peers", (t) => {
+  const [peers, removed] = [new Set(), []];
+  const transport = { id: "a", connect() {}, disconnect: (peer) => removed.push(peer) };
+  watchPeers(transport, { told() {} }, remember(false).remembered, peers);
+  for (const peer of ["a", "b", "c"]) transport.connect(peer, "1");
+  for (const peer of ["b", "d"]) transport.connect(peer, "1", { isDiscovered: true });
+  t.deepEqual([...peers], ["b", "c"]);
+  for (const peer of ["b", "d"]) transport.disconnect(peer, { isDiscovered: true });
+  transport.disconnect("c");
+  t.deepEqual([[...peers], removed], [["b"], ["d", "c"]]);
 });

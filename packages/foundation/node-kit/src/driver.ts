@@ -14,8 +14,7 @@ const soonMs = 1;
 const resolved: Promise<void> = Promise.resolve();
 
 /** The members of a host that a driver uses. */
-export type DrivingHost = Pick<Host, "clock" | "failed" | "fail" | "reach" | "clusterNames"> &
-  Partial<Pick<Host, "measure">>;
+export type DrivingHost = Pick<Host, "clock" | "failed" | "fail" | "reach"> & Partial<Pick<Host, "measure">>;
 
 export interface DriverParts<Message, Record, Own extends { readonly type: string }> {
   /** Names the crash points: `<name>:before-send`, `:after-send`, `:before-persist`, `:after-persist`. */
@@ -30,8 +29,6 @@ export interface DriverParts<Message, Record, Own extends { readonly type: strin
   readonly metrics?: MetricsSource;
   /** How `prometheusMetrics` shows `metrics`. Default: without types and labels. */
   readonly description?: MetricsDescription;
-  /** Set this if the core merges the data of any sender. The host then warns of senders from a cluster with another name. */
-  readonly mergesData?: boolean;
   /** Called once, when the driver is disposed of or the host fails, with the error for callers that are still waiting. */
   readonly stopped?: (error: StoppedError) => void;
 }
@@ -85,10 +82,8 @@ class CoreDriver<Message, Record, Own extends { readonly type: string }> impleme
     this.#unmeasure = parts.metrics && host.measure?.(parts.name, parts.metrics, parts.description);
     this.#ignoreFailure = onAbort(host.failed, this.#stop);
     if (host.failed.aborted) this.#stop();
-    const names = parts.mergesData ? host.clusterNames : undefined;
     parts.channel.receive((from, message) => {
       if (this.#stopped) return;
-      names?.received(from, name);
       this.#guard(() => parts.core.receive(from, message, host.clock.now()));
       this.touch();
     });

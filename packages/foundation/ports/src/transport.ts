@@ -120,8 +120,11 @@ export interface Transport extends AsyncDisposable {
   readonly isSecured?: boolean;
   /** The socket implementation that is in use. Undefined for a transport without sockets, as in a simulation. */
   readonly sockets?: "net" | "libzmq";
-  /** Sets the address of a peer. A new address replaces the previous one, and the connection moves to the new address. */
-  connect(peer: NodeId, address: string): void;
+  /**
+   * Sets the address of a peer. A new address replaces the previous one, and the connection moves to the new address. A protocol
+   * passes `isDiscovered`, so that the node does not become one of the host's `peers`, for which new groups wait.
+   */
+  connect(peer: NodeId, address: string, options?: { readonly isDiscovered?: boolean }): void;
   /**
    * Suggests an address that was stored earlier, for instance in a log. It is used only while no better address is known. Call
    * `connect` instead if a transport does not have this method.
@@ -144,8 +147,11 @@ export interface Transport extends AsyncDisposable {
    * no connection. It allocates its result, so call it for each timer or batch, not for each message.
    */
   link?(peer: NodeId): LinkStatus | undefined;
-  /** Removes a peer: closes its connections and drops the messages in its outbox. Its next message makes it known again. */
-  disconnect(peer: NodeId): void;
+  /**
+   * Removes a peer: closes its connections and drops the messages in its outbox. Its next message makes it known again. A protocol
+   * passes `isDiscovered`, so that the host's `peers` stay.
+   */
+  disconnect(peer: NodeId, options?: { readonly isDiscovered?: boolean }): void;
   /** Opens a channel. Throws `ChannelInUseError` if the name is in use on this transport. */
   open<Message>(name: string, codec: Codec<Message>, options?: ChannelOptions): Channel<Message>;
   /** The current values of named counters and gauges. */

@@ -39,7 +39,8 @@ export interface Host extends AsyncDisposable {
   fail(error: Error): void;
   /**
    * Consensus protocols call this when a majority of `electors` has committed a decision together with this node. From then on,
-   * the cluster refuses connections from any other cluster that has committed a decision. Repeated calls are harmless.
+   * the cluster refuses connections from any other cluster that has committed a decision. Until then, any cluster admits a node
+   * with a new folder. Repeated calls are harmless.
    */
   settle?(electors: readonly NodeId[]): void;
   /**
@@ -50,8 +51,8 @@ export interface Host extends AsyncDisposable {
    */
   beginCluster?(): Promise<boolean>;
   /**
-   * Call this repeatedly before several nodes whose hosts have the option `undecided` begin a cluster together. Returns true once
-   * the other founders share this node's identity. Simulated hosts do not have this method.
+   * Binds several new nodes to each other before their first decision, so that no other cluster admits one of them. Call it until
+   * it returns true. The logs do not need it. Simulated hosts do not have this method.
    */
   foundCluster?(founders: readonly NodeId[]): boolean;
   /**
@@ -69,17 +70,6 @@ export interface Host extends AsyncDisposable {
    * stored addresses may then belong to another cluster, so the configured addresses are tried first.
    */
   recall?(): Promise<void>;
-  /**
-   * The cluster names of other hosts. Simulated hosts have none.
-   * @internal
-   */
-  readonly clusterNames?: {
-    readonly own: string;
-    /** The name that the peer last gave at this address. Undefined if it has given none there since this host's start. */
-    nameOf(peer: NodeId, address: string): string | undefined;
-    /** Call this when `part` takes data from a peer. It warns, once for each name, if the peer's name is not this host's. */
-    received(peer: NodeId, part: string): void;
-  };
   /** Shows a warning to the operator. Only a logger gets `fields`. A simulation lists the warnings in its report. */
   warn(text: string, fields?: LogFields): void;
   /**

@@ -80,7 +80,6 @@ class ChordNode implements Ring {
       channel: this.#meeting(channel),
       persist: async () => {},
       perform: (effect) => this.#perform(effect),
-      mergesData: true,
       metrics: () => this.metrics(),
       description: { ...chordDescription, label: ["ring", name] },
       stopped: (error) => this.#waiting.refuseAll(() => error),

@@ -107,7 +107,6 @@ class MulticastNode<Message> implements Multicast<Message> {
       channel: this.#channel,
       persist: async () => {},
       perform: (delivery) => this.#deliver(delivery),
-      mergesData: true,
       metrics: () => this.metrics(),
       description: { ...multicastDescription, label: ["multicast", name] },
     });

@@ -180,7 +180,6 @@ class MapNode<Value> implements ReplicatedMap<Value> {
       channel: markingUpkeep(channel, this.#core),
       persist: (records) => this.#persist(records),
       perform: (effect) => this.#perform(effect),
-      mergesData: true,
       metrics: () => this.metrics(),
       description: { ...mapDescription, label: ["map", settings.name] },
       stopped: () => {

@@ -145,7 +145,7 @@ test("probes and syncs are upkeep, and answers and batches of events are not", (
   const marks: boolean[] = [];
   const send = (_to: NodeId, _message: Message, options?: SendOptions) =>
     marks.push(options?.upkeep === true);
-  const channel = openMembershipChannel({ open: () => ({ send }) } as unknown as Transport, () => {});
+  const channel = openMembershipChannel({ open: () => ({ send }) } as unknown as Transport);
   const empty = { incarnation: 1, cluster: 0, records: [], events: [], kind: undefined };
   const payload = new Uint8Array(400);
   const event = { origin: "a", number: 1, name: "news", payload, queryTimeoutMs: 0 };

@@ -31,7 +31,7 @@ async function addressBook(prepare = () => {}) {
     book,
     counts,
     change,
-    stored: async () => [...(await new AddressBook({ disk: disk.inner }, () => []).read()).keys()],
+    stored: async () => new AddressBook({ disk: disk.inner }, () => []).read(),
   };
 }
 

@@ -111,7 +111,6 @@ export class PeerCalls {
     ): void => {
       const handleIfPeer = (request: Request, { from }: { readonly from: string }): Promise<Response> => {
         if (!peers().includes(from)) throw new Error(`${from} is not one of the peers of ${host.id}.`);
-        host.clusterNames?.received(from, "documents");
         return handle(request, from);
       };
       this.#rpc.serve(served, handleIfPeer, { once: true });

@@ -159,7 +159,6 @@ export class Peers {
   }
 
   #receive(from: string, message: Uint8Array): void {
-    this.#host.clusterNames?.received(from, "documents");
     const reader = new Reader(message);
     const [kind, name] = [reader.byte(), reader.text()];
     const synced = this.#documents.get(name);

@@ -181,7 +181,6 @@ class GossipChannelNode<Message, Wire> implements GossipChannel<Message> {
         const { item, from } = effect;
         guarded(`The receiver of "${name}"`, () => this.#receiver(item.message, { id: item.id, from }));
       },
-      mergesData: true,
       metrics: () => this.metrics(),
       description: { ...channelDescription, label: ["topic", settings.name] },
     });

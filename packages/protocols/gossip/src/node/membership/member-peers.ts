@@ -33,7 +33,7 @@ export class MemberPeers {
       if (isGone && transport.suggest && transport.link?.(id) === undefined) {
         transport.suggest(id, address);
         this.#suggested.add(id);
-      } else transport.connect(id, address);
+      } else transport.connect(id, address, { isDiscovered: true });
     } catch {
       // An invalid address from the network must not stop this node. The failure detector will report the member.
     }
@@ -56,7 +56,7 @@ export class MemberPeers {
       const link = this.#transport.link?.(id);
       const isUsed = link && (link.queuedBytes > 0 || link.silentMs < this.#unusedMs);
       if (isUsed) this.#unreleased.add(id);
-      else this.#transport.disconnect(id);
+      else this.#transport.disconnect(id, { isDiscovered: true });
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { Channel, NodeId, Receiver, Transport } from "@coterie/host";
+import type { Channel, NodeId, Transport } from "@coterie/host";
 import { bulkBytes, isBulk } from "../../core/membership/record-sync.ts";
 import { eventBytes } from "../../core/membership/user-events.ts";
 import { Message } from "../../gen/membership.ts";
@@ -19,7 +19,7 @@ function isData({ kind, records, events }: Message): boolean {
  * lanes are droppable: when an outbox is full, messages are dropped, and the protocol sends their content again. `overhear` gets each
  * message before the receiver. All messages are upkeep, except for batches of events and answers to queries.
  */
-export function openMembershipChannel(transport: Transport, overhear: Receiver<Message>): Channel<Message> {
+export function openMembershipChannel(transport: Transport): Channel<Message> {
   const control = transport.open("membership", Message, { lane: "control", droppable: true });
   const bulk = transport.open("membership/pages", Message, { lane: "bulk", droppable: true });
   return {
@@ -29,11 +29,7 @@ export function openMembershipChannel(transport: Transport, overhear: Receiver<M
         ? bulk.send(to, message, isBulk(message.kind) ? upkeep : undefined)
         : control.send(to, message, urgentUpkeep),
     receive(receiver) {
-      for (const lane of [control, bulk])
-        lane.receive((from, message) => {
-          overhear(from, message);
-          receiver(from, message);
-        });
+      for (const lane of [control, bulk]) lane.receive(receiver);
     },
     drained: (to: NodeId) => control.drained(to),
     [Symbol.dispose]() {

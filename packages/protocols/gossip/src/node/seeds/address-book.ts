@@ -1,8 +1,8 @@
-import type { Cancel, Host, NodeId } from "@coterie/host";
+import type { Cancel, Host } from "@coterie/host";
 import { errorText } from "@coterie/node-kit";
 import { type AtomicFile, isDamage, openAtomicFile } from "@coterie/storage";
 import { isInService, type Member } from "../../core/membership/member-list.ts";
-import { type MemberRecord, AddressBook as Stored } from "../../gen/membership.ts";
+import { AddressBook as Stored } from "../../gen/membership.ts";
 
 const path = "membership/addresses";
 /** Enough addresses to find the cluster again even if most of them are down. */
@@ -11,9 +11,6 @@ const addressesMax = 32;
 const writeEveryMs = 1_000;
 /** The pause after a failure of the disk. */
 const retryMs = 10_000;
-
-/** Addresses, each with the cluster name of the host there, or with an empty text if that is unknown. */
-export type StoredAddresses = ReadonlyMap<string, string>;
 
 /**
  * Addresses of some members, on this node's disk, as additional seeds after a restart. Best effort: if the file cannot be read
@@ -26,8 +23,6 @@ export class AddressBook {
   /** Settles when the file has been read. It must not be opened a second time before that. */
   #reading: Promise<unknown> | undefined;
   #written = "";
-  /** What was last read or written. A restarted node may list a member before it has met it. */
-  #known: StoredAddresses = new Map();
   #isFailing = false;
   #due = false;
   #closed = false;
@@ -40,7 +35,7 @@ export class AddressBook {
   }
 
   /** The addresses stored before the last restart. */
-  async read(): Promise<StoredAddresses> {
+  async read(): Promise<readonly string[]> {
     const reading = this.#read();
     this.#reading = reading;
     const addresses = await reading;
@@ -48,17 +43,14 @@ export class AddressBook {
     return addresses;
   }
 
-  async #read(): Promise<StoredAddresses> {
+  async #read(): Promise<readonly string[]> {
     try {
       this.#file = await this.#open();
-      const { addresses, clusters } = Stored.decode(this.#file.value ?? new Uint8Array());
-      this.#known = new Map(
-        addresses.slice(0, addressesMax).map((address, at) => [address, clusters[at] ?? ""]),
-      );
+      return Stored.decode(this.#file.value ?? new Uint8Array()).addresses.slice(0, addressesMax);
     } catch (error) {
       this.#failed(error);
+      return [];
     }
-    return this.#known;
   }
 
   async #open(): Promise<AtomicFile> {
@@ -69,7 +61,7 @@ export class AddressBook {
       if (!isDamage(error)) throw error;
       health?.damaged(`${(error as Error).message}. The node relies on its seeds to find the other members.`);
       const file = await openAtomicFile(disk, path, { discardsDamage: true });
-      await file.replace(Stored.encode({ addresses: [], clusters: [] }).finish());
+      await file.replace(Stored.encode({ addresses: [] }).finish());
       health?.repaired(`${path} was replaced.`);
       return file;
     }
@@ -93,11 +85,6 @@ export class AddressBook {
     this.#callOff = clock.wake(clock.now() + pauseMs, () => void this.#write());
   }
 
-  /** Call for each message of a member. This node may have heard of it before the two had a link, and so without its name. */
-  heardFrom({ id, address }: MemberRecord): void {
-    if (this.#known.get(address) === "" && this.#nameOf(id, address) !== undefined) this.changed();
-  }
-
   close(): void {
     this.#closed = true;
     this.#callOff();
@@ -107,26 +94,23 @@ export class AddressBook {
   async #write(): Promise<void> {
     await this.#reading;
     const chosen = this.#choose();
-    const text = textOf(chosen);
+    const text = chosen.join();
     // If no members are left, the stored addresses are kept, so that the node can find the cluster again.
-    if (this.#closed || chosen.size === 0 || text === this.#written) {
+    if (this.#closed || chosen.length === 0 || text === this.#written) {
       this.#due = false;
       return;
     }
     try {
       this.#file ??= await this.#open();
-      const names = [...chosen.values()];
-      const stored = { addresses: [...chosen.keys()], clusters: names.some(Boolean) ? names : [] };
-      await this.#file.replace(Stored.encode(stored).finish());
+      await this.#file.replace(Stored.encode({ addresses: chosen }).finish());
       this.#written = text;
-      this.#known = chosen;
       this.#isFailing = false;
     } catch (error) {
       this.#failed(error);
     }
     this.#due = false;
     // The write may have failed, or the members may have changed during it.
-    if (textOf(this.#choose()) !== this.#written) this.changed();
+    if (this.#choose().join() !== this.#written) this.changed();
   }
 
   /** After a failure, the content of the file is unknown, and the file refuses all writes until it is opened again. */
@@ -141,20 +125,12 @@ export class AddressBook {
   }
 
   /** Prefers the members that have been known longest, so that newcomers do not change the list. */
-  #choose(): StoredAddresses {
-    const chosen = new Map<string, string>();
+  #choose(): string[] {
+    const chosen = new Set<string>();
     for (const member of this.#members()) {
-      const { id, address } = member.record;
-      if (isInService(member))
-        chosen.set(address, this.#nameOf(id, address) ?? this.#known.get(address) ?? "");
+      if (isInService(member)) chosen.add(member.record.address);
       if (chosen.size === addressesMax) break;
     }
-    return chosen;
-  }
-
-  #nameOf(id: NodeId, address: string): string | undefined {
-    return this.#host.clusterNames?.nameOf(id, address);
+    return [...chosen];
   }
 }
-
-const textOf = (addresses: StoredAddresses): string => JSON.stringify([...addresses]);

@@ -1,6 +1,5 @@
 import type { Host, NodeId } from "@coterie/host";
 import { Patience } from "@coterie/node-kit";
-import type { StoredAddresses } from "./address-book.ts";
 import { needsLookup } from "./seed-patterns.ts";
 
 /** How many seeds a new member searches, and how many nodes behind a DNS name or a file. */
@@ -33,35 +32,11 @@ export class SeedContacts {
   readonly #met: Set<NodeId> = new Set();
   /** The configured seeds at which the last attempt has found only this node. */
   readonly #ownSeeds: Set<string> = new Set();
-  /** The cluster names that were stored with addresses. */
-  readonly #recorded: Map<string, string> = new Map();
-  /** The stored addresses whose refusal has been reported. */
-  readonly #refused: Set<string> = new Set();
 
   constructor(parts: SeedContactsParts) {
     this.#parts = parts;
     this.#patience = new Patience(2 * parts.timeoutMs, 8 * parts.timeoutMs);
     this.#unreported = new Set(parts.seeds);
-  }
-
-  /** From now on, a host with another name than the stored one is refused at these addresses. Configured seeds are exempt. */
-  expect(stored: StoredAddresses): void {
-    for (const [address, name] of stored)
-      if (name !== "" && !this.#parts.seeds.includes(address)) this.#recorded.set(address, name);
-  }
-
-  #isReused(id: NodeId, address: string): boolean {
-    const { host } = this.#parts;
-    const [recorded, name] = [this.#recorded.get(address), host.clusterNames?.nameOf(id, address)];
-    if (recorded === undefined || name === undefined || name === recorded || name === host.clusterNames?.own)
-      return false;
-    if (!this.#refused.has(address))
-      host.warn(
-        `The stored address ${address} belonged to cluster "${recorded}", but now leads to ${id} of cluster "${name}". This node does not use it as a seed.`,
-        { peer: id },
-      );
-    this.#refused.add(address);
-    return true;
   }
 
   /** Looks for a node at an address. If there is none, the core tries again later. */
@@ -124,8 +99,7 @@ export class SeedContacts {
       if (id === host.id && this.#parts.seeds.includes(address)) this.#ownSeeds.add(address);
       if (signal.aborted || id === host.id) return false;
       this.#ownSeeds.delete(address);
-      if (this.#isReused(id, address)) return false;
-      host.transport.connect(id, address);
+      host.transport.connect(id, address, { isDiscovered: true });
       found(id, host.clock.now() - startedAt);
       return false;
     } catch (error) {

@@ -55,8 +55,8 @@ export function withSeedLookup(host: Host, warn: (problem: string) => void): Hos
     discovered.set(found.id, found.address);
     return found.id;
   };
-  const connect: Transport["connect"] = (id, address) =>
-    transport.connect(id, needsLookup(address) ? discovered.get(id)! : address);
+  const connect: Transport["connect"] = (id, address, options) =>
+    transport.connect(id, needsLookup(address) ? discovered.get(id)! : address, options);
   return withHost(host, { transport: withTransport(transport, { discover, connect }) });
 }
 
