@@ -3131,6 +3131,9 @@ importers:
       '@coterie/etcd':
         specifier: workspace:*
         version: link:../../packages/servers/etcd
+      '@coterie/host':
+        specifier: workspace:*
+        version: link:../../packages/foundation/host
       '@coterie/test-support':
         specifier: workspace:*
         version: link:../test-support

@@ -128,13 +128,27 @@ const scenarios: readonly Scenario[] = [
     },
   },
   {
-    title: "lose one disk: the node gets its data and its vote back",
+    title: "lose each disk in turn: a node is ready once it has its data and its vote back",
     async run(_, cluster) {
-      const node = await cluster.leader();
-      await node.loseDisk();
-      await cluster.write(cluster.others(node)[0]);
-      node.start();
-      await cluster.expectVote(node);
+      const leader = await cluster.leader();
+      for (const node of [leader, ...cluster.others(leader)]) {
+        await node.loseDisk();
+        await cluster.write(cluster.others(node)[0]);
+        node.start();
+        await node.ready();
+      }
+      await cluster.expectVote(cluster.others(leader)[1]);
+    },
+  },
+  {
+    title: "copy all folders: the nodes wait, name the command adopt, and serve after it",
+    async run(t, cluster) {
+      const { members } = cluster;
+      await Promise.all(members.map((node) => node.copyFolder()));
+      await restartWithoutService(cluster, members, "on a copy");
+      await until("a node names adopt", () => members.some((node) => /\badopt\b/.test(node.run!.output)));
+      for (const node of members) await node.kill();
+      for (const node of members) t.is((await node.command(["adopt", node.directory]).ended()).outcome, 0);
     },
   },
   {

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { requestMs, until, Violation } from "./waiting.ts";
@@ -136,6 +136,15 @@ export class Node {
     await this.kill();
     rmSync(this.directory, { recursive: true, force: true });
     mkdirSync(this.directory);
+  }
+
+  /** Replaces the folder with a copy of itself. */
+  async copyFolder(): Promise<void> {
+    await this.kill();
+    const copy = `${this.directory}.copy`;
+    cpSync(this.directory, copy, { recursive: true });
+    rmSync(this.directory, { recursive: true });
+    renameSync(copy, this.directory);
   }
 
   /** The digest of each file by its path, except for the folder's lock. */

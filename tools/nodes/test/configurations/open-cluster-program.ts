@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type ClusterOptions, openCluster, recoverCluster } from "@coterie/cluster";
+import { adoptFolder } from "@coterie/host";
 
 async function serve(port: number, options: ClusterOptions): Promise<void> {
   let answer: ((path: string, argument: string) => unknown) | undefined;
@@ -36,10 +37,11 @@ async function serve(port: number, options: ClusterOptions): Promise<void> {
   answer = (path, argument) => routes[path](argument);
 }
 
-const [command, json] = process.argv.slice(2);
-const { port, ...options } = JSON.parse(json);
+const [command, argument] = process.argv.slice(2);
+const { port, ...options } = command === "adopt" ? { directory: argument } : JSON.parse(argument);
 try {
   if (command === "recover") console.log(await recoverCluster(options));
+  else if (command === "adopt") await adoptFolder(options.directory);
   else await serve(port, options);
 } catch (error) {
   console.error((error as Error).message);
