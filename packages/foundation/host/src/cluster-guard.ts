@@ -14,7 +14,7 @@ import {
 
 /** What a node tells the peer about itself on each new link, as JSON. */
 interface Introduction {
-  readonly cluster: string;
+  readonly cluster: string | undefined;
   readonly epoch: number;
   readonly lineage: ClusterIdentity;
   /** A random text that tells apart two starts with the same epoch. */
@@ -23,7 +23,8 @@ interface Introduction {
 
 export interface ClusterGuardParts {
   readonly id: NodeId;
-  readonly cluster: string;
+  /** Undefined for a node that belongs to its cluster without knowing the name. */
+  readonly cluster: string | undefined;
   readonly epoch: number;
   /** A random text for this start. */
   readonly start?: string | undefined;
@@ -204,7 +205,7 @@ export class ClusterGuard implements Greeting {
 
   #otherName(peer: NodeId, name: string | undefined): string | undefined {
     const { id, cluster, sameClusterOnly } = this.#parts;
-    if (name === cluster || sameClusterOnly === false) return undefined;
+    if (cluster === undefined || name === cluster || sameClusterOnly === false) return undefined;
     if (name !== undefined)
       return `${id} belongs to cluster ${cluster}, but ${peer} to cluster ${name}. If an address was reused, there is nothing to do. Otherwise, correct the address, or give both hosts the same cluster name. A client or a bridge can keep its own name if both hosts have sameClusterOnly: false`;
     if (!sameClusterOnly) return undefined;
@@ -218,7 +219,7 @@ export class ClusterGuard implements Greeting {
     if (last?.lineage?.mark !== lineage.mark || last.lineage.copied || epoch > last.epoch) return undefined;
     if (epoch === last.epoch && start === last.start) return undefined;
     // If this cluster consists of copies, the peer may be the original of one of them.
-    if (meet(this.#identity, lineage, false, this.#parts.cluster).same !== true) return undefined;
+    if (meet(this.#identity, lineage, false).same !== true) return undefined;
     return `${outdatedText(peer, epoch)} and start ${last.epoch} was heard before. It has forgotten what it promised since. It catches up at its next start, which openCluster makes by itself. If it is still refused, start it with an empty folder`;
   }
 
@@ -229,13 +230,13 @@ export class ClusterGuard implements Greeting {
 
   #foreign(
     peer: NodeId,
-    { cluster, lineage }: Introduction,
+    { cluster = this.#parts.cluster, lineage }: Introduction,
     how: Encounter,
     address: string,
   ): string | undefined {
-    const { id, cluster: own } = this.#parts;
+    const { id, cluster: own = cluster } = this.#parts;
     const identity = this.#identity;
-    const verdict = meet(identity, lineage, how !== "comes", own);
+    const verdict = meet(identity, lineage, how !== "comes");
     if (cluster !== own) {
       // A node with its own cluster name is a client: it may connect to clusters but belongs to none of them.
       if (!identity.settled || !lineage.settled) return undefined;
@@ -254,7 +255,7 @@ export class ClusterGuard implements Greeting {
     const why = "why" in verdict ? verdict.why : "they have different names";
     const [here, there] = [identity, lineage].map((side) => founderIds(side).join(", "));
     // Both nodes report this text, each from its own point of view.
-    return `${id} belongs to cluster ${own} of ${here}, and ${peer} to another, cluster ${cluster} of ${there}: ${why}. Correct the address; or, if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;
+    return `${id} belongs to cluster ${own ?? "coterie"} of ${here}, and ${peer} to another, cluster ${cluster ?? "coterie"} of ${there}: ${why}. Correct the address; or, if ${peer} and ${id} belong together, start the one whose data is not needed on an empty folder`;
   }
 
   #learn(identity: ClusterIdentity): void {

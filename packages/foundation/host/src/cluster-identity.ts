@@ -45,6 +45,9 @@ const foundersBytesMax = 600;
 /** Limits the search through copies of copies, which arise if every start uses a new copy of the folder. */
 const generationsMax = 4;
 
+/** For an adoption that keeps the name. It is the same for all names, because a member may not know its cluster's. */
+const adoptionSeed = "coterie";
+
 /** The identity of a folder that is used for the first time. `random`: about 11 random characters. */
 export function newIdentity(id: NodeId, random: string): ClusterIdentity {
   const mark = `${id}/${random}`;
@@ -60,10 +63,13 @@ export function identityOfCopy(identity: ClusterIdentity): ClusterIdentity {
  * The identity of an adopted folder. Some folders of a cluster may have started as copies before their adoption, and others not.
  * So it derives from both forms of the founders. An undecided folder stays so, because it may have replaced a lost one.
  */
-export function identityOfAdoption(identity: ClusterIdentity, cluster: string): ClusterIdentity {
+export function identityOfAdoption(
+  identity: ClusterIdentity,
+  newName: string = adoptionSeed,
+): ClusterIdentity {
   const { founders } = identity;
   const undecided = isUndecided(identity) || undefined;
-  const branch = limited(hashed([...founders, ...hashed(founders)], cluster));
+  const branch = limited(hashed([...founders, ...hashed(founders)], newName));
   return { ...identity, founders: branch, settled: !undecided, undecided, copied: false };
 }
 
@@ -108,16 +114,8 @@ export function isUndecided({ founders, settled, undecided }: ClusterIdentity): 
   return !settled && (undecided === true || founders.length === 1);
 }
 
-/**
- * Compares two identities with the name `cluster`. `admitted`: the peer accepts this node, so no other node with a copy of its
- * folder is running.
- */
-export function meet(
-  own: ClusterIdentity,
-  theirs: ClusterIdentity,
-  admitted: boolean,
-  cluster: string,
-): Verdict {
+/** Compares two identities. `admitted`: the peer accepts this node, so no other node with a copy of its folder is running. */
+export function meet(own: ClusterIdentity, theirs: ClusterIdentity, admitted: boolean): Verdict {
   if (isSameCluster(own, theirs)) return same(joined(own, theirs));
   if (isCopyOf(theirs, own)) return theirs.copied ? same(own) : other(separateCopy);
   if (isCopyOf(own, theirs)) {
@@ -125,7 +123,7 @@ export function meet(
     const { founders, settled, undecided } = theirs;
     return admitted ? same({ ...own, founders, settled, undecided, copied: false }) : { same: "unknown" };
   }
-  if (isAdoptionOf(own, theirs, cluster) || isAdoptionOf(theirs, own, cluster))
+  if (isAdoptionOf(own, theirs) || isAdoptionOf(theirs, own))
     return other("adoptFolder was called for only one of them");
   if (own.settled && theirs.settled) return other("both have decided things on their own");
   if (areNamesakes(own, theirs) || areNamesakes(theirs, own))
@@ -199,8 +197,8 @@ export function isCopyOf(copy: ClusterIdentity, original: ClusterIdentity): bool
   return false;
 }
 
-function isAdoptionOf(adopted: ClusterIdentity, original: ClusterIdentity, cluster: string): boolean {
-  return haveCommon(adopted.founders, hashed(original.founders, cluster));
+function isAdoptionOf(adopted: ClusterIdentity, original: ClusterIdentity): boolean {
+  return haveCommon(adopted.founders, hashed(original.founders, adoptionSeed));
 }
 
 function haveCommon(some: readonly string[], others: readonly string[]): boolean {

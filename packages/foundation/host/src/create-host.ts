@@ -23,8 +23,9 @@ import {
   systemClock,
   withoutContext,
 } from "@coterie/node-kit";
+import { HostRegister } from "@coterie/node-kit/internal";
 import type { AllowUndefined } from "@coterie/options";
-import { type Disk, diskRoomOf, fileDisk } from "@coterie/storage";
+import { type Disk, type DiskRoom, diskRoomOf, fileDisk, openCompactingJournal } from "@coterie/storage";
 import {
   type Channel,
   type Clock,
@@ -64,6 +65,11 @@ export interface HostOptions {
   readonly sameClusterOnly?: boolean;
   /** The addresses of peers. More can be added later with `host.transport.connect`. A new group begins only once all have answered. */
   readonly peers?: Readonly<Record<NodeId, string>>;
+  /**
+   * For a server's member that joins without being told the cluster's name. It then shows no name to its peers, and admits any.
+   * @internal
+   */
+  readonly isNameless?: boolean;
   /** @deprecated Every node with a new folder is undecided. */
   readonly undecided?: true;
   /**
@@ -89,6 +95,7 @@ const optionNames: Readonly<Record<keyof HostOptions, true>> = {
   cluster: true,
   sameClusterOnly: true,
   peers: true,
+  isNameless: true,
   undecided: true,
   disk: true,
   keepAlive: true,
@@ -184,7 +191,7 @@ async function openHost(options: HostOptions, log: Log): Promise<HostHandle> {
       await lock[Symbol.asyncDispose]();
     };
     host = new RealHost(
-      { id, cluster, sameClusterOnly, logger },
+      { id, cluster: options.isNameless ? undefined : cluster, sameClusterOnly, logger },
       systemClock({ keepAlive: options.keepAlive ?? true }),
       folder,
       diskOf(options, files),
@@ -225,6 +232,7 @@ class RealHost implements Host, Closable {
   readonly #guard: ClusterGuard;
   readonly #remembered: RememberedAddresses;
   #transport: Transport | undefined;
+  #register: HostRegister<DiskRoom> | undefined;
   /** The transport's own `suggest`, which is not delayed on a copy. */
   #suggest: Transport["suggest"];
   /** The nodes that the program has named. */
@@ -296,6 +304,10 @@ class RealHost implements Host, Closable {
     return this.#transport!;
   }
 
+  get register(): NonNullable<Host["register"]> {
+    return this.#register!;
+  }
+
   async listen({ listen, transport, directory, peers = {}, keepAlive = true }: HostOptions): Promise<void> {
     const { id } = this;
     const guard = this.#guard;
@@ -318,6 +330,11 @@ class RealHost implements Host, Closable {
     watchPeers(this.#transport, guard, this.#remembered, this.#peers);
     this.#announcements = this.#transport.open("host/lineage", jsonCodec<string>());
     this.#announcements.receive((peer, said) => guard.onAnnouncement(peer, said));
+    this.#register = new HostRegister(this, {
+      peers: () => [...this.#peers],
+      openJournal: openCompactingJournal,
+      roomOf: diskRoomOf,
+    });
     for (const [peer, address] of Object.entries(peers))
       if (peer !== id) this.#transport.connect(peer, address);
     // A copy accepts no connection until a peer has admitted it, and its protocols may have no reason to dial one.
@@ -435,6 +452,7 @@ class RealHost implements Host, Closable {
     this.health[Symbol.dispose]();
     diskRoomOf(this)?.[Symbol.dispose]();
     this.#remembered[Symbol.dispose]();
+    await this.#register?.[Symbol.asyncDispose]();
     await this.#transport?.[Symbol.asyncDispose]();
     await this.#storing.catch(() => {});
     await this.#fence[Symbol.asyncDispose]();

@@ -192,7 +192,8 @@ export async function adoptFolder(
     copied: false,
   };
   // A script that adopts all folders may have failed halfway, and run again.
-  const lineage = found.adopted && cluster === former ? known : identityOfAdoption(known, cluster);
+  const newName = cluster === former ? undefined : cluster;
+  const lineage = found.adopted && newName === undefined ? known : identityOfAdoption(known, newName);
   const stamp = await nextStamp(disk, found.stamp, birthsIn(directory));
   await using marker = await disk.open(adoptedPath, { create: true });
   await marker.sync();

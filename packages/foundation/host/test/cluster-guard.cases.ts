@@ -208,7 +208,7 @@ test("originals, copies that have started, and new folders belong together once 
   const [a, b, c] = cluster("a", "b", "c", "d", "e");
   const others = [...copied([b!, c!]), fresh("d"), fresh("e")];
   linkAll(others);
-  const adopted = [a!, ...others].map((node) => node.restart(identityOfAdoption(node.lineage, "shop")));
+  const adopted = [a!, ...others].map((node) => node.restart(identityOfAdoption(node.lineage)));
   t.regex(link(adopted[1]!, others[1]!) ?? "", /adoptFolder was called for only one/);
   t.deepEqual(linkAll(adopted), []);
 });
@@ -216,7 +216,7 @@ test("originals, copies that have started, and new folders belong together once 
 test("nodes without consensus refuse their copies and their adopted folders, which belong together", (t) => {
   const original = ["a", "b", "c"].map(fresh);
   linkAll(original);
-  const adopted = original.map((node) => node.restart(identityOfAdoption(node.lineage, "shop")));
+  const adopted = original.map((node) => node.restart(identityOfAdoption(node.lineage)));
   for (const others of [copied(original.slice(1)), adopted]) {
     t.deepEqual(linkAll(others), []);
     t.truthy(link(others[1]!, original[0]!) && link(original[0]!, others[1]!));

@@ -44,7 +44,7 @@ class Node {
 
 const ids = ["n1", "n2", "n3"];
 
-async function start(directory: string, id: string, cluster?: string): Promise<Node> {
+async function start(directory: string, id: string, cluster?: string, more = {}): Promise<Node> {
   const refused: RefusedPeer[] = [];
   const host = await createHost({
     id,
@@ -52,6 +52,7 @@ async function start(directory: string, id: string, cluster?: string): Promise<N
     directory: join(directory, id),
     ...(cluster !== undefined && { cluster }),
     transport: { onRefused: (peer) => refused.push(peer) },
+    ...more,
   });
   return new Node(host, refused);
 }
@@ -82,6 +83,42 @@ test("another cluster name is refused unless both sides allow it, and a missing 
   });
   t.true(await new Node(bridge, []).reaches(new Node(tolerant, [])));
 });
+
+test("a member that does not know its cluster's name joins it, and then refuses other clusters", (t) =>
+  folder(async (directory) => {
+    const [a, x] = await Promise.all([start(directory, "a", "shop"), start(directory, "x", "blog")]);
+    for (const { host } of [a, x]) await host.beginCluster!();
+    const b = await start(directory, "b", undefined, { isNameless: true });
+    t.deepEqual([await b.reaches(a), await a.reaches(b), await b.reaches(x)], [true, true, false]);
+    await stop([a, b, x]);
+  }));
+
+test("a new group waits for the host's peers, also for a copy, but not for discovered or removed nodes", (t) =>
+  folder(async (directory) => {
+    const [first, original] = await Promise.all([start(directory, "a"), start(directory, "b")]);
+    t.true(await first.reaches(original));
+    const group = { ids: ["a"], voters: ["a"], hasHistory: () => false };
+    await original.host.register!.enter("raft/old", { ...group, hasHistory: () => true });
+    await stop([first, original]);
+    cpSync(join(directory, "b"), join(directory, "moved/b"), { recursive: true });
+    const [a, b] = await Promise.all([start(directory, "a"), start(join(directory, "moved"), "b")]);
+    const { transport, register } = a.host;
+    transport.connect("b", b.host.transport.address);
+    transport.connect("found", original.host.transport.address, { isDiscovered: true });
+    transport.connect("retired", original.host.transport.address);
+    const [old, fresh] = await Promise.all(
+      ["raft/old", "raft/new"].map((name) => register!.enter(name, group)),
+    );
+    const done: string[] = [];
+    old!.askPeers(["a"], () => done.push("old"));
+    fresh!.askPeers(["a"], () => done.push("new"));
+    await until(() => old!.awaited.objecting.length > 0 && !fresh!.awaited.silent.includes("b"));
+    t.deepEqual([old!.awaited.objecting, fresh!.awaited.silent, done], [["b"], ["retired"], []]);
+    transport.disconnect("retired");
+    await until(() => done.length > 0);
+    t.deepEqual(done, ["new"]);
+    await stop([a, b]);
+  }));
 
 const stop = (nodes: readonly Node[]): Promise<unknown> => Promise.all(nodes.map((node) => node.stop()));
 

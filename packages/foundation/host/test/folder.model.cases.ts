@@ -106,7 +106,7 @@ test("only the first start after a copy or an adoption skips epochs and delays t
         t.deepEqual(await folderOwner(directory), names);
         // A repeated adoption under the same cluster name keeps the identity.
         if (!Array.isArray(events[0]) || event === events[0])
-          lineage = identityOfAdoption(lineage, names.cluster);
+          lineage = identityOfAdoption(lineage, changed.cluster);
       }
     await using host = await createHost({ ...names, directory, listen: "tcp://127.0.0.1:*" });
     // Some file systems store no creation times. There, a copy looks like the original.
