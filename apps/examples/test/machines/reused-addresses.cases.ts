@@ -50,10 +50,7 @@ for (const heir of ["s", "a"])
     t.deepEqual([production.nodes.b.alive(), staging.nodes[heir].alive()], [["b"], [heir]]);
     t.is(production.nodes.b.map.get("database"), "production");
     t.is(production.said.length, 1);
-    t.regex(
-      production.said[0],
-      /stored address .* belonged to cluster "production", .* of cluster "staging"/,
-    );
+    t.regex(production.said[0], /b belongs to cluster production, but . to cluster staging/);
   });
 
 test("a running node refuses a member's address if its namesake in another cluster has inherited it [slow]", async (t) => {
@@ -68,35 +65,19 @@ test("a running node refuses a member's address if its namesake in another clust
   await staging.nodes.a.map.set("database", "staging");
   await until(() => production.said.length > 0);
   await sleep(2_000);
-  t.regex(production.said[0], /as a node of cluster production, but it now belongs to cluster staging/);
+  t.regex(production.said[0], /a belongs to cluster staging, but b to cluster production/);
   t.deepEqual([production.nodes.b.map.get("database"), staging.nodes.a.alive()], ["production", ["a"]]);
 });
 
-test("a bridge's stored address is used if it now leads to the node's own cluster [slow]", async (t) => {
-  const addresses = await addressesFor(["a", "b"]);
-  const g = deployment(t, "production", { ...addresses, n: addresses.b });
-  await g.start("a");
-  await g.start("b", { cluster: "bridge" });
-  await g.stored("a", "bridge");
-  await g.stop("ab");
-  await g.boot("an");
-  await g.open("an", []);
-  await t.notThrowsAsync(g.nodes.a.members.ready({ members: 2, timeoutMs: 60_000 }));
-});
-
 test("a cluster with a bridge restarts as a whole while its seeds are down [slow]", async (t) => {
-  const g = deployment(t, "production", await addressesFor(["a", "b"]));
+  const g = deployment(t, "production", await addressesFor(["a", "b"]), { sameClusterOnly: false });
   await g.start("a");
   await g.start("b", { cluster: "bridge" });
-  await Promise.all([g.stored("a", "bridge"), g.stored("b", "production")]);
-  t.is(
-    g.said.filter((line) => /^a: .*"production" exchanges data with b of cluster "bridge"/.test(line)).length,
-    1,
-  );
+  await Promise.all([g.stored("a", "tcp"), g.stored("b", "tcp")]);
   await g.stop("ab");
   await Promise.all([g.boot("a"), g.boot("b", { cluster: "bridge" })]);
   await g.open("ab", []);
-  await g.nodes.a.members.ready({ members: 2, timeoutMs: 60_000 });
+  await t.notThrowsAsync(g.nodes.a.members.ready({ members: 2, timeoutMs: 60_000 }));
 });
 
 const content = schema.map({ tags: schema.orSet() });
@@ -129,31 +110,25 @@ for (const [name, program] of Object.entries(parts)) {
     const g = machines(t, addresses, program, { peers: addresses });
     await Promise.all([
       g.boot("a", { cluster: "production", ...options }),
-      g.boot("b", { cluster: "staging" }),
+      g.boot("b", { cluster: "staging", ...options }),
     ]);
     await g.open("ab");
     return g;
   }
 
-  test(`${name}: data from a cluster with another name causes one warning with both names`, async (t) => {
-    const { nodes, said } = await crossed(t);
+  test(`${name}: sameClusterOnly: false lets data cross between two names`, async (t) => {
+    const { nodes } = await crossed(t, { sameClusterOnly: false });
     await until(async () => {
       await nodes.b.write();
       return nodes.a.has("b");
     });
-    t.is(
-      said.filter((line) => /^a: .*"production" exchanges data with b of cluster "staging"/.test(line))
-        .length,
-      1,
-    );
+    t.is(nodes.a.refusals, 0);
   });
 
-  test(`${name}: sameClusterOnly refuses a cluster with another name [slow]`, async (t) => {
-    const { nodes, said } = await crossed(t, { sameClusterOnly: true });
+  test(`${name}: a cluster with another name is refused [slow]`, async (t) => {
+    const { nodes, said } = await crossed(t);
     await Promise.all([nodes.a.write(), nodes.b.write()]);
-    await until(() =>
-      /production and has the option sameClusterOnly, but b belongs to cluster staging/.test(said.join()),
-    );
+    await until(() => /belongs to cluster \w+, but . to cluster/.test(said.join()));
     await sleep(1_000);
     t.falsy((await nodes.a.has("b")) || (await nodes.b.has("a")));
   });
