@@ -12,6 +12,11 @@ export interface GroupRegister {
    * Throws the disk's errors.
    */
   enter(name: string, group: EnteringGroup): Promise<Registration>;
+  /**
+   * What `enter` would give now. A group that stores this first keeps the host's mark, also if it crashes after `enter`. Throws the
+   * disk's errors.
+   */
+  offer(name: string, voters: readonly NodeId[]): Promise<Pick<Registration, "mark" | "recorded">>;
   /** Names all groups that the shared journal in this folder has, because some may be older than the register. */
   list(folder: string, groups: readonly string[]): Promise<void>;
   /** Called once a group's data is destroyed. The host no longer objects to that group, but keeps its name. */

@@ -67,14 +67,18 @@ export class RegisterCore {
     this.#change({ type: "mark", mark: drawMark(this.#parts.random), restoredAt });
   }
 
-  enter(name: string, { ids, voters, hasHistory }: EnteringGroup): Entry {
+  offer(name: string, voters: readonly NodeId[]): Pick<Registration, "mark" | "recorded"> {
     const stored = this.#stored;
     const isNew = !stored.knows(hashOf(name)) && !stored.unlisted.has(folderOf(name));
     const marks = isNew && voters.length > 0 ? stored.marksOf(voters, name) : undefined;
     const recorded = marks && new Map(voters.map((id) => [id, marks.get(id)!]));
-    const entry: Entry = { name, hasHistory, mark: isNew ? stored.mark : undefined, recorded };
+    return { mark: isNew ? stored.mark : undefined, recorded };
+  }
+
+  enter(name: string, { ids, voters, hasHistory }: EnteringGroup): Entry {
+    const entry: Entry = { name, hasHistory, ...this.offer(name, voters) };
     this.#entries.set(name, entry);
-    if (stored.groups.get(name) === undefined) this.#setIds(name, new Set(ids));
+    if (this.#stored.groups.get(name) === undefined) this.#setIds(name, new Set(ids));
     else this.noteMembers(entry, ids);
     return entry;
   }

@@ -108,6 +108,13 @@ export class HostRegister<Room = unknown> implements GroupRegister, AsyncDisposa
     };
   }
 
+  async offer(name: string, voters: readonly NodeId[]): Promise<Pick<Registration, "mark" | "recorded">> {
+    const { core, driver } = await this.#start();
+    const offer = core.offer(name, voters);
+    await this.#durable(core, driver);
+    return offer;
+  }
+
   async list(folder: string, groups: readonly string[]): Promise<void> {
     const { core, driver } = await this.#start();
     core.list(folder, groups);

@@ -328,7 +328,7 @@ export class World<Node> {
     if (machine.up) throw new WorldOptionsError(`Node ${id} is up: crash it before you replace its disk.`);
     machine.platter.replace();
     machine.wiped = machine.incarnation;
-    machine.adopted = 0;
+    machine.restored = 0;
     this.trace?.add({ what: "note", node: id, text: "disk replaced by an empty one" });
   }
 
@@ -343,6 +343,8 @@ export class World<Node> {
     const machine = this.#machine(id);
     if (machine.up) throw new WorldOptionsError(`Node ${id} is up: crash it before you restore its disk.`);
     machine.platter.restore(copy);
+    // The copy may be older than a wipe, and its epochs must not repeat.
+    machine.wiped = 0;
     machine.restored = machine.incarnation + 1;
     machine.adopted = 0;
     this.trace?.add({ what: "note", node: id, text: "disk restored from a copy" });

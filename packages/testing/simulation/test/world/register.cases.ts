@@ -55,6 +55,15 @@ test("register: a name gets the host's mark only once, also after a release and 
   t.is(await markOf(world, "n1"), mark);
 });
 
+test("register: an offer is what the entry would give, and enters nothing", async (t) => {
+  const world = await withRecords();
+  const offer = () => on(world, "n1", ({ register }) => register.offer("synod/a", voters));
+  const offered = await offer();
+  const { mark, recorded } = await enter(world, "n1", "synod/a");
+  t.deepEqual([offered, recorded.size], [{ mark, recorded }, 3]);
+  t.deepEqual(await offer(), { mark: undefined, recorded: undefined });
+});
+
 test("register: an emptied, restored or adopted folder has a new mark and no record, and a copy keeps its names", async (t) => {
   const world = await withRecords();
   const marks = new Set([await markOf(world, "n1")]);
@@ -390,5 +399,7 @@ test("adopt: the host is an adopted copy until its disk is restored or wiped, an
     world.adopt("n1");
     world.wipe("n1");
   });
-  t.false(state()[1]);
+  t.deepEqual(state(), [0, false]);
+  restart(world, "n1", () => world.restore("n1", copy));
+  t.deepEqual(state(), [6, false]);
 });
