@@ -43,7 +43,9 @@ export async function nextStamp(disk: Disk, last: Stamp | undefined, birthOf: Bi
 /** Whether the files show that this is not the folder in which `last` was created, or that it has gone back to that time. */
 export async function contradicts(disk: Disk, last: Stamp | undefined, birthOf: BirthOf): Promise<boolean> {
   const stamps = await stampsOn(disk);
-  if (stamps.some(({ number }) => number > (last?.number ?? 0) + 1)) return true;
+  // Only the next stamp can be left by an interrupted start. Any later one is from a run that the identity has forgotten.
+  const next = (last?.number ?? 0) + 1;
+  if (stamps.some(({ path, number }) => number >= next && path !== pathOf(next))) return true;
   if (last === undefined) return false;
   const [own, ...others] = stamps.filter(({ number }) => number === last.number);
   if (own === undefined || others.length > 0) return true;

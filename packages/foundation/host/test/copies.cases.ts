@@ -123,6 +123,6 @@ test("without creation times, a folder counts as the original, and that is repor
   );
   t.is(starts.at(-1).restoredAt, 0);
   // The stamp of a later start remains if a backup is written over the folder.
-  await (await disk.open("host/stamp-7", { create: true })).close();
+  await (await disk.open("host/stamp-6-closed", { create: true })).close();
   t.true((await claimOn(disk)).moved);
 });
